@@ -12,6 +12,7 @@ use scenario::condition::PartitionState;
 use world::Machine;
 
 use crate::facts::QuorumFacts;
+use crate::stranded::{Outlooks, StrandedMonitor};
 
 const MAX_LISTED: usize = 5;
 
@@ -35,6 +36,7 @@ pub struct BrokerOutcome {
     pub(crate) offline_at_end: Vec<String>,
     /// The registered or given brokers that do not serve at the end, for whatever reason.
     pub(crate) down_at_end: Vec<NodeId>,
+    pub(crate) stranded: Outlooks,
 }
 
 /// A broker that does not support the feature level that a step requests.
@@ -107,6 +109,7 @@ pub(crate) struct BrokerMonitor {
     during: UnavailablePartitions,
     warnings: BTreeSet<(NodeId, String)>,
     pub(crate) implied_roll: Option<(Release, BTreeSet<OldBroker>)>,
+    pub(crate) stranded: StrandedMonitor,
 }
 
 impl BrokerMonitor {
@@ -197,6 +200,10 @@ impl BrokerMonitor {
                 .chain(given.map(world::Machine::id))
                 .filter(|id| !is_serving(*id))
                 .collect(),
+            stranded: run
+                .active_process()
+                .map(|node| self.stranded.end_phase(run, node.image()))
+                .unwrap_or_default(),
         };
         (outcome, old_brokers.unwrap_or_default())
     }

@@ -37,6 +37,7 @@ mod runs;
 mod serial;
 mod settling;
 mod step_audit;
+mod stranded;
 mod text;
 mod timeouts;
 mod tools;

@@ -67,6 +67,7 @@ fn run_phases(
     let plan = runner.plan;
     let mut auditor = Auditor::new(inventory, plan);
     runner.replication = Replication::new(inventory.partitions.clone(), placement);
+    runner.brokers.stranded.offline_with_isr = inventory.partitions.offline_with_isr();
     runner.fenced_brokers = inventory.fenced_absent_brokers();
     let observer = runner.cluster.run.observer_mut();
     observer.check_images_from(inventory.first_checked_image);
@@ -203,6 +204,9 @@ fn run_phase(
         messages: runner.replication.compare(&runner.cluster.run),
         ..auditor.compare(runner.run(), &runner.replication, &mut outcome.losses)
     };
+    if phase == 0 && operator.is_none() {
+        crate::running::defer_exits(runner.plan, &mut outcome);
+    }
     auditor.add_unverified_folders(&mut outcome.audit.messages);
     if outcome.leader.is_none() || !outcome.audit.brokers.not_serving.is_empty() {
         outcome

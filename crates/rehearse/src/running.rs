@@ -7,9 +7,11 @@ use disk::{Disk as _, path};
 use engine::describe::nodes;
 use engine::run::Run;
 use node::RunningState;
-use raft_log::offset_checkpoint::CLEAN_SHUTDOWN_FILE;
+use raft_log::offset_checkpoint::{CLEAN_SHUTDOWN_FILE, clean_shutdown_marker};
 use records::NodeId;
 
+use crate::PhaseOutcome;
+use crate::diagnose::Finding;
 use crate::plan::{Plan, PlannedNode, StartOrder};
 use crate::plan_runner::PlanRunner;
 use crate::quiet::time_to_register;
@@ -39,9 +41,8 @@ impl PlannedNode {
 
     pub(crate) fn mark_clean_shutdown(&mut self, broker_epoch: i64) {
         for dir in &self.config.server().log_dirs {
-            let content = format!("{{\"version\":0,\"brokerEpoch\":{broker_epoch}}}");
             let file = path::join(dir, CLEAN_SHUTDOWN_FILE);
-            self.disk.put(&file, content.into());
+            self.disk.put(&file, clean_shutdown_marker(broker_epoch));
         }
     }
 }
@@ -87,6 +88,24 @@ impl PlanRunner<'_> {
             self.run_until(limit, are_fenced);
         }
         running
+    }
+}
+
+/// A running node that exits before any other node has started shows only that it could not start again.
+pub(super) fn defer_exits(plan: &Plan, first_phase: &mut PhaseOutcome) {
+    let harmed = first_phase.audit.harmful_start.as_ref();
+    for id in plan.running_nodes() {
+        let has_exited = first_phase
+            .nodes
+            .get(&id)
+            .is_some_and(|it| it.refusal.is_some());
+        if has_exited && harmed.is_none_or(|it| !it.exited.contains(&id)) {
+            let own = first_phase
+                .findings
+                .iter_mut()
+                .filter(|it| it.node == Some(id));
+            own.for_each(Finding::defer_to_next_start);
+        }
     }
 }
 

@@ -39,6 +39,13 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let runner = PlanRunner::new(plan);
     let quorum = Quorum::of(runner.run().world());
     // Any cluster id can be the correct one, because the majority of the nodes may have been reformatted.
+    let mut clusters = Vec::from_iter(clusters);
+    let logs = || inventory.logs_in_use();
+    clusters.sort_by_key(|id| {
+        logs()
+            .filter(|log| log.cluster_id.as_deref() != Some(*id))
+            .count()
+    });
     for cluster in clusters {
         findings.extend(cluster_id_mismatch(&quorum, inventory, cluster));
     }
@@ -129,13 +136,14 @@ fn cluster_id_mismatch(
         .into_iter()
         .filter(|log| log.end > 0)
         .max_by_key(|log| log.position())?;
-    let others: Vec<NodeId> = others.iter().map(|log| log.node).collect();
+    let mut others: Vec<NodeId> = others.iter().map(|log| log.node).collect();
     others.first()?;
+    others.sort_unstable();
     let procedure = restore_log(quorum, newest.node, &others);
     let description = format!(
-        "node {} has the metadata of cluster {cluster}, which is not the cluster of {}",
-        newest.node,
-        nodes(&others)
+        "the cluster.id of {} is not {cluster}, whose metadata node {} has",
+        nodes(&others),
+        newest.node
     );
     Some(
         Finding::new(Cause::OtherClusterId, description)

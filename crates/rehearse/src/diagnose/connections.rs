@@ -214,6 +214,7 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
     let description = "has no given controller in controller.quorum.bootstrap.servers, and may not find a new leader";
     servers
         .map(|server| Finding::for_node(Cause::OtherAddress, server.node_id, description))
+        .map(|it| it.with_headline("a node may not find the next leader".to_owned()))
         .collect()
 }
 

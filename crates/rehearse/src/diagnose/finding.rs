@@ -69,6 +69,15 @@ impl Finding {
         }
     }
 
+    /// Marks the finding of a node that was running, whose process the files could not start again.
+    pub(crate) fn defer_to_next_start(&mut self) {
+        if let Some((node, fact)) = self.node.zip(self.fact.as_mut()) {
+            *fact = format!("is running, but at its next start it {fact}");
+            self.sentence = format!("node {node} {fact}");
+            self.plural_fact = None;
+        }
+    }
+
     pub(crate) fn with_plural(mut self, fact: &'static str) -> Self {
         self.plural_fact = Some(fact);
         self

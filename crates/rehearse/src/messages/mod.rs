@@ -36,6 +36,7 @@ pub(crate) use self::partition::Agreement;
 pub(crate) use self::partitions::{Dates, Metadata, Partitions};
 pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;
+pub(crate) use self::shutdown::has_clean_shutdown_marker;
 pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};
 
 /// The comparison of each partition's leader with the replicas that were on disk before the run.

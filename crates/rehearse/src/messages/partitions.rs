@@ -196,6 +196,13 @@ impl Partitions {
             .map(|partition| (partition.name(), partition.agreement(&self.absent_brokers)))
     }
 
+    /// The partitions that have no leader in the input, although they have an ISR.
+    pub(crate) fn offline_with_isr(&self) -> BTreeSet<String> {
+        let all = self.all.iter();
+        let offline = all.filter(|it| it.record.leader < 0 && !it.record.isr.is_empty());
+        offline.map(Partition::name).collect()
+    }
+
     pub(crate) fn keys(&self) -> BTreeSet<(Uuid, i32)> {
         let records = self.all.iter().map(|partition| &partition.record);
         records

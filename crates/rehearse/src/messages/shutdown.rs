@@ -1,7 +1,8 @@
 //! Detects whether a broker shut down cleanly. After an unclean shutdown, the controller takes it out of the eligible leader replicas.
 
 use disk::path;
-use raft_log::offset_checkpoint::{CLEAN_SHUTDOWN_FILE, HIGH_WATERMARKS};
+use raft_log::offset_checkpoint::{CLEAN_SHUTDOWN_FILE, HIGH_WATERMARKS, clean_shutdown_epoch};
+use world::SimDisk;
 
 use crate::plan::PlannedNode;
 
@@ -27,11 +28,11 @@ impl Shutdown {
                 && !has_file(dir, ".lock")
                 && !has_file(dir, CLEAN_SHUTDOWN_FILE)
         };
-        if dirs().all(|dir| epoch_in_marker(node, dir) == Some(epoch)) {
+        if has_clean_shutdown_marker(&node.disk, &node.server().log_dirs, epoch) {
             Shutdown::Clean
-        } else if dirs()
-            .any(|dir| epoch_in_marker(node, dir).is_some_and(|old| (0..epoch).contains(&old)))
-        {
+        } else if dirs().any(|dir| {
+            epoch_in_marker(&node.disk, dir).is_some_and(|old| (0..epoch).contains(&old))
+        }) {
             Shutdown::Earlier
         } else if !is_complete && dirs().all(may_omit_marker) {
             Shutdown::Unknown(epoch)
@@ -49,10 +50,12 @@ impl Shutdown {
     }
 }
 
-fn epoch_in_marker(node: &PlannedNode, dir: &str) -> Option<i64> {
-    let bytes = node.disk.peek(&path::join(dir, CLEAN_SHUTDOWN_FILE))?;
-    let (_, rest) = std::str::from_utf8(&bytes)
-        .ok()?
-        .split_once("\"brokerEpoch\":")?;
-    rest.split([',', '}']).next()?.trim().parse().ok()
+/// Whether all `dirs` show that the process with this broker epoch was shut down cleanly.
+pub(crate) fn has_clean_shutdown_marker(disk: &SimDisk, dirs: &[String], epoch: i64) -> bool {
+    dirs.iter()
+        .all(|dir| epoch_in_marker(disk, dir) == Some(epoch))
+}
+
+fn epoch_in_marker(disk: &SimDisk, dir: &str) -> Option<i64> {
+    clean_shutdown_epoch(&disk.peek(&path::join(dir, CLEAN_SHUTDOWN_FILE))?)
 }

@@ -105,6 +105,7 @@ impl<'a> Diagnosis<'a> {
             inputs,
             known_ids: KnownIds::of(inputs, &facts),
             baseline: &baseline,
+            baseline_exits: rejection::exited_nodes(results),
             is_baseline_healthy: is_healthy(results)
                 && inputs.check.faults.is_empty()
                 && inputs.inventory.damage().is_empty(),

@@ -6,6 +6,7 @@ use std::fmt;
 use engine::describe::nodes;
 use records::NodeId;
 
+use super::search::findings_of;
 use crate::diagnose::{Finding, ProcedureKind};
 use crate::{PhaseOutcome, RunResults};
 
@@ -47,17 +48,20 @@ pub enum Rejection {
     Interrupted,
 }
 
+/// The nodes that have exited at the end of any run.
+pub(super) fn exited_nodes(results: &RunResults) -> Vec<NodeId> {
+    let nodes = results.last_phases().flat_map(|phase| &phase.nodes);
+    let exited = nodes.filter(|(_, node)| node.refusal.is_some());
+    Vec::from_iter(exited.map(|(id, _)| *id).collect::<BTreeSet<_>>())
+}
+
 impl Rejection {
     pub(super) fn unhealthy(results: &RunResults) -> Self {
-        let nodes = results.last_phases().flat_map(|phase| &phase.nodes);
-        let exited = nodes.filter(|(_, node)| node.refusal.is_some());
-        let exited: BTreeSet<NodeId> = exited.map(|(id, _)| *id).collect();
         let has_leader = |phase: &PhaseOutcome| phase.leader.is_some();
-        let finding = results.last_phases().find_map(|it| it.findings.first());
         Rejection::Unhealthy {
-            exited: Vec::from_iter(exited),
+            exited: exited_nodes(results),
             has_leader: results.last_phases().all(has_leader),
-            finding: finding.cloned().map(Box::new),
+            finding: findings_of(results).next().cloned().map(Box::new),
         }
     }
 

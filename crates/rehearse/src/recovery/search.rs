@@ -75,6 +75,8 @@ pub(super) struct Search<'a> {
     pub(super) known_ids: KnownIds,
     /// A summary of the runs without any repair.
     pub(super) baseline: &'a Trial,
+    /// The nodes that exit in those runs.
+    pub(super) baseline_exits: Vec<NodeId>,
     /// Whether the cluster is healthy without a procedure, and its files are neither damaged nor contradictory.
     pub(super) is_baseline_healthy: bool,
     pub(super) seed_count: u64,
@@ -221,12 +223,14 @@ impl Search<'_> {
     }
 
     /// A node can exit once and work after its next start, as when the first has cleared its vote. A supervisor would start it again.
+    /// If it also exits without the procedure, a second start that works says nothing for that procedure.
     fn offer_with_second_start(
         &self,
         (procedure, reason): &(RecoveryProcedure, Rejection),
     ) -> Option<VerifiedProcedure> {
+        let is_new = |id: &NodeId| !self.baseline_exits.contains(id);
         match reason {
-            Rejection::Unhealthy { exited, .. } if !exited.is_empty() => {
+            Rejection::Unhealthy { exited, .. } if exited.iter().any(is_new) => {
                 self.verify(procedure, exited).ok()
             }
             _ => None,

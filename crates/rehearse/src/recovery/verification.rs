@@ -116,9 +116,12 @@ impl Search<'_> {
                 let Some(mut schedule) = self.schedule(procedure, (delay, running)) else {
                     break;
                 };
-                let faults = self.faults_after(&schedule.plan);
-                if let Some(fault) = faults.ok_or(Rejection::NeedsAssumption)?.first() {
-                    return Err(Rejection::LeavesFault(Box::new(fault.clone())));
+                // Both delays have the same edits.
+                if delay == BrokerDelay::Stopped {
+                    let faults = self.faults_after(&schedule.plan);
+                    if let Some(fault) = faults.ok_or(Rejection::NeedsAssumption)?.first() {
+                        return Err(Rejection::LeavesFault(Box::new(fault.clone())));
+                    }
                 }
                 schedule.start_twice(started_twice);
                 best = match (best, self.try_schedule(procedure, &schedule, seed_count)) {

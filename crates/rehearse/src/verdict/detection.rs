@@ -10,11 +10,11 @@ use releases::Release;
 
 use super::brokers::{OutagePeriod, Unavailable};
 use super::inputs::Inputs;
-use super::offline_at_elr;
 use super::problem::{Problem, ProblemKind};
 use super::text::LostRange;
 use crate::diagnose::{Cause, Finding, deduplicate};
 use crate::facts::underlying_feature;
+use crate::stranded::{Outlook, StrandedPartitions};
 use crate::{
     DamageKind, MessageLoss, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder,
     Step,
@@ -71,7 +71,12 @@ pub(super) fn recorded_outage(inputs: &Inputs, results: &RunResults) -> Option<P
         .phase_outcomes(0)
         .filter(|phase| phase.leader.is_some() && phase.unhealthy().next().is_none());
     let offline = starts
-        .map(|phase| phase.audit.brokers.at_end.offline.count)
+        .map(|phase| {
+            let brokers = &phase.audit.brokers;
+            let outlooks = brokers.stranded.values();
+            let hopeless = outlooks.filter(|outlook| !matches!(outlook, Outlook::AtRisk(_)));
+            brokers.at_end.offline.count - hopeless.count()
+        })
         .max()
         .unwrap_or(0);
     Some(ProblemKind::FencedBrokers {
@@ -248,7 +253,8 @@ fn lasting_problems(
         });
     }
     kinds.extend(empty_leader_warning(phases, index).map(ProblemKind::Irregularity));
-    kinds.extend(offline_at_elr::warning(phases, index).map(ProblemKind::Irregularity));
+    let stranded = StrandedPartitions::of(phases, index);
+    kinds.extend(stranded.into_iter().map(ProblemKind::Stranded));
     if audit.has_late_voter {
         kinds.push(ProblemKind::Irregularity(late_voter_warning()));
     }

@@ -114,6 +114,9 @@ impl Problem {
             Kind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)
             }
+            Kind::KnownBug(bug, _) if self.is_past_bug() => {
+                format!("the known bug {bug} occurred before the files were copied")
+            }
             Kind::KnownBug(bug, _) => format!("the known bug {bug} occurs{in_runs}"),
             Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
             Kind::Unmet(requirement, _) => unmet_headline(*requirement),
@@ -158,6 +161,7 @@ impl Problem {
                 brokers::named_brokers(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())
             ),
             Kind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
+            Kind::Stranded(partitions) => format!("{}{in_runs}", partitions.headline()),
             Kind::Partitions(unavailable) => unavailable.headline(step),
             Kind::OldBrokers { .. } => format!("step {step} needs upgraded brokers"),
             Kind::Outage(_) | Kind::Downtime => {

@@ -166,7 +166,26 @@ impl Inputs {
             confirmed_assumptions: Vec::new(),
         };
         inputs.check = inputs.cross_check(&original_plan);
+        let without_log = inputs.running_without_log();
+        inputs.check.warnings.extend(without_log);
         inputs
+    }
+
+    /// The simulated node fetches the log again, but the real process keeps its deleted files open until it is restarted.
+    fn running_without_log(&self) -> Vec<Finding> {
+        let running = self.plans[0].running_nodes();
+        let lacking = self.inventory.logs_in_use().filter(|log| {
+            let node = self.original_nodes.iter().find(|it| it.id() == log.node);
+            running.contains(&log.node)
+                && self.nodes.get(&log.node).is_some_and(|it| it.is_complete)
+                && node.is_some_and(|it| it.disk.files_in(&log.folder()).next().is_none())
+        });
+        let fact = "is running, but its __cluster_metadata-0 is gone: restart it while the other voters have a leader, so that it fetches the log again";
+        let headline = "a running node has lost its metadata log";
+        lacking
+            .map(|log| Finding::for_node(Cause::EmptyLog, log.node, fact))
+            .map(|finding| finding.with_headline(headline.to_owned()))
+            .collect()
     }
 
     /// Records that the operator confirmed the assumptions with this name, one of [`Assumption::NAMES`].

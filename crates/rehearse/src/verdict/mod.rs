@@ -13,7 +13,6 @@ mod headline;
 mod inputs;
 mod observations;
 mod observers;
-mod offline_at_elr;
 mod problem;
 mod registrations;
 mod report;
@@ -53,6 +52,7 @@ use crate::inventory::{LogStatus, Obligation, Uncertainty};
 pub use crate::leftover::LeftoverRegistration;
 pub use crate::quiet::Instability;
 pub use crate::running::HarmfulStart;
+pub use crate::stranded::StrandedPartitions;
 use crate::{Messages, Plan, RunResults, entity_list};
 
 /// The overall result of the runs of one plan.
@@ -115,8 +115,7 @@ impl<'a> Verdict<'a> {
         verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
         verdict.add(detection::run_problems(plan, results, &verdict.messages));
         verdict.add(violations::problems(results));
-        let past = violations::past_bug_note(&inputs.inventory, &verdict.problems);
-        verdict.notes.extend(past);
+        violations::mark_past_bugs(&inputs.inventory, &mut verdict.problems);
         verdict.add(detection::recorded_outage(inputs, results).map(Problem::from));
         verdict.add(detection::input_problems(inputs, plan));
         let observers = inputs.observers_finding(plan, results);
@@ -186,7 +185,10 @@ impl<'a> Verdict<'a> {
         let has_warning = self.has(|kind| kind.status() == Status::Warning);
         let has_failed = self.has(|kind| match kind {
             // A known bug alone can fail these, and the problems that cause this have their own result.
-            ProblemKind::Unmet(Requirement::Healthy | Requirement::NoKnownBug, _) => false,
+            ProblemKind::Unmet(Requirement::Healthy, _) => false,
+            ProblemKind::Unmet(Requirement::NoKnownBug, _) => {
+                self.attribution.result == RunResult::Passed
+            }
             ProblemKind::Unmet(Requirement::Passed, _) => has_warning,
             kind => kind.status() >= Status::Unhealthy && !kind.is_violation(),
         });
@@ -330,6 +332,9 @@ impl<'a> Verdict<'a> {
         let bugs: Vec<_> = self.attribution.known_bugs.iter().collect();
         let hit = match bugs.as_slice() {
             _ if self.result() != Some(RunResult::KnownBug) => String::new(),
+            [(name, _)] if self.problems.iter().any(Problem::is_past_bug) => {
+                format!("; known bug before the copy: {name}")
+            }
             [(name, _)] => format!("; known bug: {name}"),
             all => format!("; {} known bugs", all.len()),
         };

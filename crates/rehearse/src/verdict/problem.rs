@@ -18,6 +18,7 @@ use crate::effect::MissingEffect;
 use crate::leftover::LeftoverRegistration;
 use crate::quiet::Instability;
 use crate::running::HarmfulStart;
+use crate::stranded::StrandedPartitions;
 use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, entity_list};
 
 const DYNAMIC_QUORUM_WARNING: &str = "the static quorum becomes dynamic, and this cannot be undone: controller.quorum.voters no longer \
@@ -131,6 +132,7 @@ pub enum ProblemKind {
     },
     /// Running nodes exit after the start of the others.
     HarmfulStart(HarmfulStart),
+    Stranded(StrandedPartitions),
 }
 
 impl From<ProblemKind> for Problem {
@@ -140,6 +142,13 @@ impl From<ProblemKind> for Problem {
             step: None,
             runs: None,
         }
+    }
+}
+
+impl Problem {
+    /// Whether it is a known bug that the given log shows, and so no prediction.
+    pub fn is_past_bug(&self) -> bool {
+        matches!(self.kind, ProblemKind::KnownBug(..)) && self.runs.is_none()
     }
 }
 
@@ -225,6 +234,7 @@ impl ProblemKind {
                 Status::Warning,
                 if *offline > 0 { 0 } else { 5 },
             ),
+            Self::Stranded(_) => ("stranded-partitions", Status::Warning, 0),
             Self::OfflineNow(_) => ("offline-now", Status::Warning, 2),
             Self::Downtime => ("downtime", Status::Passed, 0),
             Self::NoRollback(_) => ("no-rollback", Status::Passed, 1),
@@ -325,6 +335,7 @@ impl ProblemKind {
                 brokers::named_brokers(brokers)
             )],
             Self::Leftover(leftover) => vec![leftover.explanation()],
+            Self::Stranded(partitions) => vec![partitions.explanation()],
             Self::RemovedConfigs(configs) => vec![format!(
                 "with eligible leader replicas, Kafka removes {}",
                 entity_list(configs)
@@ -340,6 +351,7 @@ impl ProblemKind {
     pub fn remedy(&self) -> Option<String> {
         match self {
             Self::Leftover(leftover) => Some(leftover.remedy()),
+            Self::Stranded(partitions) => Some(partitions.remedy()),
             Self::NoEffect(effect) => effect.remedy(),
             Self::DynamicQuorum {
                 is_requested: false,

@@ -45,7 +45,10 @@ impl Kind {
             Kind::NotCompared
             | Kind::Degraded(Cause::Configuration)
             | Kind::Unstable(Instability::LeaderChanges) => NO_SERVICE,
-            Kind::Partitions(_) | Kind::OfflineNow(_) => &[Requirement::Available],
+            Kind::Stranded(partitions) if partitions.may_be_bug() => {
+                &[Requirement::Available, Requirement::NoKnownBug]
+            }
+            Kind::Partitions(_) | Kind::OfflineNow(_) | Kind::Stranded(_) => &[Requirement::Available],
             Kind::Outage(_) | Kind::Downtime | Kind::NoMetadataVersion => &[Requirement::Quorum],
             Kind::NoRollback(_) => &[Requirement::Rollback],
             // These concern data.
@@ -114,13 +117,6 @@ impl Verdict<'_> {
             kind: Kind::Unmet(requirement, problem.headline(self.results())),
             ..*problem
         });
-        let bug = self
-            .attribution
-            .known_bugs
-            .iter()
-            .next()
-            .filter(|_| requirement == Requirement::NoKnownBug);
-        let reason = claim_failure.or(bug.map(|(name, _)| format!("the known bug {name} occurs")));
-        self.add(unmet.or(reason.map(|why| Kind::Unmet(requirement, why).into())));
+        self.add(unmet.or(claim_failure.map(|why| Kind::Unmet(requirement, why).into())));
     }
 }

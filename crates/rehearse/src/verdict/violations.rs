@@ -9,6 +9,7 @@ use releases::{KnownBug, Release, Rules};
 
 use super::problem::{Problem, ProblemKind};
 use crate::compat::verdicts::accepted_bug;
+use crate::stranded::StrandedPartitions;
 use crate::{Inventory, Plan, Rehearsal, RunResults, rehearse_against};
 
 /// What the violations of all runs show.
@@ -23,8 +24,10 @@ impl Attribution {
         let mut attribution = Attribution::default();
         for run in results.groups().iter().map(|group| &group.example) {
             // Only strict runs have the invariant that this bug violates.
-            if super::offline_at_elr::has_occurred(run) {
-                attribution.add(&[(super::offline_at_elr::BUG, Acceptance::ByDefault)]);
+            let phases = 0..run.phases.len();
+            let stranded = phases.flat_map(|index| StrandedPartitions::of(&run.phases, index));
+            for bug in stranded.filter_map(|partitions| partitions.bug()) {
+                attribution.add(&[(bug, Acceptance::ByDefault)]);
             }
             for violation in run.all_violations() {
                 if let Some(bug) = accepted_bug(&run.check_summary, violation) {
@@ -131,16 +134,15 @@ pub(crate) fn problems(results: &RunResults) -> Vec<Problem> {
     problems.into_values().collect()
 }
 
-/// The checks also replay the given log, so they can find what an earlier restart of a broker has done.
-pub(super) fn past_bug_note(inventory: &Inventory, problems: &[Problem]) -> Option<String> {
-    let (_, end) = inventory.recorded.end?;
-    problems.iter().find_map(|problem| {
-        let ProblemKind::KnownBug(bug, violation) = &problem.kind else {
-            return None;
-        };
-        let Breach::ReplacedBrokerStays { offset, .. } = violation.breach else {
-            return None;
-        };
-        (offset < end).then(|| format!("{bug} is no prediction here: it has occurred before the files were copied, at offset {offset}"))
-    })
+/// The checks also replay the given log, so they can find what an earlier restart of a broker has done. Such a problem does not
+/// depend on the runs.
+pub(super) fn mark_past_bugs(inventory: &Inventory, problems: &mut [Problem]) {
+    for problem in problems {
+        if let ProblemKind::KnownBug(_, violation) = &problem.kind
+            && let Breach::ReplacedBrokerStays { offset, .. } = violation.breach
+            && inventory.recorded.end.is_some_and(|(_, end)| offset < end)
+        {
+            problem.runs = None;
+        }
+    }
 }

@@ -7,7 +7,7 @@ use engine::judge::{Acceptance, RunResult};
 use invariants::known_failures::KnownFailure;
 use rehearse::diagnose::Cause;
 use rehearse::entity_list;
-use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Verdict};
+use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Unavailable, Verdict};
 use summary::{Block, Summary, Tone};
 
 use crate::output::join;
@@ -52,6 +52,20 @@ pub(super) fn is_empty_leader(problem: &Problem) -> bool {
         && matches!(&problem.kind, Kind::Irregularity(finding) if finding.cause == Cause::ReplicaBehind)
 }
 
+/// Whether all that stays unavailable is stranded. That problem has other advice than to bring the brokers back.
+fn is_stranded(verdict: &Verdict, unavailable: &Unavailable) -> bool {
+    let stranded = verdict.problems.iter().filter_map(|it| match &it.kind {
+        Kind::Stranded(it) => Some(&it.partitions),
+        _ => None,
+    });
+    let stranded: BTreeSet<&String> = stranded.flatten().collect();
+    let lists = unavailable.partitions();
+    unavailable.is_lasting()
+        && lists.under_min_isr.count == 0
+        && lists.offline.count <= stranded.len()
+        && lists.offline.first.iter().all(|it| stranded.contains(it))
+}
+
 /// Sorts by status. Among warnings, an outage and an irreversible change come first.
 fn rank(problem: &Problem) -> impl Ord + use<> {
     let (class, offline) = match &problem.kind {
@@ -77,6 +91,7 @@ impl<'a> Issue<'a> {
         problems.retain(|problem| match &problem.kind {
             Kind::Violation(_) if is_explained => false,
             Kind::Unmet(..) | Kind::NoRollback(_) | Kind::KnownBug(..) => false,
+            Kind::Partitions(unavailable) if is_stranded(verdict, unavailable) => false,
             kind => is_selected(kind),
         });
         problems.sort_by_key(|problem| rank(problem));

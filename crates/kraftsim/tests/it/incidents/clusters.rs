@@ -158,6 +158,12 @@ fn a_running_node_that_could_not_start_again_is_reported_and_no_start_is_blamed(
     let diagnosis = super::Incident::new("seed-001").json("diagnose --on 3.9.2 --live-copies");
     assert_eq!(diagnosis["now"]["left_out"], json!([1]));
     assert!(!kinds(&diagnosis).contains(&"harmful-start"), "{diagnosis}");
+    // The wording is the subject: the node has not exited yet.
+    assert!(
+        diagnosis["findings"]
+            .to_string()
+            .contains("at its next start")
+    );
 }
 
 #[test]
@@ -178,4 +184,34 @@ fn a_wrong_port_in_one_file_stops_only_that_node() {
         "diagnose {nodes} --live-copies --on 4.4.0 --seeds 2 --jobs 1"
     ));
     assert_eq!(nodes_with("stop", &diagnosis), json!([3]));
+}
+
+/// Diagnoses the archives of three running controllers, after `change` has run in the folder of node 2.
+fn diagnose_running_after(change: &str) -> Value {
+    let dir = Workdir::new();
+    let scenario =
+        "version 4\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun until stable\n";
+    dir.write("a.scenario", scenario);
+    dir.run_ok("run a.scenario --keep kept");
+    dir.shell(&format!("cd kept/a/node-2/data && {change}"));
+    for id in 1..=3 {
+        let node = format!("kept/a/node-{id}");
+        let lock = fs::File::create(dir.path().join(&node).join("data/.lock")).unwrap();
+        lock.lock().unwrap();
+        dir.run_ok(&format!(
+            "collect -c {node}/server.properties -o {id}.tar.gz"
+        ));
+    }
+    dir.json("diagnose 1.tar.gz 2.tar.gz 3.tar.gz --on 4.4.0 --seeds 1 --jobs 1")
+}
+
+#[test]
+fn a_running_voter_without_its_metadata_log_is_a_warning() {
+    assert_eq!(
+        diagnose_running_after("true")["verdict"]["status"],
+        "passed"
+    );
+    let diagnosis = diagnose_running_after("rm -r __cluster_metadata-0");
+    assert_eq!(diagnosis["verdict"]["status"], "warning");
+    assert_eq!(super::causes(&diagnosis), ["empty-log"]);
 }

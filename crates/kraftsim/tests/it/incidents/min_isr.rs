@@ -409,35 +409,3 @@ fn explore_and_explain_list_it_for_every_release_with_elr() {
     }
     assert_eq!(dir.json(&format!("explain {KIND}"))["kind"], "side-effect");
 }
-
-#[test]
-fn enabling_elr_while_a_partition_is_offline_is_a_warning() {
-    let cluster = Cluster::collected("3.9.2", "admin create-topic orders");
-    let warnings = |steps: &str| {
-        let verdict = cluster.verdict(&format!("{ROLL}{steps} {FINALIZE}"));
-        let problems = list(&verdict["problems"]).iter();
-        problems.filter(|it| it["kind"] == "irregularity").count()
-    };
-    assert_eq!([warnings(""), warnings(" --stop 11")], [0, 1]);
-}
-
-#[test]
-fn a_killed_broker_that_returns_after_elr_is_enabled_hits_a_known_bug() {
-    let dir = Workdir::new();
-    dir.write(
-        "a.scenario",
-        "version 4\ncontrollers 1\nbrokers 11\nformat all metadata-version 3.9-IV0\nstart all\nrun until stable\n\
-         admin create-topic orders\nrun until stable\ncrash 11\nrun 15s\n",
-    );
-    dir.run_ok("run a.scenario --keep kept");
-    let status = |steps: &str| {
-        let line =
-            format!("rehearse {KEPT_NODES} --on 4.4.0 --seeds 1 {steps} --require no-known-bug");
-        dir.run(&line).status.code()
-    };
-    let orders = [
-        format!("--start 11 {FINALIZE}"),
-        format!("{FINALIZE} --start 11"),
-    ];
-    assert_eq!(orders.map(|steps| status(&steps)), [Some(0), Some(1)]);
-}

@@ -21,6 +21,7 @@ mod pitfalls;
 mod recorded;
 mod replicas;
 mod stable_steps;
+mod stranded;
 
 use std::fs;
 use std::process::Output;

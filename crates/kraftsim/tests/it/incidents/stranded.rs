@@ -1,0 +1,98 @@
+//! Tests partitions that were offline when eligible leader replicas were enabled (`docs/findings/elr-enabled-while-offline.md`).
+#![cfg(feature = "full-tests")]
+
+use serde_json::Value;
+
+use crate::common::strings_at;
+use crate::workdir::Workdir;
+
+const FINALIZE: &str = "--release-version 4.4";
+const ENABLE: &str = "admin upgrade-feature release-version 4.4\nrun 2s";
+
+/// A cluster without ELR whose only partition is on broker 11, after these commands.
+fn cluster(commands: &str) -> Workdir {
+    let dir = Workdir::new();
+    let scenario = format!(
+        "version 4\ncontrollers 1\nbrokers 11 12\nformat all metadata-version 3.9-IV0\nstart all\nrun until stable\n\
+         admin create-topic orders on 11\nrun until stable\n{commands}\n"
+    );
+    dir.write("a.scenario", scenario);
+    dir.run_ok("run a.scenario --keep kept");
+    dir
+}
+
+fn run(dir: &Workdir, command: &str, ids: &[i32]) -> Value {
+    let nodes = ids
+        .iter()
+        .map(|id| format!(" -c kept/a/node-{id}/server.properties"));
+    let nodes: String = nodes.collect();
+    dir.json(&format!("{command}{nodes} --on 4.4.0 --seeds 1"))
+}
+
+/// The result with `--require no-known-bug`, the exit status, and the number of warnings about stranded partitions.
+fn gate(dir: &Workdir, ids: &[i32], steps: &str) -> (String, u64, usize) {
+    let report = run(
+        dir,
+        &format!("rehearse {steps} --require no-known-bug"),
+        ids,
+    );
+    let verdict = &report["verdict"];
+    let result = report["result"].as_str().unwrap().to_owned();
+    (
+        result,
+        verdict["exit_status"].as_u64().unwrap(),
+        warnings(&report),
+    )
+}
+
+fn warnings(report: &Value) -> usize {
+    let kinds = strings_at(&report["verdict"]["problems"], "kind");
+    kinds
+        .iter()
+        .filter(|it| **it == "stranded-partitions")
+        .count()
+}
+
+#[test]
+fn a_killed_broker_must_return_before_elr_is_enabled() {
+    let dir = cluster("crash 11\nrun 15s");
+    let (all, roll) = ([1, 11, 12], "--roll-brokers 4.4.0");
+    let (early, late) = (
+        format!("--start 11 {FINALIZE}"),
+        format!("{FINALIZE} --start 11"),
+    );
+    assert_eq!(gate(&dir, &all, &early), ("passed".into(), 0, 0));
+    assert_eq!(gate(&dir, &all, &late), ("known-bug".into(), 1, 1));
+    // Without the broker's files, the bug can be neither shown nor ruled out.
+    let (early, late) = (format!("{roll} {FINALIZE}"), format!("{FINALIZE} {roll}"));
+    assert_eq!(gate(&dir, &[1, 12], &early), ("passed".into(), 0, 0));
+    assert_eq!(gate(&dir, &[1, 12], &late), ("failed".into(), 1, 1));
+}
+
+#[test]
+fn the_bug_is_predicted_if_elr_was_enabled_before_the_copy() {
+    let dir = cluster(&format!("crash 11\nrun 15s\n{ENABLE}"));
+    let roll = "--roll-brokers 4.4.0";
+    assert_eq!(gate(&dir, &[1, 11, 12], roll), ("known-bug".into(), 1, 1));
+    assert_eq!(gate(&dir, &[1, 12], roll), ("failed".into(), 1, 1));
+    let diagnosis = run(&dir, "diagnose", &[1, 11, 12]);
+    assert_eq!(
+        strings_at(&diagnosis["known_bugs_hit"], "name"),
+        ["elr-enabled-while-offline"]
+    );
+}
+
+#[test]
+fn a_broker_that_was_stopped_cleanly_leads_again() {
+    let dir = cluster("stop 11\nrun 15s");
+    let steps = format!("{FINALIZE} --start 11");
+    assert_eq!(gate(&dir, &[1, 11, 12], &steps), ("passed".into(), 0, 0));
+    let steps = format!("--roll-brokers 4.4.0 --stop 11 {FINALIZE}");
+    assert_eq!(gate(&dir, &[1, 12], &steps), ("passed".into(), 0, 0));
+}
+
+#[test]
+fn a_partition_that_has_no_candidate_already_is_a_warning_and_no_prediction() {
+    let dir = cluster(&format!("crash 11\nrun 15s\n{ENABLE}\nstart 11\nrun 15s"));
+    assert_eq!(gate(&dir, &[1, 11, 12], ""), ("passed".into(), 0, 1));
+}
