@@ -121,10 +121,7 @@ impl BrokerMonitor {
                 .is_none_or(|machine| machine.has_role(config::ProcessRole::Broker))
         };
         if ids.iter().any(is_broker) {
-            add_unavailable(run, &mut self.during);
-            if !has_quorum {
-                add_without_failover(run, &mut self.during);
-            }
+            add_unavailable(run, has_quorum, &mut self.during);
         }
     }
 
@@ -137,7 +134,7 @@ impl BrokerMonitor {
                 .is_none_or(|was_offline| *is_offline && !was_offline)
         });
         self.at_last_phase_end.clear();
-        let under_replicated = add_unavailable(run, &mut self.at_last_phase_end);
+        let under_replicated = add_unavailable(run, true, &mut self.at_last_phase_end);
         let fenced = run.brokers().filter_map(|broker| {
             let why = run.why_fenced(broker)?;
             let leader = run.active_process();
@@ -229,7 +226,12 @@ fn registered_brokers(run: &Run) -> impl Iterator<Item = NodeId> {
 }
 
 /// Adds the unavailable partitions to `unavailable`, and returns the number of under-replicated partitions.
-fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize {
+/// Without `can_fail_over`, a partition whose leader is down is offline.
+fn add_unavailable(
+    run: &Run,
+    can_fail_over: bool,
+    unavailable: &mut UnavailablePartitions,
+) -> usize {
     let Some(node) = best_informed(run) else {
         return 0;
     };
@@ -240,27 +242,22 @@ fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize 
     // This visits only the partitions that lack a replica or a leader.
     PartitionStates::of_process(run, node).visit(&down, |topic, number, state| {
         under_replicated += 1;
-        if state != PartitionState::UnderReplicated {
-            *unavailable.entry((topic.to_owned(), number)).or_default() |=
-                state == PartitionState::Offline;
+        let leader = || {
+            Some(
+                node.image()
+                    .topics()
+                    .by_name(topic)?
+                    .partition(number)?
+                    .leader,
+            )
+        };
+        let is_offline = state == PartitionState::Offline
+            || !can_fail_over && leader().is_some_and(|id| down.contains(&NodeId(id)));
+        if is_offline || state != PartitionState::UnderReplicated {
+            *unavailable.entry((topic.to_owned(), number)).or_default() |= is_offline;
         }
     });
     under_replicated
-}
-
-/// Adds the partitions whose leader is down. Without a quorum, no other replica can take over.
-fn add_without_failover(run: &Run, unavailable: &mut UnavailablePartitions) {
-    let Some(node) = best_informed(run) else {
-        return;
-    };
-    let running_brokers: BTreeSet<NodeId> = run.brokers().map(node::Broker::id).collect();
-    for topic in node.image().topics().iter() {
-        for partition in topic.partitions() {
-            if !running_brokers.contains(&NodeId(partition.leader)) {
-                unavailable.insert((topic.name().to_owned(), partition.partition_id), true);
-            }
-        }
-    }
 }
 
 /// Finds brokers whose heartbeat interval is not below the session timeout. They lose their session between any two heartbeats, although

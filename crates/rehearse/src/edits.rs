@@ -105,22 +105,8 @@ impl PlanRunner<'_> {
             return;
         };
         let [dir, target_dir] = [source, target].map(|machine| machine.partition_dir().to_owned());
-        let files = source.disk().files_in(&dir);
-        let files = files.filter(|file| file.name != quorum_state::FILE_NAME);
-        let quorum_state_file = target
-            .disk()
-            .files_in(&target_dir)
-            .filter(|file| file.name == quorum_state::FILE_NAME);
-        let files: Vec<_> = files
-            .chain(quorum_state_file)
-            .map(|file| (path::join(&target_dir, file.name), file.content()))
-            .collect();
-        self.edit_disk(to, |disk| {
-            remove(disk, &target_dir);
-            for (file, content) in files {
-                disk.put(&file, content);
-            }
-        });
+        let source = source.disk().clone();
+        self.edit_disk(to, |disk| copy_log((&source, &dir), (disk, &target_dir)));
     }
 
     fn edit_disk(&mut self, id: NodeId, edit: impl FnOnce(&mut SimDisk)) {
@@ -129,6 +115,19 @@ impl PlanRunner<'_> {
             edit(disk);
             disk.sync_all();
         }
+    }
+}
+
+/// Replaces the metadata log in a folder with that in another. The target keeps its `quorum-state`.
+pub(crate) fn copy_log((from, source): (&SimDisk, &str), (disk, target): (&mut SimDisk, &str)) {
+    let own = disk.peek(&path::join(target, quorum_state::FILE_NAME));
+    let files = from
+        .files_in(source)
+        .filter(|file| file.name != quorum_state::FILE_NAME);
+    let files = files.map(|file| (file.name, file.content()));
+    remove(disk, target);
+    for (name, content) in files.chain(own.map(|content| (quorum_state::FILE_NAME, content))) {
+        disk.put(&path::join(target, name), content);
     }
 }
 

@@ -13,13 +13,14 @@ use super::directories::resync;
 use super::facts::{NodeFacts, Position};
 use super::finding::Finding;
 use super::partition_folders::{
-    damaged_files, damaged_replica, deleting_retention, folders_without_topic_id, renamed_folders,
-    replicas_behind, replicas_with_holes, replicas_without_segments, restored_disks,
+    damaged_files, later_retention, renamed_folders, replicas_behind, restored_disks,
+    start_findings,
 };
 use super::quorum::{Quorum, directory_id};
 use super::shared_procedures::write_meta_properties;
 use super::{addresses, connections, epoch_checkpoint};
 use crate::inventory::Inventory;
+use crate::messages::{BrokerStart, Effect, Placement};
 use crate::plan::{Plan, Step};
 use crate::plan_runner::PlanRunner;
 use crate::text::join_ids;
@@ -34,6 +35,7 @@ pub(crate) struct CrossCheck {
     /// Findings that are harmful only if a run shows their effect.
     pub(crate) warnings: Vec<Finding>,
     pub(crate) assumptions: Vec<Assumption>,
+    pub(crate) start: BrokerStart,
 }
 
 fn low_limits_assumption(plan: &Plan) -> Option<Assumption> {
@@ -79,36 +81,24 @@ impl CrossCheck {
         }));
         faults.extend(missing_roles(&quorum, inventory));
         faults.extend(quorum.world.machines().filter_map(undersized_index));
-        faults.extend(
-            quorum
-                .world
-                .machines()
-                .filter_map(super::exits::lone_truncated_topic_id),
-        );
-        faults.extend(replicas_behind(plan, inventory));
-        faults.extend(damaged_files(plan, inventory));
+        let placement = Placement::of(plan);
+        faults.extend(replicas_behind(&placement, inventory));
+        faults.extend(damaged_files(&placement, inventory));
         let mut warnings = renamed_folders(inventory);
-        warnings.extend(replicas_with_holes(inventory));
-        warnings.extend(replicas_without_segments(inventory));
-        warnings.extend(folders_without_topic_id(inventory));
+        let start = BrokerStart::of(&inventory.partitions, &placement, None);
+        for (effect, node, replicas) in start.iter() {
+            let is_fault = matches!(effect, Effect::Damaged(_) | Effect::DamagedHeader);
+            let findings = if is_fault { &mut faults } else { &mut warnings };
+            findings.extend(start_findings(effect, node, replicas, inventory));
+        }
+        warnings.extend(later_retention(plan, inventory));
         warnings.extend(connections::loopback_voters(plan, &quorum));
-        warnings.extend(deleting_retention(plan, inventory));
         warnings.extend(restored_disks(inventory));
-        for ((node, reason, is_harmless), names) in inventory.partitions.damaged_replicas() {
-            let findings = if is_harmless {
-                &mut warnings
-            } else {
-                &mut faults
-            };
-            findings.push(damaged_replica(node, reason, &names));
-        }
-        for (node, (names, header)) in inventory.partitions.damaged_headers() {
-            faults.push(damaged_replica(node, header, &names));
-        }
         CrossCheck {
             faults,
             warnings,
             assumptions,
+            start,
         }
     }
 

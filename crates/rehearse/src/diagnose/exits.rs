@@ -7,10 +7,8 @@ use disk::path;
 use engine::describe::nodes;
 use node::{DirectoryRefusal, ExitReason, NodeView, StartRefusal, Termination};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
-use raft_log::log::METADATA_LOG_DIR_NAME;
-use raft_log::partition_metadata::{self, PartitionMetadata};
 use raft_log::quorum_state::{self, QuorumStateFile, QuorumStateVersion};
-use raft_log::{Damage, FileKind, legacy};
+use raft_log::{FileKind, legacy};
 use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::raft::StoredElection;
@@ -123,28 +121,6 @@ pub(super) fn outdated_brokers(world: &World) -> Option<Finding> {
         Finding::new(Cause::UnsupportedMetadataVersion, description)
             .with_procedures([procedure.starting_on(release)]),
     )
-}
-
-/// Reports a truncated `partition.metadata` that is the only loaded file of its folder. A real broker exits on it. A simulated one goes
-/// on, because it writes that file in place, and so can leave such a folder behind.
-pub(super) fn lone_truncated_topic_id(machine: &Machine) -> Option<Finding> {
-    let (disk, dirs) = (machine.disk(), &machine.config().server().log_dirs);
-    let dirs = dirs
-        .iter()
-        .filter(|_| machine.has_role(ProcessRole::Broker));
-    let mut files = dirs.flat_map(|dir| disk.files_in(dir).map(move |file| (dir, file)));
-    let file = files.find_map(|(dir, file)| {
-        let (folder, name) = file.name.split_once('/')?;
-        let is_loaded = name == partition_metadata::FILE_NAME
-            && folder != METADATA_LOG_DIR_NAME
-            && folder.ends_with(|last: char| last.is_ascii_digit());
-        let corrupt =
-            is_loaded.then(|| PartitionMetadata::parse(name, &file.content()).err())??;
-        let is_alone = disk.files_in(&path::join(dir, folder)).count() == 1;
-        (corrupt.damage == Damage::Torn && is_alone).then(|| path::join(dir, file.name))
-    })?;
-    let fact = format!("exits on the truncated {file}: copy that file from another replica");
-    Some(Finding::for_node(Cause::BrokerExits, machine.id(), &fact))
 }
 
 /// The voters in `quorum-state`, if the machine's release refuses to start because the configured ones differ.

@@ -155,7 +155,7 @@ impl NextRestart {
         };
         let newest_release = start_releases(plans, |_| true).pop_last();
         if let Some(release) = newest_release {
-            result.warnings = super::removed_configs::warnings(newest, release);
+            result.warnings = super::removed_configs::warnings(inventory, release);
         }
         for log in inventory.logs_in_use() {
             result.faults.extend(damaged_snapshot_finding(log));

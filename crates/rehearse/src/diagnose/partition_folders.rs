@@ -12,14 +12,14 @@ use records::NodeId;
 use super::cause::Cause;
 use super::finding::{Finding, RecoveryProcedure};
 use crate::inventory::Inventory;
-use crate::messages::{Candidacy, Placement};
+use crate::messages::{BrokerStart, Candidacy, Effect, Placement, Replica, UnknownReason};
 use crate::plan::{Edit, Plan};
 use crate::text::{partition_list, truncated_list};
 
 /// Reports electable replicas that lack records. A run can miss them: which replica is elected depends on the order of fencing.
-pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+pub(super) fn replicas_behind(placement: &Placement, inventory: &Inventory) -> Vec<Finding> {
     // An empty procedure stands for electing other replicas first (`ProcedureKind::ElectLeaders`).
-    let behind = inventory.partitions.wrongly_electable(&Placement::of(plan));
+    let behind = inventory.partitions.wrongly_electable(placement);
     let findings = behind.into_iter().map(|((id, candidacy), names)| {
         let (role, condition) = match candidacy {
             Candidacy::InSync => ("in the ISR", ""),
@@ -37,9 +37,8 @@ pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding
 
 /// Reports damaged checkpoints and segments. An unreadable checkpoint takes its whole directory offline
 /// (`4.4:storage/…/CheckpointFileWithFailureHandler.java`).
-pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+pub(super) fn damaged_files(placement: &Placement, inventory: &Inventory) -> Vec<Finding> {
     let mut by_node: BTreeMap<NodeId, Vec<(&String, &Corrupt)>> = BTreeMap::new();
-    let placement = Placement::of(plan);
     for (node, file, damage) in &inventory.partitions.anomalies.damaged {
         if placement.reads(*node, file) {
             by_node.entry(*node).or_default().push((file, damage));
@@ -61,34 +60,76 @@ pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> 
     findings.chain(tail_findings).collect()
 }
 
-pub(super) fn damaged_replica(
+/// Reports one effect of a start on the replicas of `node`, unless it is routine.
+pub(super) fn start_findings<'a>(
+    effect: &Effect,
     node: NodeId,
-    reason: impl Display,
-    partitions: &[String],
-) -> Finding {
-    let names = truncated_list(partitions);
-    let fact = format!(
-        "can exit at its start, or delete messages of {names}, because {reason}: back those folders up first"
-    );
-    Finding::for_node(Cause::DamagedFile, node, &fact)
-        .with_node_and_tag(Some(node), Finding::DAMAGED_REPLICA)
-        .with_procedures([RecoveryProcedure::default()])
+    replicas: impl Iterator<Item = Replica<'a>> + Clone,
+    inventory: &Inventory,
+) -> Vec<Finding> {
+    let names = || Vec::from_iter(replicas.clone().map(Replica::name));
+    let damaged = |reason: &dyn Display| {
+        let names = truncated_list(&names());
+        let fact = format!(
+            "can exit at its start, or delete messages of {names}, because {reason}: back those folders up first"
+        );
+        Finding::for_node(Cause::DamagedFile, node, &fact)
+            .with_node_and_tag(Some(node), Finding::DAMAGED_REPLICA)
+            .with_procedures([RecoveryProcedure::default()])
+    };
+    vec![match effect {
+        Effect::Damaged(reason) => damaged(reason),
+        Effect::OutdatedLogStart => damaged(&UnknownReason::WrongLogStart),
+        Effect::DamagedHeader => {
+            let header = replicas.clone().find_map(Replica::suspect_header);
+            return Vec::from_iter(header.map(|header| damaged(header)));
+        }
+        // Dynamic settings were in force before the stop.
+        Effect::Deletes(setting) if !setting.is_dynamic => {
+            let partitions = partition_list(&names());
+            let fact = format!(
+                "deletes messages of {partitions} soon after its start, because of {setting}: raise it first, unless that is intended"
+            );
+            Finding::for_node(Cause::Configuration, node, &fact)
+                .with_node_and_tag(Some(node), Finding::DELETING_RETENTION)
+                .with_headline(format!("{setting} deletes messages after the start"))
+        }
+        Effect::FetchesAgain => {
+            let fact = format!(
+                "has no readable segment of {}: it is outside their ISRs, so a start fetches all their messages again",
+                counted(replicas.count() as u64, "partition")
+            );
+            Finding::for_node(Cause::ReplicaBehind, node, &fact)
+                .with_node_and_tag(Some(node), Finding::FETCHES_AGAIN)
+                .with_headline(format!("node {node} has lost the segments of its replicas"))
+        }
+        Effect::KeepsHole => {
+            let folders = Vec::from_iter(replicas.map(Replica::folder));
+            let names = truncated_list(&folders);
+            let fact =
+                format!("lacks older segments of {names}, which a follower does not fetch again");
+            let title =
+                format!("move {names} of node {node} away, so that it fetches all records again");
+            let edits = folders.into_iter().map(|file| Edit::Remove { node, file });
+            Finding::for_node(Cause::ReplicaBehind, node, &fact).with_edits(title, edits)
+        }
+        Effect::SetAside => return folders_without_topic_id(node, replicas, inventory),
+        Effect::Deletes(_) | Effect::LeavesIsr | Effect::CannotLead => return Vec::new(),
+    }]
 }
 
-/// Reports the retention settings of configuration files that delete messages. Dynamic ones were in force before the stop.
-pub(super) fn deleting_retention(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
-    let deleted: BTreeMap<_, _> = Placement::all_of(plan)
-        .iter()
-        .flat_map(|placement| inventory.partitions.deleted_by_static_retention(placement))
-        .collect();
-    let findings = deleted.into_iter().map(|((node, setting), names)| {
-        let partitions = partition_list(&Vec::from_iter(names));
-        let fact = format!("deletes messages of {partitions} soon after its start, because of {setting}: raise it first, unless that is intended");
-        Finding::for_node(Cause::Configuration, node, &fact)
-            .with_node_and_tag(Some(node), Finding::DELETING_RETENTION)
-            .with_headline(format!("{setting} deletes messages after the start"))
-    });
-    findings.collect()
+/// Reports the retention in the configurations that steps give to brokers.
+pub(super) fn later_retention(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for placement in Placement::after_steps(plan) {
+        let start = BrokerStart::of(&inventory.partitions, &placement, None);
+        for (effect, node, replicas) in start.iter() {
+            if matches!(effect, Effect::Deletes(_)) {
+                findings.extend(start_findings(effect, node, replicas, inventory));
+            }
+        }
+    }
+    findings
 }
 
 /// Reports brokers whose own metadata logs end too early. A missing shutdown marker alone is not reported, because a kill explains it.
@@ -121,71 +162,47 @@ pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {
     findings.collect()
 }
 
-pub(super) fn replicas_without_segments(inventory: &Inventory) -> impl Iterator<Item = Finding> {
-    let by_node = inventory.partitions.fetched_again().into_iter();
-    by_node.map(|(node, names)| {
+fn folders_without_topic_id<'a>(
+    node: NodeId,
+    replicas: impl Iterator<Item = Replica<'a>>,
+    inventory: &Inventory,
+) -> Vec<Finding> {
+    // A broker that missed the recreation of a topic has the old topic's records. Writing the new topic id would make them look current.
+    let known_topics = inventory.topics_known_to(node);
+    let (current, uncertain): (Vec<Replica<'_>>, _) =
+        replicas.partition(|replica| known_topics.contains(&replica.topic_id()));
+    let list = |replicas: &[Replica<'_>]| {
+        truncated_list(&Vec::from_iter(replicas.iter().map(|it| it.name())))
+    };
+    let finding = |replicas, doubt| {
         let fact = format!(
-            "has no readable segment of {}: it is outside their ISRs, so a start fetches all their messages again",
-            counted(names.len() as u64, "partition")
+            "has no readable partition.metadata in {}: a broker renames a folder without that file to -stray and starts it empty, and exits if the file is damaged{doubt}",
+            list(replicas)
         );
-        Finding::for_node(Cause::ReplicaBehind, node, &fact)
-            .with_node_and_tag(Some(node), Finding::FETCHES_AGAIN)
-            .with_headline(format!("node {node} has lost the segments of its replicas"))
-    })
-}
-
-pub(super) fn replicas_with_holes(inventory: &Inventory) -> Vec<Finding> {
-    let mut by_node: BTreeMap<NodeId, Vec<String>> = BTreeMap::new();
-    for (node, folder) in inventory.partitions.replicas_with_holes() {
-        by_node.entry(node).or_default().push(folder);
-    }
-    let findings = by_node.into_iter().map(|(node, folders)| {
-        let names = truncated_list(&folders);
-        let fact =
-            format!("lacks older segments of {names}, which a follower does not fetch again");
-        let title =
-            format!("move {names} of node {node} away, so that it fetches all records again");
-        let edits = folders.into_iter().map(|file| Edit::Remove { node, file });
-        Finding::for_node(Cause::ReplicaBehind, node, &fact).with_edits(title, edits)
-    });
-    findings.collect()
-}
-
-pub(super) fn folders_without_topic_id(inventory: &Inventory) -> Vec<Finding> {
-    let mut by_node: BTreeMap<(NodeId, bool), (Vec<String>, Vec<Edit>)> = BTreeMap::new();
-    let mut known_topics = BTreeMap::new();
-    for (node, folder, topic_id) in inventory.partitions.folders_without_topic_id() {
-        // A broker that missed the recreation of a topic has the old topic's records. Writing the new topic id would make them look
-        // current.
-        let is_current = known_topics
-            .entry(node)
-            .or_insert_with(|| inventory.topics_known_to(node))
-            .contains(&topic_id);
-        let (names, edits) = by_node.entry((node, !is_current)).or_default();
-        names.push(path::file_name(&folder).to_owned());
-        let content = PartitionMetadata {
-            version: 0,
-            topic_id,
-        }
-        .to_bytes();
-        edits.push(Edit::Put {
+        Finding::for_node(Cause::PartitionWithoutTopicId, node, &fact)
+    };
+    let repair = current.first().map(|_| {
+        let edits = current.iter().map(|replica| Edit::Put {
             node,
-            file: path::join(&folder, partition_metadata::FILE_NAME),
-            content,
+            file: path::join(&replica.folder(), partition_metadata::FILE_NAME),
+            content: PartitionMetadata {
+                version: 0,
+                topic_id: replica.topic_id(),
+            }
+            .to_bytes(),
         });
-    }
-    let findings = by_node.into_iter().map(|((node, is_uncertain), (names, edits))| {
-        let names = truncated_list(&names);
-        let fact = format!(
-            "has no readable partition.metadata in {names}: a broker renames a folder without that file to -stray and starts it empty, and exits if the file is damaged"
+        let title = format!(
+            "write partition.metadata of {} on node {node}",
+            list(&current)
         );
-        if is_uncertain {
-            let fact = format!("{fact}; its own metadata log lacks that topic, so the folder may be left from a deleted one");
-            return Finding::for_node(Cause::PartitionWithoutTopicId, node, &fact).with_node_and_tag(Some(node), "unknown topic");
-        }
-        let procedure = RecoveryProcedure::new(format!("write partition.metadata of {names} on node {node}"), edits);
-        let procedure = procedure.only_if("these folders are not left from deleted topics of the same names");
-        Finding::for_node(Cause::PartitionWithoutTopicId, node, &fact).with_procedures([procedure])
+        let procedure = RecoveryProcedure::new(title, edits.collect())
+            .only_if("these folders are not left from deleted topics of the same names");
+        finding(&current, "").with_procedures([procedure])
     });
-    findings.collect()
+    let doubt =
+        "; its own metadata log lacks that topic, so the folder may be left from a deleted one";
+    let doubtful = uncertain
+        .first()
+        .map(|_| finding(&uncertain, doubt).with_node_and_tag(Some(node), "unknown topic"));
+    repair.into_iter().chain(doubtful).collect()
 }

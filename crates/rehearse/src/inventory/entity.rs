@@ -3,7 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use image::parts::configs::{BROKER, TOPIC};
 use records::{NodeId, Uuid};
+
+/// The ids of the other types of `ConfigResource`.
+const CLIENT_METRICS: i8 = 16;
+const GROUP: i8 = 32;
 
 /// Identifies a piece of metadata or data that a cluster can lose. Values are omitted, because they may be secrets.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -128,11 +133,11 @@ impl Entity {
                 resource,
                 key,
             } => match (resource_type, resource.as_str()) {
-                (2, _) => format!("{key} of topic {resource}"),
-                (4, "") => format!("{key} of all brokers"),
-                (4, _) => format!("{key} of broker {resource}"),
-                (16, _) => format!("{key} of client metrics {resource}"),
-                (32, _) => format!("{key} of group {resource}"),
+                (&TOPIC, _) => format!("{key} of topic {resource}"),
+                (&BROKER, "") => format!("{key} of all brokers"),
+                (&BROKER, _) => format!("{key} of broker {resource}"),
+                (&CLIENT_METRICS, _) => format!("{key} of client metrics {resource}"),
+                (&GROUP, _) => format!("{key} of group {resource}"),
                 _ => format!("{key} of {resource}"),
             },
             Entity::Quota { entity, key } => format!("{key} of {entity}"),

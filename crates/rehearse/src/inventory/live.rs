@@ -3,7 +3,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use disk::{Disk as _, path};
+use disk::path;
 use engine::describe::counted;
 use node::{RunningState, broker_features};
 use raft_log::batch::read_batches;
@@ -176,27 +176,12 @@ pub fn catch_up(plan: &mut Plan, inventory: &Inventory) {
             .logs_in_use()
             .find(|log| log.node == node.id() && inventory.fetches_snapshot(log, ahead))
         {
-            replace_log(&mut node.disk, log, &from, ahead);
+            // The metadata on both sides of the gap is still compared, so a fork that it hides stays unknown.
+            crate::edits::copy_log((&from, &ahead.folder()), (&mut node.disk, &log.folder()));
+            copy_newer_quorum_state(&mut node.disk, log, &from, ahead);
+            node.disk.sync_all();
         }
     }
-}
-
-/// The metadata on both sides of the gap is still compared, so a fork that it hides stays unknown.
-fn replace_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
-    let is_replaced = |name: &&str| *name != quorum_state::FILE_NAME;
-    let (own_folder, folder) = (log.folder(), ahead.folder());
-    let own = disk.files_in(&own_folder).map(|file| file.name);
-    let own: Vec<_> = own.filter(is_replaced).map(str::to_owned).collect();
-    for name in own {
-        let _ = disk.remove(&path::join(&own_folder, &name));
-    }
-    let names = from.files_in(&folder).map(|file| file.name);
-    for name in names.filter(is_replaced) {
-        let bytes = from.peek(&path::join(&folder, name)).unwrap_or_default();
-        disk.put(&path::join(&own_folder, name), bytes);
-    }
-    copy_newer_quorum_state(disk, log, from, ahead);
-    disk.sync_all();
 }
 
 fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {

@@ -373,6 +373,15 @@ impl Inventory {
             .collect()
     }
 
+    /// The entities that the given metadata has.
+    pub(crate) fn present_entities(&self) -> impl Iterator<Item = &Entity> {
+        let present = self
+            .expected
+            .iter()
+            .filter(|it| it.1 != Expectation::Deleted);
+        present.map(|(entity, _)| entity)
+    }
+
     /// The brokers that are registered in the metadata.
     pub fn brokers(&self) -> Vec<NodeId> {
         registered_brokers(&self.expected).into_iter().collect()

@@ -6,35 +6,40 @@ use disk::path;
 use raft_log::partition_metadata;
 use records::Uuid;
 use world::is_metadata_log;
-use world::unloaded_copies::{copy_of, is_in_nested_log_dir};
+use world::unloaded_copies::copy_of;
 
 use crate::plan::PlannedNode;
 
 /// The unloaded copies on the simulated disk, in the log directories `dirs` and outside them.
 pub(super) fn on_disk(node: &PlannedNode, dirs: &[String]) -> Vec<String> {
-    let mut copies = Vec::new();
-    for dir in dirs {
-        for file in node.disk.files_in(dir) {
-            if let Some(copy) = copy_of(file.name)
-                && !is_in_nested_log_dir(dir, &path::join(dir, file.name), dirs)
-            {
-                copies.push(path::join(dir, copy));
-            } else if let Some((folder, partition_metadata::FILE_NAME)) = file.name.split_once('/')
-                && !is_metadata_log(folder)
-                && node.topic_id_in(&path::join(dir, folder)) == Some(Uuid::METADATA_TOPIC_ID)
-            {
-                copies.push(path::join(dir, folder));
-            }
-        }
-    }
-    // A folder with only some partition folders, such as `data.old/orders-0`, is read but is no log directory.
-    let prefixes: Vec<String> = dirs.iter().map(|dir| path::join(dir, "")).collect();
-    let outside = node.disk.files_in("").filter(|file| {
-        path::file_name(file.name) == partition_metadata::FILE_NAME
-            && !prefixes.iter().any(|dir| file.name.starts_with(dir))
+    let prefixes: Vec<String> = dirs
+        .iter()
+        .map(|dir| path::join(&path::normalize(dir), ""))
+        .collect();
+    let copies = node.disk.files_in("").filter_map(|file| {
+        let (folder, is_topic_id) = (
+            path::parent(file.name),
+            path::file_name(file.name) == partition_metadata::FILE_NAME,
+        );
+        // A log directory inside another one is read on its own.
+        let inside = dirs
+            .iter()
+            .zip(&prefixes)
+            .filter_map(|(dir, prefix)| Some((dir, file.name.strip_prefix(prefix)?)));
+        let Some((dir, name)) = inside.min_by_key(|(_, name)| name.len()) else {
+            // A folder with only some partition folders, such as `data.old/orders-0`, is read but is no log directory.
+            return is_topic_id.then(|| path::parent(folder).to_owned());
+        };
+        let is_renamed_log = || {
+            is_topic_id
+                && name.matches('/').count() == 1
+                && !is_metadata_log(name)
+                && node.topic_id_in(folder) == Some(Uuid::METADATA_TOPIC_ID)
+        };
+        let copy = copy_of(name).or_else(|| is_renamed_log().then(|| path::parent(name)))?;
+        Some(path::join(dir, copy))
     });
-    copies.extend(outside.map(|file| path::parent(path::parent(file.name)).to_owned()));
-    copies
+    copies.collect()
 }
 
 /// The `copies` that may hold metadata. The others are of topic partitions, which `messages` reports.

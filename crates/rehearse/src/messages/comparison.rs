@@ -4,7 +4,6 @@
 //! contain its log. It is lost if the leader lacks a range of its offsets, or if every replica is gone.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
 
 use records::NodeId;
 
@@ -12,7 +11,9 @@ use super::log::{EMPTY, Log};
 use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::partitions::Partitions;
 use super::placement::Placement;
-use super::{Candidacy, MessageLoss, Messages, UnknownReason, UnknownReplica, UnreadFolder};
+use super::{
+    Candidacy, Elsewhere, MessageLoss, Messages, UnknownReason, UnknownReplica, UnreadFolder,
+};
 
 /// The state of one partition at the end of a phase, for comparing its leader's log with the replicas that were on disk before the run.
 pub(super) struct Comparison<'a> {
@@ -92,8 +93,8 @@ impl Comparison<'_> {
         let strays = partition
             .strays
             .iter()
-            .filter(|(_, log)| self.containment(log) != Ok(Containment::Contained));
-        unknown.extend(strays.map(|(node, _)| (*node, UnknownReason::StrayFolder)));
+            .filter(|stray| self.containment(&stray.log) != Ok(Containment::Contained));
+        unknown.extend(strays.map(|stray| (stray.node, UnknownReason::StrayFolder)));
         let marker_dependent = self.replicas_needing_clean_shutdown();
         for id in &marker_dependent {
             unknown.insert((*id, UnknownReason::ShutdownMarkerNotGiven));
@@ -218,8 +219,8 @@ impl Comparison<'_> {
             .leader
             .is_some_and(|leader| partition.has_uncommitted_tail(replica, partition.log(leader)))
         {
-            // Only its missing segment suggests a record, and the in-sync leader shows that there was none.
-            if partition.fetches_everything(replica) && replica.log.max_known_offset() == 1 {
+            // The in-sync leader shows that the missing segment had no record.
+            if partition.fetches_everything(replica) && replica.log.only_assumes_a_record() {
                 return Ok(Containment::Contained);
             }
             Err(UnknownReason::UncommittedRecords)
@@ -337,10 +338,11 @@ impl Comparison<'_> {
         let partition = self.partition;
         let has_absent_holder = self.is_led_past_absent_replicas();
         if has_absent_holder || self.is_only_on_displaced_brokers() {
-            return vec![MessageLoss {
-                has_absent_holder,
-                ..loss(partition, Vec::new(), None, false)
-            }];
+            let mut loss = MessageLoss::new(partition, Vec::new(), None, false);
+            loss.elsewhere = has_absent_holder
+                .then_some(Elsewhere::AbsentBroker)
+                .or(loss.elsewhere);
+            return vec![loss];
         }
         // If all replicas have the same log, it does not matter who will lead.
         let mut logs = self.logs.iter().map(|(_, origin)| *origin);
@@ -364,7 +366,7 @@ impl Comparison<'_> {
             && self.are_all_empty()
             && (partition.on_disk.is_empty() || partition.on_disk.iter().any(is_outdated))
         {
-            result.push(loss(partition, Vec::new(), None, true));
+            result.push(MessageLoss::new(partition, Vec::new(), None, true));
         }
         if result.is_empty() && self.has_stray_in_isr {
             result = losses(partition, &EMPTY);
@@ -384,25 +386,6 @@ impl Comparison<'_> {
 /// Whether some replica in the input still has the lost records.
 fn has_copy(loss: &MessageLoss) -> bool {
     !loss.held_by.is_empty()
-}
-
-fn loss(
-    partition: &Partition,
-    mut held_by: Vec<NodeId>,
-    offsets: Option<Range<i64>>,
-    certain: bool,
-) -> MessageLoss {
-    held_by.sort_unstable();
-    held_by.dedup();
-    MessageLoss {
-        partition: partition.name(),
-        held_by,
-        first_offset: offsets.as_ref().map(|offsets| offsets.start),
-        last_offset: offsets.map(|offsets| offsets.end - 1),
-        certain,
-        has_unloaded_copy: !partition.unloaded.is_empty(),
-        has_absent_holder: false,
-    }
 }
 
 fn losses_in_holes(partition: &Partition, log: &Log) -> Vec<MessageLoss> {
@@ -450,7 +433,7 @@ fn losses(partition: &Partition, leader: &Log) -> Vec<MessageLoss> {
             .filter(|replica| replica.log.holds(&offsets))
             .map(|replica| replica.node)
             .collect();
-        let new = loss(partition, held_by, Some(offsets.clone()), certain);
+        let new = MessageLoss::new(partition, held_by, Some(offsets.clone()), certain);
         match losses.last_mut() {
             Some(last)
                 if (last.last_offset, &last.held_by, last.certain)

@@ -6,14 +6,14 @@ use disk::{Disk, EntryKind, path};
 use raft_log::offset_checkpoint::{
     self, CLEAN_SHUTDOWN_FILE, CLEANER_OFFSETS, HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS,
 };
-use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
+use raft_log::{Corrupt, SegmentOffsets, leader_epochs, partition_metadata};
 use records::{NodeId, Uuid};
 use world::unloaded_copies::is_renamed_by_kafka;
 
 use super::batch_headers::SuspectHeader;
 use super::copies::CopySummaries;
-use super::log::{Log, UNKNOWN};
-use super::partition::{Folder, Partition, ReplicaFiles};
+use super::log::{END_WITHOUT_SEGMENT, Log, UNKNOWN};
+use super::partition::{Folder, Partition, ReplicaFiles, Stray};
 use super::placement::has_tiered_storage;
 use super::{UnknownReason, UnreadFolder};
 use crate::plan::PlannedNode;
@@ -27,6 +27,8 @@ pub(crate) struct FileAnomalies {
     pub(crate) invalid_tails: Vec<(NodeId, String, u64)>,
     /// The renamed folders of assigned replicas: node, current path, and original path.
     pub(crate) renamed: Vec<(NodeId, String, String)>,
+    /// The node and the path of each folder whose `partition.metadata` cannot be parsed.
+    pub(super) damaged_topic_ids: Vec<(NodeId, String)>,
 }
 
 struct DirectoryReader<'a> {
@@ -74,6 +76,14 @@ pub(super) fn read_directory(
     }
     for folder in &folders {
         let topic_id = directory.topic_id(folder);
+        if topic_id.is_none()
+            && directory.has_file(&path::join(folder, partition_metadata::FILE_NAME))
+        {
+            directory
+                .anomalies
+                .damaged_topic_ids
+                .push((id, path::join(dir, folder)));
+        }
         if let Some(partition) = partitions.get_mut(folder) {
             match topic_id {
                 None => directory.add_replica(partition, folder, Folder::WithoutTopicId),
@@ -170,13 +180,13 @@ impl DirectoryReader<'_> {
                 self.anomalies.renamed.push((id, from, to));
                 self.add_replica(partition, folder, Folder::Renamed);
             } else {
-                self.add_stray(partition, folder);
+                self.add_stray(partition, folder, None);
             }
         }
     }
 
     /// Adds a folder that no broker loads, and whose damage is therefore not reported.
-    fn add_stray(&self, partition: &mut Partition, folder: &str) {
+    fn add_stray(&self, partition: &mut Partition, folder: &str, copy: Option<String>) {
         let file = path::join(&path::join(self.dir, folder), leader_epochs::FILE_NAME);
         let bytes = self.node.disk.peek(&file);
         let epochs = bytes.and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
@@ -185,8 +195,8 @@ impl DirectoryReader<'_> {
             let damage = UnknownReason::Unread(UnreadFolder::WrongHeader);
             is_whole.then_some(segments).ok_or(damage)
         });
-        let log = Log::new(epochs, segments, 0, 0);
-        partition.strays.push((self.node.id(), log));
+        let (node, log) = (self.node.id(), Log::new(epochs, segments, 0, 0));
+        partition.strays.push(Stray { node, log, copy });
         self.add_unloaded_copies(partition, folder);
     }
 
@@ -203,7 +213,7 @@ impl DirectoryReader<'_> {
             // The name identifies no partition, so the copy could be of any partition of the topic.
             for partition in partitions.values_mut() {
                 if partition.record.topic_id == topic_id {
-                    partition.strays.push((id, UNKNOWN.clone()));
+                    partition.strays.push(self.unread_stray(None));
                 }
             }
             return;
@@ -214,17 +224,20 @@ impl DirectoryReader<'_> {
             self.add_replica(partition, folder, Folder::Renamed);
             self.add_unloaded_copies(partition, folder);
         } else {
-            partition.unloaded.push((id, path::join(self.dir, folder)));
-            self.add_stray(partition, folder);
+            self.add_stray(partition, folder, Some(path::join(self.dir, folder)));
         }
     }
 
     fn add_unloaded_copies(&self, partition: &mut Partition, folder: &str) {
         let (id, folder) = (self.node.id(), path::join(self.dir, folder));
         if let Some(copy) = self.copies.unloaded_in(id, &folder) {
-            partition.unloaded.push((id, copy.clone()));
-            partition.strays.push((id, UNKNOWN.clone()));
+            partition.strays.push(self.unread_stray(Some(copy.clone())));
         }
+    }
+
+    fn unread_stray(&self, copy: Option<String>) -> Stray {
+        let (node, log) = (self.node.id(), UNKNOWN.clone());
+        Stray { node, log, copy }
     }
 
     fn segments(&self, folder: &str) -> Result<SegmentOffsets, UnknownReason> {
@@ -277,8 +290,7 @@ impl DirectoryReader<'_> {
             && (folder == Folder::Gone || folder == Folder::WithoutTopicId && has_other_segments)
         {
             let mut empty = SegmentOffsets::default();
-            // Even an empty partition has a segment, so mark a folder without one as possibly having lost its first record.
-            empty.torn_end = (folder != Folder::Gone).then_some(1);
+            empty.torn_end = (folder != Folder::Gone).then_some(END_WITHOUT_SEGMENT);
             segments = Ok(empty);
         }
         segments

@@ -46,6 +46,13 @@ pub(crate) fn meta_properties_of(disk: &SimDisk, dir: &str) -> Option<MetaProper
     MetaProperties::parse(&file, &disk.peek(&file)?).ok()
 }
 
+/// The ids of the node's log directories; `None` if one is unknown.
+pub(super) fn directory_ids(node: &PlannedNode) -> Option<BTreeSet<Uuid>> {
+    let dirs = node.server().log_dirs.iter();
+    dirs.map(|dir| crate::inventory::directory_id_in(&node.disk, dir))
+        .collect()
+}
+
 /// The node id in the first readable `meta.properties`, if it differs from the configured id.
 pub(crate) fn mismatched_disk_owner(node: &PlannedNode) -> Option<NodeId> {
     let mut dirs = node.server().log_dirs.iter();

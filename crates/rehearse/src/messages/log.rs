@@ -8,6 +8,9 @@ use raft_log::leader_epochs::EpochEntry;
 use super::batch_headers::Sign;
 use super::{UnknownReason, UnreadFolder};
 
+/// Even an empty partition has a segment, so a folder without one may have lost its first record.
+pub(super) const END_WITHOUT_SEGMENT: i64 = 1;
+
 /// A replica's log, as derived from its checkpoint files and the batch headers at the ends of its segments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Log {
@@ -202,6 +205,11 @@ impl Log {
     /// Whether no segment has a readable record, although the files do not show an empty partition: even that has a segment.
     pub(super) fn lacks_segments(&self) -> bool {
         self.segments == Some(0..0) && self.torn_end.is_some() && !self.is_live_copy
+    }
+
+    /// Whether the absence of any segment is the only sign of a record.
+    pub(super) fn only_assumes_a_record(&self) -> bool {
+        self.lacks_segments() && self.max_known_offset() == END_WITHOUT_SEGMENT
     }
 
     pub(super) fn is_empty(&self) -> bool {

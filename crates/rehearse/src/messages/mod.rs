@@ -1,10 +1,12 @@
 //! Tracks whether topic messages survive a run. No message is read, produced or consumed: each replica is modelled by a log summary.
 //!
 //! Reading order: `log` (the summary, and log truncation), `batch_headers`, `partition`, `directory`, `shutdown` and `partitions` (the input replicas),
-//! `placement` (each broker's directories), `log_configs` (retention), `replication` (followers take their leader's log), `comparison` (kept or lost),
+//! `placement` (each broker's directories), `log_configs` (retention), `broker_start` (what a start does to each replica),
+//! `replication` (followers take their leader's log), `comparison` (kept or lost),
 //! `unknown` (why neither is proven), [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
 
 mod batch_headers;
+mod broker_start;
 mod comparison;
 mod copies;
 mod directory;
@@ -23,10 +25,12 @@ mod unknown;
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::ops::Range;
 
 use engine::describe::nodes;
 use records::NodeId;
 
+pub(crate) use self::broker_start::{BrokerStart, Effect, Replica};
 pub(crate) use self::copies::CopySummaries;
 pub use self::copies::Segments;
 pub(crate) use self::disks::{has_new_disks, meta_properties_of, mismatched_disk_owner};
@@ -87,12 +91,17 @@ pub struct MessageLoss {
     /// `true` if a run lost committed records: those below a checkpointed high watermark. `false` if the records may be uncommitted, or if
     /// only a different election result would lose them.
     pub certain: bool,
-    /// Whether a copy that was not read may hold the records.
     #[serde(skip)]
-    pub(crate) has_unloaded_copy: bool,
-    /// Whether the records are on an in-sync replica that is not in the input.
-    #[serde(skip)]
-    pub(crate) has_absent_holder: bool,
+    pub(crate) elsewhere: Option<Elsewhere>,
+}
+
+/// Where lost records may be, other than in the given replicas.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Elsewhere {
+    /// A copy that was not read.
+    UnloadedCopy,
+    /// An in-sync replica that is not in the input.
+    AbsentBroker,
 }
 
 impl Messages {
@@ -128,6 +137,32 @@ impl Messages {
 }
 
 impl MessageLoss {
+    fn new(
+        partition: &partition::Partition,
+        mut held_by: Vec<NodeId>,
+        offsets: Option<Range<i64>>,
+        certain: bool,
+    ) -> Self {
+        held_by.sort_unstable();
+        held_by.dedup();
+        MessageLoss {
+            partition: partition.name(),
+            held_by,
+            first_offset: offsets.as_ref().map(|offsets| offsets.start),
+            last_offset: offsets.map(|offsets| offsets.end - 1),
+            certain,
+            elsewhere: partition
+                .unloaded_copies()
+                .next()
+                .map(|_| Elsewhere::UnloadedCopy),
+        }
+    }
+
+    /// Whether the records are on no given replica, but may be in a copy that Kafka does not load.
+    pub(crate) fn may_be_in_unloaded_copy(&self) -> bool {
+        self.held_by.is_empty() && self.elsewhere == Some(Elsewhere::UnloadedCopy)
+    }
+
     /// Joins the ranges that overlap, as those of runs with different leaders do, and removes the possible losses that are certain.
     pub(crate) fn dedup(losses: &mut BTreeSet<MessageLoss>) {
         let mut joined: Vec<MessageLoss> = Vec::new();
@@ -177,13 +212,13 @@ impl fmt::Display for MessageLoss {
             Some((first, last)) => write!(f, " offsets {first} to {last}")?,
             None => {}
         }
-        match self.held_by.as_slice() {
-            [] if self.has_absent_holder => f.write_str(" (on a broker that is not given)"),
-            [] if self.has_unloaded_copy => {
+        match (self.held_by.as_slice(), self.elsewhere) {
+            ([], Some(Elsewhere::AbsentBroker)) => f.write_str(" (on a broker that is not given)"),
+            ([], Some(Elsewhere::UnloadedCopy)) => {
                 f.write_str(" (perhaps in a copy that Kafka does not load)")
             }
-            [] => f.write_str(" (on no given replica)"),
-            ids => write!(f, " (in the given files of {})", nodes(ids)),
+            ([], None) => f.write_str(" (on no given replica)"),
+            (ids, _) => write!(f, " (in the given files of {})", nodes(ids)),
         }
     }
 }

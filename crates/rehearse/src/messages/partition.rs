@@ -18,10 +18,16 @@ pub(super) struct Partition {
     pub(super) is_compacted: bool,
     pub(super) is_tiered: bool,
     pub(super) on_disk: Vec<ReplicaFiles>,
-    /// The node and the log of each `-stray` folder of the partition, and of each copy that an operator has left in a log directory.
-    pub(super) strays: Vec<(NodeId, Log)>,
-    /// The node and the path of each copy of its folder, and of a renamed segment or nested copy in each folder that has any.
-    pub(super) unloaded: Vec<(NodeId, String)>,
+    pub(super) strays: Vec<Stray>,
+}
+
+/// Files of a partition that no broker loads: a `-stray` folder, or a copy that an operator has left in a log directory.
+#[derive(Clone, Debug)]
+pub(super) struct Stray {
+    pub(super) node: NodeId,
+    pub(super) log: Log,
+    /// The path of a copied folder, a renamed segment or a nested copy. An operator can give those their names back.
+    pub(super) copy: Option<String>,
 }
 
 /// A replica in one log directory: its folder, or only its checkpointed high watermark if the folder is gone.
@@ -322,6 +328,20 @@ impl Partition {
             replica.node.0 == self.record.leader && replica.folder == Folder::Present
         })?;
         lacks_epoch(&leader.log).then_some(leader.node)
+    }
+
+    /// The node and the path of each copy that an operator has left.
+    pub(super) fn unloaded_copies(&self) -> impl Iterator<Item = (NodeId, String)> {
+        self.strays
+            .iter()
+            .filter_map(|it| Some((it.node, it.copy.clone()?)))
+    }
+
+    pub(super) fn files(&self, origin: Origin) -> Option<&ReplicaFiles> {
+        match origin {
+            Origin::OnDisk(index) => Some(&self.on_disk[index]),
+            Origin::Empty | Origin::Unknown => None,
+        }
     }
 
     pub(super) fn log(&self, origin: Origin) -> &Log {

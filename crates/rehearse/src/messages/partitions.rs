@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use disk::path;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
 use super::copies::CopySummaries;
 use super::directory::{FileAnomalies, read_directory};
-use super::disks::{displaced_brokers, has_new_disks, mismatched_disk_owner};
+use super::disks::{directory_ids, displaced_brokers, has_new_disks, mismatched_disk_owner};
 use super::log_configs::{Downtime, LogConfigs};
 use super::partition::{Agreement, Folder, Origin, Partition, ReplicaFiles};
 use super::placement::Placement;
@@ -69,6 +70,8 @@ pub(crate) struct Partitions {
     pub(super) configs: LogConfigs,
     pub(super) downtime: Downtime,
     shutdowns: BTreeMap<NodeId, Shutdown>,
+    /// The ids of the log directories of each node. A node is left out if one of its ids is unknown.
+    pub(super) directory_ids: BTreeMap<NodeId, BTreeSet<Uuid>>,
     /// The nodes that were not running when they were copied, as their shutdown markers or their archives show.
     stopped: BTreeSet<NodeId>,
     /// The node and name of each folder whose partition is unknown to the metadata, and was not deleted either.
@@ -98,7 +101,6 @@ impl Partitions {
                 record,
                 on_disk: Vec::new(),
                 strays: Vec::new(),
-                unloaded: Vec::new(),
             };
             by_name.insert(partition.name(), partition);
         }
@@ -150,6 +152,10 @@ impl Partitions {
                 .collect(),
             with_outdated_log: outdated_logs.map(|(id, _)| id).collect(),
             shutdowns,
+            directory_ids: dirs
+                .iter()
+                .filter_map(|(node, _)| Some((node.id(), directory_ids(node)?)))
+                .collect(),
             all: by_name.into_values().collect(),
             anomalies,
             misplaced_disks: misplaced,
@@ -255,15 +261,26 @@ impl Partitions {
             .unwrap_or(Shutdown::Unclean)
     }
 
-    /// Assumes a clean shutdown, and writes its marker, for each broker in an ELR that has neither a marker nor lock files.
-    /// If the survival of a partition's records depends on this assumption, it is reported as unknown.
-    pub(crate) fn assume_clean_shutdowns(&self, plan: &mut Plan) {
+    /// Adds the files that the copies omit, and on which the start of a simulated broker depends.
+    pub(crate) fn complete_disks(&self, plan: &mut Plan) {
         for node in &mut plan.nodes {
             let id = node.id();
+            // If the survival of a partition's records depends on this assumption, it is reported as unknown.
             if let Shutdown::Unknown(epoch) = self.shutdown(id)
                 && self.all.iter().any(|partition| partition.is_in_elr(id))
             {
                 node.mark_clean_shutdown(epoch);
+            }
+            // A simulated broker takes a folder with only a damaged topic id for its own unfinished one. A real one has a segment.
+            let damaged = self.anomalies.damaged_topic_ids.iter();
+            for (_, folder) in damaged.filter(|(owner, _)| *owner == id) {
+                if !world::is_metadata_log(path::file_name(folder))
+                    && node.disk.files_in(folder).count() == 1
+                {
+                    node.disk
+                        .put(&path::join(folder, &format!("{:020}.log", 0)), Bytes::new());
+                    node.disk.sync_all();
+                }
             }
         }
     }

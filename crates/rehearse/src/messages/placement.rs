@@ -59,10 +59,9 @@ impl Placement {
         placement
     }
 
-    /// The first placement, and the one after each configuration that a step gives to a broker.
-    pub(crate) fn all_of(plan: &Plan) -> Vec<Self> {
-        let mut placement = Placement::of(plan);
-        let mut all = vec![placement.clone()];
+    /// The placement after each configuration that a step gives to a broker.
+    pub(crate) fn after_steps(plan: &Plan) -> Vec<Self> {
+        let (mut placement, mut all) = (Placement::of(plan), Vec::new());
         for config in plan.all_configs().skip(plan.nodes.len()) {
             let server = config.server();
             if server.has_role(ProcessRole::Broker) {

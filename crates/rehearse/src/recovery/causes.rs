@@ -8,7 +8,7 @@ use records::{NodeId, Uuid};
 use super::search::{findings_of, is_healthy};
 use crate::diagnose::{self, Cause, Finding, RecoveryProcedure, Trial};
 use crate::messages::{
-    MessageLoss, Placement, UNCLEAN_ELECTION, has_new_disks, meta_properties_of,
+    Elsewhere, MessageLoss, Placement, UNCLEAN_ELECTION, has_new_disks, meta_properties_of,
     mismatched_disk_owner,
 };
 use crate::text::{partition_list, truncated_list};
@@ -207,7 +207,9 @@ fn lost_messages(inputs: &Inputs, baseline: &Trial, known: &[Finding]) -> Vec<Fi
     };
     let mut findings = Vec::new();
     let unclean = partitions.with_unclean_election(&Placement::of(&inputs.plans[0]));
-    let is_held = |loss: &MessageLoss| !loss.held_by.is_empty() || loss.has_absent_holder;
+    let is_held = |loss: &MessageLoss| {
+        !loss.held_by.is_empty() || loss.elsewhere == Some(Elsewhere::AbsentBroker)
+    };
     if let Some(names) = names(&|loss| is_held(loss) && unclean.contains(&loss.partition)) {
         let description = format!(
             "{UNCLEAN_ELECTION}=true lets a replica that lacks records lead {}: take that setting back before the start",
@@ -236,7 +238,7 @@ fn lost_messages(inputs: &Inputs, baseline: &Trial, known: &[Finding]) -> Vec<Fi
                 .with_procedures([RecoveryProcedure::default()]),
         );
     }
-    if let Some(names) = names(&|loss| loss.held_by.is_empty() && loss.has_unloaded_copy) {
+    if let Some(names) = names(&MessageLoss::may_be_in_unloaded_copy) {
         let (ids, paths): (BTreeSet<NodeId>, Vec<String>) =
             partitions.unloaded_copies(&names).into_iter().unzip();
         let description = format!(
@@ -247,7 +249,7 @@ fn lost_messages(inputs: &Inputs, baseline: &Trial, known: &[Finding]) -> Vec<Fi
         );
         findings.push(Finding::new(Cause::DamagedFile, description));
     }
-    if let Some(names) = names(&|loss| !is_held(loss) && !loss.has_unloaded_copy) {
+    if let Some(names) = names(&|loss| loss.held_by.is_empty() && loss.elsewhere.is_none()) {
         let description = format!(
             "records of {} are on no replica: folders or segments are missing, truncated, or of another topic",
             partition_list(&names)

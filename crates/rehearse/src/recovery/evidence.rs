@@ -132,7 +132,7 @@ pub(super) fn precondition(
         )
     });
     let mut losses = verified.trial.messages.losses.iter();
-    let has_copy = losses.any(|loss| loss.held_by.is_empty() && loss.has_unloaded_copy);
+    let has_copy = losses.any(crate::MessageLoss::may_be_in_unloaded_copy);
     let copies = has_copy
         .then(|| "the files that Kafka does not load cannot restore the lost messages".to_owned());
     let all = verified

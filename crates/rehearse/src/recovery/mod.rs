@@ -32,6 +32,7 @@ use self::search::{Search, VerifiedProcedure, is_healthy};
 pub use self::step::{BackupScope, Condition, ProcedureStep};
 use crate::config_override::{self, Overrides};
 use crate::diagnose::{Cause, Finding, NodeFacts, Position, ProcedureKind, Trial, majority_end};
+use crate::messages::BrokerStart;
 use crate::verdict::{
     Answer, Claim, Inputs, LostRange, MetadataState, ProblemKind, Status, Verdict, message_losses,
 };
@@ -297,7 +298,8 @@ impl Procedure {
         let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
         // The procedure starts the brokers, so it answers for what their retention deletes.
         let partitions = &inputs.inventory.partitions;
-        let expiring = partitions.losses_to_retention(&schedule.placement);
+        let start = BrokerStart::of(partitions, &schedule.placement, None);
+        let expiring = start.deleted(|retention| !retention.is_dynamic);
         let only_if = evidence::precondition(candidate, search.baseline, !expiring.is_empty());
         let mut trial = trial.clone();
         trial.messages.losses.extend(expiring);

@@ -1,15 +1,14 @@
 //! The partitions and brokers that can stay down after a start.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use config::ProcessRole;
-use records::{NodeId, Uuid};
+use records::NodeId;
 use serde::Serialize;
 
 use super::problem::{Problem, ProblemKind};
 use crate::diagnose::{Assumption, Cause};
-use crate::inventory::directory_id_in;
-use crate::messages::Partitions;
+use crate::messages::BrokerStart;
 use crate::{Plan, RunResults, serial};
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -28,7 +27,7 @@ impl AfterStart {
         plan: &Plan,
         results: &RunResults,
         problems: &[Problem],
-        partitions: &Partitions,
+        start: &BrokerStart,
     ) -> Self {
         let (mut offline, mut down) = (BTreeSet::new(), BTreeSet::new());
         for phase in results.last_phases() {
@@ -37,16 +36,9 @@ impl AfterStart {
         }
         let brokers_down = Vec::from_iter(down);
         if plan.steps.is_empty() {
-            let directories = directory_ids(plan);
-            offline.extend(
-                partitions.offline_after_a_race(&brokers_down, |id, directory| {
-                    directories
-                        .get(&id)
-                        .is_some_and(|own| !own.contains(&directory))
-                }),
-            );
+            offline.extend(start.may_stay_offline(&brokers_down));
         }
-        let mut uncertain = partitions.nodes_with_damaged_files();
+        let mut uncertain = start.uncertain_brokers();
         // The simulation takes a wrong port for a forwarded one, and then brokers reach a voter that real ones may not. Nor does it
         // bind the ports of brokers or connect them to each other, so only a finding shows such a mistake.
         if problems.iter().any(|problem| match &problem.kind {
@@ -68,14 +60,4 @@ impl AfterStart {
             brokers_down,
         }
     }
-}
-
-/// The ids of the log directories of each node. A node is left out if one of its ids is unknown.
-fn directory_ids(plan: &Plan) -> BTreeMap<NodeId, BTreeSet<Uuid>> {
-    let nodes = plan.nodes.iter().filter_map(|node| {
-        let id = |dir: &String| directory_id_in(&node.disk, dir);
-        let ids: Option<_> = node.server().log_dirs.iter().map(id).collect();
-        Some((node.id(), ids?))
-    });
-    nodes.collect()
 }

@@ -131,7 +131,7 @@ impl Inputs {
                 voters.any(|id| planned_nodes().all(|node| node.id() != id));
         }
         for plan in &mut plans {
-            inventory.partitions.assume_clean_shutdowns(plan);
+            inventory.partitions.complete_disks(plan);
         }
         inventory.stopped = copies.stopped;
         // Findings are about the files as they were copied. Only the runs begin with logs that have caught up.

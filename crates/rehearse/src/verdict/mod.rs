@@ -125,12 +125,7 @@ impl<'a> Verdict<'a> {
             verdict.add(detection::majority_behind(inputs, results).map(Problem::from));
         }
         verdict.add((results.count() == 0).then_some(ProblemKind::Interrupted.into()));
-        verdict.after_start = AfterStart::of(
-            plan,
-            results,
-            &verdict.problems,
-            &inputs.inventory.partitions,
-        );
+        verdict.after_start = AfterStart::of(plan, results, &verdict.problems, &inputs.check.start);
         verdict
     }
 

@@ -10,7 +10,7 @@ use records::NodeId;
 use super::inputs::Inputs;
 use crate::config_override;
 use crate::inventory::{LogStatus, Obligation, ObligationScope, Uncertainty};
-use crate::messages::Placement;
+use crate::messages::{BrokerStart, Placement};
 use crate::text::partition_list;
 use crate::{Messages, RunResults, Step, UnknownReason, entity_list, join_ids};
 
@@ -193,11 +193,12 @@ fn add_messages(
         let description = "messages that are on no given disk: without a shutdown marker, a broker's disk may be a backup, or lack its last writes";
         add("no-clean-shutdown", description.to_owned(), Some(id));
     }
-    let deleted = |start_ms| {
-        let by_broker = partitions.deleted_by_retention(&Placement::of(plan), start_ms);
-        by_broker.into_values().flatten().collect::<BTreeSet<_>>()
+    let deleted = |start: &BrokerStart| {
+        let losses = start.deleted(|_| true).into_iter();
+        losses.map(|loss| loss.partition).collect::<BTreeSet<_>>()
     };
-    let later = Vec::from_iter(&deleted(Some(plan.clock_ms)) - &deleted(None));
+    let today = BrokerStart::of(partitions, &Placement::of(plan), Some(plan.clock_ms));
+    let later = Vec::from_iter(&deleted(&today) - &deleted(&inputs.check.start));
     if !later.is_empty() && !inputs.is_live {
         let description = format!(
             "a start today instead of after the last record, at which retention deletes messages of {} (see --now)",
