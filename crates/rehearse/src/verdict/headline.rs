@@ -161,7 +161,7 @@ impl Problem {
                 brokers::named_brokers(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())
             ),
             Kind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
-            Kind::Stranded(partitions) => format!("{}{in_runs}", partitions.headline()),
+            Kind::Stranded(partitions) => partitions.headline(),
             Kind::Partitions(unavailable) => unavailable.headline(step),
             Kind::OldBrokers { .. } => format!("step {step} needs upgraded brokers"),
             Kind::Outage(_) | Kind::Downtime => {

@@ -158,12 +158,6 @@ fn a_running_node_that_could_not_start_again_is_reported_and_no_start_is_blamed(
     let diagnosis = super::Incident::new("seed-001").json("diagnose --on 3.9.2 --live-copies");
     assert_eq!(diagnosis["now"]["left_out"], json!([1]));
     assert!(!kinds(&diagnosis).contains(&"harmful-start"), "{diagnosis}");
-    // The wording is the subject: the node has not exited yet.
-    assert!(
-        diagnosis["findings"]
-            .to_string()
-            .contains("at its next start")
-    );
 }
 
 #[test]
@@ -214,4 +208,15 @@ fn a_running_voter_without_its_metadata_log_is_a_warning() {
     let diagnosis = diagnose_running_after("rm -r __cluster_metadata-0");
     assert_eq!(diagnosis["verdict"]["status"], "warning");
     assert_eq!(super::causes(&diagnosis), ["empty-log"]);
+}
+
+/// The wording is the subject: the node has not exited yet.
+#[test]
+fn the_exit_of_a_running_node_is_told_as_one_of_its_next_start() {
+    let diagnosis = diagnose_running_after("sed -i /^cluster.id/d meta.properties");
+    let findings = diagnosis["findings"].to_string();
+    assert!(
+        findings.contains("node 2 is running, but at its next start it exits"),
+        "{findings}"
+    );
 }

@@ -17,7 +17,7 @@ fn cluster(commands: &str) -> Workdir {
          admin create-topic orders on 11\nrun until stable\n{commands}\n"
     );
     dir.write("a.scenario", scenario);
-    dir.run_ok("run a.scenario --keep kept");
+    dir.run_ok("run a.scenario --keep kept --accept all");
     dir
 }
 
