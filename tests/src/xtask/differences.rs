@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use campaign::{Campaign, Seeds};
 use engine::playback::{Options, attempt};
+use invariants::outputs::{Output, Outputs};
 use kraftsim::Jars;
 use releases::Release;
 use simulator::explore::{BugOverrides, Exploration, Profile};
@@ -49,7 +50,13 @@ pub(super) fn run(args: &Args) -> TaskResult {
     let (mut different, mut responses) = (0, 0);
     for (name, scenario) in &scenarios {
         let [ours, theirs] = [model, jars.release()].map(|release| outputs(scenario, release));
-        let (ours, theirs) = ours.zip(theirs).ok_or(format!("{name} cannot run"))?;
+        let (ours, mut theirs) = ours.zip(theirs).ok_or(format!("{name} cannot run"))?;
+        for (model, jars) in ours.responses.iter().zip(&mut theirs.responses) {
+            if is_deletion_at_a_standby(model, jars) {
+                println!("{name}: standby-refuses-deletion after {}", jars.at);
+                jars.clone_from(model);
+            }
+        }
         responses += ours.responses.len();
         if let Some(found) = ours.difference_from(&theirs) {
             println!(
@@ -64,7 +71,20 @@ pub(super) fn run(args: &Args) -> TaskResult {
     Ok(different == 0)
 }
 
-fn outputs(scenario: &Scenario, release: Release) -> Option<invariants::outputs::Outputs> {
+/// Whether the responses differ by the known bug `standby-refuses-deletion`, which only the jars have. Neither of them deletes a topic, so
+/// the rest of the run can still be compared.
+fn is_deletion_at_a_standby(model: &Output, jars: &Output) -> bool {
+    let result_is = |output: &Output, code: &str| {
+        let result = output.values.first();
+        result.is_some_and(|(_, result)| result.starts_with(code))
+    };
+    model.subject == jars.subject
+        && model.subject.starts_with("`delete-topic ")
+        && result_is(model, "NOT_CONTROLLER")
+        && result_is(jars, "UNKNOWN_TOPIC_")
+}
+
+fn outputs(scenario: &Scenario, release: Release) -> Option<Outputs> {
     let options = Options {
         release: Some(release),
         ..Options::default()

@@ -77,9 +77,9 @@ const UNSKIPPED_COMMANDS: [(&str, &[&str]); 2] = [
     ),
 ];
 
-/// In seed 6, 0.1.3 and 0.1.4 let a controller of 3.9.2 respond to `reassign … same-factor`. Only version 1 of the request has that option
-/// (`4.1:clients/…/message/AlterPartitionReassignmentsRequest.json`), so the jars of 3.9.2 give `UNSUPPORTED_VERSION`. The other seeds keep
-/// their hashes, and all keep their results.
+/// In seed 6, 0.1.3 and 0.1.4 let a controller of 3.9.2 respond to `reassign … same-factor`. Only version 1 of the request has that
+/// option (`4.1:clients/…/message/AlterPartitionReassignmentsRequest.json`), so the jars of 3.9.2 give `UNSUPPORTED_VERSION`. The other
+/// seeds keep their hashes, and all keep their results.
 const SAME_FACTOR_COMMAND: (&str, &[&str]) = (
     "explore --from 3.9.2 --to 4.4.0 --seeds 1..7 --no-failures --json",
     &[
