@@ -46,6 +46,10 @@ impl GeneratedPaths {
             None => checker.shrink(verdict, event_budget, should_stop),
         };
         let violations = verdict.judgement.distinct_violations();
+        let early_upgrade = verdict.path.setup().early_upgrade;
+        let early_upgrade =
+            early_upgrade.map(|(release, moment)| format!("upgrade to {release} {moment}"));
+        let steps = verdict.path.steps().into_iter().map(|it| it.to_string());
         Replay {
             seed,
             hash: verdict.hash,
@@ -55,12 +59,7 @@ impl GeneratedPaths {
                 .decisive_violation()
                 .map(|entry| entry.violation.clone()),
             description: format!("{verdict}\n"),
-            steps: verdict
-                .path
-                .steps()
-                .iter()
-                .map(ToString::to_string)
-                .collect(),
+            steps: early_upgrade.into_iter().chain(steps).collect(),
         }
     }
 

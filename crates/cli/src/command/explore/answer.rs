@@ -41,13 +41,16 @@ pub(super) struct Findings<'a> {
 }
 
 impl Findings<'_> {
+    fn failed_count(&self) -> u64 {
+        self.summary.failed + self.earlier_failures.len() as u64
+    }
+
     pub(super) fn exit(&self) -> Exit {
         let is_interrupted = self.stop_reason == StopReason::Interrupted;
         if self.summary.has_no_verdict() && !is_interrupted {
             return Exit::BadInput;
         }
-        Exit::failed_if(self.summary.failed + self.earlier_failures.len() as u64)
-            .max(Exit::interrupted_if(is_interrupted))
+        Exit::failed_if(self.failed_count()).max(Exit::interrupted_if(is_interrupted))
     }
 
     /// The worst result of any seed. The resume file does not say why an earlier seed has failed.
@@ -72,10 +75,11 @@ impl Findings<'_> {
 
         let mut answer = self.headline(checklist.as_ref().and_then(Checklist::status));
         if let Some((table, (_, to))) = table.as_ref().zip(releases) {
-            answer.push(table.rollback_verdict(match &to.0[..] {
+            let to = match &to.0[..] {
                 [release] if !release.runs_on_jars() => release.name(),
                 _ => "the new release",
-            }));
+            };
+            answer.push(table.rollback_verdict(to, self.failed_count() > 0));
         }
         answer.extend(self.qualifications());
         answer.extend(

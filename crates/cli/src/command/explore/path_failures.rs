@@ -192,9 +192,11 @@ impl FailedPath {
         let mut failure = Failure::new((args, summary), &record, self.seed_count);
         let (description, problem) = (&self.replay.description, &mut failure.problem);
         if violation.is_some() {
-            problem
-                .blocks
-                .push(Block::step("path", self.steps.join("; ")));
+            let steps = match &self.steps[..] {
+                [] => "only the first start, before any upgrade".to_owned(),
+                steps => steps.join("; "),
+            };
+            problem.blocks.push(Block::step("path", steps));
         } else {
             // The first line of the description has the outcome and the steps.
             description

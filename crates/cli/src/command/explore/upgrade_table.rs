@@ -166,8 +166,8 @@ impl UpgradeTable {
         }
     }
 
-    /// Says until when one can roll back from the release `to`.
-    pub(super) fn rollback_verdict(&self, to: &str) -> Block {
+    /// Says until when one can roll back from the release `to`. A search that has failed promises nothing.
+    pub(super) fn rollback_verdict(&self, to: &str, has_failed: bool) -> Block {
         let rows = || self.rollbacks.iter();
         let last = rows().find(|row| Some(row.stage_name) == self.last_reversible_step);
         let is_limited = self.newer_format > 0 || rows().any(|row| row.unsupported > 0);
@@ -175,6 +175,10 @@ impl UpgradeTable {
         let limit = format!("until you finalize, upgrade a feature, or format a disk with {to}");
         let failed = rows().filter(|row| row.failed > 0).map(RollbackRow::label);
         let text = match (last.map(|row| row.stage), join(failed, " or ")) {
+            (_, failed) if failed.is_empty() && has_failed => {
+                "Do not count on this upgrade or on a rollback until the failures are resolved."
+                    .to_owned()
+            }
             (Some(Stage::Finalization), failed) if failed.is_empty() && !is_limited => {
                 "You can roll back at any step, even after finalizing.".to_owned()
             }

@@ -1,6 +1,7 @@
 //! `explore` and `merge`.
 
 use super::{folder, snapshot};
+use crate::workdir::assert_contains;
 
 /// Seed 448 fails, and its neighbours pass.
 const INJECTED: &str = "explore --with KAFKA-20839 --seeds 447..450";
@@ -42,6 +43,18 @@ fn an_upgrade_is_a_checklist() {
 fn a_failed_upgrade_begins_with_its_failure() {
     let line = "explore --from 3.9.2 --to 4.4.0 --seeds 4 --with MUTANT-UPGRADE-WITHOUT-MIN-ISR --no-failures";
     snapshot(&folder(), "explore-upgrade-failed", line, 1);
+}
+
+#[test]
+fn a_failed_path_includes_an_upgrade_before_the_first_start() {
+    let line = "explore --from 3.9.2 --to 4.4.0 --with MUTANT-UPGRADE-WITHOUT-MIN-ISR --seeds 1 --no-failures --steps";
+    let steps = "on 3.9.2; voters 1; early-upgrade 4.4.0 BeforeStart; upgrade release-version=4.4";
+    let output = folder().command(line).arg(steps).output().unwrap();
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert_contains(
+        &text,
+        "path upgrade to 4.4.0 before the first start; upgrade",
+    );
 }
 
 #[test]
