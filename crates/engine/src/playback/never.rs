@@ -1,7 +1,7 @@
 //! [`NeverAssertion`]: a condition that must not hold at any time until the end of the scenario.
 
 use determinism::Time;
-use node::BrokerState;
+use node::{BrokerState, Thread};
 use scenario::condition::{Fact, Polarity};
 use scenario::{Condition, Problem, Span, duration};
 
@@ -62,10 +62,11 @@ impl NeverAssertion {
         self.was_known |= !matches!(truth, Truth::Unknown(_));
         (truth == Truth::True).then(|| {
             format!(
-                "`{}` must never hold, but it held: {}{}",
+                "`{}` must never hold, but it held: {}{}{}",
                 self.text,
                 run.explain(condition),
-                fencing_hint(run, condition)
+                fencing_hint(run, condition),
+                loader_hint(run)
             )
         })
     }
@@ -98,6 +99,22 @@ impl NeverAssertion {
         (self.was_known && unknown_for > Time::ZERO)
             .then(|| Problem::new(self.span.clone(), message))
     }
+}
+
+/// A hint if a metadata loader is paused; otherwise empty. Conditions read the image that the loader has published, and a controller
+/// responds without waiting for that.
+fn loader_hint(run: &Run) -> String {
+    let paused = run.machines().filter(|machine| {
+        machine.process().is_some() && run.now() < machine.thread_paused_until(Thread::Loader)
+    });
+    let ids: Vec<_> = paused.map(world::Machine::id).collect();
+    if ids.is_empty() {
+        return String::new();
+    }
+    let nodes = crate::describe::nodes(&ids);
+    format!(
+        "; the metadata loader is paused on {nodes}, so conditions do not see the latest committed records there"
+    )
 }
 
 /// A hint if a `fenced` condition holds for a broker that is still starting; otherwise empty.

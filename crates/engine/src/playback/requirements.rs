@@ -52,6 +52,7 @@ impl IneffectiveCommand {
         let prefix = match self.effect {
             Effect::Refused(_) | Effect::Undecided(_) => "",
             Effect::Unanswered => "this request has no response, so its outcome is unknown: ",
+            Effect::Partial => "this command affects only some of its nodes: ",
             _ => "this command has no effect: ",
         };
         let advice = match self.effect {

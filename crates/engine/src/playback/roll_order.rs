@@ -18,13 +18,6 @@ impl Executor<'_, '_> {
         }
         let running = self.run.select_running(nodes, span);
         let named: Vec<_> = nodes.0.iter().map(|it| it.value).collect();
-        let is_down =
-            |it: &NodeSelector| matches!(it, NodeSelector::Number(id) if !running.contains(id));
-        if !running.is_empty() && named.iter().any(is_down) {
-            let advice =
-                "the roll has restarted the other nodes; write `try` before it to allow this";
-            self.run.effects.suggest(advice.to_owned());
-        }
         let is_repeated = |(at, it): &(usize, &NodeSelector)| named[..*at].contains(it);
         if let Some((_, repeated)) = named.iter().enumerate().find(is_repeated) {
             let message = format!("the roll names {repeated} twice, and restarts it once");

@@ -32,6 +32,8 @@ pub(crate) enum Effect {
     Unanswered,
     /// The fault needs time, and none has passed. A later line that fails at once can be the reason.
     NoTime,
+    /// The command has missed a node that it names, and has affected others.
+    Partial,
     None,
 }
 

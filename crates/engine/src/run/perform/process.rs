@@ -217,10 +217,14 @@ impl Run {
         why: &str,
     ) {
         let none_affected = selected.iter().all(|id| is_unaffected(self, *id));
+        let effect = if none_affected {
+            Effect::None
+        } else {
+            Effect::Partial
+        };
         for &id in selected {
             if is_unaffected(self, id) && (none_affected || self.selects_individually(nodes, id)) {
-                self.effects
-                    .record(Effect::None, || format!("node {id} {why}"));
+                self.effects.record(effect, || format!("node {id} {why}"));
             }
         }
     }

@@ -83,3 +83,28 @@ fn inserted_commands_do_not_shift_the_lines_of_the_file() {
         );
     }
 }
+
+#[test]
+fn a_failed_never_names_a_paused_loader() {
+    let never = "never response NONE and no scram-user alice";
+    let request = "set-credential alice SCRAM-SHA-256; run 3s";
+    let lines = format!("{never}; pause all loader for 2s; {request}");
+    let hint = "the metadata loader is paused on nodes 1";
+    assert_contains(&output("run", &lines, &[]), hint);
+    let lines = format!("pause all loader for 1s; run 2s; never scram-user alice; {request}");
+    let text = output("run", &lines, &[]);
+    assert_contains(&text, "must never hold");
+    assert!(!text.contains("loader"), "{text}");
+}
+
+#[test]
+fn a_command_that_misses_one_node_has_an_effect() {
+    for (lines, message) in [
+        ("crash 2; roll 1 2 3", "affects only some of its nodes"),
+        ("crash 2; crash 1 2", "affects only some of its nodes"),
+        ("crash 2; roll 2", "has no effect"),
+    ] {
+        let expected = format!("This command {message}: node 2 is down.");
+        assert_contains(&output("run", lines, &[]), &expected);
+    }
+}
