@@ -191,6 +191,7 @@ impl Driver for Jars {
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError> {
         let (mut tool, tree) = (self.new_process(), Tree::read(disk, &format.directories)?);
+        tool.is_tool = true;
         tool.enable_logging(format.properties);
         let frame = command::encode_format(tool.target(disk), format, &tree);
         tool.execute(frame, disk)

@@ -15,6 +15,8 @@ pub struct LogEntry {
     pub at: Time,
     /// Whether the message reports a fault, an uncaught exception or an endless loop.
     pub is_fault: bool,
+    /// Whether it comes from the storage tool, which refuses by throwing an exception.
+    pub is_of_tool: bool,
     /// The log level, the message and the logger's name. A stack trace follows on further lines.
     pub text: String,
 }

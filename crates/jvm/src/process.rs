@@ -57,6 +57,7 @@ pub(crate) struct Process {
     history: Vec<Vec<u8>>,
     /// The node id, if the log messages of the process are being recorded.
     logged_node: Option<i32>,
+    pub(crate) is_tool: bool,
 }
 
 impl Process {
@@ -73,6 +74,7 @@ impl Process {
             generation: None,
             history: Vec::new(),
             logged_node: None,
+            is_tool: false,
         }
     }
 
@@ -115,7 +117,10 @@ impl Process {
                 match reply.item().ok_or_else(malformed)? {
                     Item::End => return Ok(outputs),
                     Item::AwaitDiskResult => break command::encode_disk_result(&disk_result),
-                    Item::Log(entry) => logs::add(self.logged_node, entry),
+                    Item::Log(mut entry) => {
+                        entry.is_of_tool = self.is_tool;
+                        logs::add(self.logged_node, entry);
+                    }
                     Item::Failure(message) => return Err(DriverError(message)),
                     Item::Hang(stack) => {
                         (slot.pipe, self.generation) = (None, None);

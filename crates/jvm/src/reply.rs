@@ -98,6 +98,7 @@ impl Reader {
             -1 => Item::Log(LogEntry {
                 at: Time::from_micros(self.int()?),
                 is_fault: self.flag()?,
+                is_of_tool: false,
                 text: self.string()?,
             }),
             0 => Item::End,

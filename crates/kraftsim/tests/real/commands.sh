@@ -22,6 +22,14 @@ json() {
     python3 -c 'import json, sys; out = json.load(open(sys.argv[1])); exec(sys.argv[2])' "$work/out" "$1"
 }
 
+# A refusal of the storage tool has a stack trace only if the scenario does not expect it.
+printf 'version 4\ncontrollers 1\nformat 1\nrefused format 1\nexpect running 1\n' >"$work/refusal.scenario"
+expect 1 kraftsim run "$work/refusal.scenario" --kafka "$jars"
+[ "$(grep -c FormatterException "$work/out")" = 0 ]
+sed -i 's/^refused //' "$work/refusal.scenario"
+expect 1 kraftsim run "$work/refusal.scenario" --kafka "$jars"
+grep -q 'at .*Formatter.doFormat' "$work/out"
+
 # These transcripts differ from Kafka's in wording and in timing.
 expect 0 kraftsim run simulations/quorum/{changes-that-are-refused,first-election-dynamic}.scenario \
     simulations/findings/{refused-upgrade,removed-voter-voted-for-itself}.scenario simulations/museum/KAFKA-15911.scenario \

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use engine::describe::escape_unprintable;
 use engine::judge::Status;
+use engine::playback::IneffectiveCommand;
 use invariants::LoggedFault;
 use jvm::{LogEntry, Logs};
 use terminal::Diagnosis;
@@ -11,12 +12,17 @@ use terminal::Diagnosis;
 use super::report::{RunReport, RunStatus};
 use super::seeds::rerun;
 
+/// The invariants that a refusal of the storage tool can violate, even if its line allows one.
+const TOOL_INVARIANTS: [&str; 3] = ["TOOL-1", "TOOL-2", "TOOL-3"];
+
 /// The log output of the real Kafka nodes, with simulated timestamps. Empty for a scenario without jars.
 #[derive(Default)]
 pub(crate) struct KafkaLogs {
     logs: Logs,
     /// Whether logging has changed the run, which happens if a log statement has a side effect.
     run_diverged: bool,
+    /// Whether the storage tool has done something that the scenario does not allow. Otherwise its exceptions explain nothing.
+    is_tool_at_fault: bool,
 }
 
 fn format_entry(prefix: &str, entry: &LogEntry) -> String {
@@ -60,12 +66,26 @@ impl KafkaLogs {
         let (outcome, logs) = Logs::record(|| rerun(report, &report.scenario, &report.options));
         crate::jars_args::check_drivers(report.jar_releases())?;
         let run_diverged = !outcome.is_ok_and(|outcome| outcome.hash == report.outcome.hash);
-        Ok(KafkaLogs { logs, run_diverged })
+        let mut ineffective = report.outcome.ineffective.iter();
+        let is_tool_at_fault = ineffective.any(IneffectiveCommand::is_refused_format)
+            || report
+                .outcome
+                .violations
+                .iter()
+                .any(|it| TOOL_INVARIANTS.contains(&it.id));
+        Ok(KafkaLogs {
+            logs,
+            run_diverged,
+            is_tool_at_fault,
+        })
     }
 
     /// Formats the stack traces of uncaught exceptions, endless loops, and faults that Kafka reported. Empty if there are none.
     fn stack_traces(&self) -> String {
-        let faults = self.logs.entries.iter().filter(|(_, entry)| entry.is_fault);
+        let faults =
+            self.logs.entries.iter().filter(|(_, entry)| {
+                entry.is_fault && (self.is_tool_at_fault || !entry.is_of_tool)
+            });
         let traces: Vec<String> = faults
             .map(|(node, entry)| format_entry(&format!("node {node}: "), entry))
             .collect();
