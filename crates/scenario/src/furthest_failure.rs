@@ -35,6 +35,7 @@ pub(crate) enum Expected {
 /// If more words than this are expected, the message says "a command" or "a condition" instead of listing them.
 const MAX_LISTED: usize = 20;
 pub(crate) const CONDITION: Expected = Expected::Kind("a condition");
+pub(crate) const END_OF_LINE: Expected = Expected::Kind("the end of the line");
 
 /// The furthest position that any parser reached, and the words expected at that position.
 #[derive(Clone, Debug, Default)]
@@ -71,6 +72,13 @@ impl FurthestFailure {
         if let Some(fatal_error) = self.fatal_error {
             return fatal_error;
         }
+        // The words of such a value are read as further options, and an error about those would mislead.
+        let mut read = tokens.iter().take(self.position);
+        if let Some(token) = read.find(|token| token.has_open_scram_quote()) {
+            let quote = token.span.start..token.span.start + 1;
+            return Problem::new(quote, "this quote is not closed")
+                .with_suggestion("end the value with `]'` on the same line");
+        }
         let expected: Vec<String> = self
             .expected
             .iter()
@@ -97,15 +105,26 @@ impl FurthestFailure {
             let problem = Problem::new(token.span.clone(), format!("`{word}` is too large"));
             return problem.with_suggestion(format!("the largest number here is {max}"));
         }
+        if self.expected.iter().eq([&END_OF_LINE]) {
+            let message = format!("the command is complete before `{word}`");
+            return Problem::new(token.span.clone(), message)
+                .with_suggestion("remove the rest of the line, or put `#` before a comment");
+        }
+        if let Some(next) = tokens.get(self.position + 1) {
+            let second = next.kind.as_written();
+            let joined = format!("{word}-{second}");
+            if self.words().any(|known| known == joined) {
+                let message = format!("`{word} {second}` lacks its hyphen");
+                return Problem::new(token.span.start..next.span.end, message)
+                    .with_suggestion(format!("did you mean `{joined}`?"));
+            }
+        }
         let problem = Problem::new(token.span.clone(), format!("`{word}` is not {expected}"));
         let synonym = SYNONYMS
             .iter()
             .find(|(_, synonyms)| synonyms.contains(&word));
         let synonym = synonym.and_then(|(keyword, _)| self.words().find(|known| known == keyword));
-        let next = tokens.get(self.position + 1);
-        let joined = next.map(|next| format!("{word}-{}", next.kind.as_written()));
-        let joined = self.words().find(|known| Some(*known) == joined.as_deref());
-        match joined.or(synonym).or_else(|| nearest(word, self.words())) {
+        match synonym.or_else(|| nearest(word, self.words())) {
             Some(suggestion) => problem.with_suggestion(format!("did you mean `{suggestion}`?")),
             None if self.expected.contains(&CONDITION) => {
                 problem.with_suggestion("`kraftsim explain conditions` lists them")

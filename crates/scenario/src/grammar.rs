@@ -192,7 +192,7 @@ pub(crate) fn end_of_line(input: &mut Input<'_>) -> ParseResult<()> {
     if input.is_empty() {
         Ok(())
     } else {
-        fail(input, Expected::Kind("the end of the line"))
+        fail(input, crate::furthest_failure::END_OF_LINE)
     }
 }
 

@@ -30,6 +30,13 @@ pub(crate) struct LineTokens {
     pub comment: Option<String>,
 }
 
+impl Token {
+    /// Whether this begins like a [`scram_value`], but lacks its end.
+    pub(crate) fn has_open_scram_quote(&self) -> bool {
+        matches!(&self.kind, TokenKind::Word(word) if word.starts_with("'SCRAM-") && !word.ends_with('\''))
+    }
+}
+
 /// Splits one line into tokens. `start` is the byte offset of the line in the scenario's text.
 pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> {
     let mut input = LocatingSlice::new(line);

@@ -105,6 +105,8 @@ fn a_scram_value_in_quotes_is_no_user_name() {
         let is_valid = |version| check(&parse(&text(version, &lines(value))).unwrap()).is_ok();
         assert_eq!([3, 4].map(is_valid), [true, false], "{value}");
     }
+    let unclosed = check(&parse(&text(4, &lines("'alice"))).unwrap());
+    assert!(unclosed.unwrap_err().message.ends_with("is not closed"));
 }
 
 #[test]

@@ -15,6 +15,12 @@ impl Checker {
                 if VersionDefault::QuotedScram.applies_to(self.version)
                     && format.with_unquoted_scram().has_doubtful_scram_user() =>
             {
+                let is_open =
+                    |value: &String| value.starts_with('\'') && !value[1..].ends_with('\'');
+                if format.scram.iter().any(is_open) {
+                    let message = "the quote before a value of `scram` is not closed";
+                    return reject(span, message, "end the value with `'`, or remove the quote");
+                }
                 let message =
                     "a value of `scram` is neither a user name nor a value of --add-scram";
                 let hint = "check its quotes, and write it like `scram alice` or `scram SCRAM-SHA-512=[name=alice,…]`";

@@ -73,7 +73,21 @@ const CASES: &[(&str, &str)] = &[
     ),
     (
         "heal now",
-        "s:2:6: `now` is not the end of the line\n  heal now\n       ^^^",
+        "s:2:6: the command is complete before `now`\n  heal now\n       ^^^ remove the rest of the line, or put `#` before a comment",
+    ),
+    (
+        "make leader 2",
+        "s:2:1: `make leader` lacks its hyphen\n  make leader 2\n  ^^^^^^^^^^^ did you mean `make-leader`?",
+    ),
+    (
+        "environment ideal sync 1ms",
+        "s:2:19: `environment ideal` has fixed times, so it takes no `sync`\n  environment ideal sync 1ms\n                    \
+         ^^^^ write `environment lan sync …`, or remove `sync` and its times",
+    ),
+    (
+        "format 1 scram 'SCRAM-SHA-256=[name=a b",
+        "s:2:16: this quote is not closed\n  format 1 scram 'SCRAM-SHA-256=[name=a b\n                 \
+         ^ end the value with `]'` on the same line",
     ),
     (
         "start 3",

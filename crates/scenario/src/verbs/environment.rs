@@ -5,20 +5,31 @@ use std::fmt;
 use determinism::Time;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
+use winnow::stream::Stream;
 
 use crate::action::EnvironmentKind;
-use crate::grammar::{Input, ParseResult, abort, after, keyword, word_of_kind};
+use crate::grammar::{Input, ParseResult, abort, after, word_of_kind};
 use crate::{Problem, duration};
 
 /// Every timeout of the quorum is far shorter, so a longer time is a mistake in the unit.
 const MAX_TIME: Time = Time::from_secs(60);
 
 pub(super) fn environment(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
-    alt((
-        after("lan", lan),
-        keyword("ideal").value(EnvironmentKind::Ideal),
-    ))
-    .parse_next(input)
+    alt((after("lan", lan), after("ideal", ideal))).parse_next(input)
+}
+
+fn ideal(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
+    let option = input.peek_token();
+    let Some(option) = option.filter(|it| ["link", "sync"].contains(&it.kind.as_written())) else {
+        return Ok(EnvironmentKind::Ideal);
+    };
+    let name = option.kind.as_written();
+    let message = format!("`environment ideal` has fixed times, so it takes no `{name}`");
+    let hint = format!("write `environment lan {name} …`, or remove `{name}` and its times");
+    abort(
+        input,
+        Problem::new(option.span.clone(), message).with_suggestion(hint),
+    )
 }
 
 fn lan(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
