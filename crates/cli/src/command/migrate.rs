@@ -9,7 +9,8 @@ use engine::judge::Acceptance;
 use engine::playback::Options;
 use engine::{migrate_scenario, with_accepted_bugs, with_expected_violations};
 use files::scenarios;
-use scenario::action::Declaration;
+use scenario::action::{Action, Declaration, DiskAction};
+use scenario::verbs::time::Timing;
 use scenario::{Command, LineColumn, Statement, VERSION, VersionDefault, with_version_line};
 use summary::{Block, Summary, Tone, whole};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
@@ -312,27 +313,39 @@ fn commands(run: &RunReport) -> impl Iterator<Item = &Statement> {
 /// One message for each line that the conversion added or changed, for example by adding `try`. The user should review these lines.
 fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<Block> {
     let (mut old_commands, text) = (commands(old), new.display_text());
-    let changed = commands(new).filter(|statement| {
-        if matches!(
-            statement.command.value,
-            Command::Declaration(Declaration::Accept(_))
-        ) && commands(old).all(|old| old.command.value != statement.command.value)
+    let mut blocks = Vec::new();
+    for statement in commands(new) {
+        let command = &statement.command.value;
+        let is_added = matches!(command, Command::Declaration(Declaration::Accept(_)))
+            && commands(old).all(|old| old.command.value != *command);
+        let before = (!is_added).then(|| old_commands.next()).flatten();
+        let is_rewritten = before.is_some_and(|old| old.command.to_string() != command.to_string());
+        if is_rewritten
+            || before.is_none_or(|old| old.expected_outcome() != statement.expected_outcome())
         {
-            return true;
+            // `demand` is the `try` or `refused` prefix.
+            let span = statement.demand.span.start..statement.command.span.end;
+            let line = LineColumn::from_offset(&text, span.start).line;
+            blocks.push(Block::text(format!("check line {line}: {}", &text[span])));
+            let reason = reason_for_rewriting(command).filter(|_| is_rewritten);
+            blocks.extend(reason.map(|reason| Block::step("why", reason)));
         }
-        // `demand` is the outcome that the command expects, as set by a `try` or `refused` prefix.
-        old_commands.next().is_none_or(|old| {
-            old.expected_outcome() != statement.expected_outcome()
-                || old.command.to_string() != statement.command.to_string()
-        })
-    });
-    let lines = changed.map(|statement| {
-        let outcome_prefix = &statement.demand;
-        let span = outcome_prefix.span.start..statement.command.span.end;
-        let line = LineColumn::from_offset(&text, span.start).line;
-        Block::text(format!("check line {line}: {}", &text[span]))
-    });
-    lines.collect()
+    }
+    blocks
+}
+
+/// What version 4 would do differently with the original command.
+fn reason_for_rewriting(command: &Command) -> Option<&'static str> {
+    Some(match command {
+        Command::Action(Action::Disk(DiskAction::Format(_))) => {
+            "Before version 4, the quotes around a value of `scram` were part of the user's name, and this line keeps that name. \
+             If you did not mean that, write the value as it was, which version 4 reads without its quotes."
+        }
+        Command::Timing(Timing::Roll(..)) => {
+            "Version 4 rolls the nodes in the written order, and this line keeps the order that they had."
+        }
+        _ => return command.deferred().and_then(reason_for_rewriting),
+    })
 }
 
 fn find_passing_seed(run: &RunReport) -> Option<(u64, RunReport)> {

@@ -13,6 +13,7 @@ pub(crate) mod keep;
 mod kip_states;
 mod likeness;
 mod measurements;
+mod release_notes;
 pub(crate) mod render;
 pub(crate) mod report;
 mod seed_measurements;

@@ -12,6 +12,7 @@ use super::insertion::FileLines;
 use super::kip_states::KipStates;
 use super::likeness::Likeness;
 use super::measurements;
+use super::release_notes;
 use super::report::{Change, RunReport, RunStatus, SeedRuns, all_runs, hash};
 use crate::accept::describe_results;
 use crate::command::{checks, outcomes};
@@ -60,6 +61,9 @@ impl Answer<'_> {
         let mut summary = self.headline(all.first(), states.as_ref());
         if reports.len() == 1 && !all.is_empty() {
             continue_headline(&mut summary, all.remove(0));
+        }
+        if let ([report], true) = (reports, is_quiet) {
+            summary.extend(release_notes::of_expected_violations(report));
         }
         let (mut count, mut further) = (usize::from(reports.len() == 1), Vec::new());
         for finding in all {
@@ -423,11 +427,7 @@ pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
         let line = note.position(&text).line;
         Block::text(format!("{name}:{line}: note: {}", note.message))
     }));
-    if let Some((forced, target)) = report.overridden_upgrade() {
-        blocks.push(Block::text(format!(
-            "{name}: note: no node is upgraded to {target}, because --kafka runs every process on {forced}"
-        )));
-    }
+    blocks.extend(release_notes::of_forced_release(report));
     blocks.extend(report.likeness.iter().map(|it| it.block(&name)));
     if report.change == Some(Change::Introduced) && !outcome.bootstrap.exited.is_empty() {
         let exited = nodes(&outcome.bootstrap.exited);

@@ -185,6 +185,33 @@ fn replay() {
 }
 
 #[test]
+fn an_expected_violation_names_its_bug_and_its_release() {
+    let line = "run simulations/findings/unsynced-tail.scenario";
+    snapshot(&folder(), "run-as-expected", line, 0);
+}
+
+#[test]
+fn a_release_line_selects_the_tool_despite_the_option() {
+    let dir = with_scenario(
+        "version 4\ncontrollers 1\nrelease 4.3.1\nformat 1\nstart 1\nrun until stable\n",
+    );
+    snapshot(&dir, "run-other-tool", "run a.scenario --kafka 4.4.0", 0);
+    let output = dir
+        .command("run a.scenario --kafka 4.3.1")
+        .output()
+        .unwrap();
+    assert!(!String::from_utf8(output.stdout).unwrap().contains("note"));
+}
+
+#[test]
+fn migrate_says_why_it_rewrites_a_quoted_user() {
+    let dir = with_scenario(
+        "version 3\ncontrollers 1\nformat 1 scram 'alice'\nstart 1\nrun until stable\n",
+    );
+    snapshot(&dir, "migrate-quoted-user", "migrate a.scenario --to 4", 0);
+}
+
+#[test]
 fn migrate() {
     let old = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun until active within 10s\n";
     let dir = with_scenario(old);
