@@ -367,6 +367,9 @@ impl Invariants {
     pub fn set_initial_voters(&mut self, node: NodeId, end: i64, voters: Option<&VotersRecord>) {
         let checker = &mut self.checkers.one_voter_change.checker;
         checker.on_snapshot(node, end, voters);
+        if let Some((checks, voters)) = self.metadata.as_mut().zip(voters) {
+            checks.set_initial_voters(end, voters);
+        }
     }
 
     /// Whether any invariant checks [`Observed::CheckpointContent`] at all. [`Self::needs_records_of_checkpoint`] decides per snapshot.

@@ -4,6 +4,7 @@ use std::fmt;
 
 use determinism::Time;
 use records::NodeId;
+use records::control::VotersRecord;
 
 use crate::checker_groups::{MetadataPromises, PedanticPromises};
 use crate::fact::Fact;
@@ -39,6 +40,14 @@ impl MetadataChecks {
     pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, &Coverage)> {
         let pedantic = self.pedantic.iter().flat_map(PedanticPromises::all);
         self.promises.all().into_iter().chain(pedantic).collect()
+    }
+
+    /// Passes the voters of a snapshot that a process finds at its start. The log may no longer have their record.
+    pub(crate) fn set_initial_voters(&mut self, end: i64, voters: &VotersRecord) {
+        self.promises
+            .levels_are_supported
+            .checker
+            .set_voters(end, voters);
     }
 
     /// Whether a level that the controller's process lacks was finalized while it ran.

@@ -7,3 +7,4 @@ mod exemptions;
 mod operations;
 mod partitions;
 mod records;
+mod voters;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
-use records::control::ControlRecord;
+use records::control::{ControlRecord, VotersRecord};
 use records::feature::{
     FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, ReleaseLine, VersionRange,
 };
@@ -17,6 +17,8 @@ use crate::{Breach, Context, Skip};
 pub(crate) struct LevelsAreSupported {
     /// The committed voters of a dynamic quorum.
     voters: Vec<i32>,
+    /// The end of the batch or the snapshot that has `voters`.
+    voters_end: i64,
     /// The levels that each running controller supports.
     running: BTreeMap<NodeId, Vec<(&'static str, VersionRange)>>,
     /// The controllers whose latest process was running when a level that it lacks was finalized.
@@ -77,6 +79,14 @@ impl Promise for LevelsAreSupported {
 }
 
 impl LevelsAreSupported {
+    /// Notes the voters of a committed batch or a snapshot that ends at `end`. Those of the zero checkpoint are not committed.
+    pub(crate) fn set_voters(&mut self, end: i64, record: &VotersRecord) {
+        if end > self.voters_end {
+            self.voters_end = end;
+            self.voters = record.voters.iter().map(|it| it.voter_id).collect();
+        }
+    }
+
     fn track_controllers(&mut self, node: NodeId, fact: &Fact<'_>) {
         match *fact {
             Fact::ControllerProcess(Some(levels)) => {
@@ -91,7 +101,7 @@ impl LevelsAreSupported {
                     .flat_map(|it| it.iter())
                 {
                     if let ControlRecord::KRaftVoters(record) = record {
-                        self.voters = record.voters.iter().map(|it| it.voter_id).collect();
+                        self.set_voters(batch.next_offset(), record);
                     }
                 }
             }

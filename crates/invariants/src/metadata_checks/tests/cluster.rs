@@ -173,7 +173,7 @@ pub(super) fn registration(
 }
 
 pub(super) struct Cluster {
-    checks: MetadataChecks,
+    pub(super) checks: MetadataChecks,
     pub(super) now: Time,
     offset: i64,
     pub(super) epoch: i32,
@@ -227,7 +227,7 @@ impl Cluster {
             .collect()
     }
 
-    fn inspect(&mut self, event: &Inspection<'_>) {
+    pub(super) fn inspect(&mut self, event: &Inspection<'_>) {
         let report = &mut |_, breach: crate::Breach| self.symptoms.push(breach.symptom());
         self.checks
             .inspect(self.now, &Logs::default(), NodeId(1), event, report);

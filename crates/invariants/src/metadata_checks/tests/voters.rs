@@ -1,0 +1,23 @@
+//! What FEAT-3 knows about the voters of a dynamic quorum.
+
+use records::feature::METADATA_VERSION;
+use records::metadata::feature_record;
+
+use super::cluster::assert_only_if_wrong;
+use crate::inspection::Inspection;
+use crate::{Symptom, testing::voters_record};
+
+#[test]
+fn an_unregistered_voter_counts_if_only_the_newest_snapshot_names_it() {
+    assert_only_if_wrong(Symptom::LevelNotOfVoter, |cluster, is_voter| {
+        let (newest, older) = if is_voter { (1, 2) } else { (2, 1) };
+        cluster
+            .checks
+            .set_initial_voters(9, &voters_record(&[newest]));
+        cluster
+            .checks
+            .set_initial_voters(5, &voters_record(&[older]));
+        cluster.inspect(&Inspection::ControllerProcess(Some(&[])));
+        cluster.commit(&[feature_record(METADATA_VERSION, 24)])
+    });
+}
