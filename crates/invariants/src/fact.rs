@@ -250,11 +250,7 @@ impl<'a> Process<'a> {
 
     /// Whether the process is in its own voter set, with other endpoints than it has now.
     pub(crate) fn has_outdated_entry(self) -> bool {
-        let key = ReplicaKey::new(self.0.id(), self.0.directory_id());
-        let is_outdated = |entry: &raft::VoterNode| {
-            entry.is_voter(key) && entry.listeners != *self.0.config().endpoints()
-        };
-        self.0.log_kraft_version() > 0 && self.0.voters().voter(key.id).is_some_and(is_outdated)
+        self.0.log_kraft_version() > 0 && self.0.has_outdated_voter_entry()
     }
 
     /// Without broker nodes, a modelled controller lets no session expire.

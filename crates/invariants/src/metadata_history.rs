@@ -16,7 +16,7 @@ use crate::fact::Fact;
 use crate::inspection::{Inspection, RequestKey};
 use crate::metadata_facts::{Change, Course, EarlierPartitions, Exchange, Leader, Metadata};
 use crate::observation::{Observed, ObservedImage};
-use crate::open_requests::OpenRequests;
+use crate::open_requests::{OpenRequests, Pending};
 use crate::skip::Skip;
 
 /// One way to apply records for every run, whatever its releases are. This release rejects the fewest records, and keeps every config.
@@ -42,7 +42,6 @@ pub(crate) struct MetadataHistory {
     leaders: BTreeMap<i32, Leader>,
     /// The records that a scenario has made a controller write.
     injected: Vec<VersionedRecord>,
-    pending: BTreeMap<(NodeId, RequestKey), Pending>,
     open_requests: OpenRequests,
     /// The records with which the controller of each epoch has bootstrapped the cluster, until the last one is committed.
     bootstraps: BTreeMap<i32, Vec<VersionedRecord>>,
@@ -50,17 +49,6 @@ pub(crate) struct MetadataHistory {
     pub(crate) includes_recorded_log: bool,
     /// Counts what is not passed on.
     pub(crate) coverage: Coverage,
-}
-
-#[derive(Clone)]
-struct Pending {
-    request: Arc<ControllerRequest>,
-    arrived: Time,
-    /// The committed metadata at the arrival.
-    before: Metadata,
-    /// The epoch at the arrival, if the receiver had written the newest committed batch.
-    epoch: Option<i32>,
-    is_alone: bool,
 }
 
 impl MetadataHistory {
@@ -73,10 +61,7 @@ impl MetadataHistory {
         emit: &mut dyn FnMut(&Fact<'_>),
     ) {
         match *event {
-            Observed::Started => {
-                self.pending.retain(|(receiver, _), _| *receiver != node);
-                self.open_requests.on_restart(node);
-            }
+            Observed::Started => self.open_requests.on_restart(node),
             Observed::Leads(epoch) => {
                 self.elected_at.entry(epoch).or_insert(now);
                 self.open_requests.on_election(node, epoch);
@@ -129,7 +114,6 @@ impl MetadataHistory {
             Inspection::ControllerProcess(levels) => emit(&Fact::ControllerProcess(levels)),
             Inspection::RequestArrived { key, request } => {
                 self.on_request(now, node, key, request);
-                self.open_requests.on_arrival(node, key, request);
                 emit(&Fact::RequestArrived { now, request });
             }
             Inspection::Processed {
@@ -143,8 +127,7 @@ impl MetadataHistory {
                 }
             }
             Inspection::ResponseSent { key, outcome } => {
-                self.open_requests.on_response(node, key, outcome);
-                let Some(pending) = self.pending.remove(&(node, key)) else {
+                let Some(pending) = self.open_requests.on_response(node, key, outcome) else {
                     return;
                 };
                 let leader = self.current_leader(node);
@@ -197,11 +180,7 @@ impl MetadataHistory {
         }
         // The bootstrap records can change any kind of metadata.
         let mut is_alone = self.current.version != 0;
-        for (_, other) in self
-            .pending
-            .iter_mut()
-            .filter(|((receiver, _), _)| *receiver == node)
-        {
+        for other in self.open_requests.waiting_at(node) {
             let is_independent = !subjects(request)
                 .iter()
                 .any(|subject| subjects(&other.request).contains(subject));
@@ -209,8 +188,9 @@ impl MetadataHistory {
             is_alone &= is_independent;
         }
         let epoch = self.current_leader(node).map(|_| self.end.1);
-        self.pending.insert(
-            (node, key),
+        self.open_requests.on_arrival(
+            node,
+            key,
             Pending {
                 request: request.clone(),
                 arrived: now,

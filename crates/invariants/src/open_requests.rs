@@ -3,14 +3,28 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use determinism::Time;
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::NodeId;
 
 use crate::inspection::RequestKey;
+use crate::metadata_facts::Metadata;
+
+/// A request without a response.
+#[derive(Clone, Debug)]
+pub(crate) struct Pending {
+    pub(crate) request: Arc<ControllerRequest>,
+    pub(crate) arrived: Time,
+    /// The committed metadata at the arrival.
+    pub(crate) before: Metadata,
+    /// The epoch at the arrival, if the receiver had written the newest committed batch.
+    pub(crate) epoch: Option<i32>,
+    pub(crate) is_alone: bool,
+}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OpenRequests {
-    waiting: BTreeMap<(NodeId, RequestKey), Arc<ControllerRequest>>,
+    waiting: BTreeMap<(NodeId, RequestKey), Pending>,
     /// The requests that have ended without a result, each with the last epoch in which its receiver can have written its records.
     undecided: Vec<(i32, Arc<ControllerRequest>)>,
     /// The last epoch that each node has led.
@@ -23,7 +37,13 @@ pub(crate) struct OpenRequests {
 impl OpenRequests {
     pub(crate) fn iter(&self) -> impl Iterator<Item = &ControllerRequest> {
         let undecided = self.undecided.iter().map(|(_, request)| request);
-        self.waiting.values().chain(undecided).map(|it| &**it)
+        let waiting = self.waiting.values().map(|pending| &pending.request);
+        waiting.chain(undecided).map(|it| &**it)
+    }
+
+    pub(crate) fn waiting_at(&mut self, node: NodeId) -> impl Iterator<Item = &mut Pending> {
+        let waiting = self.waiting.iter_mut();
+        waiting.filter_map(move |((receiver, _), it)| (*receiver == node).then_some(it))
     }
 
     /// Whether the broker with this id and epoch has asked to shut down, or asks to be fenced. Every broker does the latter while it starts.
@@ -39,19 +59,14 @@ impl OpenRequests {
         self.last_led.insert(node, epoch);
     }
 
-    pub(crate) fn on_arrival(
-        &mut self,
-        node: NodeId,
-        key: RequestKey,
-        request: &Arc<ControllerRequest>,
-    ) {
-        self.waiting.insert((node, key), request.clone());
-        if let ControllerRequest::BrokerHeartbeat(heartbeat) = &**request
+    pub(crate) fn on_arrival(&mut self, node: NodeId, key: RequestKey, pending: Pending) {
+        if let ControllerRequest::BrokerHeartbeat(heartbeat) = &*pending.request
             && heartbeat.want_shut_down()
         {
             self.shutdowns
                 .insert((heartbeat.broker_id.0, heartbeat.broker_epoch));
         }
+        self.waiting.insert((node, key), pending);
     }
 
     /// A controller sends a result only after the records of the request are committed.
@@ -60,17 +75,18 @@ impl OpenRequests {
         node: NodeId,
         key: RequestKey,
         outcome: &Result<ControllerResponse, RequestError>,
-    ) {
+    ) -> Option<Pending> {
         use RequestError::{NotController, TimedOut, Unknown};
-        let request = self.waiting.remove(&(node, key));
+        let pending = self.waiting.remove(&(node, key))?;
         if matches!(outcome, Err(NotController { .. } | TimedOut | Unknown(_))) {
-            self.leave_undecided(node, request);
+            self.leave_undecided(node, [pending.request.clone()]);
         }
+        Some(pending)
     }
 
     pub(crate) fn on_restart(&mut self, node: NodeId) {
         let lost = self.waiting.extract_if(.., |(other, _), _| *other == node);
-        let lost: Vec<_> = lost.map(|(_, request)| request).collect();
+        let lost: Vec<_> = lost.map(|(_, pending)| pending.request).collect();
         self.leave_undecided(node, lost);
     }
 

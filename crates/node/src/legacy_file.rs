@@ -5,7 +5,9 @@ use config::ServerConfig;
 use disk::{Disk, DiskError, path};
 use image::Loader;
 use raft_log::batch::read_batches;
-use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, SnapshotState, parse_name, snapshot_file_name};
+use raft_log::checkpoint::{
+    BOOTSTRAP_SNAPSHOT_ID, SnapshotState, ZERO_CHECKPOINT_PATH, parse_name,
+};
 use raft_log::file::read_if_exists;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::{FileKind, legacy};
@@ -91,10 +93,7 @@ pub(crate) fn zero_checkpoint_has_records(
     metadata_dir: &str,
     disk: &mut dyn Disk,
 ) -> Result<bool, DiskError> {
-    let file = path::join(
-        &path::join(metadata_dir, METADATA_LOG_DIR_NAME),
-        &snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID),
-    );
+    let file = path::join(metadata_dir, ZERO_CHECKPOINT_PATH);
     let content = read_if_exists(disk, &file)?.unwrap_or_default();
     Ok(read_batches(&file, &content, 0)
         .map_while(Result::ok)

@@ -130,6 +130,16 @@ impl<'a> From<&'a Node> for NodeView<'a> {
 }
 
 impl<'a> NodeView<'a> {
+    /// Whether the process is in its own voter set, with other endpoints than it has now.
+    #[doc(hidden)]
+    pub fn has_outdated_voter_entry(self) -> bool {
+        let key = ReplicaKey::new(self.id(), self.directory_id());
+        let is_outdated = |entry: &raft::VoterNode| {
+            entry.is_voter(key) && entry.listeners != *self.config().endpoints()
+        };
+        self.voters().voter(key.id).is_some_and(is_outdated)
+    }
+
     /// An external controller's last stable offset (committed, and outside any open transaction), with the metadata at that offset.
     #[doc(hidden)]
     pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {

@@ -3,11 +3,10 @@
 use config::meta_properties::{self, MetaProperties};
 use config::{ProcessRole, ServerConfig};
 use determinism::java::{HashTable, hash_string};
-use disk::{Disk, path};
+use disk::Disk;
 use raft_log::batch::{BATCH_OVERHEAD, BatchBuilder, MAX_BATCH_SIZE_BYTES};
-use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, snapshot_file_name};
+use raft_log::checkpoint::ZERO_CHECKPOINT_PATH;
 use raft_log::legacy;
-use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::control::VotersRecord;
 use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVersionInfo};
 use records::metadata::VersionedRecord;
@@ -87,8 +86,7 @@ impl FormatPlan {
             files.push(legacy::FILE_NAME.to_owned());
         }
         if self.writes_zero_checkpoint(directory) {
-            let name = snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID);
-            files.push(path::join(METADATA_LOG_DIR_NAME, &name));
+            files.push(ZERO_CHECKPOINT_PATH.to_owned());
         }
         files.push(meta_properties::FILE_NAME.to_owned());
         files

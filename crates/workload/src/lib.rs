@@ -42,8 +42,8 @@ pub use liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND};
 pub use metadata_requests::BROKERS as SCRIPTED_BROKERS;
 pub use metadata_requests::MetadataRequests;
 pub use requests::{any_request, any_request_in_any_form};
-pub use shape::has_segment_key;
 pub use shape::{ClusterShape, FIRST_BROKER};
+pub use shape::{has_only_static_voters, has_segment_key};
 
 #[doc(hidden)]
 pub use crate::compat::Strikes;

@@ -87,7 +87,7 @@ pub fn has_segment_key(rules: &Rules) -> bool {
 }
 
 /// Whether one of the releases lacks KIP-853, and thus dynamic quorums and controllers that are not voters.
-fn has_only_static_voters(rules: &[Rules]) -> bool {
+pub fn has_only_static_voters(rules: &[Rules]) -> bool {
     let mut kinds = rules.iter().map(|rules| rules.raft.voter_records);
     kinds.any(|kind| kind == VoterRecords::Unsupported)
 }

@@ -109,8 +109,9 @@ impl MachineObserver<'_> {
     }
 
     fn has_snapshot_of_older_epoch(&self) -> bool {
-        let last = log_reader::batches(self.machine).pop();
-        last.zip(latest_snapshot(self.machine))
+        let log = log_reader::log(self.machine);
+        log.last()
+            .zip(latest_snapshot(self.machine))
             .is_some_and(|(batch, snapshot)| {
                 snapshot.offset > batch.next_offset() && snapshot.epoch < batch.leader_epoch()
             })

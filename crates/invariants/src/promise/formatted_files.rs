@@ -1,7 +1,6 @@
 //! TOOL-3: the storage tool changes only what it was asked to format.
 
-use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, snapshot_file_name};
-use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::checkpoint::ZERO_CHECKPOINT_PATH;
 
 use super::{Fact, Promise};
 use crate::inspection::{FormattedDirectory, FormattedFiles};
@@ -27,10 +26,6 @@ impl Promise for FormatChangesNoMore {
 }
 
 fn check_files(files: &FormattedFiles) -> Result<(), Breach> {
-    let zero_checkpoint = format!(
-        "{METADATA_LOG_DIR_NAME}/{}",
-        snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID)
-    );
     for (file, exists) in &files.changed {
         // One log directory can be inside another.
         let directories = files.directories.iter();
@@ -43,7 +38,7 @@ fn check_files(files: &FormattedFiles) -> Result<(), Breach> {
         let is_temporary = name.rsplit('.').next() == Some("tmp");
         let is_called_for = name == META_PROPERTIES
             || name == LEGACY_FILE && !(files.forbids_legacy_file && *exists)
-            || directory.is_of_controller_log && name == zero_checkpoint
+            || directory.is_of_controller_log && name == ZERO_CHECKPOINT_PATH
             || is_temporary && !exists;
         if files.has_succeeded && !is_called_for {
             return Err(Breach::FormatWroteFile { file: file.clone() });

@@ -32,5 +32,17 @@ pub use writer::{BufferStep, CheckpointWriter, KRaftRecords, WriteError};
 /// Id of the bootstrap checkpoint at offset 0, which `kafka-storage format` writes.
 pub const BOOTSTRAP_SNAPSHOT_ID: OffsetAndEpoch = OffsetAndEpoch::new(0, 0);
 
+/// The path of that checkpoint, relative to the metadata log directory.
+///
+/// ```
+/// use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, ZERO_CHECKPOINT_PATH, snapshot_file_name};
+/// use raft_log::log::METADATA_LOG_DIR_NAME;
+///
+/// let name = snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID);
+/// assert_eq!(ZERO_CHECKPOINT_PATH, format!("{METADATA_LOG_DIR_NAME}/{name}"));
+/// ```
+pub const ZERO_CHECKPOINT_PATH: &str =
+    "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
+
 #[cfg(test)]
 pub(crate) mod tests;

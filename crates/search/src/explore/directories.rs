@@ -2,6 +2,7 @@
 //! `bootstrap.checkpoint`, and the zero checkpoint, which is the snapshot at offset 0.
 
 use determinism::{Rng, Time};
+use raft_log::checkpoint::ZERO_CHECKPOINT_PATH;
 use records::NodeId;
 use releases::Release;
 use releases::storage::BootstrapFile;
@@ -9,7 +10,6 @@ use scenario::action::{DiskAction, Format, FormatVoters, QuorumKind, ReformatPol
 
 use workload::{Cluster, ClusterShape, parse_action};
 
-const ZERO_CHECKPOINT: &str = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
 const VERSIONS: [&str; 5] = ["3.7-IV4", "3.9-IV0", "4.0-IV3", "4.1-IV1", "4.3-IV0"];
 
 #[derive(Clone)]
@@ -123,10 +123,10 @@ fn set_up_directory(cluster: &mut Cluster, id: NodeId, Directory { state, format
     }
     format(cluster, 1);
     match state {
-        0 | 1 => edit(cluster, format!("remove {id}:{ZERO_CHECKPOINT}")),
+        0 | 1 => edit(cluster, format!("remove {id}:{ZERO_CHECKPOINT_PATH}")),
         2 => edit(
             cluster,
-            format!("truncate {id}:{ZERO_CHECKPOINT} to control batches"),
+            format!("truncate {id}:{ZERO_CHECKPOINT_PATH} to control batches"),
         ),
         _ => {}
     }
@@ -158,7 +158,7 @@ mod tests {
             let state = |machine: &world::Machine| {
                 let has_zero = machine
                     .disk()
-                    .has_entry(&format!("/data/{ZERO_CHECKPOINT}"));
+                    .has_entry(&format!("/data/{ZERO_CHECKPOINT_PATH}"));
                 let has_records = !checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID)
                     .1
                     .is_empty();

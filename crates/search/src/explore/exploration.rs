@@ -2,7 +2,6 @@ use std::collections::BTreeSet;
 
 use determinism::{Rng, Time};
 use engine::run::BugOverrides;
-use releases::raft::VoterRecords;
 use releases::{ActiveRule, Release, Rules, UnknownBug};
 use scenario::action::QuorumKind;
 
@@ -171,7 +170,6 @@ impl Exploration {
             self.has_all_inputs && Rng::from_seed(seed).fork(label).chance(1, one_in)
         };
         let has_majority_without_leader = self.selection.voters.is_none_or(|count| count >= 3);
-        let has_observers = |rules: &Rules| rules.raft.voter_records != VoterRecords::Unsupported;
         match &self.source {
             RunSource::Profile(
                 Profile::Admin | Profile::Bootstrap | Profile::Metadata | Profile::Voters,
@@ -185,7 +183,7 @@ impl Exploration {
             }
             RunSource::Profile(Profile::Limits)
                 if has_majority_without_leader
-                    && self.rules.iter().all(has_observers)
+                    && !workload::has_only_static_voters(&self.rules)
                     && is_drawn("large log", 24) =>
             {
                 large_log::run_seed(seed, self.shape(seed, &[3]), &self.rules[0])

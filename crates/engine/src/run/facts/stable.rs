@@ -96,12 +96,6 @@ fn is_voter(node: NodeView<'_>) -> bool {
         .is_voter(ReplicaKey::new(node.id(), node.directory_id()))
 }
 
-/// Whether the node's voter set has other endpoints for it than its configuration.
-fn has_outdated_endpoints(node: NodeView<'_>) -> bool {
-    let entry = node.voters().voter(node.id());
-    entry.is_some_and(|entry| entry.listeners != *node.config().endpoints())
-}
-
 /// A cluster whose active controller can commit writes.
 #[derive(Clone, Copy)]
 struct WritableCluster<'a> {
@@ -157,8 +151,7 @@ impl Run {
             node.rules().raft.update_voter == UpdateVoter::WhenOutOfDate
                 && node.role() == Role::Follower
                 && node.kraft_version() > 0
-                && is_voter(node)
-                && has_outdated_endpoints(node)
+                && node.has_outdated_voter_entry()
         })
     }
 
@@ -340,7 +333,7 @@ impl<'a> WritableCluster<'a> {
             return true;
         }
         if leader.kraft_version() > 0 {
-            return !has_outdated_endpoints(node);
+            return !node.has_outdated_voter_entry();
         }
         node.rules().raft.update_voter == UpdateVoter::WhenOutOfDate
             || leader.rules().raft.kraft_version_upgrade != KRaftVersionUpgrade::Online

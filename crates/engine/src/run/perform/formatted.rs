@@ -6,9 +6,8 @@ use invariants::Observed;
 use invariants::format_model::{DirectoryState, FormatOptions, QuorumOption};
 use invariants::inspection::{FormattedDirectory, FormattedFiles, Inspection};
 use invariants::observation::FormattedDisk;
-use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, snapshot_file_name};
+use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, ZERO_CHECKPOINT_PATH};
 use raft_log::legacy;
-use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions};
 use releases::Rules;
@@ -43,8 +42,6 @@ impl Run {
         else {
             return;
         };
-        let zero_checkpoint = snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID);
-        let zero_checkpoint = path::join(METADATA_LOG_DIR_NAME, &zero_checkpoint);
         let mut files = FormattedFiles::default();
         for path in config.all_directories() {
             let has = |disk: &SimDisk, name| disk.has_entry(&path::join(&path, name));
@@ -54,7 +51,7 @@ impl Run {
             directory.is_of_controller_log = config.has_role(ProcessRole::Controller)
                 && directory.path == path::normalize(&config.metadata_log_dir);
             directory.has_bootstrap_file =
-                has(disk, &zero_checkpoint) || has(disk, legacy::FILE_NAME);
+                has(disk, ZERO_CHECKPOINT_PATH) || has(disk, legacy::FILE_NAME);
             files.directories.push(directory);
         }
         files.changed = changed

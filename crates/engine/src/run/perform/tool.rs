@@ -6,8 +6,7 @@ use config::ServerConfig;
 use determinism::{Rng, Time};
 use disk::path;
 use node::external::{CommandContext, DriverError, FormatCommand, Output, Runner};
-use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, snapshot_file_name};
-use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::checkpoint::ZERO_CHECKPOINT_PATH;
 use records::Uuid;
 use records::feature::MetadataVersionInfo;
 use releases::Rules;
@@ -97,13 +96,9 @@ impl Tool<'_> {
             }
             None => {}
         }
-        let bootstrap_path = path::join(
-            METADATA_LOG_DIR_NAME,
-            &snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID),
-        );
         let directories = self.config.all_directories();
         let paths = directories.iter().flat_map(|dir| {
-            [bootstrap_path.as_str(), raft_log::legacy::FILE_NAME].map(|name| path::join(dir, name))
+            [ZERO_CHECKPOINT_PATH, raft_log::legacy::FILE_NAME].map(|name| path::join(dir, name))
         });
         let mut records = paths
             .filter_map(|path| disk.peek(&path))
