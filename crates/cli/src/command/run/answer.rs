@@ -62,7 +62,7 @@ impl Answer<'_> {
         if reports.len() == 1 && !all.is_empty() {
             continue_headline(&mut summary, all.remove(0));
         }
-        if let ([report], true) = (reports, is_quiet) {
+        if let ([report], true, None) = (reports, is_quiet, &states) {
             summary.extend(release_notes::of_expected_violations(report));
         }
         let (mut count, mut further) = (usize::from(reports.len() == 1), Vec::new());
