@@ -62,9 +62,6 @@ impl Answer<'_> {
         if reports.len() == 1 && !all.is_empty() {
             continue_headline(&mut summary, all.remove(0));
         }
-        if let ([report], true, None) = (reports, is_quiet, &states) {
-            summary.extend(release_notes::of_expected_violations(report));
-        }
         let (mut count, mut further) = (usize::from(reports.len() == 1), Vec::new());
         for finding in all {
             count += 1;
@@ -86,8 +83,10 @@ impl Answer<'_> {
         }
         summary.extend(states.iter().flat_map(KipStates::blocks));
         if let [report] = reports {
-            let loss = bootstrap_loss(report, &report.outcome.bootstrap);
-            summary.extend(loss.filter(|_| is_quiet && states.is_none()));
+            if is_quiet && states.is_none() {
+                summary.extend(release_notes::of_expected_violations(report));
+                summary.extend(bootstrap_loss(report, &report.outcome.bootstrap));
+            }
             summary.extend(measurements::blocks(report));
         } else if states.is_none() {
             summary.push(table(reports, rows));
