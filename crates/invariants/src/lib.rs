@@ -55,6 +55,7 @@ mod liveness_property;
 mod logged_fault;
 pub mod logs;
 mod mechanisms;
+mod metadata;
 mod metadata_checks;
 mod metadata_facts;
 mod metadata_history;

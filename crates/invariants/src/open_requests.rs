@@ -8,7 +8,7 @@ use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::NodeId;
 
 use crate::inspection::RequestKey;
-use crate::metadata_facts::Metadata;
+use crate::metadata::Metadata;
 
 /// A request without a response.
 #[derive(Clone, Debug)]
