@@ -9,7 +9,9 @@ use records::{NodeId, Uuid};
 use workload::{Cluster, SCRIPTED_BROKERS};
 use world::{DownReason, Machine, SimDisk, World};
 
-use super::diagnose::{findings, short_fetch_timeout, timeouts_without_leader};
+use super::diagnose::{
+    Finding, findings, resignation_finding, short_fetch_timeout, timeouts_without_leader,
+};
 use super::facts::{QuorumFacts, has_running_leader, replaced_voters};
 use super::inventory::{Audit, Auditor, Inventory, losses};
 use super::loss::LogsByNode;
@@ -205,24 +207,46 @@ fn run_phase(
         ..auditor.compare(runner.run(), &runner.replication, &mut outcome.losses)
     };
     if phase == 0 && operator.is_none() {
-        crate::running::defer_exits(runner.plan, &mut outcome);
+        defer_exits(runner.plan, &mut outcome);
     }
     auditor.add_unverified_folders(&mut outcome.audit.messages);
-    if outcome.leader.is_none() || !outcome.audit.brokers.not_serving.is_empty() {
-        outcome
-            .findings
-            .extend(crate::diagnose::resignation_finding(runner.run().world()));
-    }
-    if outcome.leader.is_none() && outcome.findings.is_empty() {
-        outcome.findings = timeouts_without_leader(runner.run().world());
-    }
-    if let Some(instability) = runner.instability.take() {
-        record_instability(&mut outcome, instability, runner.run().world());
-    }
+    add_findings(runner, &mut outcome);
     if let Some(audit) = &mut runner.audit {
         audit.after_step(&mut runner.cluster, phase == runner.plan.steps.len());
     }
     outcome
+}
+
+/// A running node that exits before any other node has started shows only that it could not start again.
+fn defer_exits(plan: &Plan, first_phase: &mut PhaseOutcome) {
+    let harmed = first_phase.audit.harmful_start.as_ref();
+    for id in plan.running_nodes() {
+        let has_exited = first_phase
+            .nodes
+            .get(&id)
+            .is_some_and(|it| it.refusal.is_some());
+        if has_exited && harmed.is_none_or(|it| !it.exited.contains(&id)) {
+            let own = first_phase
+                .findings
+                .iter_mut()
+                .filter(|it| it.node == Some(id));
+            own.for_each(Finding::defer_to_next_start);
+        }
+    }
+}
+
+/// Adds the findings that depend on the outcome of the phase.
+fn add_findings(runner: &mut PlanRunner<'_>, outcome: &mut PhaseOutcome) {
+    let (instability, world) = (runner.instability.take(), runner.run().world());
+    if outcome.leader.is_none() || !outcome.audit.brokers.not_serving.is_empty() {
+        outcome.findings.extend(resignation_finding(world));
+    }
+    if outcome.leader.is_none() && outcome.findings.is_empty() {
+        outcome.findings = timeouts_without_leader(world);
+    }
+    if let Some(instability) = instability {
+        record_instability(outcome, instability, world);
+    }
 }
 
 /// Records why the cluster has not settled, unless a node that is down or a finding explains that already.

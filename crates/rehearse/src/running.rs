@@ -10,8 +10,6 @@ use node::RunningState;
 use raft_log::offset_checkpoint::{CLEAN_SHUTDOWN_FILE, clean_shutdown_marker};
 use records::NodeId;
 
-use crate::PhaseOutcome;
-use crate::diagnose::Finding;
 use crate::plan::{Plan, PlannedNode, StartOrder};
 use crate::plan_runner::PlanRunner;
 use crate::quiet::time_to_register;
@@ -88,24 +86,6 @@ impl PlanRunner<'_> {
             self.run_until(limit, are_fenced);
         }
         running
-    }
-}
-
-/// A running node that exits before any other node has started shows only that it could not start again.
-pub(super) fn defer_exits(plan: &Plan, first_phase: &mut PhaseOutcome) {
-    let harmed = first_phase.audit.harmful_start.as_ref();
-    for id in plan.running_nodes() {
-        let has_exited = first_phase
-            .nodes
-            .get(&id)
-            .is_some_and(|it| it.refusal.is_some());
-        if has_exited && harmed.is_none_or(|it| !it.exited.contains(&id)) {
-            let own = first_phase
-                .findings
-                .iter_mut()
-                .filter(|it| it.node == Some(id));
-            own.for_each(Finding::defer_to_next_start);
-        }
     }
 }
 

@@ -67,7 +67,7 @@ pub(super) fn start_findings<'a>(
     replicas: impl Iterator<Item = Replica<'a>> + Clone,
     inventory: &Inventory,
 ) -> Vec<Finding> {
-    let names = || Vec::from_iter(replicas.clone().map(Replica::name));
+    let names = || replicas.clone().map(Replica::name).collect::<Vec<_>>();
     let damaged = |reason: &dyn Display| {
         let names = truncated_list(&names());
         let fact = format!(
@@ -104,7 +104,7 @@ pub(super) fn start_findings<'a>(
                 .with_headline(format!("node {node} has lost the segments of its replicas"))
         }
         Effect::KeepsHole => {
-            let folders = Vec::from_iter(replicas.map(Replica::folder));
+            let folders: Vec<_> = replicas.map(Replica::folder).collect();
             let names = truncated_list(&folders);
             let fact =
                 format!("lacks older segments of {names}, which a follower does not fetch again");
@@ -172,7 +172,7 @@ fn folders_without_topic_id<'a>(
     let (current, uncertain): (Vec<Replica<'_>>, _) =
         replicas.partition(|replica| known_topics.contains(&replica.topic_id()));
     let list = |replicas: &[Replica<'_>]| {
-        truncated_list(&Vec::from_iter(replicas.iter().map(|it| it.name())))
+        truncated_list(&replicas.iter().map(|it| it.name()).collect::<Vec<_>>())
     };
     let finding = |replicas, doubt| {
         let fact = format!(

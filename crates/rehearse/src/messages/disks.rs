@@ -49,7 +49,7 @@ pub(crate) fn meta_properties_of(disk: &SimDisk, dir: &str) -> Option<MetaProper
 /// The ids of the node's log directories; `None` if one is unknown.
 pub(super) fn directory_ids(node: &PlannedNode) -> Option<BTreeSet<Uuid>> {
     let dirs = node.server().log_dirs.iter();
-    dirs.map(|dir| crate::inventory::directory_id_in(&node.disk, dir))
+    dirs.map(|dir| meta_properties_of(&node.disk, dir)?.directory_id)
         .collect()
 }
 

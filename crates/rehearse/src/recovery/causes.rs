@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::describe::nodes;
 use records::{NodeId, Uuid};
 
-use super::search::{findings_of, is_healthy};
+use super::rejection::findings_of;
+use super::search::is_healthy;
 use crate::diagnose::{self, Cause, Finding, RecoveryProcedure, Trial};
 use crate::messages::{
     Elsewhere, MessageLoss, Placement, UNCLEAN_ELECTION, has_new_disks, meta_properties_of,

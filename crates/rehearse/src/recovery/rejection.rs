@@ -6,7 +6,6 @@ use std::fmt;
 use engine::describe::nodes;
 use records::NodeId;
 
-use super::search::findings_of;
 use crate::diagnose::{Finding, ProcedureKind};
 use crate::{PhaseOutcome, RunResults};
 
@@ -46,6 +45,10 @@ pub enum Rejection {
     /// It works in the simulation, but depends on replicas that are damaged or were not read.
     Unverifiable,
     Interrupted,
+}
+
+pub(super) fn findings_of(results: &RunResults) -> impl Iterator<Item = &Finding> {
+    results.last_phases().flat_map(|phase| &phase.findings)
 }
 
 /// The nodes that have exited at the end of any run.

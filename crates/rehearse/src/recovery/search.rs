@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use records::NodeId;
 
 use super::known_ids::KnownIds;
-use super::rejection::{RejectedProcedure, Rejection};
+use super::rejection::{RejectedProcedure, Rejection, findings_of};
 use super::runner::Runner;
 use super::schedule::{BrokerDelay, RunningNodes, Schedule};
 use super::step::{BackupScope, ProcedureStep};
@@ -51,10 +51,6 @@ pub(super) fn cost(trial: &Trial) -> (usize, bool, usize) {
 
 pub(super) fn is_harmless(trial: &Trial) -> bool {
     cost(trial) == (0, false, 0)
-}
-
-pub(super) fn findings_of(results: &RunResults) -> impl Iterator<Item = &Finding> {
-    results.last_phases().flat_map(|phase| &phase.findings)
 }
 
 pub(super) fn is_healthy(results: &RunResults) -> bool {

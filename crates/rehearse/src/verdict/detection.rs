@@ -11,10 +11,11 @@ use releases::Release;
 use super::brokers::{OutagePeriod, Unavailable};
 use super::inputs::Inputs;
 use super::problem::{Problem, ProblemKind};
+use super::stranded::StrandedPartitions;
 use super::text::LostRange;
 use crate::diagnose::{Cause, Finding, deduplicate};
 use crate::facts::underlying_feature;
-use crate::stranded::{Outlook, StrandedPartitions};
+use crate::stranded::Outlook;
 use crate::{
     DamageKind, MessageLoss, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder,
     Step,

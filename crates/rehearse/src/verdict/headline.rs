@@ -74,6 +74,11 @@ fn override_headline(overrides: &[ConfigOverride], step: usize) -> String {
     format!("step {step} {}", change.unwrap_or_default())
 }
 
+fn offline_now_headline(count: usize) -> String {
+    let partitions = counted(count as u64, "partition");
+    format!("the metadata shows {partitions} offline")
+}
+
 fn interruption_headline(results: &RunResults) -> String {
     let (count, unit) = (results.count(), text::run_noun(results));
     format!("interrupted after {count} of the {unit}")
@@ -138,10 +143,7 @@ impl Problem {
             Kind::FencedBrokers {
                 brokers, offline, ..
             } => brokers::fenced_headline(brokers, *offline),
-            Kind::OfflineNow(count) => format!(
-                "the metadata shows {} offline",
-                counted(*count as u64, "partition")
-            ),
+            Kind::OfflineNow(count) => offline_now_headline(*count),
             Kind::Leftover(leftover) => leftover.headline(step),
             Kind::DynamicQuorum { .. } => {
                 format!("step {step} makes the quorum dynamic, which cannot be undone")

@@ -18,6 +18,7 @@ mod registrations;
 mod report;
 mod requirements;
 mod status;
+mod stranded;
 mod text;
 mod unchecked;
 mod violations;
@@ -40,6 +41,7 @@ pub use self::problem::{Problem, ProblemKind};
 pub(crate) use self::report::{EntityReport, MessagesReport, MetadataReport};
 pub use self::report::{ResultReport, VerdictReport};
 pub use self::status::{Requirement, Status};
+pub use self::stranded::StrandedPartitions;
 pub(crate) use self::text::message_losses;
 pub use self::text::{LostRange, run_noun};
 pub use self::unchecked::Unchecked;
@@ -52,7 +54,6 @@ use crate::inventory::{LogStatus, Obligation, Uncertainty};
 pub use crate::leftover::LeftoverRegistration;
 pub use crate::quiet::Instability;
 pub use crate::running::HarmfulStart;
-pub use crate::stranded::StrandedPartitions;
 use crate::{Messages, Plan, RunResults, entity_list};
 
 /// The overall result of the runs of one plan.

@@ -11,6 +11,7 @@ use releases::{KnownBug, Release};
 use super::brokers::{self, OutagePeriod, Unavailable, describe_old_brokers};
 use super::inputs::EarlyExit;
 use super::status::{Requirement, Status, unmet_headline};
+use super::stranded::StrandedPartitions;
 use super::text::{self, LostRange};
 use crate::config_override::{self, ConfigOverride};
 use crate::diagnose::{Assumption, Cause, Finding};
@@ -18,7 +19,6 @@ use crate::effect::MissingEffect;
 use crate::leftover::LeftoverRegistration;
 use crate::quiet::Instability;
 use crate::running::HarmfulStart;
-use crate::stranded::StrandedPartitions;
 use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, entity_list};
 
 const DYNAMIC_QUORUM_WARNING: &str = "the static quorum becomes dynamic, and this cannot be undone: controller.quorum.voters no longer \

@@ -8,8 +8,8 @@ use invariants::{Breach, Explanation, Violation};
 use releases::{KnownBug, Release, Rules};
 
 use super::problem::{Problem, ProblemKind};
+use super::stranded::StrandedPartitions;
 use crate::compat::verdicts::accepted_bug;
-use crate::stranded::StrandedPartitions;
 use crate::{Inventory, Plan, Rehearsal, RunResults, rehearse_against};
 
 /// What the violations of all runs show.

@@ -33,7 +33,7 @@ fn run(dir: &Workdir, command: &str, ids: &[i32]) -> Value {
 fn gate(dir: &Workdir, ids: &[i32], steps: &str) -> (String, u64, usize) {
     let report = run(
         dir,
-        &format!("rehearse {steps} --require no-known-bug"),
+        format!("rehearse --require no-known-bug {steps}").trim_end(),
         ids,
     );
     let verdict = &report["verdict"];

@@ -74,7 +74,7 @@ pub struct Instruction {
     /// The condition to wait for; `None` unless `action` is [`Action::Wait`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<Condition>,
-    /// The nodes for which `until` must hold.
+    /// The nodes for which `until` must hold, or that a stop without `node` gives up for good.
     #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "serial::ids")]
     pub nodes: Vec<NodeId>,
 }
@@ -221,7 +221,9 @@ impl<'a> Script<'a> {
             ProcedureStep::Backup(id, scope) => self.back_up(*id, *scope),
             ProcedureStep::GiveUp(ids) => {
                 let text = format!("keep {} stopped permanently", nodes(ids));
-                self.add(None, Action::Stop, text, None);
+                self.add(None, Action::Stop, text, None)
+                    .nodes
+                    .clone_from(ids);
             }
             ProcedureStep::Create(created) => self.create(created),
             ProcedureStep::Edit(edit) => self.edit_step(edit),
