@@ -220,3 +220,20 @@ fn the_exit_of_a_running_node_is_told_as_one_of_its_next_start() {
         "{findings}"
     );
 }
+
+#[test]
+fn a_broker_exits_on_a_truncated_topic_id_even_if_its_folder_has_no_other_file() {
+    let dir = Workdir::new();
+    let scenario = "version 4\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until stable\nadmin create-topic t\nrun until stable\n";
+    dir.write("a.scenario", scenario);
+    dir.run_ok("run a.scenario --keep kept");
+    let after_start = || {
+        let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
+        let diagnosis = dir.json(&format!("diagnose {nodes} --on 4.4.0 --seeds 1"));
+        let answer = &diagnosis["verdict"]["answers"]["after_start"];
+        json!([answer["brokers_down"], answer["offline_partitions"]])
+    };
+    assert_eq!(after_start(), json!([[], []]));
+    dir.shell("truncate -s 11 kept/a/node-11/data/t-0/partition.metadata");
+    assert_eq!(after_start(), json!([[11], ["t-0"]]));
+}

@@ -89,3 +89,20 @@ fn a_cluster_that_does_not_start_has_failed_whatever_the_exit_status() {
     let document = dir.json("rehearse -c kept/a/node-1/server.properties --on 4.0.2 --seeds 1");
     assert_eq!(answer(&document), json!(["failed", 0, []]));
 }
+
+/// The wording is the subject: what the given log shows is no prediction.
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_bug_in_the_given_log_is_told_as_past() {
+    let dir = Workdir::new();
+    dir.write(
+        "a.scenario",
+        "version 3\nseed 1000\nrelease 3.9.2\ncontrollers 1\nbrokers 11 12 13\nformat all\nstart all\nrun until stable\n\
+         admin create-topic t partitions 3 replication-factor 3\nrun until stable\ncrash 1 11 12 13\nstart 1\nrun 12s\n\
+         start 11\nrun 20s\nstart 12 13\nrun until stable\nstop 11 12 13\nstop 1\n",
+    );
+    dir.run_ok("run a.scenario --keep kept --accept all");
+    let diagnosis = dir.json(&format!("diagnose {BOTH_NODES} --on 3.9.2 --seeds 1"));
+    let headline = diagnosis["verdict"]["headline"].as_str().unwrap();
+    assert_contains(headline, "known bug before the copy: KAFKA-18106");
+}
