@@ -171,7 +171,7 @@ def line(recording: Json, judgement: Judgement | None) -> str:
     facts += listed("the mistake has destroyed messages in", recording["held"].get("diminished", []))
     events = [mistake["kind"] for mistake in recording["mistakes"]] + ["collected while running"] * bool(recording.get("live_copies"))
     if "when_copied" in recording:
-        events[-1] = f"beside the running nodes {' '.join(sorted(str(copy['node']) for copy in recording['live_copies']))}"
+        events[-1] = f"beside the running nodes {' '.join(map(str, sorted(copy['node'] for copy in recording['live_copies'])))}"
     kinds = " + ".join(events) or "stopped under load"
     parts = [
         f"{name_of(recording['seed'])} {recording['base']}: {kinds}",
