@@ -12,6 +12,7 @@ use scenario::condition::PartitionState;
 use world::Machine;
 
 use crate::facts::QuorumFacts;
+use crate::messages::electable;
 use crate::stranded::{Outlooks, StrandedMonitor};
 
 const MAX_LISTED: usize = 5;
@@ -34,9 +35,11 @@ pub struct BrokerOutcome {
     pub implied_roll: Option<Release>,
     /// All partitions in `at_end.offline`.
     pub(crate) offline_at_end: Vec<String>,
+    /// The number of these partitions for each set of replicas that could lead them.
+    pub(crate) offline_by_candidates: BTreeMap<BTreeSet<NodeId>, usize>,
+    pub(crate) stranded: Outlooks,
     /// The registered or given brokers that do not serve at the end, for whatever reason.
     pub(crate) down_at_end: Vec<NodeId>,
-    pub(crate) stranded: Outlooks,
 }
 
 /// A broker that does not support the feature level that a step requests.
@@ -169,7 +172,7 @@ impl BrokerMonitor {
         let offline = self
             .at_last_phase_end
             .iter()
-            .filter(|(_, is_offline)| **is_offline);
+            .filter_map(|(partition, is_offline)| is_offline.then_some(partition));
         let is_serving = |id| {
             run.brokers()
                 .any(|broker| broker.id() == id && run.why_fenced(broker).is_none())
@@ -190,8 +193,9 @@ impl BrokerMonitor {
             at_end: availability(&self.at_last_phase_end),
             under_replicated,
             implied_roll,
+            offline_by_candidates: count_by_candidates(run, offline.clone()),
             offline_at_end: offline
-                .map(|((topic, number), _)| format!("{topic}-{number}"))
+                .map(|(topic, number)| format!("{topic}-{number}"))
                 .collect(),
             down_at_end: registered_brokers(run)
                 .chain(given.map(world::Machine::id))
@@ -199,11 +203,25 @@ impl BrokerMonitor {
                 .collect(),
             stranded: run
                 .active_process()
-                .map(|node| self.stranded.end_phase(run, node.image()))
+                .map(|leader| self.stranded.end_phase(run, leader))
                 .unwrap_or_default(),
         };
         (outcome, old_brokers.unwrap_or_default())
     }
+}
+
+fn count_by_candidates<'a>(
+    run: &Run,
+    partitions: impl Iterator<Item = &'a (String, i32)>,
+) -> BTreeMap<BTreeSet<NodeId>, usize> {
+    let (node, mut counts) = (best_informed(run), BTreeMap::new());
+    for (topic, number) in partitions {
+        let record = node.and_then(|it| it.image().topics().by_name(topic)?.partition(*number));
+        *counts
+            .entry(record.into_iter().flat_map(electable).collect())
+            .or_default() += 1;
+    }
+    counts
 }
 
 /// The active controller, or else the node with the most recent metadata image.

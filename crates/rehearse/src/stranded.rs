@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::run::Run;
 use image::MetadataImage;
+use image::parts::configs::{BROKER, TOPIC};
+use node::NodeView;
 use records::NodeId;
 use records::metadata::PartitionRecord;
 
-use crate::messages::has_clean_shutdown_marker;
+use crate::messages::{UNCLEAN_ELECTION, has_clean_shutdown_marker, is_true};
 
 /// Why a partition may get no leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,11 +32,13 @@ pub(crate) struct StrandedMonitor {
 }
 
 impl StrandedMonitor {
-    pub(crate) fn end_phase(&mut self, run: &Run, image: &MetadataImage) -> Outlooks {
+    pub(crate) fn end_phase(&mut self, run: &Run, leader: NodeView<'_>) -> Outlooks {
+        let image = leader.image();
         let before = std::mem::take(&mut self.offline_with_isr);
         let mut outlooks = Outlooks::new();
         for topic in image.topics().iter() {
-            for partition in topic.partitions().filter(|it| has_no_fallback(it)) {
+            let offline = topic.partitions().filter(|it| has_no_fallback(it));
+            for partition in offline.filter(|_| !elects_uncleanly(leader, topic.name())) {
                 let name = format!("{}-{}", topic.name(), partition.partition_id);
                 let mut isr = partition.isr.iter().copied().map(NodeId);
                 let outlook = match isr.clone().next() {
@@ -61,6 +65,17 @@ fn has_no_fallback(partition: &PartitionRecord) -> bool {
         &partition.last_known_elr,
     ];
     partition.leader < 0 && lists.into_iter().flatten().all(Vec::is_empty)
+}
+
+/// Whether the controller elects any replica of the topic by itself.
+fn elects_uncleanly(leader: NodeView<'_>, topic: &str) -> bool {
+    let dynamic = |kind, name| leader.image().configs().get(kind, name, UNCLEAN_ELECTION);
+    let in_file = leader.config().server().lines.get(UNCLEAN_ELECTION);
+    is_true(
+        dynamic(TOPIC, topic)
+            .or(dynamic(BROKER, ""))
+            .or(in_file.map(String::as_str)),
+    )
 }
 
 /// Whether the broker is known to stay in its ISRs: it runs, or will register as after a clean shutdown.

@@ -34,6 +34,7 @@ pub struct Finding {
 impl Finding {
     pub(super) const DAMAGED_REPLICA: &str = "damaged-replica";
     pub(super) const DELETING_RETENTION: &str = "deleting-retention";
+    pub(crate) const EMPTY_LEADER: &str = "empty-leader";
     pub(super) const FETCHES_AGAIN: &str = "fetches-again";
 
     pub fn description(&self) -> &str {
@@ -119,9 +120,9 @@ impl Finding {
         self.key == (Some(node), Self::FETCHES_AGAIN)
     }
 
-    /// Whether a setting deletes messages soon after the start.
+    /// Whether a setting deletes messages soon after the start, or an empty leader erases whatever its followers have.
     pub(crate) fn deletes_messages(&self) -> bool {
-        self.key.1 == Self::DELETING_RETENTION
+        [Self::DELETING_RETENTION, Self::EMPTY_LEADER].contains(&self.key.1)
     }
 
     /// Whether both findings have the same cause, node, tag and evidence, regardless of their descriptions.

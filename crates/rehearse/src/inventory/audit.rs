@@ -144,7 +144,10 @@ impl<'a> Auditor<'a> {
             self.inventory
                 .is_harmless_with_elr(entity, &lookup, is_certain)
         };
+        // A given broker that was unregistered simply registers again.
+        let is_back = |entity: &Entity| matches!(entity, Entity::Deletion(it) if matches!(**it, Entity::Broker(id) if world.machine(id).is_some()));
         let (removed_configs, missing) = missing
+            .filter(|entity| !is_back(entity))
             .filter(|entity| self.reported_or_changed.insert(entity.clone()))
             .filter(|entity| !(enables_elr && is_harmless(entity)))
             .partition(|entity| {

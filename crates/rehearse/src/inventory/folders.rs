@@ -39,6 +39,10 @@ pub(super) fn list(node: &PlannedNode, dirs: &[String], copies: &CopySummaries) 
             let topic_id = node.topic_id_in(&folder);
             let is_partition = match topic_id {
                 Some(id) => id != Uuid::METADATA_TOPIC_ID,
+                // A controller ignores such a folder, so only segments show that it is a partition.
+                None if !node.server().has_role(ProcessRole::Broker) => {
+                    has_segments(node, &folder, copies)
+                }
                 None => !holds_only_copies(node, &folder, dirs, copies),
             };
             is_partition.then_some(Folder {
@@ -53,6 +57,11 @@ pub(super) fn list(node: &PlannedNode, dirs: &[String], copies: &CopySummaries) 
     folders
 }
 
+fn has_segments(node: &PlannedNode, folder: &str, copies: &CopySummaries) -> bool {
+    let segments = copies.segments.get(&node.id());
+    segments.is_some_and(|folders| folders.contains_key(folder))
+}
+
 /// Whether a folder has copies or log directories, but no segment of its own, as `backup-20261231` may. They are reported separately.
 fn holds_only_copies(
     node: &PlannedNode,
@@ -60,8 +69,8 @@ fn holds_only_copies(
     dirs: &[String],
     copies: &CopySummaries,
 ) -> bool {
-    let (segments, prefix) = (copies.segments.get(&node.id()), path::join(folder, ""));
-    segments.is_none_or(|folders| !folders.contains_key(folder))
+    let prefix = path::join(folder, "");
+    !has_segments(node, folder, copies)
         && (copies.unloaded_in(node.id(), folder).is_some()
             || dirs.iter().any(|dir| dir.starts_with(&prefix)))
 }

@@ -334,6 +334,18 @@ impl Comparison<'_> {
             && in_sync.all(|(_, log)| log == Origin::Unknown)
     }
 
+    /// The most complete log that is left, if a step has wiped a replica. No later leader can have more.
+    fn best_log_after_wipe(&self) -> Option<Origin> {
+        let (mut ids, logs) = (
+            self.partition.replicas(),
+            self.logs.iter().map(|(_, log)| *log),
+        );
+        let is_decided = ids.any(|id| self.placement.emptied.contains(&id))
+            && logs.clone().all(|log| log != Origin::Unknown);
+        logs.max_by_key(|log| self.partition.log(*log).position())
+            .filter(|_| is_decided)
+    }
+
     fn losses(&self) -> Vec<MessageLoss> {
         let partition = self.partition;
         let has_absent_holder = self.is_led_past_absent_replicas();
@@ -349,7 +361,11 @@ impl Comparison<'_> {
         let common = logs
             .next()
             .filter(|first| logs.all(|other| other == *first));
-        let Some(origin) = self.leader.or(common) else {
+        let Some(origin) = self
+            .leader
+            .or(common)
+            .or_else(|| self.best_log_after_wipe())
+        else {
             return Vec::new();
         };
         let mut result = losses(partition, partition.log(origin));

@@ -55,8 +55,8 @@ fn is_retention_key(key: &str) -> bool {
     key.contains("retention.") || key.ends_with("cleanup.policy")
 }
 
-pub(super) fn is_true(value: Option<&String>) -> bool {
-    value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+pub(crate) fn is_true(value: Option<impl AsRef<str>>) -> bool {
+    value.is_some_and(|value| value.as_ref().trim().eq_ignore_ascii_case("true"))
 }
 
 impl LogConfigs {

@@ -35,11 +35,11 @@ pub(crate) use self::copies::CopySummaries;
 pub use self::copies::Segments;
 pub(crate) use self::disks::{has_new_disks, meta_properties_of, mismatched_disk_owner};
 pub(crate) use self::elections::{Candidacy, Stage, UnsafeStart};
-pub(crate) use self::log_configs::{LogConfigs, UNCLEAN_ELECTION};
+pub(crate) use self::log_configs::{LogConfigs, UNCLEAN_ELECTION, is_true};
 pub(crate) use self::partition::Agreement;
 pub(crate) use self::partitions::{Dates, Metadata, Partitions};
 pub(crate) use self::placement::Placement;
-pub(crate) use self::replication::Replication;
+pub(crate) use self::replication::{Replication, electable};
 pub(crate) use self::shutdown::has_clean_shutdown_marker;
 pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};
 

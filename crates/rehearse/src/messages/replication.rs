@@ -256,7 +256,7 @@ impl Replication {
 }
 
 /// The ISR and the ELR of a partition, or its last known leader if both are empty.
-fn electable(record: &PartitionRecord) -> impl Iterator<Item = NodeId> {
+pub(crate) fn electable(record: &PartitionRecord) -> impl Iterator<Item = NodeId> {
     let eligible = record.eligible_leader_replicas.iter().flatten();
     let mut clean = record.isr.iter().chain(eligible).peekable();
     let last_known = record.last_known_elr.iter().flatten();

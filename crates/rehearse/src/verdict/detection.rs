@@ -15,7 +15,6 @@ use super::stranded::StrandedPartitions;
 use super::text::LostRange;
 use crate::diagnose::{Cause, Finding, deduplicate};
 use crate::facts::underlying_feature;
-use crate::stranded::Outlook;
 use crate::{
     DamageKind, MessageLoss, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder,
     Step,
@@ -60,31 +59,39 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
 }
 
 /// Reports what is down according to the given metadata, unless a start of the given nodes is expected to end that.
-pub(super) fn recorded_outage(inputs: &Inputs, results: &RunResults) -> Option<ProblemKind> {
-    let brokers = inputs.inventory.fenced_absent_brokers();
+pub(super) fn recorded_outage(inputs: &Inputs, results: &RunResults) -> Vec<ProblemKind> {
+    let fenced = inputs.inventory.fenced_absent_brokers();
     let offline_now = inputs.inventory.recorded.leaderless.len();
     let is_outage = inputs.is_live && offline_now > 0;
-    if brokers.is_empty() {
-        return is_outage.then_some(ProblemKind::OfflineNow(offline_now));
-    }
     // If a given node is down too, the absent brokers may not be the reason.
     let starts = results
         .phase_outcomes(0)
         .filter(|phase| phase.leader.is_some() && phase.unhealthy().next().is_none());
-    let offline = starts
-        .map(|phase| {
-            let brokers = &phase.audit.brokers;
-            let outlooks = brokers.stranded.values();
-            let hopeless = outlooks.filter(|outlook| !matches!(outlook, Outlook::AtRisk(_)));
-            brokers.at_end.offline.count - hopeless.count()
-        })
-        .max()
-        .unwrap_or(0);
-    Some(ProblemKind::FencedBrokers {
+    let (mut awaited, mut offline, mut has_other_offline) =
+        (BTreeSet::<NodeId>::new(), 0, fenced.is_empty());
+    for phase in starts {
+        let mut count = 0;
+        for (candidates, partitions) in &phase.audit.brokers.offline_by_candidates {
+            let mut absent = candidates
+                .iter()
+                .filter(|id| fenced.contains(id))
+                .peekable();
+            has_other_offline |= absent.peek().is_none();
+            count += absent.peek().map_or(0, |_| *partitions);
+            awaited.extend(absent);
+        }
+        offline = offline.max(count);
+    }
+    let (awaited, others): (Vec<_>, Vec<_>) = fenced.iter().partition(|id| awaited.contains(*id));
+    let groups = [(awaited, offline), (others, 0)].into_iter();
+    let groups = groups.filter(|(brokers, _)| !brokers.is_empty());
+    let problems = groups.map(|(brokers, offline)| ProblemKind::FencedBrokers {
         brokers,
         offline,
         is_outage: is_outage && offline > 0,
-    })
+    });
+    let other = (is_outage && has_other_offline).then_some(ProblemKind::OfflineNow(offline_now));
+    problems.chain(other).collect()
 }
 
 /// Reports that every log has a torn tail, unless the nodes were running when they were copied.
@@ -292,7 +299,8 @@ fn empty_leader_warning(phases: &[PhaseOutcome], index: usize) -> Option<Finding
     let headline = format!(
         "step {step} lets an empty replica lead {partitions}, which erases the other replicas"
     );
-    Some(Finding::new(Cause::ReplicaBehind, description).with_headline(headline))
+    let finding = Finding::new(Cause::ReplicaBehind, description).with_headline(headline);
+    Some(finding.with_node_and_tag(None, Finding::EMPTY_LEADER))
 }
 
 fn explains_missing_effect(kind: &ProblemKind) -> bool {

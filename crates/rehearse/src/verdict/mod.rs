@@ -117,7 +117,11 @@ impl<'a> Verdict<'a> {
         verdict.add(detection::run_problems(plan, results, &verdict.messages));
         verdict.add(violations::problems(results));
         violations::mark_past_bugs(&inputs.inventory, &mut verdict.problems);
-        verdict.add(detection::recorded_outage(inputs, results).map(Problem::from));
+        verdict.add(
+            detection::recorded_outage(inputs, results)
+                .into_iter()
+                .map(Problem::from),
+        );
         verdict.add(detection::input_problems(inputs, plan));
         let observers = inputs.observers_finding(plan, results);
         verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));

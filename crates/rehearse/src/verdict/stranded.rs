@@ -95,7 +95,7 @@ impl StrandedPartitions {
             Some(step) => {
                 format!("before step {step}, wait until kafka-topics.sh --describe --unavailable-partitions lists nothing")
             }
-            None => "start the broker that led last before the other replicas, which may lack messages; if no leader is elected, \
+            None => "first start only the replica with the most messages, normally the last leader; if it is not elected, \
                 run kafka-leader-election.sh --election-type unclean"
                 .to_owned(),
         }

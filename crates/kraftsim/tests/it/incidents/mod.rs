@@ -20,6 +20,7 @@ mod offline_partitions;
 mod pitfalls;
 mod recorded;
 mod replicas;
+mod returning_brokers;
 mod stable_steps;
 mod stranded;
 
