@@ -94,6 +94,15 @@ pub(super) fn start_findings<'a>(
                 .with_node_and_tag(Some(node), Finding::DELETING_RETENTION)
                 .with_headline(format!("{setting} deletes messages after the start"))
         }
+        Effect::Compacts => {
+            let partitions = partition_list(&names());
+            let fact = format!(
+                "compacts {partitions} for the first time after its start, because of log.cleanup.policy in its file: that keeps only the last message of each key, so remove it first, unless that is intended"
+            );
+            Finding::for_node(Cause::Configuration, node, &fact)
+                .with_node_and_tag(Some(node), Finding::DELETING_RETENTION)
+                .with_headline("log.cleanup.policy removes messages after the start".to_owned())
+        }
         Effect::FetchesAgain => {
             let fact = format!(
                 "has no readable segment of {}: it is outside their ISRs, so a start fetches all their messages again",
@@ -124,7 +133,7 @@ pub(super) fn later_retention(plan: &Plan, inventory: &Inventory) -> Vec<Finding
     for placement in Placement::after_steps(plan) {
         let start = BrokerStart::of(&inventory.partitions, &placement, None);
         for (effect, node, replicas) in start.iter() {
-            if matches!(effect, Effect::Deletes(_)) {
+            if matches!(effect, Effect::Deletes(_) | Effect::Compacts) {
                 findings.extend(start_findings(effect, node, replicas, inventory));
             }
         }

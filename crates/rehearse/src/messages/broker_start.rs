@@ -24,6 +24,8 @@ pub(crate) enum Effect {
     SetAside,
     /// It is in sync, and this setting deletes its records.
     Deletes(Retention),
+    /// It is in sync, and the broker's file compacts it. No cleaner has read its closed segments, so that setting is new.
+    Compacts,
     /// Its log start contradicts its segments, in a way that a crash explains.
     OutdatedLogStart,
     /// The broker may exit on it, or delete its records.
@@ -58,6 +60,16 @@ fn effects(
     if let Some(slot) = slot.filter(|_| partition.is_electable(broker)) {
         let log = input.origin(partition, broker, placement);
         let retention = input.deleting_retention((partition, log), (broker, placement), downtime);
+        let is_newly_compacted = partition
+            .files(log)
+            .zip(placement.retention.get(node))
+            .is_some_and(|(files, file)| {
+                files.cleaned == 0
+                    && files.later_segment_bytes > Some(0)
+                    && input
+                        .configs
+                        .is_compacted_by_file(&partition.topic, (broker, file))
+            });
         let is_killed = input.shutdown(*node).is_unclean() && partition.has_files_on(*node);
         let assigned = partition.record.directories.get(slot);
         let lacks_directory = assigned
@@ -65,6 +77,7 @@ fn effects(
             .is_some_and(|(id, own)| !id.is_reserved() && !own.contains(id));
         let of_replica = [
             retention.map(Effect::Deletes),
+            is_newly_compacted.then_some(Effect::Compacts),
             is_killed.then_some(Effect::LeavesIsr),
             lacks_directory.then_some(Effect::CannotLead),
         ];

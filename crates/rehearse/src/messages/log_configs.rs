@@ -102,6 +102,13 @@ impl LogConfigs {
         self.compacted.contains(topic)
     }
 
+    pub(super) fn is_compacted_by_file(&self, topic: &str, broker: (NodeId, &Properties)) -> bool {
+        let policy = self.lookup(topic, broker, "log.cleanup.policy");
+        policy.is_some_and(|(policy, is_dynamic)| {
+            !is_dynamic && policy.to_lowercase().contains("compact")
+        })
+    }
+
     /// Whether a setting in `file`, the `server.properties` of `broker`, compacts `replica` or expires the offsets that it holds. No
     /// copy shows whether that setting is new.
     pub(super) fn may_be_cleaned(
@@ -110,11 +117,7 @@ impl LogConfigs {
         (broker, file): (NodeId, &Properties),
         downtime: Downtime,
     ) -> bool {
-        let is_compacted = self
-            .lookup(topic, (broker, file), "log.cleanup.policy")
-            .is_some_and(|(policy, is_dynamic)| {
-                !is_dynamic && policy.to_lowercase().contains("compact")
-            });
+        let is_compacted = self.is_compacted_by_file(topic, (broker, file));
         let newest = replica
             .timestamps
             .map_or(downtime.from_ms, |(_, newest)| newest);

@@ -102,18 +102,29 @@ fn setting_of_runs(problem: &Problem) -> Option<Finding> {
     (problem.step.is_some() && finding.cause == Cause::Configuration).then(|| finding.clone())
 }
 
-/// Deduplicates and orders the findings. Differing logs rank below the root causes, and are omitted if they do no harm.
+fn logs_matter(verdict: &Verdict<'_>, baseline: &Trial) -> bool {
+    baseline.loses_metadata() || verdict.has(|kind| matches!(kind, ProblemKind::MajorityBehind(_)))
+}
+
+/// Logs that differ are neither shown nor copied if a plain start catches them up.
+pub(super) fn drop_harmless_lag(
+    findings: &mut Vec<Finding>,
+    verdict: &Verdict<'_>,
+    baseline: &Trial,
+) {
+    if !logs_matter(verdict, baseline) && is_healthy(verdict.results()) {
+        findings.retain(|finding| finding.cause != Cause::LOGS_DIFFER);
+    }
+}
+
+/// Deduplicates and orders the findings. Differing logs rank below the root causes.
 pub(super) fn sorted_findings(
     findings: &[Finding],
     verdict: &Verdict<'_>,
     baseline: &Trial,
 ) -> Vec<Finding> {
-    let logs_matter = baseline.loses_metadata()
-        || verdict.has(|kind| matches!(kind, ProblemKind::MajorityBehind(_)));
+    let logs_matter = logs_matter(verdict, baseline);
     let mut shown = diagnose::deduplicate(findings);
-    if !logs_matter && is_healthy(verdict.results()) {
-        shown.retain(|finding| finding.cause != Cause::LOGS_DIFFER);
-    }
     // If nodes exit one after the other, each run reports too few voters on a different node, which is only a consequence.
     let is_too_few = |finding: &Finding| finding.cause == Cause::TooFewVoters;
     if shown.iter().filter(|finding| is_too_few(finding)).count() > 1
@@ -289,7 +300,7 @@ fn swapped_disks(inputs: &Inputs) -> Option<Finding> {
         .map(|(holder, owner)| format!("node {holder} has the disk of broker {owner}"))
         .collect();
     let description = format!(
-        "{}, as directory.id shows: put each disk back, and restore node.id in its meta.properties",
+        "{}, as directory.id shows: put each disk back, and restore node.id in its meta.properties, because a start can rename its partitions to -stray",
         moves.join(", and ")
     );
     (!moves.is_empty()).then(|| Finding::new(Cause::OtherDirectoryId, description))

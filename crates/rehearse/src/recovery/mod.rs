@@ -100,7 +100,8 @@ impl<'a> Diagnosis<'a> {
             .iter()
             .map(NodeFacts::of_planned)
             .collect();
-        let (findings, logs_agree) = causes::collect(inputs, &verdict, &baseline);
+        let (mut findings, logs_agree) = causes::collect(inputs, &verdict, &baseline);
+        causes::drop_harmless_lag(&mut findings, &verdict, &baseline);
         let search = Search {
             runner,
             inputs,

@@ -237,3 +237,10 @@ fn a_broker_exits_on_a_truncated_topic_id_even_if_its_folder_has_no_other_file()
     dir.shell("truncate -s 11 kept/a/node-11/data/t-0/partition.metadata");
     assert_eq!(after_start(), json!([[11], ["t-0"]]));
 }
+
+#[test]
+fn a_damaged_partition_gets_no_copy_of_the_metadata_log() {
+    let diagnosis = diagnose("zeroed-tail");
+    assert_eq!(super::causes(&diagnosis), ["damaged-file"]);
+    assert_eq!(diagnosis["procedures"], json!([]));
+}

@@ -252,6 +252,8 @@ fn messages_that_a_setting_can_clean_away_are_unknown() {
             .map(|one| one["partition"].as_str().unwrap().to_owned())
             .collect::<Vec<_>>()
     };
+    let gate = "rehearse --on 4.3.1 --now 2027-01-02T05:30:00Z --seeds 1 --require no-loss";
+    assert_eq!(incident.exit_code(gate), Some(1));
     let compacted = unknown();
     for name in ["orders-0", "orders-1", "logs-0", "logs-1"] {
         assert!(compacted.contains(&name.to_owned()), "{name}");
@@ -267,6 +269,7 @@ fn messages_that_a_setting_can_clean_away_are_unknown() {
                 .iter()
                 .all(|name| name.starts_with("__consumer_offsets"))
         );
+        assert_eq!(incident.exit_code(gate), Some(0));
     }
 }
 
