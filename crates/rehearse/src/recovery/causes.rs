@@ -106,18 +106,12 @@ fn logs_matter(verdict: &Verdict<'_>, baseline: &Trial) -> bool {
     baseline.loses_metadata() || verdict.has(|kind| matches!(kind, ProblemKind::MajorityBehind(_)))
 }
 
-/// Logs that differ are neither shown nor copied if a plain start catches them up.
-pub(super) fn drop_harmless_lag(
-    findings: &mut Vec<Finding>,
-    verdict: &Verdict<'_>,
-    baseline: &Trial,
-) {
-    if !logs_matter(verdict, baseline) && is_healthy(verdict.results()) {
-        findings.retain(|finding| finding.cause != Cause::LOGS_DIFFER);
-    }
+/// Whether a plain start catches up the metadata logs that differ.
+pub(super) fn is_lag_harmless(verdict: &Verdict<'_>, baseline: &Trial) -> bool {
+    !logs_matter(verdict, baseline) && is_healthy(verdict.results())
 }
 
-/// Deduplicates and orders the findings. Differing logs rank below the root causes.
+/// Deduplicates and orders the findings. Differing logs rank below the root causes, and are omitted if they do no harm.
 pub(super) fn sorted_findings(
     findings: &[Finding],
     verdict: &Verdict<'_>,
@@ -125,6 +119,9 @@ pub(super) fn sorted_findings(
 ) -> Vec<Finding> {
     let logs_matter = logs_matter(verdict, baseline);
     let mut shown = diagnose::deduplicate(findings);
+    if is_lag_harmless(verdict, baseline) {
+        shown.retain(|finding| finding.cause != Cause::LOGS_DIFFER);
+    }
     // If nodes exit one after the other, each run reports too few voters on a different node, which is only a consequence.
     let is_too_few = |finding: &Finding| finding.cause == Cause::TooFewVoters;
     if shown.iter().filter(|finding| is_too_few(finding)).count() > 1

@@ -100,8 +100,7 @@ impl<'a> Diagnosis<'a> {
             .iter()
             .map(NodeFacts::of_planned)
             .collect();
-        let (mut findings, logs_agree) = causes::collect(inputs, &verdict, &baseline);
-        causes::drop_harmless_lag(&mut findings, &verdict, &baseline);
+        let (findings, logs_agree) = causes::collect(inputs, &verdict, &baseline);
         let search = Search {
             runner,
             inputs,
@@ -110,6 +109,9 @@ impl<'a> Diagnosis<'a> {
             baseline_exits: rejection::exited_nodes(results),
             is_baseline_healthy: is_healthy(results)
                 && inputs.check.faults.is_empty()
+                && inputs.inventory.damage().is_empty(),
+            do_logs_catch_up: causes::is_lag_harmless(&verdict, &baseline)
+                && inputs.check.faults.iter().all(Finding::is_about_replicas)
                 && inputs.inventory.damage().is_empty(),
             seed_count: results.count() as u64,
             logs_agree,

@@ -75,6 +75,8 @@ pub(super) struct Search<'a> {
     pub(super) baseline_exits: Vec<NodeId>,
     /// Whether the cluster is healthy without a procedure, and its files are neither damaged nor contradictory.
     pub(super) is_baseline_healthy: bool,
+    /// Whether the metadata logs are undamaged, and need no copy in a plain start.
+    pub(super) do_logs_catch_up: bool,
     pub(super) seed_count: u64,
     /// Whether all nodes have the same undamaged log, so that it does not matter which majority elects the leader.
     pub(super) logs_agree: bool,

@@ -7,7 +7,7 @@ use super::rejection::Rejection;
 use super::schedule::{BrokerDelay, RunningNodes, Schedule};
 use super::search::{Search, VerifiedProcedure, cost, is_harmless, is_healthy};
 use crate::compat::verdicts::ruling_violation;
-use crate::diagnose::{Assumption, Finding, RecoveryProcedure, Trial};
+use crate::diagnose::{Assumption, Finding, ProcedureKind, RecoveryProcedure, Trial};
 use crate::run::rehearse_with_operator;
 use crate::verdict::{ProblemKind, violation_problems};
 use crate::{Edit, Plan, RunResults};
@@ -26,10 +26,12 @@ impl Search<'_> {
             return Err(Rejection::LosesData);
         }
         let candidate = self.best_schedule(procedure, started_twice, self.seed_count)?;
-        // A procedure without a title only orders the starts and the elections.
-        let is_empty =
-            procedure.title().is_empty() && candidate.schedule.describe_elections().is_none();
+        // A procedure without a title only orders the starts and the elections. Logs that catch up need a copy only for such an order.
         let (before, after) = (cost(self.baseline), cost(&candidate.trial));
+        let is_needless_copy =
+            self.do_logs_catch_up && after >= before && procedure.kind() == ProcedureKind::CopyLog;
+        let is_empty = (procedure.title().is_empty() || is_needless_copy)
+            && candidate.schedule.describe_elections().is_none();
         // If the cluster has a leader, a procedure that loses more data is rejected.
         let is_worse = self.baseline.always_has_leader()
             && self.baseline.without_version == 0
