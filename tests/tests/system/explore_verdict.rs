@@ -217,6 +217,16 @@ fn a_format_during_an_outage_does_not_excuse_an_injected_bug() {
     assert_explore_exit(&format!("{line} --with KAFKA-17030"), 1);
 }
 
+/// In these paths, an invariant is violated again with another symptom, which does not end the path.
+#[test]
+fn a_format_during_an_outage_explains_later_symptoms_too() {
+    for seed in [123, 979] {
+        let line = format!("--profile upgrade --beyond --seeds {seed}");
+        assert_explore_exit(&line, 0);
+        assert_explore_exit(&format!("{line} --accept none"), 1);
+    }
+}
+
 #[test]
 fn failed_upgrade_paths_are_listed_as_distinct_failures() {
     let failing_report = json_report("--profile upgrade --seeds 2211 --accept none");

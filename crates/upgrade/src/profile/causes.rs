@@ -151,8 +151,9 @@ impl Outcome {
             .extend(later_steps.filter(|entry| !matches!(entry.step, Step::Reformat(_))));
         if path.check().is_ok() {
             let without_reformats = self.rerun_in(&path, self.topology);
-            if evidence_of(without_reformats.failures()).has(failure) {
-                return without_reformats.find_causes(remaining_depth);
+            if without_reformats.evidence().has(failure) {
+                let causes = without_reformats.find_causes(remaining_depth);
+                return causes.filter(|causes| !causes.is_empty());
             }
         }
         path.steps_mut().truncate(reformat_index);
@@ -227,10 +228,16 @@ impl Outcome {
         let of_outcome = LazyCell::new(|| self.causes());
         let causes = violations.iter().map(|violation| {
             if has_ended_path(violation) {
-                of_outcome.clone()
-            } else {
-                of_others.next().unwrap_or_default()
+                return of_outcome.clone();
             }
+            let own = of_others.next().filter(|causes| !causes.is_empty());
+            // A disk that is erased during an outage also causes later symptoms. Reruns cannot tell that for the caller's invariants.
+            let after_outage = || {
+                let is_built_in = self.custom_violations().next().is_none();
+                let failure = is_built_in.then(|| timed(violation).0)?;
+                self.causes_before_reformat_during_outage(&failure, MAX_DEPTH)
+            };
+            own.or_else(after_outage).unwrap_or_default()
         });
         causes.collect()
     }
