@@ -7,6 +7,7 @@ use image::parts::configs::TOPIC;
 use invariants::inspection::{FormattedDirectory, FormattedFiles, Inspection};
 use invariants::{Invariants, Observation, Observed};
 use kraftsim_tests::repository::{files, root};
+use kraftsim_tests::tier;
 use raft_log::batch::BatchBuilder;
 use rayon::prelude::*;
 use records::NodeId;
@@ -39,7 +40,8 @@ fn stored_scenarios() -> Vec<String> {
 #[test]
 fn every_invariant_has_an_input_that_violates_it() {
     let scenarios = stored_scenarios();
-    Invariants::catalogue().par_iter().for_each(|(id, ..)| {
+    let invariants = tier::sample(8, Invariants::catalogue());
+    invariants.par_iter().for_each(|(id, ..)| {
         let expectation = format!("expect violation {id}");
         let expects_it = |text: &&String| text.lines().any(|line| line == expectation);
         if let Some(text) = scenarios.iter().find(expects_it) {

@@ -48,6 +48,7 @@ mod hostile_configurations;
 mod html_reports;
 mod inspect;
 mod known_bugs;
+#[cfg(feature = "full-tests")]
 mod lan_answers;
 mod latest;
 mod library;

@@ -2,6 +2,7 @@
 
 use kraftsim_tests::bug_search::read_searches;
 use kraftsim_tests::mutants::{RESULTS, page};
+use kraftsim_tests::tier;
 use rayon::prelude::*;
 use releases::Mutant;
 
@@ -22,8 +23,10 @@ fn the_scenario_of_each_mutant_has_its_violations_only_with_the_mutant() {
     Mutant::ALL.par_iter().for_each(|mutant| {
         let text = text_of(&format!("mutants/{}", mutant.name()));
         assert!(!replay_text(&text).expected_violations.is_empty(), "{text}");
-        let control = without_lines(&text, &format!("with {}", mutant.name()));
-        _ = replay_text(&without_lines(&control, "expect violation"));
+        if !tier::IS_DEFAULT {
+            let control = without_lines(&text, &format!("with {}", mutant.name()));
+            _ = replay_text(&without_lines(&control, "expect violation"));
+        }
     });
 }
 

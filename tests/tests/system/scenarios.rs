@@ -31,6 +31,12 @@ fn is_long(path: &Path) -> bool {
     names.any(|name| path.starts_with(folder.join(name)))
 }
 
+/// The default tier runs the scenarios about activation, and every fourth of the other short ones.
+fn is_in_default_tier(index: usize, path: &Path) -> bool {
+    let is_in = |folder| path.parent().unwrap().ends_with(folder);
+    !is_long(path) && (is_in("kip-1170") || is_in("activation") || index.is_multiple_of(4))
+}
+
 /// Runs `kraftsim run --json` on a scenario. Returns the exit status and the scenario's entry in the JSON output.
 fn run(path: &Path, options: &[&str]) -> (Exit, Value) {
     let path = path.display().to_string();
@@ -58,13 +64,14 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
     let errors: Vec<String> = scenarios()
         .par_iter()
         .enumerate()
-        .filter(|(_, path)| !(tier::IS_DEFAULT && is_long(path)))
+        .filter(|(index, path)| !tier::IS_DEFAULT || is_in_default_tier(*index, path))
         .filter_map(check_scenario)
         .collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn every_older_scenario_keeps_its_run_in_version_4() {
     let check = |path: &PathBuf| {
         let old = files::scenarios::find_one(path).unwrap().text;
@@ -79,9 +86,7 @@ fn every_older_scenario_keeps_its_run_in_version_4() {
         });
         assert_eq!(old, new, "{}", path.display());
     };
-    let paths = scenarios().into_iter();
-    let paths = paths.filter(|path| !(tier::IS_DEFAULT && is_long(path)));
-    let sample: Vec<PathBuf> = paths.step_by(by_tier(16, 4, 1)).collect();
+    let sample: Vec<PathBuf> = scenarios().into_iter().step_by(by_tier(4, 4, 1)).collect();
     sample.par_iter().for_each(check);
 }
 

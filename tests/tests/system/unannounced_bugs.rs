@@ -160,13 +160,10 @@ fn bugs_with_symptoms() -> impl Iterator<Item = &'static KnownBug> {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn no_bug_of_the_museum_is_named_as_another() {
-    let long_scenarios = read_repo_file("tests/long-scenarios.txt");
-    let is_long = |path: &str| long_scenarios.lines().any(|long| path.ends_with(long));
-    let with_scenario = bugs_with_symptoms()
-        .filter_map(|bug| Some((bug, bug.scenario?)))
-        .filter(|(_, path)| !(tier::IS_DEFAULT && is_long(path)));
-    let tallies = tier::sample(4, with_scenario)
+    let with_scenario = bugs_with_symptoms().filter_map(|bug| Some((bug, bug.scenario?)));
+    let tallies = Vec::from_iter(with_scenario)
         .into_par_iter()
         .map(|(bug, path)| {
             let text = without_lines(&read_repo_file(path), &format!("with {bug}"));
@@ -191,7 +188,7 @@ fn no_bug_of_the_museum_is_named_as_another() {
         });
     tallies
         .reduce(Tally::default, Tally::add)
-        .assert_all_unnamed(tier::by_tier(2, 80, 80));
+        .assert_all_unnamed(80);
 }
 
 /// A snapshot has replaced the record of the first level, which is the finding's workaround, or it has not.

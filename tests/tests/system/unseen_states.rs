@@ -6,7 +6,6 @@ use engine::judge::{Policy, Status};
 use invariants::{Skip, Symptom};
 use kraftsim::Cluster;
 use kraftsim_tests::repository::{files, root};
-use kraftsim_tests::tier;
 use rayon::prelude::*;
 use scenario::Scenario;
 use scenario::document::ScenarioLine;
@@ -32,6 +31,7 @@ fn a_snapshot_is_audited_when_it_is_written() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_controller_is_compared_when_it_reverts() {
     for name in [
         "lost-record-on-a-standby",
@@ -84,6 +84,7 @@ fn a_snapshot_that_a_scenario_has_damaged_is_counted_as_skipped() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_verdict_in_the_middle_of_a_run_finds_the_state_and_changes_nothing() {
     let text = without_lines(&text_of("unseen/snapshot-overdue"), "expect violation");
     let continued = |is_judged: bool| {
@@ -134,12 +135,9 @@ fn count_cuts_with_findings(name: &str, text: &str) -> usize {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_cut_scenario_reports_what_an_audit_would_find() {
-    let mut paths = files(&root().join("simulations/museum"), &[".scenario"]);
-    if tier::IS_DEFAULT {
-        let sample = ["KAFKA-14275", "LOST-SCRAM-USERS"];
-        paths.retain(|path| sample.iter().any(|name| path.file_stem().unwrap() == *name));
-    }
+    let paths = files(&root().join("simulations/museum"), &[".scenario"]);
     let count = |path: &std::path::PathBuf| {
         count_cuts_with_findings(
             &path.display().to_string(),

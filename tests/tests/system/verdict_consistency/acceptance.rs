@@ -101,6 +101,7 @@ fn a_seed_with_an_accepted_bug_has_not_passed() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_seed_with_an_injected_bug_has_failed() {
     let (status, report) = explore("--seeds 448 --kafka 4.4.0 --with KAFKA-20839 --accept all");
     assert_eq!((status, &report["result"]), (1, &json!("failed")));

@@ -165,6 +165,7 @@ fn a_line_without_a_command_is_bad_usage() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_known_bug_has_one_result_whatever_is_accepted() {
     let whole = format!("{LOSES_USER}run until stable\n");
     let declared = whole.replace("controllers 1\n", &format!("controllers 1\naccept {BUG}\n"));

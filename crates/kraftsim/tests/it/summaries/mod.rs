@@ -1,11 +1,16 @@
 //! Snapshots of a green and a red output of each command, in `tests/cli/summaries`. `UPDATE_EXPECT=1` rewrites them.
 
 mod clusters;
+#[cfg(feature = "full-tests")]
 mod explore;
+#[cfg(feature = "full-tests")]
 mod failed_lines;
+#[cfg(feature = "full-tests")]
 mod refusals;
 mod scenarios;
+#[cfg(feature = "full-tests")]
 mod searches;
+#[cfg(feature = "full-tests")]
 mod tools;
 
 use std::process::Command;

@@ -89,6 +89,7 @@ fn a_known_bug_leads_with_its_sentence() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn lost_disks_are_the_cause_only_if_they_are_a_majority() {
     let lines = "admin set-credential alice SCRAM-SHA-256\ncrash all\nformat 1 2 again\nstart 1 2\n\
                  run until stable\nstart 3\nrun until stable\nexpect scram-user alice\n";
