@@ -265,7 +265,7 @@ skips! {
         "A record that a scenario has injected is not the controller's decision.";
     RecordedLog, "META-1/recorded-log", RECORD_CHECKS,
         "A record that was written before the run is not judged.";
-    UnknownRequest, "PART-1/unknown-request", ["PART-1", "BRK-5", "DIR-1", "ELR-1", "FEAT-3", "META-4"],
+    UnknownRequest, "PART-1/unknown-request", ["PART-1", "BRK-3", "BRK-5", "DIR-1", "ELR-1", "FEAT-3", "META-4"],
         "A record was written before the run, so the request for it and the settings of its writer are unknown.";
     UnknownBeginning, "BOOT-1/unknown-beginning", ["BOOT-1", "BRK-3", "FEAT-2", "LOG-1", "SNAP-1"],
         "The check needs records from before the first one that the run has seen.";

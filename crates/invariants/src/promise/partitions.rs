@@ -19,6 +19,8 @@ pub(crate) struct Partitions {
     elected_while_fenced: BTreeSet<i32>,
     last_image: Option<(i64, MetadataImage)>,
     replacements: Replacements,
+    /// The epoch and the log end of the run's first leader. Earlier records were written before the run, perhaps by another release.
+    run_start: Option<(i32, i64)>,
 }
 
 /// Follows the brokers record by record. One batch can replace a broker and fence the rest of its ISR, and the image after it then looks
@@ -87,13 +89,19 @@ impl Promise for Partitions {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        if let (Fact::Leads(epoch), None) = (fact, self.run_start) {
+            let log = cx.logs.replica(cx.node);
+            self.run_start = log.map(|log| (*epoch, log.end_offset()));
+        }
         if let Fact::Committed(batch) = *fact {
             // Every record must be followed, also after a violation.
             let mut result = Ok(());
             for (offset, record) in batch.with_offsets() {
                 result = result.and(self.replacements.check(offset, &record.record));
             }
-            return result;
+            let is_recorded = Some((batch.leader_epoch(), batch.base_offset())) < self.run_start;
+            let is_excused = cx.excuse_if(is_recorded && result.is_err(), Skip::UnknownRequest);
+            return if is_excused { Ok(()) } else { result };
         }
         let Fact::Image { offset, image } = *fact else {
             return Ok(());

@@ -119,9 +119,6 @@ impl Problem {
             Kind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)
             }
-            Kind::KnownBug(bug, _) if self.is_past_bug() => {
-                format!("the known bug {bug} occurred before the files were copied")
-            }
             Kind::KnownBug(bug, _) => format!("the known bug {bug} occurs{in_runs}"),
             Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
             Kind::Unmet(requirement, _) => unmet_headline(*requirement),

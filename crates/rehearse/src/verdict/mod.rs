@@ -116,7 +116,6 @@ impl<'a> Verdict<'a> {
         verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
         verdict.add(detection::run_problems(plan, results, &verdict.messages));
         verdict.add(violations::problems(results));
-        violations::mark_past_bugs(&inputs.inventory, &mut verdict.problems);
         verdict.add(
             detection::recorded_outage(inputs, results)
                 .into_iter()
@@ -332,9 +331,6 @@ impl<'a> Verdict<'a> {
         let bugs: Vec<_> = self.attribution.known_bugs.iter().collect();
         let hit = match bugs.as_slice() {
             _ if self.result() != Some(RunResult::KnownBug) => String::new(),
-            [(name, _)] if self.problems.iter().any(Problem::is_past_bug) => {
-                format!("; known bug before the copy: {name}")
-            }
             [(name, _)] => format!("; known bug: {name}"),
             all => format!("; {} known bugs", all.len()),
         };

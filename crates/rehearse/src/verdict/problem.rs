@@ -145,13 +145,6 @@ impl From<ProblemKind> for Problem {
     }
 }
 
-impl Problem {
-    /// Whether it is a known bug that the given log shows, and so no prediction.
-    pub fn is_past_bug(&self) -> bool {
-        matches!(self.kind, ProblemKind::KnownBug(..)) && self.runs.is_none()
-    }
-}
-
 impl ProblemKind {
     /// Whether the start script of a node, such as its container's entry point, exits before Kafka runs.
     pub fn is_start_script_exit(&self) -> bool {

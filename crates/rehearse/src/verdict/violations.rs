@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::judge::{Acceptance, KnownBugsHit, RunResult};
 use invariants::known_failures::{KNOWN_FAILURES, KnownFailure};
-use invariants::{Breach, Explanation, Violation};
+use invariants::{Explanation, Violation};
 use releases::{KnownBug, Release, Rules};
 
 use super::problem::{Problem, ProblemKind};
@@ -132,17 +132,4 @@ pub(crate) fn problems(results: &RunResults) -> Vec<Problem> {
         }
     }
     problems.into_values().collect()
-}
-
-/// The checks also replay the given log, so they can find what an earlier restart of a broker has done. Such a problem does not
-/// depend on the runs.
-pub(super) fn mark_past_bugs(inventory: &Inventory, problems: &mut [Problem]) {
-    for problem in problems {
-        if let ProblemKind::KnownBug(_, violation) = &problem.kind
-            && let Breach::ReplacedBrokerStays { offset, .. } = violation.breach
-            && inventory.recorded.end.is_some_and(|(_, end)| offset < end)
-        {
-            problem.runs = None;
-        }
-    }
 }

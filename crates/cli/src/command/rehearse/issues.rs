@@ -323,15 +323,7 @@ pub(in crate::command) fn accepted_bugs(verdict: &Verdict) -> Vec<Summary> {
     let accepted = accepted.filter(|(_, state)| *state == Acceptance::ByDefault);
     let to_fail = "rehearse with `--require no-known-bug`";
     let summary = |(name, _): (&str, _)| {
-        let is_past = |problem: &Problem| {
-            problem.is_past_bug()
-                && matches!(problem.kind, Kind::KnownBug(bug, _) if bug.id == name)
-        };
-        let title = if verdict.problems.iter().any(is_past) {
-            format!("{name} occurred before the files were copied, and is accepted by default")
-        } else {
-            format!("{name} occurs, and is accepted by default")
-        };
+        let title = format!("{name} occurs, and is accepted by default");
         Summary::new(Tone::Warning, "known bug", title)
             .with_all(known_bug_steps(name))
             .with(Block::step("to fail", to_fail))

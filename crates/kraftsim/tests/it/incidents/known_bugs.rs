@@ -90,19 +90,21 @@ fn a_cluster_that_does_not_start_has_failed_whatever_the_exit_status() {
     assert_eq!(answer(&document), json!(["failed", 0, []]));
 }
 
-/// The wording is the subject: what the given log shows is no prediction.
+/// 3.9.2 lets a restarted broker keep its leaderships (KAFKA-18106). Its records stay in the log after an upgrade.
 #[test]
 #[cfg(feature = "full-tests")]
-fn a_bug_in_the_given_log_is_told_as_past() {
+fn a_bug_in_the_given_log_is_no_event_of_the_rehearsal() {
     let dir = Workdir::new();
     dir.write(
         "a.scenario",
         "version 3\nseed 1000\nrelease 3.9.2\ncontrollers 1\nbrokers 11 12 13\nformat all\nstart all\nrun until stable\n\
          admin create-topic t partitions 3 replication-factor 3\nrun until stable\ncrash 1 11 12 13\nstart 1\nrun 12s\n\
-         start 11\nrun 20s\nstart 12 13\nrun until stable\nstop 11 12 13\nstop 1\n",
+         start 11\nrun 20s\nstart 12 13\nrun until stable\n",
     );
-    dir.run_ok("run a.scenario --keep kept --accept all");
-    let diagnosis = dir.json(&format!("diagnose {BOTH_NODES} --on 3.9.2 --seeds 1"));
-    let headline = diagnosis["verdict"]["headline"].as_str().unwrap();
-    assert_contains(headline, "known bug before the copy: KAFKA-18106");
+    let run = dir.json("run a.scenario --keep kept --accept all");
+    assert_eq!(run["known_bugs_hit"][0]["name"], "KAFKA-18106");
+    for options in ["3.9.2 --live-copies", "4.4.0 --live-copies", "4.4.0"] {
+        let line = format!("rehearse {BOTH_NODES} --require no-known-bug --seeds 1 --on {options}");
+        assert_eq!(answer(&dir.json(&line)), json!(["passed", 0, []]), "{line}");
+    }
 }
