@@ -13,6 +13,7 @@ fn a_server_log_as_input_lists_its_errors_and_suggests_collect() {
     for command in [
         "diagnose --on 3.9.2 -c",
         "rehearse --on 3.9.2 -c",
+        "diagnose --on 3.9.2",
         "inspect",
     ] {
         let parts = [
