@@ -489,7 +489,7 @@ class Pasting(unittest.TestCase):
         nodes = self.running()
         nodes.shut_down([1])
         nodes.processes[1] = first = subprocess.Popen(["sleep", "0.2"])
-        Executor(nodes, "4.4.0").run([step("start") | {"text": "start it a second time"}])
+        Executor(nodes, "4.4.0").run([step("start") | {"after_exit": True}])
         self.assertEqual((first.poll(), nodes.is_running(1)), (0, True))
 
     def test_a_later_start_does_not_hide_a_crash(self) -> None:

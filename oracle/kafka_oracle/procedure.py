@@ -123,7 +123,7 @@ class Executor:
         elif action == "stop":
             self.nodes.shut_down(stopped_by(command, self.nodes.processes))
         elif action == "start" and node is not None and self.config(node).exists():
-            if "a second time" in command["text"] and not wait_until(lambda: not self.nodes.is_running(node), patiently(90)):
+            if command.get("after_exit") and not wait_until(lambda: not self.nodes.is_running(node), patiently(90)):
                 raise CommandError(f"waited in vain until node {node} exits")
             self.nodes.launch(node, release, self.config(node))
             self.checkpoints.setdefault(node, stored.checkpoint_end(self.nodes.configs[node].metadata))

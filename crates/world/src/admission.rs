@@ -63,13 +63,15 @@ impl World {
             return None;
         }
         let sender = self.machine(direction.from)?.process()?.config().server();
-        let receiver = self.machine(direction.to)?.process()?;
+        let machine = self.machine(direction.to)?;
+        let receiver = machine.process()?;
         let port = match destination {
             Destination::Address { address, .. } => Some(address.port),
             _ => sender.quorum_voter(direction.to).map(|voter| voter.port),
         };
         let image = LoadedImage::from_node(receiver);
-        let metadata = image.as_ref().map(LoadedImage::as_dyn);
+        let resumed = machine.resumed_as_leader.then_some(&LoadedBeforeCopy as _);
+        let metadata = image.as_ref().map(LoadedImage::as_dyn).or(resumed);
         // Raft treats an authorization failure as fatal and retries after any other error, so all other causes map to one code
         // (`4.0:raft/…/KafkaRaftClient.java`, `handleTopLevelError`).
         Some(
@@ -78,6 +80,19 @@ impl World {
                 _ => Errors::BROKER_NOT_AVAILABLE,
             },
         )
+    }
+}
+
+/// Stands in for the metadata of a running leader until the simulated process has loaded it too. The real one had its followers.
+struct LoadedBeforeCopy;
+
+impl LoadedMetadata for LoadedBeforeCopy {
+    fn has_scram_credential(&self, _: i8, _: &str) -> bool {
+        true
+    }
+
+    fn cluster_action(&self, _: &str) -> AclMatch {
+        AclMatch::Allowed
     }
 }
 

@@ -68,6 +68,7 @@ impl Machine {
             stopped_threads,
             pause_generation,
             starts,
+            resumed_as_leader,
             started_with_unsynced_log,
             lost_unsynced_log,
             buffered_messages,
@@ -107,6 +108,7 @@ impl Machine {
             starts,
         ));
         hasher.add(&(
+            resumed_as_leader,
             started_with_unsynced_log,
             lost_unsynced_log,
             buffered_messages,

@@ -110,6 +110,8 @@ pub struct Machine {
     /// Incremented by every pause and resume, to invalidate scheduled resumes.
     pub(super) pause_generation: u32,
     pub(super) starts: u32,
+    /// Whether the last process continues one that was leading when its files were copied.
+    pub(super) resumed_as_leader: bool,
     /// Whether a log segment was not durable when the last process started.
     pub(super) started_with_unsynced_log: bool,
     /// Whether the machine ever lost power while `started_with_unsynced_log` was set.
@@ -206,6 +208,7 @@ impl Machine {
             process: ProcessState::Down(DownReason::NeverStarted),
             exited_process: None,
             refusal: None,
+            resumed_as_leader: false,
             started_with_unsynced_log: false,
             lost_unsynced_log: false,
             halt_reason: None,

@@ -53,6 +53,7 @@ impl World {
         }
         machine.disk.recover();
         let running = take_running_state(machine);
+        machine.resumed_as_leader = running.is_leader;
         // The syncs of the storage tool are not those of this process.
         machine.disk.take_sync_count();
         if trace_options.disk {

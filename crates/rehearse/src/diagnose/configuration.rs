@@ -3,18 +3,27 @@
 use config::ProcessRole;
 use config::preflight::{Effect, Fix, has_unknown_principal, rejection};
 use records::NodeId;
-use world::World;
+use world::{Machine, World};
 
 use super::assumption::Assumption;
 use super::cause::Cause;
 use super::finding::Finding;
+use crate::facts::has_running_leader;
 use crate::plan::{Edit, Plan};
 
 /// Returns the configuration findings, and the nodes that exit because of their configuration.
 pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
     let problems = world.configuration_problems();
+    let mut processes = world.machines().filter_map(Machine::process);
+    let has_leader = processes.any(|node| has_running_leader(world, node));
     let findings = problems.iter().map(|problem| {
-        let finding = Finding::new(Cause::Configuration, format!("{problem}; {}", problem.fix));
+        let when = if has_leader && problem.cause.ends_when_metadata_is_loaded() {
+            "the quorum can elect no leader after a full restart: "
+        } else {
+            ""
+        };
+        let description = format!("{when}{problem}; {}", problem.fix);
+        let finding = Finding::new(Cause::Configuration, description);
         let finding = finding.with_node_and_tag(problem.nodes.first().copied(), problem.name());
         let Fix::Change(changes) = &problem.fix else {
             return finding;

@@ -130,7 +130,44 @@ fn a_survivor_that_has_voted_for_itself_is_started_twice() {
     let diagnosis =
         cluster("survivor").json("diagnose host-1.tar.gz --on 3.9.2 --seeds 2 --jobs 1");
     assert_eq!(diagnosis["procedures"][0]["kind"], "shrink-quorum");
-    assert_eq!(nodes_with("start", &diagnosis), json!([1, 1]));
+    let commands = list(&diagnosis["procedures"][0]["commands"]).iter();
+    let starts = commands.filter(|it| it["action"] == "start");
+    let starts: Value = starts
+        .map(|it| json!([it["node"], it["after_exit"]]))
+        .collect();
+    assert_eq!(starts, json!([[1, null], [1, true]]));
+}
+
+#[test]
+fn a_running_quorum_keeps_its_leader_although_its_authorizer_would_block_a_full_restart() {
+    let dir = Workdir::new();
+    dir.write(
+        "a.scenario",
+        "version 4\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nrun 3s\n",
+    );
+    dir.run_ok("run a.scenario --keep kept");
+    dir.shell(
+        "for file in kept/a/*/server.properties; do printf '%s\\n' allow.everyone.if.no.acl.found=true \
+         authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer >>$file; done",
+    );
+    let nodes = [1, 2, 3]
+        .map(|id| format!("-c kept/a/node-{id}/server.properties"))
+        .join(" ");
+    let outcome = |options: &str| {
+        let rehearsal = dir.json(&format!(
+            "rehearse {nodes} --on 4.4.0 --seeds 1 --require active {options}"
+        ));
+        json!([
+            rehearsal["verdict"]["exit_status"],
+            rehearsal["verdict"]["status"]
+        ])
+    };
+    assert_eq!(
+        outcome("--live-copies --roll 4.4.0"),
+        json!([0, "unhealthy"])
+    );
+    assert_eq!(outcome("--live-copies --then 4.4.0"), json!([1, "failed"]));
+    assert_eq!(outcome(""), json!([1, "failed"]));
 }
 
 #[test]

@@ -50,6 +50,9 @@ pub struct Instruction {
     /// Whether it stops a node that was running when it was copied.
     #[serde(skip)]
     pub stops_running_node: bool,
+    /// Whether it starts a node again, once the process of its previous start has exited.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub after_exit: bool,
     pub text: String,
     /// The shell command, or `None` if it depends on how Kafka is deployed.
     pub shell: Option<String>,
@@ -185,6 +188,7 @@ impl<'a> Script<'a> {
                 .as_ref()
                 .and_then(|check| check.relative_directory.clone()),
             host_check: check.map(|check| check.command),
+            after_exit: false,
             tool: None,
             written_cluster_id: None,
             stops_running_node: action == Action::Stop && is_running,
@@ -242,7 +246,7 @@ impl<'a> Script<'a> {
             ProcedureStep::StartAgain(id) => {
                 let text =
                     "Kafka exits within seconds: start it a second time, unless a supervisor does";
-                self.add(Some(*id), Action::Start, text, None);
+                self.add(Some(*id), Action::Start, text, None).after_exit = true;
             }
             ProcedureStep::Wait(condition, ids) => self.wait(*condition, ids),
             ProcedureStep::Elect(partitions) => self.elect(partitions),
