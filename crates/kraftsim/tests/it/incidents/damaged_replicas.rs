@@ -107,6 +107,16 @@ fn a_damaged_header_is_unhealthy_even_as_the_only_fault() {
 }
 
 #[test]
+fn a_damaged_copy_outside_the_log_directories_is_no_fault() {
+    let incident = Incident::new("empty-partitions");
+    raise(&incident, &[2], 622 + 8, 1);
+    incident.shell("mkdir n2/old; cp -r n2/data/orders-0 n2/data/meta.properties n2/old");
+    assert!(causes(&incident.json(DIAGNOSE)).contains(&"damaged-file"));
+    incident.shell("cp n1/data/orders-0/*.log n2/data/orders-0");
+    assert_eq!(causes(&incident.json(DIAGNOSE)), ["partitions-elsewhere"]);
+}
+
+#[test]
 fn a_header_that_is_damaged_on_every_replica_is_named_in_collected_archives() {
     for (end, amount) in [(622 + 8, 1), (622 + 12, 1)] {
         let incident = Incident::new("empty-partitions");

@@ -98,6 +98,23 @@ fn no_partition_is_stranded_if_the_controller_elects_uncleanly() {
 }
 
 #[test]
+fn the_unregistration_of_the_last_replica_is_not_blamed_on_elr() {
+    let dir = cluster(&format!("{KILLS}\n{ENABLE_ELR}"));
+    let bugs = |step| {
+        let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
+        let rehearsal = dir.json(&format!("rehearse {nodes} --on 4.4.0 --seeds 1 {step}"));
+        list(&rehearsal["known_bugs_hit"]).len()
+    };
+    assert_eq!(
+        [
+            bugs("--start 11"),
+            bugs("--unregister-broker 11 --start 11")
+        ],
+        [1, 0]
+    );
+}
+
+#[test]
 fn an_empty_folder_of_a_controller_is_no_partition() {
     let dir = cluster("run 1s");
     dir.shell("mkdir kept/a/node-1/data/backup-20261231");
