@@ -34,6 +34,8 @@ pub(crate) struct CrossCheck {
     pub(crate) faults: Vec<Finding>,
     /// Findings that are harmful only if a run shows their effect.
     pub(crate) warnings: Vec<Finding>,
+    /// The warnings that a step causes, each with the index of its phase, in ascending order.
+    pub(crate) step_warnings: Vec<(usize, Finding)>,
     pub(crate) assumptions: Vec<Assumption>,
     pub(crate) start: BrokerStart,
 }
@@ -91,10 +93,10 @@ impl CrossCheck {
             let findings = if is_fault { &mut faults } else { &mut warnings };
             findings.extend(start_findings(effect, node, replicas, inventory));
         }
-        warnings.extend(later_retention(plan, inventory));
         warnings.extend(connections::loopback_voters(plan, &quorum));
         warnings.extend(restored_disks(inventory));
         CrossCheck {
+            step_warnings: later_retention(plan, inventory, &warnings),
             faults,
             warnings,
             assumptions,

@@ -127,16 +127,22 @@ pub(super) fn start_findings<'a>(
     }]
 }
 
-/// Reports the retention in the configurations that steps give to brokers.
-pub(super) fn later_retention(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
-    let mut findings = Vec::new();
-    for placement in Placement::after_steps(plan) {
+/// Reports the retention in the configurations that steps give to brokers, with the phase of each finding that is not `known` before.
+pub(super) fn later_retention(
+    plan: &Plan,
+    inventory: &Inventory,
+    known: &[Finding],
+) -> Vec<(usize, Finding)> {
+    let mut findings: Vec<(usize, Finding)> = Vec::new();
+    for (phase, placement) in Placement::after_steps(plan) {
         let start = BrokerStart::of(&inventory.partitions, &placement, None);
-        for (effect, node, replicas) in start.iter() {
-            if matches!(effect, Effect::Deletes(_) | Effect::Compacts) {
-                findings.extend(start_findings(effect, node, replicas, inventory));
-            }
-        }
+        let effects = start.iter();
+        let effects = effects.filter(|it| matches!(it.0, Effect::Deletes(_) | Effect::Compacts));
+        let mut new: Vec<_> = effects
+            .flat_map(|(effect, node, replicas)| start_findings(effect, node, replicas, inventory))
+            .collect();
+        new.retain(|it| !known.contains(it) && findings.iter().all(|(_, old)| old != it));
+        findings.extend(new.into_iter().map(|finding| (phase, finding)));
     }
     findings
 }

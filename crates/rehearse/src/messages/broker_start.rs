@@ -22,9 +22,9 @@ pub(crate) enum Effect {
     FetchesAgain,
     /// Its folder has no readable topic id, and is renamed to `-stray`.
     SetAside,
-    /// It is in sync, and this setting deletes its records.
+    /// This setting deletes its records, and those of the other replicas once it leads.
     Deletes(Retention),
-    /// It is in sync, and the broker's file compacts it. No cleaner has read its closed segments, so that setting is new.
+    /// The broker's file compacts it. No cleaner has read its closed segments, so that setting is new.
     Compacts,
     /// Its log start contradicts its segments, in a way that a crash explains.
     OutdatedLogStart,
@@ -57,37 +57,45 @@ fn effects(
             effects.extend(of_folder.map(|effect| (effect, Some(index))));
         }
     }
-    if let Some(slot) = slot.filter(|_| partition.is_electable(broker)) {
-        let log = input.origin(partition, broker, placement);
-        let retention = input.deleting_retention((partition, log), (broker, placement), downtime);
-        let is_newly_compacted = partition
-            .files(log)
-            .zip(placement.retention.get(node))
-            .is_some_and(|(files, file)| {
-                files.cleaned == 0
-                    && files.later_segment_bytes > Some(0)
-                    && input
-                        .configs
-                        .is_compacted_by_file(&partition.topic, (broker, file))
-            });
-        let is_killed = input.shutdown(*node).is_unclean() && partition.has_files_on(*node);
-        let assigned = partition.record.directories.get(slot);
-        let lacks_directory = assigned
-            .zip(input.directory_ids.get(node))
-            .is_some_and(|(id, own)| !id.is_reserved() && !own.contains(id));
-        let of_replica = [
-            retention.map(Effect::Deletes),
-            is_newly_compacted.then_some(Effect::Compacts),
-            is_killed.then_some(Effect::LeavesIsr),
-            lacks_directory.then_some(Effect::CannotLead),
-        ];
-        effects.extend(
-            of_replica
-                .into_iter()
-                .flatten()
-                .map(|effect| (effect, None)),
-        );
-    }
+    let Some(slot) = slot else {
+        return effects;
+    };
+    // A replica outside the ISR catches up first, so its broker's settings apply to the log of one inside.
+    let is_electable = partition.is_electable(broker);
+    let sources = partition
+        .replicas()
+        .filter(|id| partition.is_electable(*id) && (*id == broker || !is_electable));
+    let mut logs = sources.map(|id| input.origin(partition, id, placement));
+    let log = logs.find(|log| partition.files(*log).is_some());
+    let log = log.unwrap_or(Origin::Empty);
+    let retention = input.deleting_retention((partition, log), (broker, placement), downtime);
+    let is_newly_compacted = partition
+        .files(log)
+        .zip(placement.retention.get(node))
+        .is_some_and(|(files, file)| {
+            files.cleaned == 0
+                && files.later_segment_bytes > Some(0)
+                && input
+                    .configs
+                    .is_compacted_by_file(&partition.topic, (broker, file))
+        });
+    let is_killed = input.shutdown(*node).is_unclean() && partition.has_files_on(*node);
+    let assigned = partition.record.directories.get(slot);
+    let lacks_directory = assigned
+        .zip(input.directory_ids.get(node))
+        .is_some_and(|(id, own)| !id.is_reserved() && !own.contains(id));
+    let of_replica = [
+        retention.map(Effect::Deletes),
+        is_newly_compacted.then_some(Effect::Compacts),
+        (is_electable && is_killed).then_some(Effect::LeavesIsr),
+        (is_electable && lacks_directory).then_some(Effect::CannotLead),
+    ];
+    effects.extend(
+        of_replica
+            .into_iter()
+            .flatten()
+            .map(|effect| (effect, None)),
+    );
     effects
 }
 

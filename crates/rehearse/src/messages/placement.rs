@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use config::{ProcessRole, ServerConfig};
 use disk::path;
+use node::NodeConfig;
 use records::NodeId;
 
 use super::log_configs::{UNCLEAN_ELECTION, is_true};
@@ -59,15 +60,19 @@ impl Placement {
         placement
     }
 
-    /// The placement after each configuration that a step gives to a broker.
-    pub(crate) fn after_steps(plan: &Plan) -> Vec<Self> {
+    /// The placement after each step that configures a broker, with the index of its phase.
+    pub(crate) fn after_steps(plan: &Plan) -> Vec<(usize, Self)> {
         let (mut placement, mut all) = (Placement::of(plan), Vec::new());
-        for config in plan.all_configs().skip(plan.nodes.len()) {
-            let server = config.server();
-            if server.has_role(ProcessRole::Broker) {
+        for (phase, step) in (1..).zip(&plan.steps) {
+            let configs = step.node_changes().into_iter();
+            let servers = configs.flat_map(|it| it.configs.values().map(NodeConfig::server));
+            let brokers: Vec<_> = servers
+                .filter(|it| it.has_role(ProcessRole::Broker))
+                .collect();
+            for server in &brokers {
                 placement.add_broker(placement.original_id(server.node_id), server);
-                all.push(placement.clone());
             }
+            all.extend(brokers.first().map(|_| (phase, placement.clone())));
         }
         all
     }

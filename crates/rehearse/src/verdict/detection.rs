@@ -55,7 +55,21 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
         .nodes
         .iter()
         .filter_map(|node| missing_volume_problem(inputs, plan, node));
-    kinds.map(Problem::from).chain(volumes).collect()
+    let of_steps = check
+        .step_warnings
+        .chunk_by(|a, b| a.0 == b.0)
+        .flat_map(|all| {
+            let findings = deduplicate(all.iter().map(|(_, finding)| finding));
+            findings.into_iter().map(|finding| Problem {
+                step: Some(all[0].0),
+                ..ProblemKind::Irregularity(finding).into()
+            })
+        });
+    kinds
+        .map(Problem::from)
+        .chain(of_steps)
+        .chain(volumes)
+        .collect()
 }
 
 /// Reports what is down according to the given metadata, unless a start of the given nodes is expected to end that.
