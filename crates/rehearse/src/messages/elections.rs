@@ -205,7 +205,15 @@ impl Partitions {
                     || self.origin(partition, id, placement) == Origin::Empty
                         && !partition.has_files_on(placement.original_id(id))
             };
+            // A running member of the ISR keeps the partition online.
+            let can_lead = |id: NodeId| {
+                partition.record.isr.contains(&id.0)
+                    && is_started(id)
+                    && self.was_running(id)
+                    && !is_on_new_disk(id)
+            };
             partition.replicas().any(is_on_new_disk)
+                && !partition.replicas().any(can_lead)
                 && partition
                     .replicas()
                     .all(|id| is_on_new_disk(id) || log(id).is_empty())

@@ -82,6 +82,8 @@ pub struct Procedure {
     overrides: Overrides,
     /// The violations in the runs of the procedure, unless it loses metadata.
     violations: Vec<ProblemKind>,
+    /// The running nodes that it stops.
+    stopped_nodes: Vec<NodeId>,
 }
 
 impl<'a> Diagnosis<'a> {
@@ -306,7 +308,10 @@ impl Procedure {
         let only_if = evidence::precondition(candidate, search.baseline, !expiring.is_empty());
         let mut trial = trial.clone();
         trial.messages.losses.extend(expiring);
+        let mut stopped_nodes = search.plan().running_nodes();
+        stopped_nodes.retain(|id| !schedule.kept_running.contains(id));
         Procedure {
+            stopped_nodes,
             kind: candidate.kind(),
             title: search.title(candidate),
             only_if,
@@ -357,6 +362,10 @@ impl Procedure {
         if trial.offline > 0 {
             let partitions = counted(trial.offline as u64, "partition");
             parts.push(format!("offline at the end: {partitions}"));
+        }
+        if self.stopped_nodes.len() > 1 {
+            let nodes = nodes(&self.stopped_nodes);
+            parts.push(format!("the procedure stops the running {nodes} together"));
         }
         if !self.lost_brokers.is_empty() {
             parts.push(format!(

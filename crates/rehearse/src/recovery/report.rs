@@ -267,6 +267,7 @@ mod tests {
                 leaves_offline: false,
                 overrides: <_>::default(),
                 violations: Vec::new(),
+                stopped_nodes: Vec::new(),
             }],
             rejected: Vec::new(),
             unread_replicas: [].into(),

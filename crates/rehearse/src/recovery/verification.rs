@@ -1,5 +1,6 @@
 //! Runs one procedure, and decides whether it works.
 
+use invariants::Symptom;
 use records::NodeId;
 
 use super::execution::execute;
@@ -189,9 +190,15 @@ impl Search<'_> {
             }
         }
         let kinds = violation_problems(&results).into_iter().map(|it| it.kind);
-        let violations = kinds.filter(|kind| {
-            !trial.loses_metadata()
-                && !matches!(kind, ProblemKind::Violation(it) if is_expected(it.id))
+        // The runs begin after the stop of the running nodes, and so lack the controlled shutdowns that fence their brokers.
+        let stops_nodes = schedule.kept_running.len() < self.plan().running_nodes().len();
+        let violations = kinds.filter(|kind| match kind {
+            _ if trial.loses_metadata() => false,
+            ProblemKind::Violation(it) => !is_expected(it.id),
+            ProblemKind::KnownBug(_, it) => {
+                !(stops_nodes && it.breach.symptom() == Symptom::ReplacedBrokerStays)
+            }
+            _ => true,
         });
         Ok(VerifiedProcedure {
             violations: violations.collect(),

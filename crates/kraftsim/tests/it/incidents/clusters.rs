@@ -20,6 +20,19 @@ fn cluster(name: &str) -> Workdir {
     dir
 }
 
+/// Writes the configuration in the archive of a node to `new.properties`, followed by `more`.
+fn write_properties(dir: &Workdir, id: i32, more: &str) {
+    dir.shell(&format!("tar -xzf host-{id}.tar.gz manifest.json"));
+    let manifest: Value = serde_json::from_str(&dir.read("manifest.json")).unwrap();
+    let properties = list(&manifest["configuration"]["properties"]).iter();
+    let lines =
+        properties.filter_map(|it| Some([it["key"].as_str()?, "=", it["value"].as_str()?, "\n"]));
+    dir.write(
+        "new.properties",
+        lines.flatten().chain([more]).collect::<String>(),
+    );
+}
+
 fn diagnose(name: &str) -> Value {
     cluster(name).json(&format!("diagnose {ALL} --seeds 4"))
 }
@@ -106,6 +119,55 @@ fn the_gate_fails_only_for_a_predicted_deletion() {
     );
 }
 
+/// Node 1 was stopped first, and so is outside the ISRs. It leads again during the roll.
+#[test]
+fn the_gate_fails_at_the_step_that_gives_any_broker_a_deleting_retention() {
+    let dir = cluster("stopped");
+    let failing_steps = |retention_ms: i64| {
+        write_properties(&dir, 1, &format!("log.retention.ms={retention_ms}"));
+        let steps = "--then-config 1=new.properties --roll 4.4.0";
+        let rehearsal = dir.json(&format!("rehearse {ALL} --seeds 1 {steps} {GATE}"));
+        let problems = list(&rehearsal["verdict"]["problems"]).iter();
+        let failures = problems.filter(|it| it["status"] == "failed");
+        failures.map(|it| it["step"].clone()).collect::<Value>()
+    };
+    assert_eq!(
+        [168, 168 * 3_600_000].map(failing_steps),
+        [json!([2]), json!([])]
+    );
+}
+
+#[test]
+fn a_replaced_disk_needs_neither_an_outage_nor_an_election() {
+    let dir = cluster("deleted-segments");
+    write_properties(&dir, 2, "");
+    dir.shell("mkdir data; rm host-2.tar.gz");
+    dir.run_ok("collect -c new.properties -o host-2.tar.gz");
+    let diagnosis = dir.json(&format!("diagnose {ALL} --seeds 2 --now 2027-01-04"));
+    assert_eq!(
+        ["stop", "start"].map(|it| nodes_with(it, &diagnosis)),
+        [json!([2]), json!([2])]
+    );
+    let mut commands = list(&diagnosis["procedures"][0]["commands"]).iter();
+    assert!(commands.all(|it| it["until"] != "partition-leaders"));
+}
+
+#[test]
+fn the_clean_stop_of_a_procedure_hits_no_bug_of_a_crash() {
+    let dir = cluster("running");
+    let mut line = "diagnose --on 3.9.2 --seeds 2 --jobs 1".to_owned();
+    for id in 1..=3 {
+        write_properties(&dir, id, "");
+        dir.shell(&format!(
+            "sed 's/3@127.0.0.1:27293/3@127.0.0.1:27299/' new.properties >{id}.properties"
+        ));
+        line = format!("{line} -c {id}.properties --data {id}=host-{id}.tar.gz");
+    }
+    let diagnosis = dir.json(&line);
+    assert_eq!(nodes_with("stop", &diagnosis), json!([null]));
+    assert_eq!(diagnosis["procedures"][0]["warnings"], Value::Null);
+}
+
 #[test]
 fn a_roll_of_brokers_does_not_pass_for_the_upgrade_of_combined_nodes() {
     let output = cluster("stopped").run(&format!("rehearse {ALL} --roll-brokers 4.4.0"));
@@ -167,7 +229,7 @@ fn a_running_quorum_keeps_its_leader_although_its_authorizer_would_block_a_full_
         json!([0, "unhealthy"])
     );
     assert_eq!(outcome("--live-copies --then 4.4.0"), json!([1, "failed"]));
-    assert_eq!(outcome(""), json!([1, "failed"]));
+    assert_eq!(outcome("--jobs 1"), json!([1, "failed"]));
 }
 
 #[test]

@@ -102,7 +102,10 @@ fn a_bug_in_the_given_log_is_no_event_of_the_rehearsal() {
          start 11\nrun 20s\nstart 12 13\nrun until stable\n",
     );
     let run = dir.json("run a.scenario --keep kept --accept all");
-    assert_eq!(run["known_bugs_hit"][0]["name"], "KAFKA-18106");
+    assert_eq!(
+        run["scenarios"][0]["known_bugs_hit"][0]["name"],
+        "KAFKA-18106"
+    );
     for options in ["3.9.2 --live-copies", "4.4.0 --live-copies", "4.4.0"] {
         let line = format!("rehearse {BOTH_NODES} --require no-known-bug --seeds 1 --on {options}");
         assert_eq!(answer(&dir.json(&line)), json!(["passed", 0, []]), "{line}");
