@@ -82,7 +82,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("cleared-elr", "If min.insync.replicas is set while a partition is offline, as during the restart of its only replica, \
                    the partition stays without a leader.")
         .symptoms(&[&[NoProgress]]).needs(&[ClearedElr]).with_page()
-        .workaround("Do not set min.insync.replicas while a partition is offline. To repair one, start only its last leader, and run \
+        .workaround("Do not set min.insync.replicas while a partition is offline. To repair one, start its last leader, stop its other replicas, and run \
             `kafka-leader-election.sh --election-type unclean`."),
     finding("removed-candidate-raises-epochs", "Before 4.0, a removed voter that knows none of the current voters keeps raising the \
                    epoch of other removed controllers, which then cannot follow the leader.")
@@ -126,7 +126,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .in_upgrades("`upgrade --release-version` enables ELR from 4.1 on. A partition that is offline at that moment stays without a \
             leader if its last leader returns from an unclean shutdown.")
         .workaround("Run `kafka-features.sh upgrade` only while `kafka-topics.sh --describe --unavailable-partitions` prints nothing. To \
-            repair a partition, start only its last leader, and run `kafka-leader-election.sh --election-type unclean`."),
+            repair a partition, start its last leader, stop its other replicas, and run `kafka-leader-election.sh --election-type unclean`."),
     finding("unregistered-voter-of-a-dynamic-quorum", "A dynamic quorum finalizes a feature level without asking a voter that has not \
                    registered. If that voter's release lacks the level, it exits (apache/kafka#23038).")
         .symptoms(&[&[LevelNotOfVoter]]).exits(&[Exit::LevelTooNew]).needs(&[UnregisteredVoter])

@@ -23,6 +23,8 @@ pub struct Finding {
     key: (Option<NodeId>, &'static str),
     /// Replaces the general description of the cause in the report's first line.
     headline: Option<String>,
+    /// Whether its node was running, and so shows the fact only at its next start.
+    is_deferred: bool,
     pub cause: Cause,
     /// The description: the node, the fact and its consequence.
     pub sentence: String,
@@ -48,6 +50,7 @@ impl Finding {
             fact: None,
             plural_fact: None,
             headline: None,
+            is_deferred: false,
             key: (None, ""),
             sentence: shorten_nul_runs(description.into()),
             evidence: None,
@@ -75,8 +78,12 @@ impl Finding {
         if let Some((node, fact)) = self.node.zip(self.fact.as_mut()) {
             *fact = format!("is running, but at its next start it {fact}");
             self.sentence = format!("node {node} {fact}");
-            self.plural_fact = None;
+            (self.plural_fact, self.is_deferred) = (None, true);
         }
+    }
+
+    pub(crate) fn deferred_node(&self) -> Option<NodeId> {
+        self.node.filter(|_| self.is_deferred)
     }
 
     pub(crate) fn with_plural(mut self, fact: &'static str) -> Self {

@@ -48,6 +48,7 @@ pub use self::unchecked::Unchecked;
 use self::violations::Attribution;
 pub(crate) use self::violations::problems as violation_problems;
 pub use crate::config_override::ConfigOverride;
+use crate::diagnose::Finding;
 use crate::diagnose::{Assumption, Cause, Trial};
 pub use crate::effect::MissingEffect;
 use crate::inventory::{LogStatus, Obligation, Uncertainty};
@@ -113,6 +114,7 @@ impl<'a> Verdict<'a> {
             obligations,
             fails_from: Status::Failed,
         };
+        verdict.notes.extend(deferred_exits_note(results));
         verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
         verdict.add(detection::run_problems(plan, results, &verdict.messages));
         verdict.add(violations::problems(results));
@@ -336,6 +338,15 @@ impl<'a> Verdict<'a> {
         };
         text::fit_headline(candidates, &(hit + &assumed))
     }
+}
+
+fn deferred_exits_note(results: &RunResults) -> Option<String> {
+    let findings = results.phase_outcomes(0).flat_map(|phase| &phase.findings);
+    let ids: BTreeSet<_> = findings.filter_map(Finding::deferred_node).collect();
+    let nodes = ids.first().map(|_| nodes(&Vec::from_iter(ids.clone())))?;
+    Some(format!(
+        "the runs count {nodes} as down from the beginning, although that takes a restart"
+    ))
 }
 
 fn lock_notes(inputs: &Inputs) -> Vec<String> {

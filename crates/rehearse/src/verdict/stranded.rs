@@ -95,8 +95,8 @@ impl StrandedPartitions {
             Some(step) => {
                 format!("before step {step}, wait until kafka-topics.sh --describe --unavailable-partitions lists nothing")
             }
-            None => "first start only the replica with the most messages, normally the last leader; if it is not elected, \
-                run kafka-leader-election.sh --election-type unclean"
+            None => "run only the replica with the most messages, normally the last leader, and stop the others; if it is not elected, \
+                run kafka-leader-election.sh --election-type unclean, which takes any running replica"
                 .to_owned(),
         }
     }

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use engine::describe::nodes;
 use engine::judge::{Acceptance, RunResult};
 use invariants::known_failures::KnownFailure;
 use rehearse::diagnose::Cause;
@@ -142,7 +143,7 @@ impl<'a> Issue<'a> {
                     issue.facts.push((label, in_step(step, &fact)));
                 }
             }
-            let remedy = problem.kind.remedy().or(advice(problem));
+            let remedy = problem.kind.remedy().or(advice(verdict, problem));
             let remedy = remedy.filter(|remedy| !issue.actions.contains(remedy));
             issue.actions.extend(remedy);
             let title = title(verdict, problem);
@@ -247,11 +248,35 @@ fn facts(kind: &Kind) -> Vec<(&'static str, String)> {
 }
 
 /// What to do about a warning that has no remedy of its own, and whose details give none.
-fn advice(problem: &Problem) -> Option<String> {
+fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
+    let keeps_brokers_down = |kind: &Kind| {
+        matches!(
+            kind,
+            Kind::NodesDown(_) | Kind::BrokersDown(_) | Kind::Fault(_)
+        )
+    };
+    let stays_offline = |kind: &Kind| match kind {
+        Kind::Partitions(unavailable) => unavailable.is_lasting(),
+        _ => kind.is_broker_outage(),
+    };
+    let running = verdict.plan.running_nodes();
+    let given = verdict.plan.nodes.iter().map(|it| it.config.node_id());
+    let stopped: Vec<_> = given.filter(|id| !running.contains(id)).collect();
+    let run = verdict.results().groups().first();
+    let phase = run.and_then(|run| run.example.phases.get(problem.step?));
+    let voter_count = phase.and_then(|phase| Some(phase.facts.as_ref()?.voters.len()));
     let text = match &problem.kind {
         kind if kind.status() == Status::Passed => return None,
         Kind::Partitions(unavailable) if !unavailable.is_lasting() => {
             "first give these partitions more in-sync replicas (kafka-reassign-partitions.sh), or plan for the outage"
+        }
+        // The remedy of the cause comes first.
+        Kind::Partitions(_) | Kind::OfflineNow(_) if verdict.has(keeps_brokers_down) => {
+            return None;
+        }
+        Kind::OfflineNow(_) if verdict.has(|it| matches!(it, Kind::Stranded(_))) => return None,
+        Kind::OfflineNow(_) if !stopped.is_empty() && !verdict.has(stays_offline) => {
+            return Some(format!("start {}", nodes(&stopped)));
         }
         Kind::Partitions(_) | Kind::OfflineNow(_) => {
             "find the brokers with their replicas (kafka-topics.sh --describe), and bring them back"
@@ -259,6 +284,9 @@ fn advice(problem: &Problem) -> Option<String> {
         _ if is_empty_leader(problem) => {
             "copy the folders of these partitions from the other brokers first; keep the empty broker stopped until another replica leads, \
              which can need an unclean election (kafka-leader-election.sh)"
+        }
+        Kind::Outage(_) if voter_count > Some(2) => {
+            "start the voters that are down before this step; one whose files are not given counts as down"
         }
         Kind::Outage(_) => "run at least three voters, or plan for the outage",
         Kind::OldBrokers { .. } => {
