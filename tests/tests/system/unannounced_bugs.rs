@@ -163,7 +163,8 @@ fn bugs_with_symptoms() -> impl Iterator<Item = &'static KnownBug> {
 #[cfg(feature = "full-tests")]
 fn no_bug_of_the_museum_is_named_as_another() {
     let with_scenario = bugs_with_symptoms().filter_map(|bug| Some((bug, bug.scenario?)));
-    let tallies = Vec::from_iter(with_scenario)
+    let tallies = with_scenario
+        .collect::<Vec<_>>()
         .into_par_iter()
         .map(|(bug, path)| {
             let text = without_lines(&read_repo_file(path), &format!("with {bug}"));
