@@ -104,8 +104,12 @@ impl Tool<'_> {
             .filter_map(|path| disk.peek(&path))
             .flat_map(|file| data_records(&file));
         let level = records.find_map(|entry| entry.record.metadata_version());
-        // Formatting can succeed without writing bootstrap records. Assume the latest production level in that case.
-        let level = level.unwrap_or(self.rules.features.latest_production);
+        // Formatting can succeed without writing bootstrap records, as on a broker. The tool has then chosen the requested level.
+        let (features, requested) = (&self.rules.features, self.request.release_version.as_ref());
+        let requested = requested.and_then(|name| features.metadata_version_named(name));
+        let level = level
+            .or(requested.map(|info| info.version))
+            .unwrap_or(features.latest_production);
         let info = self.rules.features.metadata_version(level);
         let unknown_level = || {
             DriverError(format!(
