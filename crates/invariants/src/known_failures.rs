@@ -4,6 +4,7 @@
 //! if its preconditions held, one of which observes the mechanism of the failure itself. A finding is a failure that kraftsim has discovered in Kafka.
 
 mod bugs;
+mod consequences;
 mod findings;
 mod row;
 

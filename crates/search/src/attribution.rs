@@ -9,13 +9,14 @@
 //! 3. The fix did not help by coincidence. If it has changed the schedule, the failure must also occur without the injected mutants.
 //!    If it changes most schedules, or many bugs have this symptom, other schedules must lack the failure once all known bugs are fixed.
 //!
-//! Bugs whose table rows list the symptom are tried first. Blaming any other bug needs stronger evidence from the reruns.
+//! Bugs whose table rows list the symptom are tried first. Blaming any other bug needs stronger evidence: see `unlisted`.
 //!
 //! A search of the published releases needs no rerun for a bug whose observed mechanism accounts for all that a check has found.
 //!
 //! A finding is the cause if its mechanism was observed at this failure, and the failure needs no injected bug.
 
-use std::cmp::Reverse;
+mod unlisted;
+
 use std::collections::BTreeMap;
 
 use determinism::Time;
@@ -150,9 +151,9 @@ impl<'a> Attribution<'a> {
     /// The bugs whose mechanisms have caused other failures of the run, if their fix removes this one.
     /// A wait usually fails for such a bug, so one rerun saves those of all the bugs that are listed for it.
     fn causes_of_consequence(&mut self, failure: &Failure, at: Time) -> Option<Bugs> {
-        let earlier = self.run.failures.iter().filter(|(_, time)| *time <= at);
-        let mut earlier =
-            earlier.filter_map(|(other, time)| self.causes_by_mechanism(other, *time));
+        let mut earlier = (self.run.failures.iter())
+            .filter(|(other, time)| *time <= at && other.can_lead_to(failure))
+            .filter_map(|(other, time)| self.causes_by_mechanism(other, *time));
         let bugs = earlier
             .next()
             .filter(|_| failure.symptom == Symptom::NodeBehind)?;
@@ -195,87 +196,6 @@ impl<'a> Attribution<'a> {
 
     fn preconditions(bug: &KnownBug) -> &'static [Precondition] {
         KnownFailure::of(bug).map_or(&[], |row| row.needs)
-    }
-
-    /// Finds the bugs that cause `failure` although the table of known failures does not list its symptom for them.
-    ///
-    /// Any fix can make an unrelated failure vanish by changing the schedule. So the bug must have caused an earlier failure in the run, or
-    /// the coincidence must be ruled out in another way.
-    fn causes_of_unlisted_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
-        // `self.run` may hold only some of the failures, so rerun to get all. Give up if `failure` is missing, as for a custom invariant.
-        let Some(original) = self.rerun(&[]).filter(|run| run.has(failure)).cloned() else {
-            return Vec::new();
-        };
-        if !is_independent_of_mutants(self.simulation, failure) {
-            return Vec::new();
-        }
-        let preconditions = self.simulation.preconditions_of(failure, at);
-        let mut suspects = self.present_bugs.clone();
-        suspects.retain(|bug| match Self::preconditions(bug) {
-            [] => !bug.changes_most_runs() && !bug.is_pedantic(),
-            needs => needs.iter().all(|needed| preconditions.contains(needed)),
-        });
-        let earlier = original
-            .failures
-            .iter()
-            .filter(|(other, time)| *time <= at && other != failure);
-        let earlier_causes: Vec<_> = earlier
-            .flat_map(|(other, time)| self.causes_of_listed_symptom(other, *time))
-            .map(|bug| bug.id)
-            .collect();
-        let (mut triggered, latent): (Bugs, Bugs) = suspects
-            .iter()
-            .partition(|bug| earlier_causes.contains(&bug.id));
-        // Try the bugs with the most earlier failures first. Fixing another bug probably helps only by changing the schedule.
-        triggered
-            .sort_by_key(|bug| Reverse(earlier_causes.iter().filter(|id| **id == bug.id).count()));
-        let mut culprits = triggered
-            .iter()
-            .find_map(|bug| self.sufficient_fixes(vec![bug], failure, at))
-            .unwrap_or_default();
-        if culprits.is_empty() && triggered.len() > 1 {
-            culprits = self.minimal_set(triggered, failure, at);
-        }
-        if culprits.is_empty() && self.rerun(&latent).is_some_and(|fixed| !fixed.has(failure)) {
-            culprits = self.minimal_set(latent, failure, at);
-            if culprits.is_empty() || !self.rules_out_coincidence(&culprits, failure) {
-                return Vec::new();
-            }
-        }
-        if culprits.is_empty() {
-            return culprits;
-        }
-        // The failure must also occur without the other injected changes.
-        let mut others = self.simulation.additions();
-        others.retain(|id| culprits.iter().all(|bug| bug.id != *id));
-        if !others.is_empty()
-            && !self
-                .rerun_without(others)
-                .is_some_and(|run| run.evidence.has(failure))
-        {
-            return Vec::new();
-        }
-        KNOWN_BUGS
-            .iter()
-            .filter(|bug| culprits.iter().any(|cause| cause.id == bug.id))
-            .collect()
-    }
-
-    /// Whether fixing `bugs` leaves the schedule unchanged, or other schedules reproduce `failure` only while `bugs` are present.
-    fn rules_out_coincidence(&mut self, bugs: &[&'static KnownBug], failure: &Failure) -> bool {
-        if self.keeps_schedule(bugs) {
-            return true;
-        }
-        let ids: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
-        let fails = |without: &[&str], schedule| {
-            self.simulation
-                .rerun(without, Some(schedule))
-                .is_some_and(|run| run.has(failure))
-        };
-        let schedules = 1..=2 * CONTROL_SCHEDULES;
-        let recurrences = schedules.clone().filter(|schedule| fails(&[], *schedule));
-        recurrences.count() as u64 >= CONTROL_SCHEDULES
-            && !schedules.into_iter().any(|schedule| fails(&ids, schedule))
     }
 
     fn bugs_listed_for(&self, failure: &Failure, at: Time) -> Bugs {

@@ -59,6 +59,19 @@ impl Failure {
         row.matches(self.symptom, self.exit)
     }
 
+    /// Whether the state that this failure has left can cause the `later` one.
+    pub(crate) fn can_lead_to(&self, later: &Failure) -> bool {
+        self.symptom.can_lead_to(later.symptom, later.exit)
+    }
+
+    /// Whether a wait has run out. Promptness is no such wait, because a single event violates it.
+    pub(crate) fn is_lack_of_progress(&self) -> bool {
+        matches!(
+            self.id,
+            "LIVE-1" | "LIVE-2" | "LIVE-3" | Self::UNEXPECTED_OUTCOME
+        )
+    }
+
     fn identity(&self) -> (&'static str, Symptom, Option<ExitReason>) {
         (self.id, self.symptom, self.exit)
     }

@@ -18,7 +18,7 @@ use simulator::scenario::run::{Options, attempt};
 use simulator::scenario::{Scenario, parse};
 use simulator::search::{Failure, InputFiles, Signature, named_causes};
 
-use crate::stored::without_lines;
+use crate::stored::{text_of, without_lines};
 use crate::support::read_repo_file;
 
 /// Each failure of a run with its causes.
@@ -245,6 +245,17 @@ fn a_lost_voter_explains_an_outage_only_if_the_others_are_no_majority() {
         ["voter-of-a-lost-directory"]
     );
     assert!(causes("crash all\nstart all\nrun until active within 1ms").is_empty());
+}
+
+/// The resignation recurs in every schedule, and only then can the regression refuse a pre-vote.
+#[test]
+fn a_resignation_by_a_known_bug_does_not_excuse_what_follows_it() {
+    let scenario = parse(&text_of("causes/pre-vote-after-a-resignation")).unwrap();
+    let failures = failures_of_bug(&scenario, None, KnownBug::KAFKA_20895);
+    let [(failure, causes)] = &failures[..] else {
+        panic!("{failures:?}");
+    };
+    assert_eq!((failure.symptom, causes), (Symptom::SlowHandover, &vec![]));
 }
 
 /// The recorded seed of each bug, and in the long tier those after it, run with all known bugs of their release.

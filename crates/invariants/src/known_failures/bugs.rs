@@ -11,17 +11,17 @@ use super::row::{KnownFailure, bug};
 use crate::breach::Symptom;
 
 /// Replicas disagree about the metadata.
-const DIVERGED_METADATA: &[Symptom] =
+pub(super) const DIVERGED_METADATA: &[Symptom] =
     &[ImageDiffers, ReplayDiffers, SnapshotDiffers, FeaturesDiffer];
-const LOST_RECORDS: &[Symptom] = &[
+pub(super) const LOST_RECORDS: &[Symptom] = &[
     CommittedTruncated,
     CommittedMissing,
     CommittedReplaced,
     LeaderIncomplete,
 ];
 /// A replica fails to detect where its log diverges.
-const WRONG_EPOCHS: &[Symptom] = &[LogsDiffer, CommittedReplaced, EpochsIncomplete];
-const MISSING_VERSION: &[Symptom] = &[
+pub(super) const WRONG_EPOCHS: &[Symptom] = &[LogsDiffer, CommittedReplaced, EpochsIncomplete];
+pub(super) const MISSING_VERSION: &[Symptom] = &[
     ActiveWithoutVersion,
     RecordBeforeVersion,
     NoVersionCommitted,
@@ -58,8 +58,8 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     // A controller whose memory differs from its log fails the check that it has caught up.
     bug(Bug::RECORD_AFTER_CHECKPOINT).symptoms(&[&[ImageDiffers, NodeBehind]]).exits(&[Exit::Transaction]),
     bug(Bug::ELR_NOT_IN_SNAPSHOT).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
-    bug(Bug::CONFIG_OF_A_DELETED_TOPIC).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]]),
-    bug(Bug::LOST_SCRAM_USERS).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]]),
+    bug(Bug::CONFIG_OF_A_DELETED_TOPIC).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
+    bug(Bug::LOST_SCRAM_USERS).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
     // A broker whose replay fails before its own registration stays fenced.
     bug(Bug::KAFKA_19497).symptoms(&[&[BrokerImageDiffers, NoProgress]]).exits(&[Exit::Replay])
         .signatures(&[Prefix("EXIT-1/process-exits/TopicDelta.replay"), PrefixIf("EXIT-1/process-exits/replay", ClearedElrAfterDeletion)]),

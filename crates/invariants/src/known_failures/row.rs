@@ -243,7 +243,7 @@ impl KnownFailure {
     pub fn matches(&self, symptom: Symptom, exit: Option<ExitReason>) -> bool {
         match exit {
             Some(reason) => self.exits.contains(&reason),
-            None => self.symptoms.iter().any(|group| group.contains(&symptom)),
+            None => symptom.is_among(self.symptoms),
         }
     }
 

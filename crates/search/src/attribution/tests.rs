@@ -31,8 +31,8 @@ struct MockRun {
     other_schedule_symptom: Option<Symptom>,
     /// Whether other schedules give the original symptom instead of `other_schedule_symptom`.
     recurs: bool,
-    /// Whether bug `A` first violates another invariant.
-    has_earlier_failure: bool,
+    /// The symptom with which this bug first violates another invariant.
+    earlier_failure: Option<(&'static str, Symptom)>,
     preconditions: BTreeSet<Precondition>,
     without_injected_bugs: Option<Evidence>,
 }
@@ -46,7 +46,7 @@ impl MockRun {
             stuck_at: None,
             other_schedule_symptom: None,
             recurs: false,
-            has_earlier_failure: false,
+            earlier_failure: None,
             preconditions: BTreeSet::new(),
             without_injected_bugs: None,
         }
@@ -83,8 +83,8 @@ impl Rerunnable for MockRun {
             self.other_schedule_symptom
         };
         let mut evidence = run(symptom.as_slice(), 9 + without.len() as u64);
-        if self.has_earlier_failure && has(A) {
-            let (mut earlier, _) = run(&[EpochsIncomplete], 0).failures.remove(0);
+        if let Some((_, symptom)) = self.earlier_failure.filter(|(bug, _)| has(bug)) {
+            let (mut earlier, _) = run(&[symptom], 0).failures.remove(0);
             earlier.id = "Y-1";
             evidence.failures.push((earlier, Time::from_secs(1)));
         }
@@ -196,11 +196,11 @@ fn a_common_symptom_is_new_if_other_schedules_have_it_without_known_bugs() {
 
 #[test]
 fn an_unlisted_symptom_is_attributed_unless_a_mutant_causes_it() {
-    for (recurs, has_earlier_failure) in [(true, false), (false, true)] {
+    for (recurs, earlier_failure) in [(true, None), (false, Some((A, EpochsIncomplete)))] {
         let causes = |symptom_of: SymptomFn| {
             MockRun {
                 recurs,
-                has_earlier_failure,
+                earlier_failure,
                 mutants: vec!["MUTANT"],
                 ..MockRun::new(&[A, B], symptom_of)
             }
@@ -211,4 +211,26 @@ fn an_unlisted_symptom_is_attributed_unless_a_mutant_causes_it() {
         assert!(causes(|has| (has(A) && has("MUTANT")).then_some(TwoLeaders)).is_empty());
         assert!(causes(|has| (has(A) || has("MUTANT")).then_some(TwoLeaders)).is_empty());
     }
+}
+
+#[test]
+fn a_later_failure_is_a_consequence_only_of_damage_that_can_lead_to_it() {
+    const SCRAM: &str = "LOST-SCRAM-USERS";
+    const RESIGNS: &str = "KAFKA-13503";
+    let is_named = |bug, earlier, symptom_of: SymptomFn, recurs| {
+        let simulation = MockRun {
+            earlier_failure: Some((bug, earlier)),
+            recurs,
+            ..MockRun::new(&[bug], symptom_of)
+        };
+        simulation.causes() == [bug].into()
+    };
+    let wrong_response: SymptomFn = |has| has(SCRAM).then_some(WrongResponse);
+    assert!(is_named(SCRAM, ImageDiffers, wrong_response, false));
+    let two_leaders: SymptomFn = |has| has(SCRAM).then_some(TwoLeaders);
+    assert!(!is_named(SCRAM, ImageDiffers, two_leaders, false));
+    // A resignation damages nothing, so only control runs can show that it blocks progress.
+    let no_progress: SymptomFn = |has| has(RESIGNS).then_some(NoProgress);
+    assert!(!is_named(RESIGNS, UnexpectedError, no_progress, false));
+    assert!(is_named(RESIGNS, UnexpectedError, no_progress, true));
 }
