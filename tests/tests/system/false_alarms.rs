@@ -274,6 +274,11 @@ fn these_failures_have_their_cause() {
             "KAFKA-18106",
         ),
         (
+            "older-snapshot-ends-with-the-log",
+            Symptom::ProcessExits,
+            "snapshot-of-an-older-epoch",
+        ),
+        (
             "KAFKA-19130-after-a-clean-stop",
             Symptom::DeadSessionBlocks,
             "KAFKA-19130",

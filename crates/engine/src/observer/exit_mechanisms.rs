@@ -113,7 +113,7 @@ impl MachineObserver<'_> {
         log.last()
             .zip(latest_snapshot(self.machine))
             .is_some_and(|(batch, snapshot)| {
-                snapshot.offset > batch.next_offset() && snapshot.epoch < batch.leader_epoch()
+                snapshot.offset >= batch.next_offset() && snapshot.epoch < batch.leader_epoch()
             })
     }
 

@@ -99,7 +99,7 @@ pub enum Precondition {
     OfflineWithoutElr,
     /// A running voter of a dynamic quorum has no registration.
     UnregisteredVoter,
-    /// The process that exits has a snapshot that ends after its log, in an earlier epoch than its last record.
+    /// The process that exits has a snapshot that ends with its log or after it, in an earlier epoch than its last record.
     SnapshotOfOlderEpoch,
     /// The controller's release renews a session only when a heartbeat leaves its queue.
     LateSessionRenewal,
