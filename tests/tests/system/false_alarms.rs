@@ -67,6 +67,12 @@ fn an_added_disk_need_not_get_the_records_of_its_own_format() {
 }
 
 #[test]
+fn the_syncs_of_a_busy_leader_are_no_busy_loop() {
+    let judgement = replay("false-alarms/busy-leader-syncs").judgement;
+    assert_eq!(judgement.failures().count(), 0, "{judgement}");
+}
+
+#[test]
 fn a_deposed_leader_confirms_a_config_that_was_in_effect() {
     let outcome = replay("false-alarms/deposed-leader-confirms");
     let responders = outcome.journal.iter().filter_map(|entry| match entry.data {
@@ -269,14 +275,14 @@ fn these_failures_have_their_cause() {
             "unclean-election-ends-recovery",
         ),
         (
-            "KAFKA-18106-injected",
-            Symptom::ElrMemberDropped,
-            "KAFKA-18106",
-        ),
-        (
             "older-snapshot-ends-with-the-log",
             Symptom::ProcessExits,
             "snapshot-of-an-older-epoch",
+        ),
+        (
+            "KAFKA-18106-injected",
+            Symptom::ElrMemberDropped,
+            "KAFKA-18106",
         ),
         (
             "KAFKA-19130-after-a-clean-stop",

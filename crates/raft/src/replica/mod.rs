@@ -232,6 +232,7 @@ impl Replica {
         // A zero timeout with a later due time comes from `PollOutcome::Spin`, or from a `PollOutcome::Wait(0)` rounded up to 1 ms.
         schedule.wait.timeout_ms == Some(0)
             && schedule.due > schedule.last_poll
+            && !schedule.has_synced
             && self.is_running()
     }
 

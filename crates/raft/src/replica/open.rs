@@ -128,6 +128,7 @@ impl Replica {
                     timeout_ms: None,
                 },
                 last_poll: now,
+                has_synced: false,
                 due: now,
             },
         };

@@ -111,6 +111,7 @@ impl Replica {
         };
         let schedule = &mut self.shared.schedule;
         schedule.last_poll = now;
+        schedule.has_synced = cx.disk.has_taken_time();
         schedule.due = due.min(deadline(now, wakeup_ms));
         schedule.wait.timeout_ms = Some(timeout_ms.min(until_next_cleanup_ms));
         Ok(())

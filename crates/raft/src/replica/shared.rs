@@ -55,6 +55,8 @@ pub(super) struct PollSchedule {
     pub(super) last_poll: Time,
     /// When the next poll is due, unless an event wakes the replica earlier.
     pub(super) due: Time,
+    /// Whether the last poll has waited for the disk.
+    pub(super) has_synced: bool,
 }
 
 impl PollSchedule {
