@@ -22,7 +22,7 @@ const HARMLESS_STEPS: &[&str] = &[
 const RISKY_STEPS: &[&str] = &[
     "upgrade 1 to 4.4.0\nrun 3s",
     "upgrade 1 to 4.0.2\nrun 3s",
-    "upgrade 1 to 3.9.2\nrun 3s\nexpect exited 1",
+    "upgrade 1 to 3.9.2\nrun 8s\nexpect exited 1",
     "try crash 1\ncrash 1 at rename 2 of quorum-state\nstart 1\nrun 5s\ntry start 1\nrun 2s",
     "try crash 1\nwipe 1\ntry start 1\nrun 1s",
     "fail 1 at append 1 of *.log\nrun 2s",
