@@ -4,7 +4,7 @@
 
 use kraftsim_tests::cli::{Session, unpack_golden};
 
-use crate::support::assert_snapshot;
+use crate::support::{assert_snapshot, assert_snapshot_wrapped};
 
 #[test]
 fn help_output() {
@@ -27,7 +27,11 @@ fn invalid_arguments() {
     let output = session.finish();
     let has_simulator = option_env!("KRAFTSIM_PAGE_SIMULATOR").is_some();
     assert_eq!(output.contains("playground, "), has_simulator);
-    assert_snapshot("mistakes", output.replace("playground, ", ""));
+    assert_snapshot_wrapped(
+        "mistakes",
+        output.replace("playground, ", ""),
+        has_simulator,
+    );
 }
 
 #[test]

@@ -47,11 +47,16 @@ pub(crate) fn run_scenario(text: &str, options: &[&str]) -> CliOutput {
 
 /// Asserts that `printed` matches the snapshot file `tests/cli/<name>.txt`.
 pub(crate) fn assert_snapshot(name: &str, printed: String) {
+    // Where a line breaks depends on the length of the temporary folder's path.
+    let may_wrap = printed.contains("<work>");
+    assert_snapshot_wrapped(name, printed, may_wrap);
+}
+
+/// Like [`assert_snapshot`]. If the text `may_wrap`, its lines can break elsewhere.
+pub(crate) fn assert_snapshot_wrapped(name: &str, printed: String, may_wrap: bool) {
     let path = root().join(format!("tests/cli/{name}.txt"));
-    // Where a line breaks depends on the length of the temporary folder's path, and on whether `playground` is a subcommand.
     let words = |text: &str| kraftsim_tests::cli::unwrapped(&text.replace("\nstderr:", "\n"));
     let is_same = |stored: String| words(&stored) == words(&printed);
-    let may_wrap = printed.contains("<work>") || option_env!("KRAFTSIM_PAGE_SIMULATOR").is_some();
     if may_wrap && fs::read_to_string(&path).is_ok_and(is_same) {
         return;
     }
