@@ -8,7 +8,7 @@ use disk::path;
 use node::external::{CommandContext, DriverError, FormatCommand, Output, Runner};
 use raft_log::checkpoint::ZERO_CHECKPOINT_PATH;
 use records::Uuid;
-use records::feature::MetadataVersionInfo;
+use records::feature::{MetadataVersion, MetadataVersionInfo};
 use releases::Rules;
 use storage_tool::{
     AlreadyFormatted, FormatRequest, PresetValues, QuorumFlag, SeededValues, ValueSource as _,
@@ -79,6 +79,17 @@ impl Tool<'_> {
         }
     }
 
+    fn planned_level(&self) -> MetadataVersion {
+        let (disk, ids) = (
+            &mut SimDisk::new(),
+            &mut SeededValues::new(self.rng.clone(), EPOCH_MS),
+        );
+        let plan = storage_tool::plan(self.rules, self.config, self.request, disk, ids);
+        plan.map_or(self.rules.features.latest_production, |it| {
+            it.version.version
+        })
+    }
+
     fn interpret_real_output(
         &self,
         outputs: &[Output],
@@ -104,12 +115,8 @@ impl Tool<'_> {
             .filter_map(|path| disk.peek(&path))
             .flat_map(|file| data_records(&file));
         let level = records.find_map(|entry| entry.record.metadata_version());
-        // Formatting can succeed without writing bootstrap records, as on a broker. The tool has then chosen the requested level.
-        let (features, requested) = (&self.rules.features, self.request.release_version.as_ref());
-        let requested = requested.and_then(|name| features.metadata_version_named(name));
-        let level = level
-            .or(requested.map(|info| info.version))
-            .unwrap_or(features.latest_production);
+        // Formatting can succeed without writing bootstrap records, as on a broker. No file then shows which level the tool has chosen.
+        let level = level.unwrap_or_else(|| self.planned_level());
         let info = self.rules.features.metadata_version(level);
         let unknown_level = || {
             DriverError(format!(
