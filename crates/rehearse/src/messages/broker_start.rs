@@ -60,11 +60,10 @@ fn effects(
     let Some(slot) = slot else {
         return effects;
     };
-    // A replica outside the ISR catches up first, so its broker's settings apply to the log of one inside.
+    // A replica that is empty or outside the ISR catches up first, so its broker's settings apply to the log of one inside.
     let is_electable = partition.is_electable(broker);
-    let sources = partition
-        .replicas()
-        .filter(|id| partition.is_electable(*id) && (*id == broker || !is_electable));
+    let sources = [broker].into_iter().chain(partition.replicas());
+    let sources = sources.filter(|id| partition.is_electable(*id));
     let mut logs = sources.map(|id| input.origin(partition, id, placement));
     let log = logs.find(|log| partition.files(*log).is_some());
     let log = log.unwrap_or(Origin::Empty);

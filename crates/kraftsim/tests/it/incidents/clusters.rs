@@ -152,6 +152,20 @@ fn a_replaced_disk_needs_neither_an_outage_nor_an_election() {
     assert!(commands.all(|it| it["until"] != "partition-leaders"));
 }
 
+/// The other nodes were copied before they had fenced node 1.
+#[test]
+fn the_retention_of_an_empty_broker_in_the_isr_applies_to_what_it_fetches() {
+    let is_reported = |retention_ms: i64| {
+        let dir = cluster("running");
+        write_properties(&dir, 1, &format!("log.retention.ms={retention_ms}"));
+        dir.shell("mkdir data; rm host-1.tar.gz");
+        dir.run_ok("collect -c new.properties -o host-1.tar.gz");
+        let diagnosis = dir.json(&format!("diagnose {ALL} --seeds 1 --now 2027-01-04"));
+        kinds(&diagnosis).contains(&"irregularity")
+    };
+    assert_eq!([168, 168 * 3_600_000].map(is_reported), [true, false]);
+}
+
 #[test]
 fn the_clean_stop_of_a_procedure_hits_no_bug_of_a_crash() {
     let dir = cluster("running");
