@@ -308,10 +308,8 @@ impl Procedure {
         let only_if = evidence::precondition(candidate, search.baseline, !expiring.is_empty());
         let mut trial = trial.clone();
         trial.messages.losses.extend(expiring);
-        let mut stopped_nodes = search.plan().running_nodes();
-        stopped_nodes.retain(|id| !schedule.kept_running.contains(id));
         Procedure {
-            stopped_nodes,
+            stopped_nodes: schedule.stopped.clone(),
             kind: candidate.kind(),
             title: search.title(candidate),
             only_if,

@@ -42,6 +42,8 @@ pub(super) struct Schedule {
     /// The groups of brokers that start one after the other, each followed by its elections. Empty if the order does not matter.
     pub(super) stages: Vec<Stage>,
     pub(super) kept_running: Vec<NodeId>,
+    /// The other running nodes.
+    pub(super) stopped: Vec<NodeId>,
     pub(super) started_twice: Vec<NodeId>,
     abandoned_brokers: Vec<NodeId>,
     /// The configurations after the edits.
@@ -92,6 +94,7 @@ impl Schedule {
             steps: Vec::new(),
             stages,
             kept_running: Vec::new(),
+            stopped: original_plan.running_nodes(),
             started_twice: Vec::new(),
             abandoned_brokers,
             servers,
@@ -112,11 +115,8 @@ impl Schedule {
 
     /// Leaves the unaffected nodes running. `None` if none runs, or if an election calls for a backup of all nodes.
     fn keep_running(&mut self, original_plan: &Plan) -> Option<()> {
-        let (mut kept, affected) = (
-            original_plan.running_nodes(),
-            self.affected_nodes(original_plan),
-        );
-        kept.retain(|id| !affected.contains(id));
+        let affected = self.affected_nodes(original_plan);
+        let kept: Vec<_> = (self.stopped.extract_if(.., |id| !affected.contains(id))).collect();
         if kept.is_empty() || self.has_election() {
             return None;
         }

@@ -166,8 +166,8 @@ impl Search<'_> {
 
     /// Sorts the procedures. If any destroys nothing or stops no running node, those that do are omitted.
     fn least_destructive(&self, mut verified: Vec<VerifiedProcedure>) -> Vec<VerifiedProcedure> {
-        let running_count = self.plan().running_nodes().len();
-        let stop_count = |it: &VerifiedProcedure| running_count - it.schedule.kept_running.len();
+        let is_any_running = !self.plan().running_nodes().is_empty();
+        let stop_count = |it: &VerifiedProcedure| it.schedule.stopped.len();
         prefer(&mut verified, |candidate| is_harmless(&candidate.trial));
         prefer(&mut verified, |candidate| {
             candidate.procedure.kind() != ProcedureKind::Reformat
@@ -179,7 +179,7 @@ impl Search<'_> {
             let is_lasting = candidate.kind() == ProcedureKind::RaiseFeature
                 || candidate.kind() >= ProcedureKind::ShrinkQuorum
                 || self.known_ids.loses_dir_id(&candidate.procedure);
-            running_count == 0 || stop_count(candidate) == 0 && !is_lasting
+            !is_any_running || stop_count(candidate) == 0 && !is_lasting
         });
         verified.sort_by_key(|candidate| {
             let (procedure, trial) = (&candidate.procedure, &candidate.trial);

@@ -11,7 +11,7 @@ use crate::compat::verdicts::ruling_violation;
 use crate::diagnose::{Assumption, Finding, ProcedureKind, RecoveryProcedure, Trial};
 use crate::run::rehearse_with_operator;
 use crate::verdict::{ProblemKind, violation_problems};
-use crate::{Edit, Plan, RunResults};
+use crate::{Edit, Plan, PlannedNode, RunResults};
 
 /// The invariant that an unexpected exit violates.
 const EXIT: &str = "EXIT-1";
@@ -190,13 +190,15 @@ impl Search<'_> {
             }
         }
         let kinds = violation_problems(&results).into_iter().map(|it| it.kind);
-        // The runs begin after the stop of the running nodes, and so lack the controlled shutdowns that fence their brokers.
-        let stops_nodes = schedule.kept_running.len() < self.plan().running_nodes().len();
+        // The runs begin after the stop of the running nodes, and so lack the controlled shutdowns that fence their brokers. Only
+        // an active controller grants those, and it has fenced the killed brokers already.
+        let is_leader = |node: &PlannedNode| node.running_state().is_some_and(|it| it.is_leader);
+        let are_fenced = !schedule.stopped.is_empty() && self.plan().nodes.iter().any(is_leader);
         let violations = kinds.filter(|kind| match kind {
             _ if trial.loses_metadata() => false,
             ProblemKind::Violation(it) => !is_expected(it.id),
             ProblemKind::KnownBug(_, it) => {
-                !(stops_nodes && it.breach.symptom() == Symptom::ReplacedBrokerStays)
+                !(are_fenced && it.breach.symptom() == Symptom::ReplacedBrokerStays)
             }
             _ => true,
         });
