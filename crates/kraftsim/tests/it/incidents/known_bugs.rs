@@ -90,17 +90,19 @@ fn a_cluster_that_does_not_start_has_failed_whatever_the_exit_status() {
     assert_eq!(answer(&document), json!(["failed", 0, []]));
 }
 
-/// 3.9.2 lets a restarted broker keep its leaderships (KAFKA-18106). Its records stay in the log after an upgrade.
+/// 3.9.2 lets a restarted broker keep its leaderships (KAFKA-18106).
+#[cfg(feature = "full-tests")]
+const RESTARTED_BROKERS: &str = "\
+    version 3\nseed 1000\nrelease 3.9.2\ncontrollers 1\nbrokers 11 12 13\nformat all\nstart all\nrun until stable\n\
+    admin create-topic t partitions 3 replication-factor 3\nrun until stable\ncrash 1 11 12 13\nstart 1\nrun 12s\n\
+    start 11\nrun 20s\nstart 12 13\nrun until stable\n";
+
+/// The bug's records stay in the log after an upgrade.
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_bug_in_the_given_log_is_no_event_of_the_rehearsal() {
     let dir = Workdir::new();
-    dir.write(
-        "a.scenario",
-        "version 3\nseed 1000\nrelease 3.9.2\ncontrollers 1\nbrokers 11 12 13\nformat all\nstart all\nrun until stable\n\
-         admin create-topic t partitions 3 replication-factor 3\nrun until stable\ncrash 1 11 12 13\nstart 1\nrun 12s\n\
-         start 11\nrun 20s\nstart 12 13\nrun until stable\n",
-    );
+    dir.write("a.scenario", RESTARTED_BROKERS);
     let run = dir.json("run a.scenario --keep kept --accept all");
     assert_eq!(
         run["scenarios"][0]["known_bugs_hit"][0]["name"],
@@ -110,4 +112,19 @@ fn a_bug_in_the_given_log_is_no_event_of_the_rehearsal() {
         let line = format!("rehearse {BOTH_NODES} --require no-known-bug --seeds 1 --on {options}");
         assert_eq!(answer(&dir.json(&line)), json!(["passed", 0, []]), "{line}");
     }
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_bug_in_the_given_log_does_not_hide_its_next_occurrence() {
+    let dir = Workdir::new();
+    dir.write("a.scenario", format!("{RESTARTED_BROKERS}crash all\n"));
+    dir.run_ok("run a.scenario --keep kept --accept all");
+    let others = "-c kept/a/node-12/server.properties -c kept/a/node-13/server.properties";
+    let line =
+        format!("rehearse {BOTH_NODES} {others} --require no-known-bug --seeds 1 --on 3.9.2");
+    assert_eq!(
+        answer(&dir.json(&line)),
+        json!(["known-bug", 1, [["KAFKA-18106", "not-accepted"]]])
+    );
 }
