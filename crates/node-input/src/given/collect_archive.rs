@@ -91,8 +91,10 @@ impl CollectArchive {
                 .at(file)
                 .advice("copy it again, or repeat kraftsim collect; a terminal, as with `exec -t`, corrupts its output")
         };
-        files::server_log::reject_if_server_log(Path::new(file))?;
         let is_collect_archive = Self::is_collect_archive(file);
+        if !is_collect_archive {
+            files::server_log::reject_if_server_log(Path::new(file))?;
+        }
         let mut select = |_: &Candidate| {
             if is_collect_archive {
                 ReadPolicy::Whole

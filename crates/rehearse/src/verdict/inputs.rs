@@ -166,6 +166,7 @@ impl Inputs {
             confirmed_assumptions: Vec::new(),
         };
         inputs.check = inputs.cross_check(&original_plan);
+        inputs.check.warnings.extend(inputs.running_without_log());
         inputs
     }
 
@@ -261,7 +262,6 @@ impl Inputs {
         // A Compose setting that is not simulated may put a container on its host's network.
         let isolated = self.nodes_with(|node| node.is_container && node.assumed.is_empty());
         check.add_connections(plan, self.plans[0].nodes.len(), &isolated);
-        check.warnings.extend(self.running_without_log());
         let unknown_hosts = self.nodes.values().flat_map(|node| &node.unknown_hosts);
         check.faults.extend(
             host_names::finding(unknown_hosts).filter(|finding| !self.is_dismissed(finding)),

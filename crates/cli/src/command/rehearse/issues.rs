@@ -259,12 +259,15 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
         Kind::Partitions(unavailable) => unavailable.is_lasting(),
         _ => kind.is_broker_outage(),
     };
-    let running = verdict.plan.running_nodes();
-    let given = verdict.plan.nodes.iter().map(|it| it.config.node_id());
-    let stopped: Vec<_> = given.filter(|id| !running.contains(id)).collect();
-    let run = verdict.results().groups().first();
-    let phase = run.and_then(|run| run.example.phases.get(problem.step?));
-    let voter_count = phase.and_then(|phase| Some(phase.facts.as_ref()?.voters.len()));
+    let stopped = || {
+        let running = verdict.plan.running_nodes();
+        let given = verdict.plan.nodes.iter().map(|it| it.config.node_id());
+        Vec::from_iter(given.filter(|id| !running.contains(id)))
+    };
+    let voter_count = || {
+        let run = &verdict.results().groups().first()?.example;
+        Some(run.phases.get(problem.step?)?.facts.as_ref()?.voters.len())
+    };
     let text = match &problem.kind {
         kind if kind.status() == Status::Passed => return None,
         Kind::Partitions(unavailable) if !unavailable.is_lasting() => {
@@ -275,8 +278,8 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
             return None;
         }
         Kind::OfflineNow(_) if verdict.has(|it| matches!(it, Kind::Stranded(_))) => return None,
-        Kind::OfflineNow(_) if !stopped.is_empty() && !verdict.has(stays_offline) => {
-            return Some(format!("start {}", nodes(&stopped)));
+        Kind::OfflineNow(_) if !stopped().is_empty() && !verdict.has(stays_offline) => {
+            return Some(format!("start {}", nodes(&stopped())));
         }
         Kind::Partitions(_) | Kind::OfflineNow(_) => {
             "find the brokers with their replicas (kafka-topics.sh --describe), and bring them back"
@@ -285,7 +288,7 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
             "copy the folders of these partitions from the other brokers first; keep the empty broker stopped until another replica leads, \
              which can need an unclean election (kafka-leader-election.sh)"
         }
-        Kind::Outage(_) if voter_count > Some(2) => {
+        Kind::Outage(_) if voter_count() > Some(2) => {
             "start the voters that are down before this step; one whose files are not given counts as down"
         }
         Kind::Outage(_) => "run at least three voters, or plan for the outage",
