@@ -262,7 +262,7 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
     let stopped = || {
         let running = verdict.plan.running_nodes();
         let given = verdict.plan.nodes.iter().map(|it| it.config.node_id());
-        Vec::from_iter(given.filter(|id| !running.contains(id)))
+        given.filter(|id| !running.contains(id)).collect::<Vec<_>>()
     };
     let voter_count = || {
         let run = &verdict.results().groups().first()?.example;
