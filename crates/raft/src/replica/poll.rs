@@ -86,6 +86,7 @@ impl Replica {
         outcome: PollOutcome,
     ) -> Result<(), RaftFault> {
         let safeguards = &self.shared.rules.safeguards;
+        let keeps_spinning = matches!(outcome, PollOutcome::Spin(_));
         // `timeout_ms` is the poll timeout of Kafka's thread. `due` is the time of the next simulated poll, which skips a busy loop.
         let (timeout_ms, due) = match outcome {
             PollOutcome::Wait(timeout_ms) => (timeout_ms, deadline(now, timeout_ms)),
@@ -111,7 +112,7 @@ impl Replica {
         };
         let schedule = &mut self.shared.schedule;
         schedule.last_poll = now;
-        schedule.has_synced = cx.disk.has_taken_time();
+        schedule.has_synced = !keeps_spinning && cx.disk.has_taken_time();
         schedule.due = due.min(deadline(now, wakeup_ms));
         schedule.wait.timeout_ms = Some(timeout_ms.min(until_next_cleanup_ms));
         Ok(())

@@ -55,7 +55,7 @@ pub(super) struct PollSchedule {
     pub(super) last_poll: Time,
     /// When the next poll is due, unless an event wakes the replica earlier.
     pub(super) due: Time,
-    /// Whether the last poll has waited for the disk.
+    /// Whether the last poll has waited for the disk, and no busy loop follows it.
     pub(super) has_synced: bool,
 }
 
