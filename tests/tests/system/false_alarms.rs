@@ -263,53 +263,20 @@ expect violation PART-3
 
 #[test]
 fn these_failures_have_their_cause() {
-    for (name, symptom, cause) in [
-        (
-            "formatted-by-4.4-for-3.8",
-            Symptom::NoActiveController,
-            "formatted-by-4.4-for-an-older-server",
-        ),
-        (
-            "unclean-election-ends-recovery",
-            Symptom::PartitionState,
-            "unclean-election-ends-recovery",
-        ),
-        (
-            "older-snapshot-ends-with-the-log",
-            Symptom::ProcessExits,
-            "snapshot-of-an-older-epoch",
-        ),
-        (
-            "KAFKA-18106-injected",
-            Symptom::ElrMemberDropped,
-            "KAFKA-18106",
-        ),
-        (
-            "KAFKA-19130-after-a-clean-stop",
-            Symptom::DeadSessionBlocks,
-            "KAFKA-19130",
-        ),
-        (
-            "VOTER-UPDATE-SPINS-injected",
-            Symptom::RaftSpins,
-            "VOTER-UPDATE-SPINS",
-        ),
-        (
-            "new-partition-goes-offline",
-            Symptom::ElectedWhileGoingOffline,
-            "OFFLINE-REPLICA-ELECTED",
-        ),
-        (
-            "offline-leader-is-fenced-next",
-            Symptom::ElectedWhileGoingOffline,
-            "OFFLINE-REPLICA-ELECTED",
-        ),
-        (
-            "leader-goes-and-returns-offline",
-            Symptom::ElectedWhileGoingOffline,
-            "OFFLINE-REPLICA-ELECTED",
-        ),
-    ] {
+    #[rustfmt::skip]
+    let cases = [
+        ("formatted-by-4.4-for-3.8", Symptom::NoActiveController, "formatted-by-4.4-for-an-older-server"),
+        ("unclean-election-ends-recovery", Symptom::PartitionState, "unclean-election-ends-recovery"),
+        ("older-snapshot-ends-with-the-log", Symptom::ProcessExits, "snapshot-of-an-older-epoch"),
+        ("empty-leader-is-a-candidate", Symptom::ProcessExits, "leader-with-an-empty-disk"),
+        ("KAFKA-18106-injected", Symptom::ElrMemberDropped, "KAFKA-18106"),
+        ("KAFKA-19130-after-a-clean-stop", Symptom::DeadSessionBlocks, "KAFKA-19130"),
+        ("VOTER-UPDATE-SPINS-injected", Symptom::RaftSpins, "VOTER-UPDATE-SPINS"),
+        ("new-partition-goes-offline", Symptom::ElectedWhileGoingOffline, "OFFLINE-REPLICA-ELECTED"),
+        ("offline-leader-is-fenced-next", Symptom::ElectedWhileGoingOffline, "OFFLINE-REPLICA-ELECTED"),
+        ("leader-goes-and-returns-offline", Symptom::ElectedWhileGoingOffline, "OFFLINE-REPLICA-ELECTED"),
+    ];
+    for (name, symptom, cause) in cases {
         let causes = causes_of(&format!("causes/{name}"));
         assert_eq!(causes.first(), Some(&(symptom, vec![cause])), "{name}");
     }

@@ -1,6 +1,8 @@
 //! Observes how a process came to exit. A finding has no fix to rerun with, so only its mechanism tells it from another bug that ends
 //! in the same exit. All of this can be seen from outside, and so on real nodes too.
 
+use std::cmp::Ordering;
+
 use image::parts::configs::TOPIC;
 use invariants::known_failures::Precondition;
 use node::ExitReason;
@@ -35,7 +37,11 @@ impl MachineObserver<'_> {
             ),
             (
                 Precondition::ForgottenLeadership,
-                may_violate(Assertion::LeaderIsConsistent) && self.has_forgotten_leadership(),
+                // In the forgotten epoch itself, a response makes the node follow itself before any check of the leader.
+                match self.compare_with_forgotten_epoch() {
+                    Some(Ordering::Equal) if reason == ExitReason::Raft => !is_refused_start,
+                    forgotten => forgotten.is_some() && may_violate(Assertion::LeaderIsConsistent),
+                },
             ),
             (
                 Precondition::NoLeaderAddress,
@@ -99,13 +105,12 @@ impl MachineObserver<'_> {
         .filter_map(|(mechanism, holds)| holds.then_some(mechanism))
     }
 
-    /// Whether others may still report this node as the leader of an epoch that it knows nothing about.
-    fn has_forgotten_leadership(&self) -> bool {
-        let led = self.results.history.last_led.get(&self.id);
-        let process = self.machine.last_process();
-        led.zip(process).is_some_and(|((epoch, _), node)| {
-            node.epoch() < *epoch || node.epoch() == *epoch && node.leader().is_none()
-        })
+    /// Compares the node's epoch with the last one that it has led; `None` if it knows that leadership, or a later epoch.
+    fn compare_with_forgotten_epoch(&self) -> Option<Ordering> {
+        let (epoch, _) = self.results.history.last_led.get(&self.id)?;
+        let node = self.machine.last_process()?;
+        let order = node.epoch().cmp(epoch);
+        (order.is_lt() || order.is_eq() && node.leader().is_none()).then_some(order)
     }
 
     fn has_snapshot_of_older_epoch(&self) -> bool {

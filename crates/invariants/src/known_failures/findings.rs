@@ -40,7 +40,8 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .exits(&[Exit::Assertion(Assertion::IsVoter)]).fixed_by(Bug::OWN_VOTE_OF_NO_VOTER).with_page(),
     finding("leader-with-an-empty-disk", "A leader that restarts immediately with an empty disk exits when the other nodes \
                    report it as the leader.")
-        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]).needs(&[Reformat, ForgottenLeadership]).documented_exit().with_page()
+        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent), Exit::Raft]).needs(&[Reformat, ForgottenLeadership])
+        .documented_exit().with_page()
         .workaround("Start the process again after the others have elected a leader."),
     finding("voter-of-a-lost-directory", "If a node was reformatted, an upgrade to kraft.version 1 can record it under its old \
                    directory id. The quorum then has one voter fewer than its voter set lists.")
