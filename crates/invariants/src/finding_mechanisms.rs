@@ -144,6 +144,12 @@ impl FindingMechanisms {
                 Precondition::MisreadZeroCheckpoint,
                 self.is_bootstrap_skipped,
             ),
+            // Nodes have registered before the bootstrap, which does not ask what they support.
+            (_, Breach::LevelNotSupported { offset, .. }) => (
+                Precondition::MisreadZeroCheckpoint,
+                self.is_bootstrap_skipped
+                    && !committed(logs).any(|(at, it)| at < *offset && sets_metadata_version(it)),
+            ),
             (Symptom::FormattedRecordLost, _) => {
                 (Precondition::MisreadZeroCheckpoint, is_older_server)
             }

@@ -283,6 +283,16 @@ fn these_failures_have_their_cause() {
 }
 
 #[test]
+fn a_skipped_bootstrap_explains_an_unsupported_first_level() {
+    let causes = causes_of("causes/late-bootstrap-outruns-a-controller");
+    let expected = vec!["formatted-by-4.4-for-an-older-server"];
+    assert!(
+        causes.contains(&(Symptom::LevelNotSupported, expected)),
+        "{causes:?}"
+    );
+}
+
+#[test]
 fn an_assignment_that_ends_a_reassignment_elects_the_removed_replica() {
     let symptoms = [Symptom::ElectedWhileGoingOffline, Symptom::PartitionState];
     assert_eq!(

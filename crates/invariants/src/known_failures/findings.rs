@@ -58,7 +58,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.4 never writes the bootstrap records of the zero checkpoint to the log. Up to 4.2, it \
                    treats them as committed; 4.3 ignores them and uses its own defaults.")
         .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers,
-            FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController]])
+            FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController, LevelNotSupported]])
         .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool, MisreadZeroCheckpoint]).with_page()
         .workaround("Run `kafka-storage.sh format` of the release that will start the node first."),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
