@@ -152,6 +152,19 @@ fn a_replaced_disk_needs_neither_an_outage_nor_an_election() {
     assert!(commands.all(|it| it["until"] != "partition-leaders"));
 }
 
+/// Node 1 is outside the ISRs. Its log may be stale, so the age of its records shows nothing.
+#[test]
+fn a_deleting_retention_is_reported_without_any_replica_of_the_isr() {
+    let is_reported = |name| {
+        let command = "rehearse host-1.tar.gz --on 3.9.2 --seeds 1 --now 2027-03-01";
+        kinds(&cluster(name).json(command)).contains(&"irregularity")
+    };
+    assert_eq!(
+        ["retention-typo", "stopped"].map(is_reported),
+        [true, false]
+    );
+}
+
 /// The other nodes were copied before they had fenced node 1.
 #[test]
 fn the_retention_of_an_empty_broker_in_the_isr_applies_to_what_it_fetches() {
