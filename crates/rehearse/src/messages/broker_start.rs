@@ -66,14 +66,16 @@ fn effects(
     let sources = sources.filter(|id| partition.is_electable(*id));
     let mut logs = sources.map(|id| input.origin(partition, id, placement));
     let log = logs.find(|log| partition.files(*log).is_some());
-    let (log, downtime) = log.map(|log| (log, downtime)).unwrap_or_else(|| {
+    let (log, downtime) = if let Some(log) = log {
+        (log, downtime)
+    } else {
         // Its own log stands in for those that are not given. It may be stale, so it is judged at the time of its last record.
         let own = input.origin(partition, broker, placement);
         let timestamps = partition.files(own).and_then(|files| files.timestamps);
         let from_ms = timestamps.map_or(downtime.from_ms, |(_, newest)| newest);
         let to_ms = from_ms;
         (own, Downtime { from_ms, to_ms })
-    });
+    };
     let retention = input.deleting_retention((partition, log), (broker, placement), downtime);
     let is_newly_compacted = partition
         .files(log)
