@@ -264,7 +264,7 @@ expect violation PART-3
 #[test]
 fn these_failures_have_their_cause() {
     #[rustfmt::skip]
-    let cases = [
+    let expected = [
         ("formatted-by-4.4-for-3.8", Symptom::NoActiveController, "formatted-by-4.4-for-an-older-server"),
         ("unclean-election-ends-recovery", Symptom::PartitionState, "unclean-election-ends-recovery"),
         ("older-snapshot-ends-with-the-log", Symptom::ProcessExits, "snapshot-of-an-older-epoch"),
@@ -276,7 +276,7 @@ fn these_failures_have_their_cause() {
         ("offline-leader-is-fenced-next", Symptom::ElectedWhileGoingOffline, "OFFLINE-REPLICA-ELECTED"),
         ("leader-goes-and-returns-offline", Symptom::ElectedWhileGoingOffline, "OFFLINE-REPLICA-ELECTED"),
     ];
-    for (name, symptom, cause) in cases {
+    for (name, symptom, cause) in expected {
         let causes = causes_of(&format!("causes/{name}"));
         assert_eq!(causes.first(), Some(&(symptom, vec![cause])), "{name}");
     }
