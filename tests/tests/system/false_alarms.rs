@@ -269,6 +269,7 @@ fn these_failures_have_their_cause() {
         ("unclean-election-ends-recovery", Symptom::PartitionState, "unclean-election-ends-recovery"),
         ("older-snapshot-ends-with-the-log", Symptom::ProcessExits, "snapshot-of-an-older-epoch"),
         ("empty-leader-is-a-candidate", Symptom::ProcessExits, "leader-with-an-empty-disk"),
+        ("KAFKA-17608-injected", Symptom::OtherResponse, "KAFKA-17608"),
         ("KAFKA-18106-injected", Symptom::ElrMemberDropped, "KAFKA-18106"),
         ("KAFKA-19130-after-a-clean-stop", Symptom::DeadSessionBlocks, "KAFKA-19130"),
         ("VOTER-UPDATE-SPINS-injected", Symptom::RaftSpins, "VOTER-UPDATE-SPINS"),

@@ -102,7 +102,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
         .signatures(&[PrefixIf("EXIT-1/process-exits/BootstrapMetadata.fromRecords", EmptyLegacyFile)]),
     bug(Bug::KAFKA_16842).exits(&[Exit::Configuration]),
     bug(Bug::KAFKA_18281).exits(&[Exit::Configuration]),
-    bug(Bug::KAFKA_17608).symptoms(&[MISSING_VERSION, &[WrongResponse]]).exits(&[Exit::Controller]),
+    bug(Bug::KAFKA_17608).symptoms(&[MISSING_VERSION, &[WrongResponse, OtherResponse]]).exits(&[Exit::Controller]),
     bug(Bug::KAFKA_18001).symptoms(&[&[NoActiveController]]).exits(&[Exit::Raft]),
     bug(Bug::KAFKA_18345).symptoms(&[&[NoActiveController]]),
     bug(Bug::KAFKA_18979).symptoms(&[&[FeaturesDiffer]]).signatures(&[Prefix("FEAT-1/features-differ")]),
