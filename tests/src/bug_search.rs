@@ -6,17 +6,17 @@ use std::fs;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use kraftsim::command::explore::bundled_recipe;
+use cli::command::explore::bundled_recipe;
+use engine::playback::{Options, run};
+use engine::run::BugOverrides;
+use invariants::Invariants;
 use rayon::prelude::*;
 use releases::mutant::MutantCategory;
 use releases::{KNOWN_BUGS, KnownBug, Mutant, Release};
+use scenario::{Scenario, parse};
+use search::Failure;
+use search::explore::{Exploration, Profile, SeedOutcome};
 use serde::{Deserialize, Serialize};
-use simulator::explore::{Exploration, Profile, SeedOutcome};
-use simulator::invariants::Invariants;
-use simulator::run::BugOverrides;
-use simulator::scenario::run::{Options, run};
-use simulator::scenario::{Scenario, parse};
-use simulator::search::Failure;
 
 use crate::repository::root;
 

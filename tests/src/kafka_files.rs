@@ -5,7 +5,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use disk::tree::{Budget, ReadFile, ReadPolicy};
-use kraftsim::archive;
+use files::archive;
 use rayon::prelude::*;
 
 use crate::repository::{files, root};

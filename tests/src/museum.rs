@@ -3,12 +3,12 @@
 use std::fs;
 use std::path::Path;
 
+use engine::playback::{Options, run};
+use engine::run::BugOverrides;
 use invariants::known_failures::findings;
 use releases::{Harm, KNOWN_BUGS, KnownBug, Release};
-use simulator::run::BugOverrides;
-use simulator::scenario::parse;
-use simulator::scenario::run::{Options, run};
-use simulator::search::{Failure, InputFiles, known_causes};
+use scenario::parse;
+use search::{Failure, InputFiles, known_causes};
 
 use crate::bug_search::{Bug, Searches, seeds_until_found};
 

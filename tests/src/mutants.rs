@@ -2,9 +2,9 @@
 
 use std::fmt::Write as _;
 
+use invariants::Invariants;
 use releases::mutant::MutantCategory;
 use releases::{Mutant, Release};
-use simulator::invariants::Invariants;
 
 use crate::bug_search::{Bug, Hit, Searches, is_tested_by_mutants, seeds_until_found};
 

@@ -1,6 +1,5 @@
 //! Keeps what earlier releases stored and accepted: frozen strings, the fields of shards, defaults, and older method names.
 
-use determinism::deprecated_aliases;
 use engine::judge::{AcceptedBugs, JudgedViolation, Judgement, Status};
 use invariants::known_failures::findings;
 use releases::KNOWN_BUGS;
@@ -8,10 +7,8 @@ use search::explore::{FaultContract, Recipe, SeedOutcome, keeps_frozen_run};
 use serde_json::Value;
 
 use crate::profile::ProfileKind;
-pub use crate::profile::ProfileKind as SeedKind;
 use crate::result::{PathOutcome, is_injected};
 use crate::result_counts::ResultCounts;
-use crate::seeds::Seeds;
 use crate::summary::Summary;
 
 /// What a seed accepts if `--for` has selected the profile `latest`. Only the runs that the earlier default had too can fail for a
@@ -154,25 +151,6 @@ impl ProfileKind {
              longest_pause_ms: {longest_pause_ms}, at_activations: {at_activations}, changes: {changes}, clients: {clients}, \
              contract: {contract}, faults: {{{faults}}} }} }}"
         )
-    }
-}
-
-#[doc(hidden)]
-impl Seeds {
-    deprecated_aliases! {
-        growing => doubling_batches(self, max: u64) -> impl Iterator<Item = Seeds>;
-    }
-
-    pub fn are_without_end(self) -> bool {
-        self.is_unbounded()
-    }
-}
-
-#[doc(hidden)]
-impl ProfileKind {
-    deprecated_aliases! {
-        of_file => from_toml(name: &str, text: &str) -> Result<Self, String>;
-        leaves_contract => exceeds_fault_tolerance(&self) -> bool;
     }
 }
 

@@ -51,7 +51,7 @@ mod upgrades;
 pub use changed_lines::{ChangedLine, ChangedLines, Executed};
 pub use compared_failure::{Attempts, Change, ComparedFailure};
 #[doc(hidden)]
-pub use compat::{SeedKind, standard_description};
+pub use compat::standard_description;
 pub use consequences::FailureGroup;
 pub use control::Control;
 pub use counts::{Count, Counts};

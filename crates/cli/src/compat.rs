@@ -1,34 +1,9 @@
 //! Keeps the public names of older kraftsim versions compiling, and reads the folder names and recordings that they wrote.
 
-pub use crate::command::bench::Benchmark as Work;
-pub use crate::command::explore::{ProfileKind as SeedKind, bundled_recipe as shipped};
-pub use crate::command::format::normalize_args as canonical;
-pub use crate::output_args::OutputFormat as OutputForm;
-pub use crate::release_args::OverrideArgs as QuirkArgs;
 #[cfg(test)]
 mod tests;
 
 use campaign::{AcceptedBugs, ViolationRecord};
-use determinism::deprecated_aliases;
-use engine::run::BugOverrides;
-use terminal::Diagnosis;
-
-use crate::output_args::{OutputArgs, OutputFormat};
-use crate::release_args::OverrideArgs;
-
-#[doc(hidden)]
-impl OutputArgs {
-    deprecated_aliases! {
-        form => format(&self) -> OutputFormat;
-    }
-}
-
-#[doc(hidden)]
-impl OverrideArgs {
-    deprecated_aliases! {
-        quirks => overrides(&self) -> Result<BugOverrides, Diagnosis>;
-    }
-}
 
 /// What `--accept` means in `explore` without `--profile latest`: a list also accepts what earlier releases accepted beside it.
 pub(crate) fn accepted_by_explore(option: AcceptedBugs) -> AcceptedBugs {

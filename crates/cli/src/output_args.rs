@@ -3,9 +3,6 @@
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use terminal::Detail;
 
-#[doc(hidden)]
-pub use crate::compat::OutputForm;
-
 /// The format of the results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OutputFormat {

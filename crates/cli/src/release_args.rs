@@ -12,9 +12,6 @@ use terminal::{CommandError, Diagnosis};
 
 use crate::output::strings;
 
-#[doc(hidden)]
-pub use crate::compat::QuirkArgs;
-
 /// The options of a command that follows one release's rules.
 #[derive(Clone, Debug, Args)]
 pub struct ReleaseArgs {

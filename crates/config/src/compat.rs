@@ -1,14 +1,6 @@
 //! Deprecated names and frozen error messages, kept for compatibility with earlier kraftsim releases.
 
-use crate::properties::Properties;
-use crate::{ConfigError, Listener, ServerConfig};
-use determinism::deprecated_aliases;
-use releases::Rules;
-
-#[deprecated = "use `MAX_ITEMS`"]
-pub const MOST_ITEMS: usize = crate::MAX_ITEMS;
-#[deprecated = "use `MAX_PROVIDED_BYTES`"]
-pub const MOST_PROVIDED_BYTES: usize = crate::providers::MAX_PROVIDED_BYTES;
+use crate::ConfigError;
 
 /// The message prefixes that are followed by "contains" in current messages, but by "holds" in stored scenario transcripts.
 const LIST_PREFIXES: [&str; 5] = [
@@ -57,32 +49,4 @@ fn the_frozen_text_keeps_the_wording_of_transcripts() {
         remedy: "x".to_owned(),
     };
     assert_eq!(error.frozen_text(), "advertised.listeners holds A: x");
-}
-
-#[doc(hidden)]
-impl Properties {
-    deprecated_aliases! {
-        numbered => iter_with_line_numbers(&self) -> impl Iterator<Item = (usize, &str, &str)>;
-    }
-
-    #[deprecated = "use `filter_map`"]
-    #[must_use]
-    pub fn rewritten(self, rewrite: impl Fn(&str, &str) -> Option<(String, String)>) -> Self {
-        self.filter_map(rewrite)
-    }
-}
-
-#[doc(hidden)]
-impl ServerConfig {
-    deprecated_aliases! {
-        read_by => reparse_with(&self, rules: &Rules) -> Result<ServerConfig, ConfigError>;
-        start_problem => startup_error(&self) -> Option<String>;
-    }
-}
-
-#[doc(hidden)]
-impl Listener {
-    deprecated_aliases! {
-        binds_everywhere => binds_all_interfaces(&self) -> bool;
-    }
 }

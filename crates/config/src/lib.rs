@@ -39,6 +39,3 @@ pub use server::{
     MetadataLogSettings, ProcessRole, QuorumSettings, ServerConfig, TopicSettings,
     ZookeeperMigration, is_metadata_version, java_trim,
 };
-
-#[allow(deprecated, reason = "a released path")]
-pub use crate::compat::MOST_ITEMS;

@@ -295,9 +295,6 @@ impl Provider {
     }
 }
 
-#[allow(deprecated, reason = "a released path")]
-pub use crate::compat::MOST_PROVIDED_BYTES;
-
 #[cfg(test)]
 mod tests {
     use super::*;

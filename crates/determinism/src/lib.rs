@@ -17,7 +17,6 @@
 //! assert_eq!(digest.value(), digest.clone().value());
 //! ```
 
-mod compat;
 mod digest;
 mod draws;
 mod escape;

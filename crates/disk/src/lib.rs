@@ -270,7 +270,6 @@ pub trait Disk {
     fn set_read_only(&mut self, path: &str) -> Result<()>;
 }
 
-mod compat;
 mod copy;
 mod mem;
 mod memo;

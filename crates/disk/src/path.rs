@@ -5,10 +5,6 @@
 
 use std::fmt;
 
-#[doc(hidden)]
-#[allow(deprecated, reason = "a released path")]
-pub use crate::compat::{MOST_NAME_BYTES, MOST_PATH_BYTES, Misplaced};
-
 /// Maximum length of an untrusted path, in bytes. It is the same as in Linux.
 pub const MAX_PATH_BYTES: usize = 4096;
 /// The maximum length of one component of an untrusted path, in bytes (Linux's `NAME_MAX`).

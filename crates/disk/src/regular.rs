@@ -18,9 +18,6 @@ use std::path::Path;
 use bytes::Bytes;
 
 use crate::Special;
-#[doc(hidden)]
-#[allow(deprecated, reason = "a released path")]
-pub use crate::compat::MOST_FILE_BYTES;
 
 /// Maximum size of a file that is read: 2 GiB, which no Kafka log segment exceeds.
 pub const MAX_FILE_BYTES: u64 = 2 << 30;

@@ -8,14 +8,8 @@ use std::fmt;
 
 use bytes::Bytes;
 
-#[doc(hidden)]
-#[allow(deprecated, reason = "a released path")]
-pub use crate::compat::{Excess, MOST_BYTES, MOST_DEPTH, MOST_ENTRIES};
 use crate::regular::MAX_FILE_BYTES;
 use crate::{Disk, DiskError, EntryKind, Result, Via, path};
-
-#[doc(hidden)]
-pub use crate::compat::{NotRead, Reading, Want};
 
 /// Maximum number of files and directories that one kraftsim command reads.
 pub const MAX_ENTRIES: usize = 1_000_000;

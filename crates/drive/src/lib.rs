@@ -12,7 +12,6 @@ mod after_crash;
 mod call;
 mod call_recorder;
 mod command;
-mod compat;
 mod directories;
 mod drive;
 mod driver_node;
@@ -40,9 +39,3 @@ pub use response::{CommandResponse, CommandResult, SentMessage};
 pub use scenario::action::QuorumKind;
 pub use setup::{ListenerKind, Setup, StartKind, Trace};
 pub use state::{ControllerState, NodeState, OperationOutcome, RandomPurpose, ReplicaState};
-
-#[doc(hidden)]
-pub use crate::compat::{
-    AnswerDetail, Ask, Brief, CommandAnswer, DropCommand, FlightPayload, Purpose, Remainder,
-    ReplicaStanding, Sent, Until,
-};

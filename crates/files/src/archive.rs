@@ -29,9 +29,6 @@ use crate::limits::{
     MAX_COMPRESSION_RATIO, MAX_UNPACKED_BYTES, MAX_XZ_MEMORY_KIB, MIN_UNPACK_LIMIT_BYTES,
 };
 
-#[doc(hidden)]
-pub use crate::compat::{Packing, inside, packing};
-
 const TAR_MAGIC_OFFSET: usize = 257;
 /// Number of leading bytes needed to detect the format.
 const HEAD_BYTES: u64 = 512;

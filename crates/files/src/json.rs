@@ -19,9 +19,6 @@ use terminal::{CommandError, Console};
 
 use crate::to_json::to_json;
 
-#[doc(hidden)]
-pub use crate::compat::{Each, attributed};
-
 /// Serializes a slice by applying the function to one item at a time, so that a long list is never in memory as JSON.
 #[derive(Debug)]
 pub struct MappedSeq<'a, T, F>(pub &'a [T], pub F);

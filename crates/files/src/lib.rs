@@ -5,7 +5,6 @@
 //! folders); [`format_version`] (the version of stored formats); [`symptom`] (Kafka's errors).
 
 pub mod archive;
-mod compat;
 pub mod format_version;
 pub mod inspect;
 pub mod invisible;

@@ -34,14 +34,3 @@ pub use terminal::diagnosis::MAX_LISTED;
 pub const MAX_DIFFERENCES: usize = 10_000;
 /// Maximum number of failing seeds for which `explore` keeps the details. Further ones are only counted.
 pub const MAX_FAILURES_KEPT: usize = 1000;
-
-#[doc(hidden)]
-#[allow(deprecated, reason = "released paths")]
-pub use crate::compat::{
-    MOST_CONFIG_BYTES, MOST_COVERAGE_BYTES, MOST_DIFFERENCES, MOST_FAILURES_KEPT, MOST_LISTED,
-    MOST_RECORDED_RUN_BYTES, MOST_RECORDING_BYTES, MOST_SCENARIO_BYTES, MOST_UNPACKED_BYTES,
-    MOST_XZ_MEMORY_KIB,
-};
-
-#[doc(hidden)]
-pub use crate::compat::{GROWTH_ALLOWED_BYTES, GROWTH_ALLOWED_TIMES};

@@ -17,9 +17,6 @@ use terminal::{Console, Diagnosis};
 use crate::replace::{folder_of, temp_builder};
 pub use crate::replace::{replace_file, save_file};
 
-#[doc(hidden)]
-pub use crate::compat::{not_completed, not_written};
-
 /// Who may read a new file or folder. The mode is set when it is created, so nobody else can open it in between.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {

@@ -10,8 +10,6 @@ use scenario::{Problem, Scenario, parse};
 use super::loader::Loader;
 use super::problems::LocatedProblem;
 use super::scenarios::ScenarioText;
-#[doc(hidden)]
-pub use crate::compat::with_files;
 
 /// Parses a scenario, and returns it with the files that its `load` commands refer to.
 pub fn parse_with_files(source: &ScenarioText) -> Result<(Scenario, InputFiles), LocatedProblem> {

@@ -9,8 +9,6 @@ use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via};
 use scenario::{parse, without_secrets};
 use terminal::Diagnosis;
 
-#[doc(hidden)]
-pub use crate::compat::one;
 use crate::limits::MAX_SCENARIO_BYTES;
 use crate::new_folder::{Access, discard_partial_file};
 use crate::replace::folder_of;

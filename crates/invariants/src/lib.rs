@@ -96,11 +96,6 @@ pub use check_summary::CheckSummary;
 pub use checkers::Invariants;
 #[doc(hidden)]
 pub use checkers::recheck::Recheck;
-pub use compat::checkpoints;
-#[doc(hidden)]
-pub use compat::{
-    OwnInvariant, Remarks, answers_are_true, formatted_as_asked, leader_is_heard, told_features,
-};
 #[doc(hidden)]
 pub use compat::{frozen_view::Age, wording::standard_wording};
 pub use conformance::{

@@ -17,9 +17,6 @@ use super::offset_map::OffsetMap;
 pub use super::replica_log::{ReplicaLog, StoredBatch};
 use super::shared_batches::SharedBatches;
 
-#[doc(hidden)]
-pub use self::{StoredBatch as Held, batch_hash as identity};
-
 /// At least this many records before the end of every node's latest snapshot are not pruned.
 const KEPT_RECORDS: i64 = 1_000;
 

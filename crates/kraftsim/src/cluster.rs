@@ -6,16 +6,16 @@ mod typed;
 use std::time::Duration;
 
 use determinism::Time;
+use engine::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
+use engine::playback::{Files, Session};
+use invariants::CustomInvariant;
 use records::NodeId;
 use releases::{Release, Rules};
-use simulator::DownReason;
-use simulator::invariants::CustomInvariant;
-use simulator::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
-use simulator::run::action::{Declaration, EnvironmentKind, QuorumKind};
-use simulator::run::condition::{Condition, Fact};
-use simulator::scenario::run::{Files, Session};
-use simulator::scenario::verbs::assertion::Assertion;
-use simulator::scenario::{Command, Problem, parse_command};
+use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
+use scenario::condition::{Condition, Fact};
+use scenario::verbs::assertion::Assertion;
+use scenario::{Command, Problem, parse_command};
+use world::DownReason;
 
 pub use self::typed::{Action, Error, Request, Response, State, Target};
 
@@ -94,8 +94,8 @@ impl Cluster {
     /// If a line is not a valid declaration.
     pub fn described(declarations: &str) -> Result<Self, Problem> {
         let locate = |problem: Problem| problem.with_line(declarations);
-        let scenario = simulator::scenario::parse(declarations).map_err(locate)?;
-        simulator::scenario::check(&scenario).map_err(locate)?;
+        let scenario = scenario::parse(declarations).map_err(locate)?;
+        scenario::check(&scenario).map_err(locate)?;
         if let Some(statement) = scenario
             .statements()
             .find(|statement| !matches!(statement.command.value, Command::Declaration(_)))
@@ -259,7 +259,7 @@ impl Cluster {
         let has_crashed = |id| {
             run.world()
                 .machine(id)
-                .and_then(simulator::Machine::down_reason)
+                .and_then(world::Machine::down_reason)
                 .is_some_and(DownReason::crashed_at_disk)
         };
         if let [clause] = &parsed.clauses[..]
@@ -341,7 +341,7 @@ impl Cluster {
 fn declarations(environment: EnvironmentKind, seed: u64, voters: u8, quorum: QuorumKind) -> String {
     let node_ids: Vec<String> = (1..=voters).map(|id| id.to_string()).collect();
     let (node_ids, name) = (node_ids.join(" "), quorum.name());
-    let timing = simulator::search::cluster::timing_declaration(environment);
+    let timing = workload::timing_declaration(environment);
     format!("seed {seed}\ncontrollers {node_ids}\nquorum {name}\n{timing}")
 }
 

@@ -4,9 +4,9 @@ use std::fmt;
 use std::num::NonZeroU8;
 use std::path::Path;
 
+use engine::judge::Judgement;
 use invariants::Skip;
 use node::external::{Driver as _, DriverError};
-use simulator::judge::Judgement;
 
 use crate::{Problem, Release, scenario};
 

@@ -11,8 +11,7 @@
 //!   [`judge()`] gives the verdict of `kraftsim run`.
 //! * [`Release`]: the Kafka version of a node. Its [`Rules`] are data: [`Cluster::propose`] changes them, as a KIP would.
 //!
-//! Only the names documented here are the intended API; the other names of kraftsim 0.1.0 still compile. `examples/` has programs for a
-//! property test, a custom invariant, a scenario and a rule change.
+//! `examples/` has programs for a property test, a custom invariant, a scenario and a rule change.
 //!
 //! ```
 //! use kraftsim::Release;
@@ -32,54 +31,42 @@
 //! * `proptest` (default): the strategies of [`property`] and [`upgrade`].
 
 mod cluster;
-mod compat;
 #[cfg(feature = "jars")]
 mod jars;
+pub mod judge;
 pub mod metadata;
 pub mod property;
 #[cfg(feature = "cli")]
 pub mod rehearsal;
 mod scenario;
+pub mod simulator;
 pub mod upgrade;
 
+pub use self::scenario::{judge, play, verify};
+pub use self::upgrade::Path;
+pub use ::scenario::action::{EnvironmentKind, QuorumKind};
+pub use ::scenario::rule_file::parse_rule_set as rule_set;
+pub use ::scenario::{Problem, Scenario};
 pub use cluster::{Action, Cluster, Error, Request, Response, State, Target};
 pub use determinism::Time;
-pub use records::NodeId;
-pub use releases::{Release, RuleChange, RuleError, Rules};
-pub use scenario::{judge, play, verify};
-#[doc(hidden)]
-pub use simulator::invariants::OwnInvariant;
-pub use simulator::invariants::logs::Logs;
-pub use simulator::invariants::{
+pub use engine::observer::{BootstrapItem, BootstrapOutcome, Difference, EventData, ResponseCode};
+pub use engine::playback::ScenarioOutcome;
+#[cfg(feature = "cli")]
+pub use files::limits;
+pub use invariants::logs::Logs;
+pub use invariants::{
     Breach, CustomInvariant, Invariant, Invariants, Observation, Observed, Symptom, Violation,
 };
-pub use simulator::judge;
-pub use simulator::observer::{
-    BootstrapItem, BootstrapOutcome, Difference, EventData, ResponseCode,
-};
-pub use simulator::run::action::{EnvironmentKind, QuorumKind};
-pub use simulator::scenario::run::ScenarioOutcome;
-pub use simulator::scenario::{Problem, Scenario, rule_set};
-pub use upgrade::Path;
+pub use records::NodeId;
+pub use releases;
+pub use releases::{Release, RuleChange, RuleError, Rules};
 #[cfg(feature = "cli")]
 pub use {
     ::cli::run,
     terminal::{CommandError, Console, Diagnosis, Exit, Style},
-};
-// The program's modules keep their paths for existing callers. They are not a part of the intended API.
-#[cfg(feature = "cli")]
-#[doc(hidden)]
-pub use {
-    ::cli::{cli, command, log_args, output_args, release_args, trace_args},
-    ::drive::schedule as drive,
-    files::{archive, inspect, json, limits, new_folder, recorded},
-    node_input::{config_file, given, system_draws},
-    terminal::{console, diagnosis, exit, guard},
 };
 #[cfg(feature = "jars")]
 pub use {
     invariants::signature,
     jars::{Jars, JarsError},
 };
-#[doc(hidden)]
-pub use {releases, simulator};

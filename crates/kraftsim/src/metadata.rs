@@ -17,10 +17,7 @@ pub use ::records::metadata::{
 };
 pub use ::records::{OffsetAndEpoch, ReplicaKey, Uuid};
 pub use image::MetadataImage;
+pub use invariants::logs::ReplicaLog;
+pub use invariants::observation::{ObservedActivation, ObservedImage};
+pub use invariants::{CommittedBatch, records};
 pub use raft_log::batch::Batch;
-pub use simulator::invariants::logs::ReplicaLog;
-pub use simulator::invariants::observation::{ObservedActivation, ObservedImage};
-pub use simulator::invariants::{CommittedBatch, records};
-
-#[doc(hidden)]
-pub use crate::compat::KnownUpTo;

@@ -23,11 +23,11 @@ mod strategy;
 
 #[doc(inline)]
 pub use crate::judge::RunResult;
+#[cfg(feature = "proptest")]
+pub use strategy::upgrade_paths;
 #[doc(inline)]
-pub use simulator::search::upgrade::{
+pub use upgrade::{
     Brokers, Checker, EarlyUpgrade, Error, Fault, FeatureLevel, FormatOptions, Generator, Hazard,
     History, InjectedFault, Mistake, Outcome, RollOrder, Setup, Stage, Step, StepReport,
     Unsupported, UpgradePath, UpgradePathBuilder, Verdict,
 };
-#[cfg(feature = "proptest")]
-pub use strategy::upgrade_paths;

@@ -26,6 +26,4 @@
 #[doc(inline)]
 pub use node_input::rehearsal::{Report, Request, rehearse};
 #[doc(inline)]
-pub use simulator::rehearse::verdict::{
-    MetadataState, Problem, ProblemKind, Requirement, Status, Verdict,
-};
+pub use rehearse::verdict::{MetadataState, Problem, ProblemKind, Requirement, Status, Verdict};

@@ -1,9 +1,9 @@
 //! Functions that run a scenario from its text.
 
-use simulator::judge::{Judgement, Transcript};
-use simulator::scenario::run::{InputFiles, Options, ScenarioOutcome, run};
-use simulator::scenario::{Problem, parse};
-use simulator::search::ScenarioInputs;
+use engine::judge::{Judgement, Transcript};
+use engine::playback::{InputFiles, Options, ScenarioOutcome, run};
+use scenario::{Problem, parse};
+use search::ScenarioInputs;
 
 use crate::{Error, Release};
 

@@ -19,23 +19,16 @@ use std::fs;
 #[cfg(feature = "proptest")]
 mod strategy;
 
-pub use simulator::rehearse::{PhaseFault, Step};
-pub use simulator::run::BugOverrides;
-#[doc(hidden)]
-pub use simulator::run::Quirks;
-use simulator::scenario::run::{Options, Refusals, convert_scenario};
-#[doc(hidden)]
-pub use simulator::upgrade::{Beyond, Ending, Leg, Standing};
-pub use simulator::upgrade::{
+use engine::playback::{Options, Refusals, convert_scenario};
+pub use engine::run::BugOverrides;
+pub use rehearse::{PhaseFault, Step};
+#[cfg(feature = "proptest")]
+pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
+pub use upgrade::profile::{
     BrokerPath, CRASH_POINTS, Checkpoints, ExpectedState, Outcome, OutcomeKind, Path, PathBuilder,
     PathError, PathStep, Scope, Start, Topology, UnsupportedOperation, run, run_with,
     run_with_invariants,
 };
-#[cfg(feature = "proptest")]
-pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
-
-#[allow(deprecated, reason = "kept for backward compatibility")]
-pub use crate::compat::kept;
 
 /// Writes the run to `file` as a scenario with its output, and returns a description of the outcome. The file is overwritten, so after
 /// shrinking it holds the shortest failing path.
@@ -52,7 +45,7 @@ pub fn write_scenario(outcome: &Outcome, file: &str) -> String {
     match dir_result.and_then(|()| fs::write(file, annotated.unwrap_or(text))) {
         Ok(()) => format!(
             "{outcome}the run: kraftsim run --trace {}",
-            simulator::describe::shell::path(file)
+            engine::describe::shell::path(file)
         ),
         Err(error) => format!("{outcome}{file} cannot be written: {error}"),
     }

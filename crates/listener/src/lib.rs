@@ -18,15 +18,12 @@
 //! assert_eq!(dispatcher.poll(), None);
 //! ```
 
-mod compat;
 mod contract;
 mod dispatcher;
 mod event;
 mod leader_and_epoch;
 mod raft_client;
 
-#[doc(hidden)]
-pub use compat::BrokenContract;
 pub use contract::{Contract, ContractViolation};
 pub use dispatcher::{Dispatcher, ReadMode};
 pub use event::{CommitSource, CommittedBatches, Event, ListenerId, SnapshotReader};

@@ -15,9 +15,6 @@ use files::limits::MAX_CONFIG_BYTES;
 use files::misplaced_secret::check_joined_lines;
 use files::{server_log, text_file};
 
-#[doc(hidden)]
-pub use crate::compat::{config_for_any, read_named};
-
 /// Reads and parses a properties file.
 pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
     server_log::reject_if_server_log(path)?;

@@ -5,8 +5,6 @@
 //! All but [`load()`] need the feature `files`.
 
 #[cfg(feature = "files")]
-mod compat;
-#[cfg(feature = "files")]
 pub mod config_file;
 #[cfg(feature = "files")]
 pub mod given;

@@ -5,9 +5,6 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use records::Uuid;
 use storage_tool::{ValueSource, salt_text};
 
-#[doc(hidden)]
-pub use crate::compat::SystemDraws;
-
 /// The operating system's random numbers and clock.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SystemEntropy;

@@ -56,7 +56,6 @@
 mod any_node;
 mod broker;
 mod callback;
-mod compat;
 mod components;
 mod config;
 mod controller_channel;
@@ -89,9 +88,6 @@ mod view;
 pub use any_node::AnyNode;
 pub use broker::{Broker, BrokerFault, BrokerState, IsrExpansions, broker_features};
 pub use callback::{Callback, Listener};
-#[doc(hidden)]
-#[allow(deprecated, reason = "a released path")]
-pub use compat::{Heard, Hearer, NodeChance, SeamWatcher, ToldFeatures};
 pub use components::Components;
 pub use config::{AddressMatch, AdvertisedRouting, NodeConfig};
 pub use directories::DirectoryRefusal;
@@ -113,6 +109,3 @@ pub use start::{
 };
 pub use termination::Termination;
 pub use thread::Thread;
-
-#[doc(hidden)]
-pub use crate::compat::{Advertised, Ended, Parts, Reach};

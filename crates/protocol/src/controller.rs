@@ -30,9 +30,6 @@ pub use topics::{
     ReplicationFactorChange, TopicAddressing, TopicPartitions, TopicProperties,
 };
 
-#[doc(hidden)]
-pub use crate::compat::{AlterPartitionForm, BrokerWish, FactorChange, InSync, PartitionStanding};
-
 /// Identifies a request within one controller, which numbers requests in order of arrival.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestId(pub u64);

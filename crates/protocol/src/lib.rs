@@ -5,7 +5,6 @@
 //! messages between processes), [`transit`] (conversion between payloads and frames).
 
 pub mod api_error;
-mod compat;
 pub mod controller;
 pub mod delivery;
 mod endpoints;

@@ -6,8 +6,6 @@ use determinism::Digest;
 use records::NodeId;
 use releases::RaftRules;
 
-#[doc(hidden)]
-pub use crate::compat::ToldFeatures;
 use crate::controller::{
     ControllerRegistration, ControllerRequest, ControllerResponse, RequestError, UpdateFeatures,
 };

@@ -24,9 +24,6 @@ use crate::config::ZkMigrationConfig;
 use crate::result::{Atomicity, ControllerResult};
 use crate::zk_migration;
 
-#[doc(hidden)]
-pub use crate::compat::ActivationRefusal;
-
 /// Whether the activation considers the log empty. Kafka releases use different criteria.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogContent {

@@ -13,8 +13,6 @@ use releases::bootstrap::{DefaultSource, LegacyFileLevel};
 
 pub(crate) use self::choice::{Callback, Handling, handling};
 pub use self::choice::{Choice, LegacyFile, ZeroCheckpoint, choose};
-#[doc(hidden)]
-pub use crate::compat::BootstrapRefusal;
 
 /// The source of the bootstrap records.
 #[derive(Clone, Debug, PartialEq, Eq)]

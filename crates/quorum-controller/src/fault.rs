@@ -7,9 +7,6 @@ use crate::bootstrap::BootstrapError;
 use crate::offset_control::OffsetError;
 use crate::replay_error::ReplayError;
 
-#[doc(hidden)]
-pub use crate::compat::CountedFault;
-
 /// A fault that terminates the process.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FatalFault {

@@ -42,7 +42,6 @@ pub mod bootstrap;
 mod broker_control;
 mod broker_partitions;
 mod cluster_control;
-mod compat;
 pub mod config;
 mod config_control;
 mod config_order;
@@ -84,9 +83,6 @@ mod zk_migration;
 pub use activation::{Activation, ActivationError, LogContent};
 pub use api_error::{ApiError, ErrorCode};
 pub use bootstrap::{BootstrapError, BootstrapMetadata, BootstrapSource, LegacyBootstrap};
-#[doc(hidden)]
-#[allow(deprecated, reason = "a released path")]
-pub use compat::chance::{self, Chance};
 pub use config::{BackgroundWork, ControllerConfig, ZkMigrationConfig};
 pub use control_state::ControlState;
 pub use controller::{Controller, EventKind, ProcessedRequest};
@@ -103,6 +99,3 @@ pub use request::{
 pub use result::Atomicity;
 pub use rng::{ControllerRng, IdSource};
 pub use topic_config::is_valid_config;
-
-#[doc(hidden)]
-pub use crate::compat::{ActivationRefusal, BootstrapRefusal, CountedFault, Ids, Shape};

@@ -12,9 +12,6 @@ use crate::config::ControllerConfig;
 use crate::periodic_task::PeriodicTask;
 use crate::request::{ControllerResponse, Execution, Outcomes, RequestError};
 
-#[doc(hidden)]
-pub use crate::compat::Shape;
-
 /// Whether the records can be split into several appends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Atomicity {

@@ -4,8 +4,6 @@ use bytes::Bytes;
 use disk::{Disk, DiskError};
 
 use crate::Corrupt;
-#[doc(hidden)]
-pub use crate::compat::Leftover;
 
 /// Whether an optional safety step, such as a sync, is performed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -25,7 +25,6 @@
 
 pub mod batch;
 pub mod checkpoint;
-mod compat;
 mod corrupt;
 pub mod file;
 pub mod file_kind;
@@ -48,6 +47,3 @@ pub use file_kind::FileKind;
 pub use segment_offsets::SegmentOffsets;
 pub use source_kind::SourceKind;
 pub use text::quoted;
-
-#[doc(hidden)]
-pub use crate::compat::Flaw;

@@ -12,9 +12,6 @@ pub const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
 pub const LOG_STARTS: &str = "log-start-offset-checkpoint";
 pub const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
 pub const CLEANER_OFFSETS: &str = "cleaner-offset-checkpoint";
-#[doc(hidden)]
-#[deprecated = "use `CLEANER_OFFSETS`"]
-pub const CLEANED: &str = CLEANER_OFFSETS;
 pub const FILE_NAMES: [&str; 4] = [
     HIGH_WATERMARKS,
     LOG_STARTS,

@@ -49,7 +49,6 @@
 
 mod accumulator;
 mod buffer_pool;
-mod compat;
 mod config;
 mod control_batch;
 mod election;
@@ -76,6 +75,3 @@ pub use protocol::{Address, Endpoints, ListenerName, SupportedVersionRange, mess
 pub use replica::{CreateSnapshotError, Replica, WaitState};
 pub use role::Role;
 pub use voter_set::{VoterNode, VoterSet};
-
-#[doc(hidden)]
-pub use crate::compat::Waiting;

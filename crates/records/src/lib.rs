@@ -30,7 +30,6 @@
 
 #[doc(hidden)]
 pub mod build;
-mod compat;
 pub mod control;
 #[doc(hidden)]
 pub mod digest_text;

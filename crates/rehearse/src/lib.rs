@@ -69,6 +69,3 @@ pub use runs::{DEFAULT_SEEDS, MAX_SEEDS, RunSettings, Runs, Workers};
 pub use step_audit::StepAudit;
 pub use text::{describe_releases, join_ids};
 pub use tools::ToolOutput;
-
-#[doc(hidden)]
-pub use crate::compat::root::{Beat, Ending, Exchange, LookBack, on};

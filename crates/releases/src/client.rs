@@ -4,9 +4,6 @@ use records::feature::ReleaseLine::{self, V3_8, V3_9, V4_0, V4_1, V4_2, V4_3, V4
 
 use crate::rule::value_at;
 
-#[doc(hidden)]
-pub use crate::compat::{ClientForms, FeatureTableForm};
-
 /// The request and response formats of one release line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClientFormats {

@@ -8,9 +8,6 @@ use std::sync::OnceLock;
 
 use crate::Release;
 
-#[doc(hidden)]
-pub use crate::compat::Valid;
-
 /// The keys that a release knows.
 #[derive(Debug)]
 pub struct Definitions {

@@ -8,9 +8,6 @@ use crate::supported_configs::is_group_or_metrics_config;
 use crate::topic_configs::TopicConfig;
 use crate::{Definitions, Release};
 
-#[doc(hidden)]
-pub use crate::compat::{may_name, of_listener};
-
 /// Configurations of Kafka's own authorizer. No release defines them as server configurations
 /// (`4.4:metadata/…/metadata/authorizer/StandardAuthorizer.java`).
 const AUTHORIZER_KEYS: [&str; 2] = ["allow.everyone.if.no.acl.found", "super.users"];

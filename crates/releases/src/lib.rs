@@ -66,10 +66,6 @@ pub use bootstrap::BootstrapRules;
 pub use bug_declaration::BugProperty;
 pub use change::RuleChange;
 pub use client::ClientFormats;
-#[doc(hidden)]
-pub use compat::quirk::{self, QUIRKS, Quirk, UnknownQuirk};
-#[doc(hidden)]
-pub use compat::{ClientForms, RuleInForce, may_name, of_listener};
 pub use config::ConfigRules;
 pub use controller::ControllerRules;
 pub use definitions::Definitions;

@@ -3,9 +3,6 @@
 //! No release has a mutant. `--with MUTANT-…`, or `with MUTANT-…` in a scenario, injects one into all releases of that run.
 //! [`mutant!`](crate::mutant!) guards the buggy code.
 
-#[doc(hidden)]
-pub use crate::compat::Damage;
-
 /// Whether this build has the feature `mutants`.
 pub const ENABLED: bool = cfg!(feature = "mutants");
 

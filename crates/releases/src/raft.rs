@@ -2,9 +2,6 @@
 
 use crate::rule::{behaviours, rules};
 
-#[doc(hidden)]
-pub use crate::compat::HighWatermarkNews;
-
 behaviours! {
     /// Whether a replica asks for pre-votes before it becomes a candidate.
     PreVote {

@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 
 use records::feature::FeatureTable;
 
-#[doc(hidden)]
-pub use crate::compat::quirk::Quirk;
 use crate::{
     BootstrapRules, BugProperty, ConfigRules, ControllerRules, Harm, ListenerRules, LoaderRules,
     Mutant, Mutants, RaftRules, Release, ReplicationRules, RuleChange, RuleRow, SafeguardRules,

@@ -4,9 +4,6 @@ use std::fmt;
 
 use crate::{RuleRow, Rules};
 
-#[doc(hidden)]
-pub use crate::compat::RuleInForce;
-
 /// A rule or a known bug that is active in a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ActiveRule {

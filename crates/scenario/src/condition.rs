@@ -8,9 +8,6 @@ use records::NodeId;
 use super::Spanned;
 use super::action::{FileRef, NodeSelector, Nodes};
 
-#[doc(hidden)]
-pub use crate::compat::{On, Sense};
-
 /// The default time limit of `run until stable`. It exceeds Kafka's default timeouts, of which the longest is one minute.
 const STABLE_TIMEOUT: Time = Time::from_secs(120);
 

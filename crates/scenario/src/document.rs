@@ -12,9 +12,6 @@ use crate::Spanned;
 use crate::action::{Action, Declaration, DiskAction, ProcessAction};
 pub use crate::verbs::syntax::{ExpectedOutcome, ScenarioLine, Statement};
 
-#[doc(hidden)]
-pub use crate::compat::Demand;
-
 /// A whole scenario, including comments and blank lines.
 ///
 /// Comparison ignores positions in the text. If a scenario is printed and [parsed](super::parse()) again, the result

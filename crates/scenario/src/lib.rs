@@ -20,7 +20,6 @@
 pub mod action;
 pub mod check;
 pub mod command;
-mod compat;
 pub mod condition;
 mod condition_syntax;
 pub mod condition_table;
@@ -61,7 +60,7 @@ pub use condition::Condition;
 pub use document::{ExpectedOutcome, Scenario, ScenarioLine, Statement};
 pub use limits::VERSION;
 pub use modernize::{modernize_message, modernize_syntax};
-pub use names::{check_feature as known_feature, feature_level};
+pub use names::{check_feature, feature_level};
 pub use nearest::{nearest, nearest_key};
 pub use parse::{parse, parse_command};
 pub use problem::Problem;

@@ -21,10 +21,3 @@ pub const MAX_PRINTED_BYTES: usize = 64 << 20;
 
 /// The newest scenario format version that this build supports. A file without a `version` line has version 1.
 pub const VERSION: u32 = 4;
-
-#[doc(hidden)]
-#[allow(deprecated, reason = "kept for backward compatibility")]
-pub use crate::compat::{
-    MOST_COMMANDS, MOST_DEPTH, MOST_EVENTS, MOST_LINE_BYTES, MOST_NODES, MOST_PRINTED_BYTES,
-    MOST_SIGHTS, MOST_TIME, MOST_WAITING,
-};

@@ -4,9 +4,6 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
-#[doc(hidden)]
-pub use crate::compat::{FORM, shown};
-
 /// Description of the accepted format, for error messages. The upper limit is that of `jiff`.
 pub const FORMAT_HINT: &str =
     "a time from 1970-01-01 to 9999-12-30, such as 2026-12-17 or 2026-12-17T08:00:00Z";

@@ -3,8 +3,6 @@
 use releases::{Release, RuleChange};
 use toml::de::{DeTable, DeValue};
 
-#[doc(hidden)]
-pub use crate::compat::rule_set;
 use crate::token::{TokenKind, tokenize};
 use crate::{Problem, Span, Spanned};
 

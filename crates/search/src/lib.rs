@@ -25,7 +25,6 @@
 
 mod attribution;
 mod cause;
-mod compat;
 #[cfg(test)]
 mod evidence_tests;
 pub mod exhaust;
@@ -68,10 +67,4 @@ pub use sweep::{Sweep, SweepOutcome, SweepPoint, SweepRun};
 pub use {
     judge::ScenarioInputs, script::command_count, shrink::shrink_until,
     shrink::shrink_within_budget, sweep::LostRequests, sweep::SweepTrial,
-};
-
-#[doc(hidden)]
-pub use crate::compat::{
-    EFFORT, FirstOf, Given, Repeatable, Shrunk, Subject, SweepEnding, bugs_that_exit_first,
-    one_by_one,
 };

@@ -1,6 +1,5 @@
 //! Error messages in the wording of earlier kraftsim releases, which the expected outputs (transcripts) in scenario files contain.
 
-pub use crate::ValueSource as Draws;
 use crate::dynamic_voters::DynamicVotersError::{DuplicateId, InvalidNumber};
 use crate::error::{
     DYNAMIC_QUORUM_HINT, FormatError, STATIC_QUORUM_HINT, ValidationError, no_quorum_flag_message,

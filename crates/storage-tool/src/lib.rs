@@ -62,6 +62,3 @@ pub use info::{DirectoryInfo, info};
 pub use plan::{DirectoryKind, FormatPlan, PlannedDirectory, plan};
 pub use request::{AlreadyFormatted, FormatRequest, QuorumFlag};
 pub use value_source::{PresetValues, SeededValues, ValueSource, salt_text};
-
-#[doc(hidden)]
-pub use crate::compat::Draws;

@@ -6,9 +6,6 @@ use determinism::escape_unprintable;
 use disk::tree::SkippedEntry;
 use summary::{Block, Summary, Tone};
 
-#[doc(hidden)]
-pub use crate::compat::listed;
-
 /// The maximum number of unreadable files that an error lists. The rest are only counted.
 pub const MAX_LISTED: usize = 20;
 

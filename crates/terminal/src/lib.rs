@@ -3,7 +3,6 @@
 //! Reading order: [`Console`] (the streams and their style), [`Layout`] (summaries as text), [`guard`] (keeps control characters
 //! out of the streams), [`Diagnosis`] (the format of errors), [`Exit`], [`Interrupt`].
 
-mod compat;
 pub mod console;
 pub mod diagnosis;
 pub mod exit;
@@ -12,8 +11,6 @@ mod interrupt;
 mod layout;
 mod style;
 
-#[doc(hidden)]
-pub use compat::until_interrupted;
 pub use console::Console;
 pub use diagnosis::{CommandError, Diagnosis};
 pub use exit::Exit;

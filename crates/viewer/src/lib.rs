@@ -13,7 +13,6 @@
 
 mod batches;
 mod budget;
-mod compat;
 mod distributions;
 mod embedded;
 mod events;
@@ -49,9 +48,6 @@ pub use saved::with_options;
 use serde::Serialize;
 pub use verdict::Verdict;
 use world::TraceOptions;
-
-#[doc(hidden)]
-pub use crate::compat::is_alive;
 
 const PLACEHOLDERS: [&str; 7] = [
     "/*STYLE*/",

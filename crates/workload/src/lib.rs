@@ -44,6 +44,3 @@ pub use metadata_requests::MetadataRequests;
 pub use requests::{any_request, any_request_in_any_form};
 pub use shape::{ClusterShape, FIRST_BROKER};
 pub use shape::{has_only_static_voters, has_segment_key};
-
-#[doc(hidden)]
-pub use crate::compat::Strikes;

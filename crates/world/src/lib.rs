@@ -13,7 +13,6 @@ mod alarms;
 mod busy_loop;
 mod choice;
 mod clock;
-mod compat;
 mod controller_traffic;
 mod direction;
 mod disk;

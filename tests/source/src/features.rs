@@ -65,7 +65,7 @@ fn the_larger_tiers_add_dependencies_but_change_none() {
     };
     assert_eq!(
         names(&default_tier, &long_tier),
-        ["kraftsim", "kraftsim-frozen-api", "kraftsim-tests"]
+        ["kraftsim", "kraftsim-tests"]
     );
     assert!(names(&long_tier, &default_tier).contains(&"bolero".to_owned()));
 }

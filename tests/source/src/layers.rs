@@ -18,7 +18,7 @@ const LAYERS: &[&[&str]] = &[
     &["search", "rehearse"],
     &["upgrade", "node-input", "viewer"],
     &["drive", "campaign", "tui"],
-    &["cli", "simulator"],
+    &["cli"],
     &["kraftsim"],
 ];
 
@@ -192,7 +192,7 @@ fn no_check_reaches_itself_through_compat() {
 
 #[test]
 fn modules_have_no_cycles() {
-    let has_modules = |package: &Package| !["simulations", "simulator"].contains(&&*package.name);
+    let has_modules = |package: &Package| package.name != "simulations";
     let mut cycles = Vec::new();
     for Package { name, .. } in packages().into_iter().filter(has_modules) {
         let modules = ModuleGraph::from_crate(&root().join("crates").join(&name).join("src"));

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use simulator::rehearse::diagnose::Cause;
+use rehearse::diagnose::Cause;
 
 use super::causes::DiagnosedOutage;
 

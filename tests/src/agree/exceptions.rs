@@ -3,10 +3,10 @@
 use std::fmt;
 use std::path::Path;
 
-use kraftsim::given::NodesArgs;
 use kraftsim::{Console, Style};
+use node_input::given::NodesArgs;
+use rehearse::{Plan, PlannedNode, rehearse};
 use releases::Release;
-use simulator::rehearse::{Plan, PlannedNode, rehearse};
 
 use super::case::{node_folders, relocate_config};
 use super::phases::newest_record_time;

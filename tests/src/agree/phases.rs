@@ -6,9 +6,9 @@ use std::path::Path;
 
 use bytes::Bytes;
 use raft_log::batch::read_batches;
+use scenario::moment;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use simulator::run::moment;
 
 use super::batches::{Strictness, normalize_log};
 use super::case::{UnpackedCase, files_below, node_folders, relocate_config};

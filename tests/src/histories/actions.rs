@@ -292,7 +292,7 @@ impl Player<'_, '_, '_> {
         for &id in nodes {
             let condition = format!("no file {id}:__cluster_metadata-0/{:020}.log", 0);
             self.run_until(&condition, 150, |world| {
-                let disk = world.machine(id).map(simulator::Machine::disk);
+                let disk = world.machine(id).map(world::Machine::disk);
                 disk.is_some_and(|disk| disk.peek(&first_segment).is_none())
             })?;
         }
@@ -326,7 +326,7 @@ impl Player<'_, '_, '_> {
         for id in self.running() {
             let condition = format!("committed at-least {end} on {id}");
             let has_caught_up = self.run_until(&condition, 30, |world| {
-                let node = world.machine(id).and_then(simulator::Machine::node);
+                let node = world.machine(id).and_then(world::Machine::node);
                 node.and_then(|node| node.replica().high_watermark()) >= Some(end)
             })?;
             if !has_caught_up {

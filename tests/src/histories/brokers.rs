@@ -9,12 +9,12 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
+use engine::playback::Session;
+use engine::run::Run;
 use image::{Dialect, MetadataImage};
 use records::NodeId;
 use releases::Release;
 use serde_json::Value;
-use simulator::run::Run;
-use simulator::scenario::run::Session;
 
 use super::header::{Quorum, header, join_ids, quorum_setting, quoted};
 use super::player::StepResult;
@@ -103,7 +103,7 @@ pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
     // A copy of the recording's JSON, in which the simulated brokers' directory ids replace the recorded ones.
     let json = RefCell::new(recording.file.clone());
     let mut load = |path: &str| {
-        kraftsim::recorded::batches(&json.borrow(), path.trim_start_matches("result.json/"))
+        files::recorded::batches(&json.borrow(), path.trim_start_matches("result.json/"))
     };
     let mut verdict = BrokerVerdict::default();
     let replay_result = Session::begin(&declare_nodes(recording), &mut load).and_then(|session| {

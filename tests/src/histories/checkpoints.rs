@@ -6,7 +6,7 @@ use bytes::Bytes;
 use raft_log::batch::read_batches;
 use records::NodeId;
 use serde_json::{Value, json};
-use simulator::World;
+use world::World;
 
 use super::id_placeholders::IdPlaceholders;
 use super::log::{Log, PARTITION, normalize, shared_placeholders, simulated_batch};

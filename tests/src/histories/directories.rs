@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 use serde_json::Value;
-use simulator::SimDisk;
+use world::SimDisk;
 
 use super::checkpoints::parse_snapshot_id;
 use super::log::Log;

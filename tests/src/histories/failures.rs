@@ -1,7 +1,7 @@
 //! Replays the recorded failures of leaders: a leader was killed while writing, or could not complete its activation.
 
+use engine::observer::JournalEvent;
 use records::NodeId;
-use simulator::observer::JournalEvent;
 
 use super::actions::is_registration_of;
 use super::header::join_ids;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use records::NodeId;
 use serde_json::Value;
-use simulator::{Machine, SimDisk};
+use world::{Machine, SimDisk};
 
 use crate::recorded::replace_strings;
 

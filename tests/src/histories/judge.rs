@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use engine::playback::{Files, Options, Session, run};
 use engine::{migrate_scenario, with_expected_violations};
-use kraftsim::recorded;
-use simulator::scenario::parse;
-use simulator::scenario::run::{Files, Options, Session, run};
+use files::recorded;
+use scenario::parse;
 
 use super::align::{DiffOp, align, entries_match};
 use super::brokers::{BrokerVerdict, compare_brokers};

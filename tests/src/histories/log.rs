@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use kraftsim::json::{self, Secrets};
+use files::json;
+use files::json::Secrets;
 use raft_log::batch::{Batch, read_batches};
 use serde_json::{Value, json};
-use simulator::SimDisk;
+use world::SimDisk;
 
 use super::id_placeholders::IdPlaceholders;
 use super::recording::Recording;

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
+use engine::playback::Session;
 use node::RegistrationState;
 use records::NodeId;
-use simulator::scenario::Problem;
-use simulator::scenario::run::Session;
-use simulator::{Machine, World};
+use scenario::Problem;
+use world::{Machine, World};
 
 use super::checkpoints::Checkpoints;
 use super::header::join_ids;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use engine::observer::{JournalEntry, JournalEvent};
 use records::NodeId;
-use simulator::World;
-use simulator::observer::{JournalEntry, JournalEvent};
+use world::World;
 
 use super::recording::Recording;
 use crate::agree::{ExitCounts, parse_bootstrap_count, source_kind};
@@ -83,7 +83,7 @@ impl Exceptions {
         for machine in world.machines() {
             if machine
                 .down_reason()
-                .is_some_and(simulator::DownReason::is_error_exit)
+                .is_some_and(world::DownReason::is_error_exit)
             {
                 let number = simulated_processes(journal)
                     .get(&machine.id())

@@ -1,8 +1,9 @@
 //! Computes from a recorded log when a checkpoint (snapshot) is due, and which records it must contain.
 
+use files::json;
+use files::json::Secrets;
+use files::recorded::record as encode_record;
 use image::{Delta, Dialect, MetadataImage};
-use kraftsim::json::{self, Secrets};
-use kraftsim::recorded::record as encode_record;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Release;
 use serde_json::json;

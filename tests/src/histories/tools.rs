@@ -4,7 +4,7 @@ use quorum_controller::ControllerResponse;
 use raft::message::{DescribeQuorumResponse, Errors, ReplicaStateInfo, Response};
 use records::NodeId;
 use serde::Deserialize;
-use simulator::AdminResponse;
+use world::AdminResponse;
 
 use super::player::{Player, StepResult};
 use super::recording::LogEffect;

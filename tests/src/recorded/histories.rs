@@ -336,8 +336,7 @@ impl Placeholders {
     /// Replaces the placeholders in a batch by ids and ports.
     pub fn resolve_batch(&self, batch: &Batch) -> Batch {
         let placeholders = serde_json::json!(self);
-        let resolve =
-            |value: &Value| kraftsim::recorded::resolve_placeholders(value, &placeholders);
+        let resolve = |value: &Value| files::recorded::resolve_placeholders(value, &placeholders);
         batch.map_fields(resolve)
     }
 }

@@ -26,9 +26,9 @@ mod shrink;
 mod view;
 
 pub use compare::{Difference, first_difference};
+use drive::schedule::ScheduleSession;
 pub use generator::Generator;
 pub use kafka::{Kafka, KafkaError, ScheduleOutput, Termination, reports_infinite_loop};
-use kraftsim::drive::ScheduleSession;
 pub use profile::{ConfigKind, EventKind, Profile, StepMode};
 pub use recording::Recording;
 pub(crate) use recording::read_json_lines;

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use determinism::Rng;
 use records::NodeId;
 use records::feature::Capability;
+use rehearse::{NodeChanges, RollOrder, StartOrder, Step};
 use releases::Release;
-use simulator::rehearse::{NodeChanges, RollOrder, StartOrder, Step};
-use simulator::upgrade::{Checkpoints, Path, PathStep, Scope, Start};
+use upgrade::profile::{Checkpoints, Path, PathStep, Scope, Start};
 
 /// The releases that are recorded on real servers, one for each minor version from 3.9 on.
 pub const RELEASES: [Release; 6] = [

@@ -3,12 +3,12 @@
 use std::fmt;
 
 use determinism::Time;
+use engine::playback::Session;
 use records::feature::METADATA_VERSION;
-use simulator::Machine;
-use simulator::rehearse::{PhaseFault, Plan, PlannedNode, level_name, rehearse};
-use simulator::run::action::QuorumKind;
-use simulator::scenario::run::Session;
-use simulator::upgrade::Path;
+use rehearse::{PhaseFault, Plan, PlannedNode, level_name, rehearse};
+use scenario::action::QuorumKind;
+use upgrade::profile::Path;
+use world::Machine;
 
 use super::outcome::PathOutcome;
 use super::spec::parse_path;

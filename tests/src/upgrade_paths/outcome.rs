@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
+use rehearse::{PhaseOutcome, Rehearsal, level_name};
 use serde::Deserialize;
-use simulator::SimDisk;
-use simulator::rehearse::{PhaseOutcome, Rehearsal, level_name};
+use world::SimDisk;
 
 use crate::histories::Recording;
 use crate::histories::id_placeholders::IdPlaceholders;

@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use simulator::rehearse::{RollOrder, Step};
-use simulator::upgrade::Path;
+use rehearse::{RollOrder, Step};
+use upgrade::profile::Path;
 
 use super::judge::PathVerdict;
 use crate::histories::KnownDifferences;

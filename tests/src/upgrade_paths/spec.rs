@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 
 use records::NodeId;
 use records::feature::{FeatureTable, METADATA_VERSION, MetadataVersion};
+use rehearse::{Step, level_name};
 use releases::Release;
+use scenario::action::{QuorumKind, UpgradeType};
 use serde_json::{Value, json};
-use simulator::rehearse::{Step, level_name};
-use simulator::run::action::{QuorumKind, UpgradeType};
-use simulator::upgrade::{Checkpoints, Path, Start};
+use upgrade::profile::{Checkpoints, Path, Start};
 
 use super::generator::{CONTROLLERS, path_steps, restart_step, roll_step};
 use crate::histories::Recording;

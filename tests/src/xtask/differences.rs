@@ -7,8 +7,8 @@ use engine::playback::{Options, attempt};
 use invariants::outputs::{Output, Outputs};
 use kraftsim::Jars;
 use releases::Release;
-use simulator::explore::{BugOverrides, Exploration, Profile};
-use simulator::scenario::{Scenario, parse};
+use scenario::{Scenario, parse};
+use search::explore::{BugOverrides, Exploration, Profile};
 
 use super::TaskResult;
 

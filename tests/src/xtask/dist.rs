@@ -131,7 +131,7 @@ pub(super) fn run() -> TaskResult {
         )?;
     }
     fs::write(folder.join("man/kraftsim.1"), kraftsim(&["man"])?)?;
-    for command in kraftsim::cli::Cli::command().get_subcommands() {
+    for command in cli::cli::Cli::command().get_subcommands() {
         let name = command.get_name();
         fs::write(
             folder.join(format!("man/kraftsim-{name}.1")),

@@ -1,7 +1,7 @@
 //! Bounds the allocations per event of random runs. Unlike run time, allocation counts are the same on every machine.
 
 use releases::Release;
-use simulator::explore::{BugOverrides, Exploration, Profile};
+use search::explore::{BugOverrides, Exploration, Profile};
 
 #[test]
 fn allocations_per_event_are_bounded() {
@@ -9,7 +9,7 @@ fn allocations_per_event_are_bounded() {
     let bug_overrides = || BugOverrides::default().without_known_bugs(&releases);
     let from_profile = |profile| Exploration::new(profile, &releases, bug_overrides()).unwrap();
     let with_clients = Exploration::from_recipe(
-        kraftsim::command::explore::bundled_recipe("chaos3"),
+        cli::command::explore::bundled_recipe("chaos3"),
         &releases,
         bug_overrides(),
     )

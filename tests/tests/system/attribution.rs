@@ -2,6 +2,9 @@
 //! known bug.
 #![cfg(feature = "full-tests")]
 
+use engine::observer::JournalEntry;
+use engine::playback as scenarios;
+use engine::playback::Options;
 use kraftsim::upgrade::{
     BugOverrides, OutcomeKind, Path, Scope, UnsupportedOperation, run, run_with,
 };
@@ -11,12 +14,10 @@ use kraftsim_tests::mutants::{RESULTS, mutant_target, searched_mutants};
 use kraftsim_tests::tier::by_tier;
 use rayon::prelude::*;
 use releases::Mutant;
-use simulator::TraceOptions;
-use simulator::observer::JournalEntry;
-use simulator::scenario::parse;
-use simulator::scenario::run::{self as scenarios, Options};
-use simulator::search::cause_of_violation;
-use simulator::world::TraceEvent;
+use scenario::parse;
+use search::cause_of_violation;
+use world::TraceEvent;
+use world::TraceOptions;
 
 use crate::support::{Workdir, assert_exit, elements, list, split_args};
 
@@ -130,7 +131,7 @@ fn no_unsupported_step_allows_a_violation() {
     );
 }
 
-fn journal_with_messages(scenario: &simulator::scenario::Scenario) -> Vec<JournalEntry> {
+fn journal_with_messages(scenario: &scenario::Scenario) -> Vec<JournalEntry> {
     let detail = TraceOptions {
         messages: true,
         ..TraceOptions::default()

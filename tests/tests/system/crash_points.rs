@@ -7,7 +7,7 @@ use raft_log::log::{LogConfig, MetadataLog, MissingSnapshot, SafetySteps};
 use raft_log::quorum_state::QuorumStateFile;
 use records::metadata::{NoOpRecord, VersionedRecord};
 use records::{NodeId, OffsetAndEpoch};
-use simulator::SimDisk;
+use world::SimDisk;
 
 const DIR: &str = "data/__cluster_metadata-0";
 const QUORUM_STATE: &str = "data/__cluster_metadata-0/quorum-state";

@@ -1,11 +1,12 @@
 //! Tests that `shrink`, `sweep`, `explain` and the causal trace of a violation identify the cause of a failure.
 #![cfg(feature = "full-tests")]
 
+use engine::observer::JournalEvent;
+use engine::playback as scenarios;
 use kraftsim_tests::cli::run_cli;
+use scenario::parse;
+use search::cause_of_violation;
 use serde_json::Value;
-use simulator::observer::JournalEvent;
-use simulator::scenario::{parse, run as scenarios};
-use simulator::search::cause_of_violation;
 
 use crate::support::{Workdir, assert_contains};
 
@@ -124,11 +125,7 @@ fn the_causal_trace_includes_the_injected_fault() {
             .map(|index| &journal[*index])
             .find(|entry| {
                 let is_exit = matches!(entry.what, JournalEvent::Ended(_));
-                is_exit
-                    || matches!(
-                        entry.what.as_trace(),
-                        Some(simulator::TraceEvent::Lost { .. })
-                    )
+                is_exit || matches!(entry.what.as_trace(), Some(world::TraceEvent::Lost { .. }))
             });
         let effect = effect.unwrap();
         assert_eq!(effect.what.kind(), effect_kind);

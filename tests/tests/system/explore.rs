@@ -3,7 +3,7 @@
 
 use kraftsim::Exit;
 use kraftsim_tests::cli::{run_line, unwrapped};
-use simulator::explore::Workload;
+use search::explore::Workload;
 
 use crate::support::{
     Workdir, assert_contains, assert_starts_with, files, run_captured, split_args,

@@ -97,7 +97,7 @@ fn question(name: &str) -> String {
 }
 
 fn measure(text: &str, seed: u64) -> (ScenarioOutcome, Measurements) {
-    let scenario = simulator::scenario::parse(text).unwrap();
+    let scenario = scenario::parse(text).unwrap();
     let (options, mut load) = (Options::default(), |_: &str| Err(String::new()));
     engine::run_timed(&scenario.with_schedule(seed), &options, &mut load).unwrap()
 }

@@ -1,6 +1,6 @@
 //! Runs in which nothing exits and every wait ends, and which must fail nevertheless.
 
-use simulator::invariants::Symptom;
+use invariants::Symptom;
 
 use crate::support::outcome_of;
 

@@ -8,11 +8,11 @@ use std::path::Path;
 
 use bytes::Bytes;
 use clap::Parser as _;
+use cli::cli::{Cli, CliCommand};
 use config::ServerConfig;
 use config::meta_properties::MetaProperties;
 use config::properties::Properties;
 use disk::{Disk, MemDisk};
-use kraftsim::cli::{Cli, CliCommand};
 use kraftsim_tests::agree::{PlaceholderValues, UnpackedCase, cases_in, files_below, node_folders};
 use kraftsim_tests::recorded::golden::FormatInvocation;
 use kraftsim_tests::repository;

@@ -9,8 +9,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kraftsim::archive;
-use kraftsim::drive::{ScheduleLine, ScheduleSession};
+use drive::schedule::{ScheduleLine, ScheduleSession};
+use files::archive;
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::hostile::{self, Sampler};
 use kraftsim_tests::tier::by_tier;

@@ -6,7 +6,7 @@ use invariants::known_failures::{KnownFailure, findings};
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::{files, root};
 use releases::{KNOWN_BUGS, KnownBug, harm};
-use simulator::scenario::parse;
+use scenario::parse;
 
 fn names() -> impl Iterator<Item = &'static str> {
     let bugs = KNOWN_BUGS.iter().map(|bug| bug.id);

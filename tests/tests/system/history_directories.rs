@@ -9,6 +9,7 @@ use bytes::Bytes;
 use config::ServerConfig;
 use config::properties::Properties;
 use determinism::Time;
+use engine::run::{ClusterSpec, Run};
 use kraftsim_tests::histories::{Recording, batches_on};
 use kraftsim_tests::kafka_files::read_archive;
 use kraftsim_tests::recorded;
@@ -23,8 +24,7 @@ use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::MetadataRecord;
 use releases::{Definitions, Release};
-use simulator::run::{ClusterSpec, Run};
-use simulator::{Machine, World};
+use world::{Machine, World};
 
 const PARTITION_DIR: &str = "/data/__cluster_metadata-0";
 

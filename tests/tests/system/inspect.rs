@@ -6,8 +6,8 @@ use std::fs;
 use std::path::Path;
 
 use bytes::Bytes;
+use files::limits::MAX_DIFFERENCES;
 use kraftsim::Exit;
-use kraftsim::limits::MAX_DIFFERENCES;
 use kraftsim_tests::cli::unpack_golden;
 use kraftsim_tests::kafka_files::{KafkaFile, distinct_files};
 use kraftsim_tests::repository::{files, golden, root};

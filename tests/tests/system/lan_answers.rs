@@ -16,7 +16,7 @@ fn last_waits(header: &str, lines: &str) -> Vec<Time> {
 fn last_waits_after_format(header: &str, lines: &str) -> Vec<Time> {
     let text =
         format!("version 4\ncontrollers 1 2 3\n{header}\nstart all\nrun until stable\n{lines}\n");
-    let scenario = simulator::scenario::parse(&text).unwrap();
+    let scenario = scenario::parse(&text).unwrap();
     let waits = (1..=by_tier(20_u64, 100, 400)).into_par_iter().map(|seed| {
         let scenario = scenario.with_schedule(seed);
         let result = engine::run_timed(&scenario, &Options::default(), &mut |_| Err(String::new()));

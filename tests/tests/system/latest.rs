@@ -5,9 +5,9 @@
 
 use campaign::{AcceptedBugs, Campaign, LATEST_REVISION};
 use kraftsim::Release;
-use kraftsim::simulator::search::explore::{BugOverrides, Exploration, Profile, keeps_frozen_run};
 use kraftsim_tests::cli::run_line;
 use kraftsim_tests::repository::{files, root};
+use search::explore::{BugOverrides, Exploration, Profile, keeps_frozen_run};
 use serde_json::{Value, json};
 
 use crate::support::elements;

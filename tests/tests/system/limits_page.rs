@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use kraftsim::limits::MAX_COMPRESSION_RATIO;
+use kraftsim::simulator::scenario::limits as scenario;
 use kraftsim_tests::repository::root;
-use simulator::scenario::limits as scenario;
 
 macro_rules! values_by_path {
     ($($limit:path,)*) => { BTreeMap::from([$((stringify!($limit), $limit.to_string())),*]) };
@@ -22,15 +22,18 @@ fn constants() -> BTreeMap<&'static str, String> {
         disk::tree::MAX_ENTRIES,
         kraftsim::limits::MAX_UNPACKED_BYTES,
         kraftsim::limits::MIN_UNPACK_LIMIT_BYTES,
-        simulator::scenario::limits::MAX_NODES,
-        simulator::scenario::limits::MAX_COMMANDS,
-        simulator::scenario::limits::MAX_EVENTS,
-        simulator::scenario::limits::MAX_TRACE_EVENTS,
+        kraftsim::simulator::scenario::limits::MAX_NODES,
+        kraftsim::simulator::scenario::limits::MAX_COMMANDS,
+        kraftsim::simulator::scenario::limits::MAX_EVENTS,
+        kraftsim::simulator::scenario::limits::MAX_TRACE_EVENTS,
     ];
     let idle_secs = live::limits::MAX_IDLE.as_secs();
     let secs = scenario::MAX_TIME.as_millis() / 1000;
     limits.insert("live::limits::MAX_IDLE", idle_secs.to_string());
-    limits.insert("simulator::scenario::limits::MAX_TIME", secs.to_string());
+    limits.insert(
+        "kraftsim::simulator::scenario::limits::MAX_TIME",
+        secs.to_string(),
+    );
     limits
 }
 

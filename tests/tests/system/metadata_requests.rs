@@ -4,13 +4,13 @@
 use std::fmt::Write as _;
 
 use determinism::Time;
+use engine::playback::{Options, attempt};
+use engine::run::{BugOverrides, ClusterSpec, Run};
+use invariants::Symptom;
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment, ReassignmentEnd};
 use releases::{Release, Rules};
-use simulator::explore::{Exploration, Profile};
-use simulator::invariants::Symptom;
-use simulator::run::{BugOverrides, ClusterSpec, Run};
-use simulator::scenario::run::{Options, attempt};
-use simulator::scenario::{Command, parse, parse_command};
+use scenario::{Command, parse, parse_command};
+use search::explore::{Exploration, Profile};
 
 use crate::support::{outcome_of, run_scenario};
 

@@ -7,7 +7,7 @@ use std::fs;
 use kraftsim_tests::bug_search::{Hit, read_searches};
 use kraftsim_tests::museum::{RESULTS, check_reproduction, page, search_target};
 use kraftsim_tests::repository;
-use simulator::search::{Failure, Signature};
+use search::{Failure, Signature};
 
 fn code_spans(page: &str) -> impl Iterator<Item = &str> {
     page.split('`').skip(1).step_by(2)

@@ -43,11 +43,11 @@ fn no_known_bug_is_blamed_in_the_scenario_of_a_mutant() {
 /// Repeats the seeds that `docs/generated/mutants.md` reports. They are of frozen profiles.
 #[cfg(feature = "full-tests")]
 mod random_runs {
+    use invariants::Invariants;
     use kraftsim_tests::bug_search::{is_tested_by_mutants, read_searches};
     use kraftsim_tests::mutants::{RESULTS, caught_only_by, mutant_target, searched_mutants};
     use kraftsim_tests::tier::by_tier;
     use releases::Mutant;
-    use simulator::invariants::Invariants;
 
     /// Searches a single seed range, so `median` is the first hit (a seed that violates an invariant) of that range.
     #[test]

@@ -1,10 +1,10 @@
 //! Tests that searches name the bugs that kraftsim 0.1.3 overlooked, and keep their exit status.
 #![cfg(feature = "full-tests")]
 
+use invariants::Symptom;
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::repository::root;
 use releases::{BugProperty, KNOWN_BUGS};
-use simulator::invariants::Symptom;
 
 use crate::stored::causes_of;
 

@@ -10,8 +10,8 @@ use node::NodeConfig;
 use records::NodeId;
 use releases::Release;
 use serde::Deserialize;
-use simulator::World;
 use storage_tool::{FormatRequest, SeededValues};
+use world::World;
 
 use crate::support::read_repo_file;
 

@@ -3,10 +3,10 @@
 
 use determinism::Time;
 use engine::observer::JournalEvent;
+use engine::playback::ScenarioOutcome;
 use invariants::Symptom;
 use kraftsim::EventData;
 use records::NodeId;
-use simulator::scenario::run::ScenarioOutcome;
 
 use crate::stored::{
     causes_of, checkers_after, partition_changes, replay, replay_text, text_of, without_lines,

@@ -1,9 +1,9 @@
 //! Tests that LIN-2 and LIN-3 stay switched on, and skip only what is unknown.
 
+use engine::playback::{Options, attempt};
+use engine::run::Run;
 use invariants::Skip;
-use simulator::run::Run;
-use simulator::scenario::parse;
-use simulator::scenario::run::{Options, attempt};
+use scenario::parse;
 
 /// Starts one controller on `release`, unfences the scripted brokers 11 and 12, and performs `commands`.
 fn run(release: &str, declarations: &str, commands: &str) -> Run {

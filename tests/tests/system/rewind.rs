@@ -1,8 +1,8 @@
 //! Tests that rewinding a run restores the same state that a forward run reaches at that event.
 
 use determinism::Time;
-use simulator::scenario::parse;
-use simulator::scenario::run::{History, Session};
+use engine::playback::{History, Session};
+use scenario::parse;
 
 const HEADER: &str = "controllers 1 2 3 4 5\nrandom delays\n";
 const START_AND_CRASH: &str = "format all\nstart all\nrun 20s\ncrash leader\n";

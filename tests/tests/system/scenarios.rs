@@ -79,7 +79,7 @@ fn every_older_scenario_keeps_its_run_in_version_4() {
         let mut load = |path: &str| loader.load(path);
         let new = engine::migrate_scenario(&old, 4, &mut load).unwrap();
         let [old, new] = [old, new].map(|text| {
-            let scenario = kraftsim::simulator::scenario::parse(&text).unwrap();
+            let scenario = scenario::parse(&text).unwrap();
             let options = engine::playback::Options::default();
             let outcome = engine::playback::run(&scenario, &options, &mut load).unwrap();
             (outcome.hash, outcome.events, outcome.verdict())

@@ -1,6 +1,6 @@
 //! Scenarios in which a thread stalls, or waits for the disk.
 
-use simulator::scenario::parse;
+use scenario::parse;
 
 use crate::support::outcome_of;
 

@@ -1,8 +1,8 @@
 //! Reads and runs the scenarios in `tests/regressions`. Unlike a seed, a scenario stays the same when a generator changes.
 
+use engine::playback::{Options, ScenarioOutcome, attempt};
 use invariants::{Invariants, Symptom};
 use records::metadata::{MetadataRecord, PartitionChangeRecord};
-use simulator::scenario::run::{Options, ScenarioOutcome, attempt};
 
 use crate::support::{outcome_of, read_repo_file};
 

@@ -2,10 +2,10 @@
 //! bug, and pass on the same seed without the bug.
 #![cfg(feature = "full-tests")]
 
+use invariants::Symptom;
 use kraftsim_tests::bug_search::{Bug, Hit};
 use kraftsim_tests::cli::{run_cli, run_line};
 use releases::Release;
-use simulator::invariants::Symptom;
 
 use crate::support::{Workdir, outcome_of};
 

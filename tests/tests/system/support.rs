@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use engine::playback::{Options, ScenarioOutcome, run};
 use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::repository::root;
+use scenario::parse;
 use serde_json::Value;
-use simulator::scenario::parse;
-use simulator::scenario::run::{Options, ScenarioOutcome, run};
 use snapbox::{Data, assert_data_eq};
 
 #[path = "../../../crates/kraftsim/tests/it/common.rs"]

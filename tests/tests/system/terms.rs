@@ -1,7 +1,7 @@
 //! Tests that `explain` defines the names that other commands print, and that text uses the standard names while JSON keeps its values.
 
+use rehearse::diagnose::{Assumption, ProcedureKind};
 use serde_json::Value;
-use simulator::rehearse::diagnose::{Assumption, ProcedureKind};
 
 use crate::support::run_captured;
 

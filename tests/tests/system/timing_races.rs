@@ -4,13 +4,13 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use engine::observer::EventData;
 use kraftsim_tests::agree::Kraftsim;
 use kraftsim_tests::cli::unpack_golden;
 use kraftsim_tests::repository::root;
 use kraftsim_tests::tier;
 use serde::Deserialize;
 use serde_json::Value;
-use simulator::observer::EventData;
 
 use crate::support::{outcome_of, read_repo_file};
 

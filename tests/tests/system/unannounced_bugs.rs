@@ -3,6 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use engine::judge::{AcceptedBugs, Judgement, RunResult, Status};
+use engine::playback::{Options, attempt};
+use engine::run::BugOverrides;
 use invariants::Symptom;
 use invariants::known_failures::KnownFailure;
 use kraftsim::property::{Checker, Generator, UpgradePath};
@@ -11,12 +14,9 @@ use kraftsim_tests::museum::{RESULTS, search_target};
 use kraftsim_tests::tier;
 use rayon::prelude::*;
 use releases::{KNOWN_BUGS, KnownBug, Release};
-use simulator::explore::{Exploration, Profile};
-use simulator::judge::{AcceptedBugs, Judgement, RunResult, Status};
-use simulator::run::BugOverrides;
-use simulator::scenario::run::{Options, attempt};
-use simulator::scenario::{Scenario, parse};
-use simulator::search::{Failure, InputFiles, Signature, named_causes};
+use scenario::{Scenario, parse};
+use search::explore::{Exploration, Profile};
+use search::{Failure, InputFiles, Signature, named_causes};
 
 use crate::stored::{text_of, without_lines};
 use crate::support::read_repo_file;

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use engine::judge::{Policy, Status};
+use engine::playback::{Options, attempt, run};
 use invariants::{Skip, Symptom};
 use kraftsim::Cluster;
 use kraftsim_tests::repository::{files, root};
 use rayon::prelude::*;
 use scenario::Scenario;
 use scenario::document::ScenarioLine;
-use simulator::scenario::run::{Options, attempt, run};
 
 use crate::stored::{causes_of, replay, text_of, without_lines};
 use crate::support::{outcome_of, read_repo_file};

@@ -6,7 +6,7 @@ use std::fs;
 use kraftsim::upgrade::{OutcomeKind, Path, Scope, UnsupportedOperation, run};
 use kraftsim_tests::repository::{files, root};
 use serde_json::Value;
-use simulator::upgrade::FINDINGS;
+use upgrade::profile::FINDINGS;
 
 use crate::support::{read_json, read_repo_file};
 

@@ -16,9 +16,6 @@ use upgrade::{Brokers, Generator};
 
 use crate::output_args::{OutputArgs, OutputFormat};
 
-#[doc(hidden)]
-pub use crate::compat::Work;
-
 /// Arguments of `kraftsim bench`.
 #[derive(Clone, Debug, Args)]
 #[command(

@@ -51,9 +51,6 @@ pub(crate) use self::render::describe_counts;
 use crate::output::{check_output_file, join};
 use crate::output_args::OutputFormat;
 
-#[doc(hidden)]
-pub use crate::compat::{SeedKind, shipped};
-
 fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
     let quorum_only_error = |option: &str| {
         Diagnosis::new(format!("{option} is for --profile quorum"))

@@ -28,9 +28,6 @@ use crate::output::join;
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::ReleaseArgs;
 
-#[doc(hidden)]
-pub use crate::compat::canonical;
-
 /// Arguments of `kraftsim format`.
 #[derive(Clone, Debug, Args)]
 pub struct FormatArgs {

@@ -26,6 +26,3 @@ mod states;
 pub use limits::MAX_LINE_BYTES;
 pub use lines::{ScheduleLine, ScheduleLines};
 pub use session::ScheduleSession;
-
-#[doc(hidden)]
-pub use crate::compat::{DrivenSchedule, LINE_BYTES};

@@ -25,6 +25,3 @@ pub(crate) use record::{config_resource_label, config_value};
 pub use record::{control_record, feature_level, record};
 pub use version::version_name;
 pub use without_numbers::without_numbers;
-
-#[doc(hidden)]
-pub use crate::compat::{is_hidden, visible};

@@ -9,9 +9,6 @@ use world::{FileView, Machine, SimDisk};
 use super::listing::Listing;
 use super::log_batches::{LogBatches, LogPart, read_parts};
 
-#[doc(hidden)]
-pub use crate::compat::LogContent;
-
 /// An incremental reader of a metadata log.
 #[derive(Clone, Debug, Default)]
 pub struct LogReader {

@@ -166,7 +166,7 @@ fn is_serving(run: &Run, id: NodeId) -> bool {
 
 /// What must hold for a restarted broker; empty if `id` is not a broker. Other brokers are ignored, because one that stays down would
 /// block the roll.
-pub(crate) fn broker_recovery_facts(run: &Run, id: NodeId) -> Vec<Fact> {
+fn broker_recovery_facts(run: &Run, id: NodeId) -> Vec<Fact> {
     if run.has_role(id, ProcessRole::Broker) {
         vec![
             Fact::Unfenced(Nodes::single(id)),

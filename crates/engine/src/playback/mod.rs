@@ -67,10 +67,6 @@ pub use saver::Stop;
 pub use session::Session;
 pub use trial::{Trial, attempt, run_to_end, run_to_end_with_warnings, trial};
 
-#[doc(hidden)]
-pub use crate::compat::{
-    Changed, Given, Ineffective, Left, converted, finished, finished_with_warnings, look,
-};
 pub use crate::run::Files;
 
 /// The files at each path that a scenario's `load` commands refer to.

@@ -244,7 +244,7 @@ impl ScenarioAgent {
         }
         if let Action::Client(ClientAction::UpdateFeature { feature, .. }) = action
             && feature.value != RELEASE_VERSION
-            && let Err(unknown) = scenario::known_feature(&feature.value, &feature.span)
+            && let Err(unknown) = scenario::check_feature(&feature.value, &feature.span)
             && self
                 .warnings
                 .iter()

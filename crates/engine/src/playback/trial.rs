@@ -12,9 +12,6 @@ use super::violation_filter::ViolationFilter;
 use crate::judge::AddedFaults;
 use crate::run::Run;
 
-#[doc(hidden)]
-pub use crate::compat::{finished, finished_with_warnings};
-
 /// Runs a scenario until `invariant` (any invariant if `None`) is violated, for at most `max_events` events.
 ///
 /// # Errors

@@ -71,7 +71,4 @@ pub use setting::{ClusterSpec, Delays};
 pub use stalled::StalledNode;
 pub use stopping::until_stopped;
 
-pub use crate::compat::rolling_restart::RollingRestart;
-#[doc(hidden)]
-pub use crate::compat::{Quirks, Said};
 pub use crate::describe::version_name;

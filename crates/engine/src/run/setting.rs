@@ -15,9 +15,6 @@ use world::{EPOCH_MS, Wire};
 use super::bug_overrides::{BugOverrides, remove_bug};
 pub use super::properties::{DIRECTORY, address, properties};
 
-#[doc(hidden)]
-pub use crate::compat::Setting;
-
 /// The cluster id in all scenarios.
 pub const CLUSTER_ID: &str = "c2NlbmFyaW8tY2x1c3Rlcg";
 const BROKER_PORT: u16 = 9092;

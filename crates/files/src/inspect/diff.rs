@@ -18,9 +18,6 @@ use crate::json::Secrets;
 use crate::limits::MAX_DIFFERENCES;
 use crate::to_json::to_json;
 
-#[doc(hidden)]
-pub use crate::compat::is_whole;
-
 const MAX_PRINTED_PER_FILE: usize = 40;
 
 /// The result of comparing a file in both sources.

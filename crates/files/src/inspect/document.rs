@@ -18,9 +18,6 @@ use crate::json::{self, MappedSeq, Secrets};
 use crate::misplaced_secret::{has_joined_line, has_secret_key};
 use crate::to_json::to_json;
 
-#[doc(hidden)]
-pub use crate::compat::{batch_at, damages, not_read};
-
 #[derive(Serialize)]
 struct SkippedEntryJson<'a> {
     path: &'a str,

@@ -9,9 +9,6 @@ use raft_log::partition_metadata::PartitionMetadata;
 use raft_log::quorum_state::QuorumStateFile;
 use raft_log::{Corrupt, FileKind};
 
-#[doc(hidden)]
-pub use crate::compat::BatchAt;
-
 /// The parsed content of a file.
 #[derive(Clone, Debug)]
 pub enum Content {

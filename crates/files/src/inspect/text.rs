@@ -14,9 +14,6 @@ use super::document::content;
 use super::file_report::{Content, FileReport, PositionedBatch};
 use crate::json::{self, Secrets};
 
-#[doc(hidden)]
-pub use crate::compat::Depth;
-
 const MIN_NO_OPS_TO_COLLAPSE: usize = 3;
 
 /// The level of detail for each file.

@@ -12,9 +12,6 @@ pub use encode::{EncodeError, ExpectedType, message, record};
 use engine::playback::Files;
 use serde_json::Value;
 
-#[doc(hidden)]
-pub use crate::compat::{Expected, filled_in, given};
-
 const CONTROLLER_REGISTRATION_TYPE: &str = "REGISTER_CONTROLLER_RECORD";
 
 /// The batches for a path in a `result.json`. Each batch is returned as a file that is named after its offset and contains the

@@ -26,7 +26,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("which is no voter", "which is not a voter"),
     ("node is no voter", "node is not a voter"),
     ("but is no node id", "but is not a node id"),
-    // The texts of `listener::BrokenContract`.
+    // The texts of `listener::ContractViolation`.
     ("a checkpoint up to ", "a snapshot up to "),
     ("the listener stood at ", "but the listener was at "),
     ("a listener that stood at ", "a listener that was at "),
@@ -48,14 +48,14 @@ pub fn standard_wording(what: &str) -> String {
 #[cfg(test)]
 mod tests {
     use determinism::Time;
-    use listener::BrokenContract;
+    use listener::ContractViolation;
 
     use super::{PHRASES, standard_wording};
     use crate::{Breach, Violation};
 
     #[test]
     fn stored_and_typed_breaches_read_the_same() {
-        let broken = BrokenContract::LoadWithoutJump {
+        let broken = ContractViolation::LoadWithoutJump {
             position: 9,
             end_offset: 4,
         };

@@ -4,9 +4,6 @@ use crate::image_replays::ReplayResult;
 use crate::inspection::Inspection;
 use crate::{Breach, Checker, Context, Observed};
 
-#[doc(hidden)]
-pub use ImageChecker as ImageLadder;
-
 // The values of the const parameter of `ImageChecker`. They are part of the public API.
 const TXN_1: u8 = 1;
 const BOOT_2: u8 = 2;

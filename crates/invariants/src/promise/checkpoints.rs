@@ -7,7 +7,7 @@ use crate::{Breach, Context, Skip};
 
 /// A snapshot must cover only committed records, and must end at a batch boundary.
 #[derive(Clone, Debug, Default)]
-pub struct CheckpointOfCommitted;
+pub(crate) struct CheckpointOfCommitted;
 
 impl Promise for CheckpointOfCommitted {
     const ID: &str = "SNAP-1";

@@ -6,7 +6,7 @@ use crate::{Breach, Context};
 
 /// If a log does not begin at 0, there must be a durable snapshot that covers the earlier records.
 #[derive(Clone, Debug, Default)]
-pub struct CheckpointAtLogStart;
+pub(crate) struct CheckpointAtLogStart;
 
 impl Promise for CheckpointAtLogStart {
     const ID: &str = "SNAP-2";

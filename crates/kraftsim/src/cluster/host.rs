@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use determinism::Time;
 use engine::operator::{Host, Operator, Pacing, Purpose};
+use engine::run::Run;
 use releases::Release;
-use simulator::run::Run;
-use simulator::scenario::{Action, Condition, Problem};
+use scenario::{Action, Condition, Problem};
 
 use super::Cluster;
 

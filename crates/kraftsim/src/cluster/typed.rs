@@ -3,18 +3,18 @@
 use std::fmt;
 use std::time::Duration;
 
+use engine::judge::{Judgement, Policy};
+use engine::observer::ResponseCode;
 use engine::operator::{Operator, Pacing, VoterChange};
+use engine::playback::{InputFiles, Options, attempt};
+use invariants::Violation;
 use protocol::controller::Execution;
 use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::Release;
-use simulator::invariants::Violation;
-use simulator::judge::{Judgement, Policy};
-use simulator::observer::ResponseCode;
-use simulator::run::action::{ClientAction, UpgradeType};
-use simulator::scenario::run::{InputFiles, Options, attempt};
-use simulator::scenario::{Problem, Spanned, parse};
-use simulator::search::ScenarioInputs;
+use scenario::action::{ClientAction, UpgradeType};
+use scenario::{Problem, Spanned, parse};
+use search::ScenarioInputs;
 
 use super::Cluster;
 use super::host::Script;

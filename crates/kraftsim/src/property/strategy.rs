@@ -3,7 +3,7 @@
 use proptest::prelude::any;
 use proptest::strategy::{NewTree, Strategy, ValueTree as _};
 use proptest::test_runner::TestRunner;
-use simulator::search::upgrade::{Generator, UpgradePath};
+use upgrade::{Generator, UpgradePath};
 
 use crate::upgrade::Shrinking;
 

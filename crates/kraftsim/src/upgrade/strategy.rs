@@ -3,7 +3,7 @@
 use proptest::prelude::any;
 use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
-use simulator::upgrade::{BrokerPath, Path, Scope, Topology};
+use upgrade::profile::{BrokerPath, Path, Scope, Topology};
 
 /// Generates paths that Kafka's documentation supports. They start from an empty cluster and change only two features, and about half
 /// of their faults never fire: prefer [`upgrade_paths`](crate::property::upgrade_paths).

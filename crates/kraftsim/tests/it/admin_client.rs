@@ -1,8 +1,8 @@
 //! `admin` waits, retries and gives up as Kafka's admin client does, and `stable` waits for what a request needs.
 
-use kraftsim::simulator::scenario::run::{History, Options, run};
-use kraftsim::simulator::scenario::{check, parse};
+use engine::playback::{History, Options, run};
 use kraftsim::{Cluster, EventData, QuorumKind, Release, ScenarioOutcome};
+use scenario::{check, parse};
 
 const STATIC: &str =
     "version 3\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart all\nrun until stable\n";

@@ -4,12 +4,12 @@ use std::sync::OnceLock;
 
 use determinism::Time;
 use disk::Disk;
+use engine::playback::{Options, run};
+use engine::run::{ClusterSpec, Run};
 use kraftsim::Release;
 use kraftsim::judge::{Judgement, Policy};
 use node::external::{Driver, DriverError, FormatCommand, Handle, Output, Runner, StartCommand};
-use simulator::run::{ClusterSpec, Run};
-use simulator::scenario::run::{Options, run};
-use simulator::scenario::{Command, parse};
+use scenario::{Command, parse};
 
 #[derive(Default)]
 struct FailingDriver(OnceLock<DriverError>);
@@ -68,7 +68,7 @@ fn a_run_neither_advances_nor_passes_after_a_driver_failure() {
     spec.controllers = vec![kraftsim::NodeId(1)];
     spec.force_release(release_with_failing_driver());
     let mut run = Run::new(spec).unwrap();
-    let Command::Action(start) = simulator::scenario::parse_command("start 1").unwrap() else {
+    let Command::Action(start) = scenario::parse_command("start 1").unwrap() else {
         panic!("a start is an action");
     };
     run.perform(&start, &(0..0)).unwrap();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs::File;
 
 use clap::CommandFactory as _;
-use kraftsim::cli::Cli;
+use cli::cli::Cli;
 use serde_json::Value;
 
 use crate::workdir::{PROPERTIES, Workdir, assert_contains};

@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use kraftsim::simulator::invariants::SourceKind;
+use invariants::SourceKind;
 use kraftsim::{NodeId, Release, play, rule_set, verify};
 
 const LOG: &str = "__cluster_metadata-0";

@@ -4,10 +4,10 @@
 
 use std::fs;
 
-use simulator::scenario::run::{Mismatch, Options, run};
-use simulator::scenario::{Scenario, parse};
+use engine::playback::{Mismatch, Options, run};
+use scenario::{Scenario, parse};
 
-fn no_files(_: &str) -> Result<simulator::scenario::run::Files, String> {
+fn no_files(_: &str) -> Result<engine::playback::Files, String> {
     Err(String::new())
 }
 

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use crate::tier::{by_tier, sample};
 use determinism::{Rng, Time};
+use engine::playback::Session;
+use engine::run::Run;
 use kraftsim::Release;
-use kraftsim::simulator::explore::{BugOverrides, Exploration, Profile, SeedOutcome};
-use kraftsim::simulator::run::Run;
-use kraftsim::simulator::run::action::{Action, NetworkAction, Nodes, ProcessAction};
-use kraftsim::simulator::run::condition::{Condition, Fact};
-use kraftsim::simulator::scenario::run::Session;
-use kraftsim::simulator::scenario::verbs::time::Timing;
-use kraftsim::simulator::scenario::{Command, Problem};
+use scenario::action::{Action, NetworkAction, Nodes, ProcessAction};
+use scenario::condition::{Condition, Fact};
+use scenario::verbs::time::Timing;
+use scenario::{Command, Problem};
+use search::explore::{BugOverrides, Exploration, Profile, SeedOutcome};
 use world::Machine;
 
 const RELEASES: [&[Release]; 4] = [

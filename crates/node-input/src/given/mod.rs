@@ -55,8 +55,6 @@ use self::node_source::{NodeSource, Participation};
 pub use self::not_checked::UncheckedInput;
 pub use self::setting::Setting;
 pub use self::subject::InputNode;
-#[doc(hidden)]
-pub use crate::compat::{Gathered, Moment, NotChecked, Subject, standing};
 use crate::system_draws::SystemEntropy;
 
 /// The arguments that select the nodes and their data.

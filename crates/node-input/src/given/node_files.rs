@@ -9,9 +9,6 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::{legacy, partition_metadata};
 use world::SimDisk;
 
-#[doc(hidden)]
-pub use crate::compat::StandingFile;
-
 const MAX_PRINTED_TEXT_BYTES: usize = 4096;
 /// The maximum number of records printed per log. The last batch is always printed, even if it exceeds the limit.
 const MAX_SHOWN_RECORDS: i64 = 2_000;

@@ -26,9 +26,6 @@ use super::setting::Setting;
 use super::{entry_point, formats, subfolders, validation};
 use crate::segment_end::UnreadableReason;
 
-#[doc(hidden)]
-pub use crate::compat::Subject;
-
 /// A node with its user-supplied configuration and files.
 pub struct InputNode {
     pub config_path: String,

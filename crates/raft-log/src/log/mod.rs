@@ -38,8 +38,6 @@ pub use error::{
 pub use read::{LogPosition, ValidOffsetAndEpoch, Validity};
 use records::OffsetAndEpoch;
 pub use recovery::RecoveryStep;
-#[doc(hidden)]
-pub use segment::try_advance_offset as accept_offsets;
 pub use segment::{
     Segment, check_offsets, is_segment_file, offset_in_name, segment_file_name, try_advance_offset,
 };

@@ -10,8 +10,6 @@ mod line;
 mod metadata_version;
 mod tables;
 
-#[doc(hidden)]
-pub use crate::compat::Line;
 pub use capability::Capability;
 pub use feature_table::{
     Feature, FeatureLevel, FeatureTable, UnstableFeatureVersions, VersionRange,

@@ -53,8 +53,6 @@ pub(crate) use stuck::{
 use world::{Machine, World};
 
 use self::quorum::Quorum;
-#[doc(hidden)]
-pub use crate::compat::{apart, gathered};
 use crate::facts::has_running_leader;
 pub use crate::trial::Trial;
 

@@ -7,7 +7,7 @@ use node::NodeConfig;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{RELEASE_VERSION, UpgradeType};
-use scenario::{Spanned, feature_level, known_feature};
+use scenario::{Spanned, check_feature, feature_level};
 
 use super::assignment::{Assignment, assign};
 use super::error::{PlanError, PlanErrorKind};
@@ -303,7 +303,7 @@ fn feature_step(feature: &str, level: &str, change: UpgradeType) -> Result<Step,
             Ok(number) => return Err(PlanErrorKind::ReleaseVersionIsNumber(number)),
             Err(_) => Ok(()),
         },
-        _ => known_feature(feature, &(0..0)),
+        _ => check_feature(feature, &(0..0)),
     };
     let level = name_check
         .and_then(|()| feature_level(feature, &Spanned::unspanned(level.to_owned())))

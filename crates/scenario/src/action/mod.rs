@@ -27,9 +27,6 @@ pub use nodes::{NodeSelector, Nodes};
 pub use process::{DiskPoint, PausedThread, PowerLoss, ProcessAction};
 pub use protocol::delivery::MessageFault;
 
-#[doc(hidden)]
-pub use crate::compat::{Change, Formatted, Keep, MessageFate, Which};
-
 /// An action that changes the world at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {

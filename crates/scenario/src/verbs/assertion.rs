@@ -11,9 +11,6 @@ use crate::names::canonical_case;
 use crate::token::{optional, word_or_quoted};
 use crate::{Condition, Spanned};
 
-#[doc(hidden)]
-pub use crate::compat::{Else, Judging};
-
 /// A command that can make the scenario fail.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Assertion {

@@ -10,9 +10,6 @@ use crate::action::{NodeSelector, Nodes};
 use crate::grammar::{Input, ParseResult, after, keyword, number};
 use crate::nodes::{node, nodes};
 
-#[doc(hidden)]
-pub use crate::compat::Looking;
-
 /// A command that prints cluster state without changing it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Inspection {

@@ -17,6 +17,3 @@ pub mod process;
 mod request_flaws;
 pub(crate) mod syntax;
 pub mod time;
-
-#[doc(hidden)]
-pub use crate::compat::{judging, looking};

@@ -22,9 +22,6 @@ use crate::verbs::syntax::Command;
 pub use crate::verbs::syntax::{Timing, WriteUntil};
 use crate::{Problem, duration};
 
-#[doc(hidden)]
-pub use crate::compat::Else;
-
 /// The default limit of `make-leader`. Before 4.0, the chosen voter can lose many rounds to rivals that have voted for themselves.
 const ELECTION_TIMEOUT: Time = Time::from_secs(120);
 

@@ -27,6 +27,3 @@ pub use exhaustion::ExhaustiveSearch;
 pub use result::{Counterexample, LostResponses, PathEnd, PathExample, PathScript, SearchResult};
 pub use start::{Start, StartError};
 pub use walk::Reductions;
-
-#[doc(hidden)]
-pub use crate::compat::{Exhaustion, NoStart, Searched};

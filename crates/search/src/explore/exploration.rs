@@ -255,17 +255,6 @@ impl Exploration {
         variant
     }
 
-    /// The same exploration, with `jar_release` on every node that runs Kafka jars.
-    pub(crate) fn with_jars(&self, jar_release: Release) -> Self {
-        let mut other = self.clone();
-        for rules in &mut other.rules {
-            if rules.release.runs_on_jars() {
-                *rules = jar_release.rules();
-            }
-        }
-        other
-    }
-
     /// The releases that nodes may run.
     #[doc(hidden)]
     pub fn releases(&self) -> impl Iterator<Item = Release> {

@@ -76,7 +76,5 @@ pub use selection::Selection;
 pub use situation::{Situation, UnknownSituation};
 
 #[doc(hidden)]
-pub use crate::compat::{Measured, Quirks, Reached, USUAL_VOTERS};
-#[doc(hidden)]
 pub use ::workload::{FAULT_ALIASES, keeps_frozen_run, stored_fault};
 pub use ::workload::{FaultContract, UnknownFault};

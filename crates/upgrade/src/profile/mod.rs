@@ -45,6 +45,3 @@ pub use topology::Topology;
 pub use unsupported::UnsupportedOperation;
 #[doc(hidden)]
 pub use verification::JudgedOutcome;
-
-#[doc(hidden)]
-pub use crate::compat::{Beyond, Ending, Leg, Passage, Standing, troubles};

@@ -13,9 +13,9 @@ use records::metadata::{
     PartitionChangeRecord, PartitionRecord, RegisterBrokerRecord, TopicRecord, VersionedRecord,
 };
 use records::{OffsetAndEpoch, Uuid};
+use rehearse::PlannedNode;
 use releases::Release;
-use simulator::SimDisk;
-use simulator::rehearse::PlannedNode;
+use world::SimDisk;
 
 pub(super) const PARTITION_DIR: &str = "/data/__cluster_metadata-0";
 const METADATA_VERSION: i16 = 21;

@@ -6,17 +6,17 @@ mod history;
 use std::collections::BTreeSet;
 
 use determinism::Rng;
+use engine::observer::LogBatches;
 use history::{History, PARTITION_DIR, isr_change};
 use records::NodeId;
-use releases::Release;
-use simulator::SimDisk;
-use simulator::observer::LogBatches;
-use simulator::rehearse::diagnose::{NodeFacts, majority_end};
-use simulator::rehearse::{
+use rehearse::diagnose::{NodeFacts, majority_end};
+use rehearse::{
     NodeChanges, Plan, PlannedNode, Rehearsal, RollOrder, RollbackCheck, StartEvent, StartOrder,
     Step, rehearse,
 };
-use simulator::run::action::UpgradeType;
+use releases::Release;
+use scenario::action::UpgradeType;
+use world::SimDisk;
 
 fn roll_plan(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
     let releases = (1..=3).map(|id| (NodeId(id), Release::V4_4_0)).collect();

@@ -4,12 +4,12 @@ mod generator;
 
 use std::collections::BTreeMap;
 
+use engine::playback::Options;
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::tier::by_tier;
 use releases::{KNOWN_BUGS, KnownBug};
-use simulator::scenario::parse;
-use simulator::scenario::run::Options;
-use simulator::search::{InputFiles, Sweep, SweepOutcome, SweepPoint};
+use scenario::parse;
+use search::{InputFiles, Sweep, SweepOutcome, SweepPoint};
 
 use crate::support::Workdir;
 
@@ -114,7 +114,7 @@ fn a_natural_scenario_survives_any_single_fault() {
 #[cfg(feature = "full-tests")]
 fn a_natural_scenario_survives_faults_from_its_first_request_on() {
     use engine::judge::{AcceptedBugs, RunResult};
-    use simulator::search::exhaust::{Bounds, ExhaustiveSearch, SearchResult, Start};
+    use search::exhaust::{Bounds, ExhaustiveSearch, SearchResult, Start};
 
     for seed in seeds() {
         let text = generator::scenario(seed);

@@ -3,8 +3,8 @@
 use engine::playback::Options;
 use kraftsim_tests::tier::by_tier;
 use scenario::parse;
-use simulator::search::InputFiles;
-use simulator::search::exhaust::{
+use search::InputFiles;
+use search::exhaust::{
     Bounds, Counterexample, ExhaustiveSearch, Reductions, SearchResult, StartError,
 };
 

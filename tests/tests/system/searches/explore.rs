@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use campaign::{Campaign, ProfileKind};
 use engine::playback::{Options, attempt};
+use invariants::Invariants;
 use kraftsim_tests::tier::by_tier;
 use releases::{KNOWN_BUGS, Release};
-use simulator::explore::{
+use search::explore::{
     BugOverrides, Exploration, FaultContract, Profile, Recipe, Selection, Situation,
 };
-use simulator::invariants::Invariants;
 
 use crate::support::outcome_of;
 

@@ -2,7 +2,7 @@
 #![cfg(feature = "full-tests")]
 
 use releases::Release;
-use simulator::explore::{BugOverrides, Exploration, Profile};
+use search::explore::{BugOverrides, Exploration, Profile};
 
 fn latest(profile: Profile) -> Exploration {
     let exploration = Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default());

@@ -3,10 +3,8 @@
 use engine::playback::{Options, run};
 use releases::Release;
 use scenario::{Scenario, parse};
-use simulator::explore::{BugOverrides, Exploration, Profile};
-use simulator::search::{
-    DEFAULT_EVENT_BUDGET, InputFiles, ShrunkScenario, find_sequentially, shrink,
-};
+use search::explore::{BugOverrides, Exploration, Profile};
+use search::{DEFAULT_EVENT_BUDGET, InputFiles, ShrunkScenario, find_sequentially, shrink};
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
 fn failing_scenario() -> Scenario {

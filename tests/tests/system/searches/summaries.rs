@@ -2,8 +2,8 @@
 
 use campaign::{Campaign, Summary};
 use releases::Release;
-use simulator::explore::{BugOverrides, Exploration, Profile};
-use simulator::upgrade::Scope;
+use search::explore::{BugOverrides, Exploration, Profile};
+use upgrade::profile::Scope;
 
 fn merge_all(parts: impl IntoIterator<Item = Summary>) -> Summary {
     let mut all = Summary::default();

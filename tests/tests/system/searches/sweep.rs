@@ -6,9 +6,9 @@ use engine::playback::{IneffectiveCommand, Options, run};
 use records::NodeId;
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Scenario, parse};
-use simulator::TraceOptions;
-use simulator::search::{InputFiles, Sweep, SweepOutcome, SweepPoint, SweepTrial};
-use simulator::world::TraceEvent;
+use search::{InputFiles, Sweep, SweepOutcome, SweepPoint, SweepTrial};
+use world::TraceEvent;
+use world::TraceOptions;
 
 /// The time after which a sweep restarts a crashed process.
 const DOWNTIME: Time = Time::from_secs(1);

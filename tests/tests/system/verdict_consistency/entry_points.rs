@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use kraftsim::Cluster;
 use kraftsim::judge::{CheckResult, Checks, Judgement, Policy};
 use kraftsim_tests::cli::run_cli;
+use scenario::{Command, Scenario, ScenarioLine, parse};
 use serde_json::Value;
-use simulator::scenario::{Command, Scenario, ScenarioLine, parse};
 
 use crate::support::Workdir;
 

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use engine::run::BugOverrides;
 use kraftsim::Release;
 use kraftsim::judge::{AcceptedBugs, Judgement, RunResult};
 use kraftsim_tests::tier;
+use search::explore::{Exploration, Profile};
 use serde_json::{Value, json};
-use simulator::explore::{Exploration, Profile};
-use simulator::run::BugOverrides;
 
 use super::entry_points::{ScenarioFile, json_results, results, run_json_command};
 use super::generator::scenarios;

@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 
 use campaign::{AcceptedBugs, Campaign, Summary};
+use engine::run::BugOverrides;
 use kraftsim::judge::{AddedFaults, Judgement, Status};
 use kraftsim::{EventData, Release};
 use kraftsim_tests::bug_search::read_searches;
 use kraftsim_tests::mutants::{RESULTS, mutant_target, searched_mutants};
 use kraftsim_tests::tier;
 use releases::Mutant;
-use simulator::explore::{Exploration, Profile};
-use simulator::run::BugOverrides;
-use simulator::scenario::parse;
-use simulator::search::{InputFiles, Sweep, SweepOutcome};
+use scenario::parse;
+use search::explore::{Exploration, Profile};
+use search::{InputFiles, Sweep, SweepOutcome};
 
 use super::entry_points::{ScenarioFile, assert_same, json_results, results, run_json_command};
 use super::generator::{GeneratedScenario, scenarios};

@@ -153,12 +153,6 @@ pub struct ReportArgs {
 }
 
 impl ReportArgs {
-    #[doc(hidden)]
-    #[deprecated = "use `format`"]
-    pub fn form(&self) -> ReportFormat {
-        self.format()
-    }
-
     /// The requested format.
     pub fn format(&self) -> ReportFormat {
         match self {

@@ -13,8 +13,6 @@ mod groups;
 mod inputs;
 #[cfg(feature = "full-tests")]
 mod json;
-#[cfg(feature = "full-tests")]
-mod library;
 mod release;
 #[cfg(feature = "full-tests")]
 mod runs;
@@ -24,9 +22,9 @@ mod shards;
 #[cfg(feature = "full-tests")]
 mod versions;
 
+use self::files::{read_archived, read_frozen};
 use clap::CommandFactory as _;
-use files::{read_archived, read_frozen};
-use kraftsim::cli::Cli;
+use cli::cli::Cli;
 use release::{RELEASES, Release};
 use sha2::{Digest as _, Sha256};
 

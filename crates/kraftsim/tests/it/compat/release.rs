@@ -6,7 +6,7 @@ pub(crate) struct Release {
     pub name: &'static str,
     /// Whether the release stores only what the earlier ones lack.
     pub is_incremental: bool,
-    frozen_file_sha256s: [&'static str; 4],
+    files_sha256: &'static str,
     /// Scenarios whose result was wrong, each with a substring of the corrected output.
     pub corrected_scenarios: &'static [(&'static str, &'static str)],
     /// The content of `files.tar.xz`, which is decompressed once for all tests.
@@ -18,48 +18,28 @@ pub(crate) static RELEASES: [Release; 5] = [
     Release {
         name: "0.1.0",
         is_incremental: false,
-        frozen_file_sha256s: [
-            "21f291c57a2977ff8236a551b49c19d1373d125d832d7d662c82cca2ae974162",
-            "97e698237aa2267064c21eb6bb094e9f050c05f9bdab3fdee518469bf7f8d087",
-            "d9b19784a31b4133748b2d2b8ca364a2b45773ccec37563715528a9a0ce6840f",
-            "833e59cc42149c1984651586c9d5fb23974151831dafd11603ace114ecab5d85",
-        ],
+        files_sha256: "97e698237aa2267064c21eb6bb094e9f050c05f9bdab3fdee518469bf7f8d087",
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_0,
         tar: OnceLock::new(),
     },
     Release {
         name: "0.1.1",
         is_incremental: false,
-        frozen_file_sha256s: [
-            "762b955c22d6af458b3f461cbfabf40477fafa5a798e21ee1fe0a10226cf229a",
-            "15d6a51a7210873c7fb5ae22a907624b6def3d0581563d5db473649be4e7dbd4",
-            "feca206d092dec7bb9acb7eca2c8fbaa36ee4d9c39f7dbfcea44dade67df2481",
-            "4ac1421484e4f7aa7d654ab89d54921002895cd8b65b878965ec996f0c2703a2",
-        ],
+        files_sha256: "15d6a51a7210873c7fb5ae22a907624b6def3d0581563d5db473649be4e7dbd4",
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_1,
         tar: OnceLock::new(),
     },
     Release {
         name: "0.1.2",
         is_incremental: false,
-        frozen_file_sha256s: [
-            "cacbca317d46f4f557e201d0e8d676164c855b1176315ee3dd3087045fd1b406",
-            "557e8061941c14bdccccf9125d1c424af47cae8ba9977bacc217d60d01f79bfd",
-            "c74f8a573d4bc50434c5879212dfecbb2584046a6c2cf18374cfdd39b039d06f",
-            "7ab9b611cd9cd4949c9a721049eb96fb2dd5ec294e7dcd899942bde86a6101b9",
-        ],
+        files_sha256: "557e8061941c14bdccccf9125d1c424af47cae8ba9977bacc217d60d01f79bfd",
         corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE, FENCED_LEADER],
         tar: OnceLock::new(),
     },
     Release {
         name: "0.1.3",
         is_incremental: false,
-        frozen_file_sha256s: [
-            "0a834bbbea77c46c6299f7ffedda5e5fe70078c18b8e067881d7da9670d87b88",
-            "592bcb3fc556149221b3b7343ef9daa46beba488296b672e9e04fba3b3de9fc9",
-            "6b4249a3dc22c6750f641aea9826f232dfb90c29aeb67efdc7ef07bf2feb1653",
-            "fa2190764d52c2eac087276a4ceacb82eb11ea23129f999c69b6a66aa4f1c28f",
-        ],
+        files_sha256: "592bcb3fc556149221b3b7343ef9daa46beba488296b672e9e04fba3b3de9fc9",
         corrected_scenarios: &[
             RECORDS_FROM_A_LOCAL_FILE,
             EARLIER_EPOCH_COMMITTED,
@@ -84,12 +64,7 @@ pub(crate) static RELEASES: [Release; 5] = [
     Release {
         name: "0.1.4",
         is_incremental: true,
-        frozen_file_sha256s: [
-            "9a1061de10b12a61ce3a06b761d753d4c48e658d6cbdaf8da4c0d6c85fa5ecfb",
-            "166e9cb48f4de632322b7ae0a5fc51738e4a84e3104c294139212f0630461d3a",
-            "83ce8da6143757ce9d1f6d55bb05cd09f42b1822da32a530b74021005142b77d",
-            "d750ceba86977f9d8423569aa7ec234aaa1230bde016f6ebf8379388b39cf46f",
-        ],
+        files_sha256: "166e9cb48f4de632322b7ae0a5fc51738e4a84e3104c294139212f0630461d3a",
         corrected_scenarios: &[],
         tar: OnceLock::new(),
     },
@@ -163,14 +138,7 @@ const TRANSCRIPT_DIFFERS: &str = "only the transcript differs";
 impl Release {
     /// The paths below `tests/compat`, with their SHA-256 sums.
     pub(crate) fn frozen_files(&self) -> impl Iterator<Item = (String, &'static str)> {
-        let name = self.name;
-        let paths = [
-            format!("{name}/api.rs.frozen"),
-            format!("{name}/files.tar.xz"),
-            format!("programs/{name}.rs.frozen"),
-            format!("{name}/model.rs.frozen"),
-        ];
-        paths.into_iter().zip(self.frozen_file_sha256s)
+        std::iter::once((format!("{}/files.tar.xz", self.name), self.files_sha256))
     }
 
     pub(crate) fn earlier(&self) -> impl Iterator<Item = &'static Release> {

@@ -3,10 +3,10 @@
 use std::cell::Cell;
 
 use determinism::unless_stopped;
+use engine::run::until_stopped;
 use kraftsim::Release;
 use kraftsim::upgrade::{Path, Scope, run};
-use simulator::explore::{BugOverrides, Exploration, Profile};
-use simulator::run::until_stopped;
+use search::explore::{BugOverrides, Exploration, Profile};
 
 thread_local! {
     static POLLS: Cell<u64> = const { Cell::new(0) };

@@ -3,7 +3,7 @@
 use std::fs;
 
 use disk::tree::{Budget, ReadPolicy};
-use kraftsim::archive;
+use files::archive;
 use raft_log::batch::read_batches;
 
 use crate::inputs::case::Case;

@@ -96,7 +96,7 @@ fn drive() {
 #[test]
 fn each_help_fits_a_pipe_and_a_narrow_terminal() {
     let dir = folder();
-    let root = <kraftsim::cli::Cli as clap::CommandFactory>::command();
+    let root = <cli::cli::Cli as clap::CommandFactory>::command();
     let names = root.get_subcommands().map(clap::Command::get_name);
     for arguments in names
         .map(|name| format!("{name} --help"))

@@ -8,4 +8,4 @@
 mod environment;
 mod fetch_snapshot;
 mod history;
-mod world;
+mod worlds;

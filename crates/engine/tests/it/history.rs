@@ -1,11 +1,11 @@
 //! Tests that `History` reconstructs earlier states of a run. A stop is a point of the run whose state can be restored.
 //! The journal is the run's event log, and a stop's `entries` are the indexes of the events since the previous stop.
 
+use engine::playback::History;
 use records::NodeId;
-use simulator::run::condition::Fact;
-use simulator::run::{Condition, Spanned};
-use simulator::scenario::parse;
-use simulator::scenario::run::History;
+use scenario::condition::Fact;
+use scenario::parse;
+use scenario::{Condition, Spanned};
 
 /// A scenario with every kind of command that advances time or waits for a condition.
 const SCENARIO: &str = "\

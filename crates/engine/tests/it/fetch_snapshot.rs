@@ -1,13 +1,13 @@
 //! A follower that is far behind the leader's log start must catch up with `FETCH_SNAPSHOT`.
 
 use determinism::Time;
+use engine::run::{ClusterSpec, Run};
 use node::{Node, NodeConfig, RegistrationState};
 use records::NodeId;
 use releases::Release;
-use simulator::run::{ClusterSpec, Run};
-use simulator::{MessageFault, MessageRule, Wire, World};
+use world::{MessageFault, MessageRule, Wire, World};
 
-use crate::world::{VOTERS, add_formatted_voters, config_with};
+use crate::worlds::{VOTERS, add_formatted_voters, config_with};
 
 const LEADER: NodeId = NodeId(1);
 const FOLLOWER: NodeId = NodeId(3);

@@ -5,13 +5,13 @@ use std::fmt::Write as _;
 use config::ServerConfig;
 use determinism::{Rng, Time};
 use disk::Operation;
+use engine::run::{ClusterSpec, Run};
 use node::NodeConfig;
 use records::NodeId;
 use releases::Release;
-use simulator::run::{ClusterSpec, Run};
-use simulator::world::Choice;
-use simulator::{DiskFault, DownReason, FaultEffect, NamePattern, World};
 use storage_tool::{FormatRequest, SeededValues, plan};
+use world::Choice;
+use world::{DiskFault, DownReason, FaultEffect, NamePattern, World};
 
 pub(crate) const VOTERS: [i32; 3] = [1, 2, 3];
 

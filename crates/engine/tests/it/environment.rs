@@ -5,12 +5,12 @@ use node::NodeView;
 use raft::Role;
 use records::NodeId;
 use releases::Release;
-use simulator::world::{
+use world::{
     AdminRequest, AdminResponse, Direction, Environment, LinkState, Machine, MessageFault,
     MessageRule, TraceEvent, TraceOptions, World,
 };
 
-use crate::world::{VOTERS, add_formatted_voters, config_with};
+use crate::worlds::{VOTERS, add_formatted_voters, config_with};
 
 const BOTH: [Environment; 2] = [Environment::LAN, Environment::IDEAL];
 

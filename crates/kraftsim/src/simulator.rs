@@ -1,0 +1,21 @@
+//! The layers below the rest of the library, for programs that need more than a verdict.
+
+/// The plans and runs of a rehearsal, and the diagnosis of `diagnose`.
+pub mod rehearse {
+    pub use ::rehearse::{
+        ActivationOutcome, Audit, Availability, BrokerOutcome, CrashPoint, DamageKind, Edit,
+        Entity, FileDamage, Inventory, Loss, LossCause, MessageLoss, MessageState, Messages,
+        NodeChanges, NodeOutcome, OldBroker, PartitionList, PhaseEnd, PhaseFault, PhaseOutcome,
+        PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal, RollOrder, Rollback,
+        RollbackCheck, RunGroup, RunKey, RunResults, SegmentOffsets, Segments, Skew, StartEvent,
+        StartOrder, Step, ToolOutput, UnknownReason, UnknownReplica, UnreadFolder, catch_up,
+        crash_points, describe_releases, diagnose, differences, entity_list, first_leader,
+        join_ids, level_name, recovery, rehearse, rehearse_against, verdict,
+    };
+    pub use node_input::{EntryFilter, LoadedNode, ScannedDirectory, load};
+}
+
+/// The scenario language.
+pub mod scenario {
+    pub use ::scenario::limits;
+}
