@@ -1,41 +1,50 @@
-/// The random number generator of a run: xoshiro256++, with a seed from splitmix64.
-///
-/// The generator is implemented here, so that an update of a dependency cannot change the runs of existing seeds. The
-/// tests compare it with `rand_xoshiro`. Each purpose has its own named stream, so that drawing an extra number from one
-/// stream does not affect the others.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rng {
-    state: [u64; 4],
-}
+use std::convert::Infallible;
 
-fn splitmix64(state: &mut u64) -> u64 {
-    *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    let mut z = *state;
-    z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    z ^ (z >> 31)
+use rand_core::{SeedableRng, TryRng};
+use rand_xoshiro::Xoshiro256PlusPlus;
+
+/// The random number generator of a run: xoshiro256++ with named streams. It implements the traits of `rand`.
+///
+/// Each purpose has its own stream, so that drawing an extra number from one stream does not affect the others. The run of a
+/// stored scenario depends on every bit of [`Self::below`], [`Self::shuffle`] and [`Self::fork`]. They are defined here, because
+/// `rand` may change its own sampling in any minor release.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rng(Xoshiro256PlusPlus);
+
+impl TryRng for Rng {
+    type Error = Infallible;
+
+    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
+        self.0.try_next_u32()
+    }
+
+    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+        self.0.try_next_u64()
+    }
+
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
+        self.0.try_fill_bytes(bytes)
+    }
 }
 
 impl Rng {
     /// The state of xoshiro256++, from which another implementation can continue this stream.
     #[doc(hidden)]
     pub fn state(&self) -> [u64; 4] {
-        self.state
+        rand_core::utils::read_words(&self.0.state())
     }
 
     /// The main stream of a run with this seed.
     pub fn from_seed(seed: u64) -> Self {
-        let mut s = seed;
-        Rng {
-            state: std::array::from_fn(|_| splitmix64(&mut s)),
-        }
+        Rng(Xoshiro256PlusPlus::seed_from_u64(seed))
     }
 
     /// A separate stream for one purpose. It depends on the current state of this stream and on `label`. The call
     /// draws no number from this stream.
     #[must_use]
     pub fn fork(&self, label: &str) -> Rng {
-        let mut s = self.state[0] ^ self.state[2].rotate_left(17);
+        let state = self.state();
+        let mut s = state[0] ^ state[2].rotate_left(17);
         for byte in label.bytes() {
             s = (s ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
             s ^= s >> 29;
@@ -44,16 +53,7 @@ impl Rng {
     }
 
     pub fn next_u64(&mut self) -> u64 {
-        let s = &mut self.state;
-        let result = s[0].wrapping_add(s[3]).rotate_left(23).wrapping_add(s[0]);
-        let t = s[1] << 17;
-        s[2] ^= s[0];
-        s[3] ^= s[1];
-        s[1] ^= s[2];
-        s[0] ^= s[3];
-        s[2] ^= t;
-        s[3] = s[3].rotate_left(45);
-        result
+        rand_core::Rng::next_u64(self)
     }
 
     /// A uniformly distributed value in `0..bound`; 0 if `bound` is 0.
@@ -102,20 +102,21 @@ impl Rng {
 
 #[cfg(test)]
 mod tests {
-    use rand_core::{Rng as _, SeedableRng};
-    use rand_xoshiro::Xoshiro256PlusPlus;
-
     use super::Rng;
 
+    /// Stored scenarios keep their runs only while these numbers stay.
     #[test]
-    fn equals_rand_xoshiro() {
-        for seed in [0, 1, 42, u64::MAX] {
-            let mut ours = Rng::from_seed(seed);
-            let mut theirs = Xoshiro256PlusPlus::seed_from_u64(seed);
-            for _ in 0..1000 {
-                assert_eq!(ours.next_u64(), theirs.next_u64());
-            }
-        }
+    fn the_draws_of_a_seed_are_fixed() {
+        let mut rng = Rng::from_seed(42);
+        assert_eq!(rng.next_u64(), 0xd076_4d4f_4476_689f);
+        let mut rng = rng.fork("election");
+        // The largest bound rejects half of all numbers.
+        let bounds = [1_000, 7, (1 << 63) + 1, (1 << 63) + 1];
+        let expected = [547, 2, 0x4058_dca0_5691_2a90, 0x1f29_b80a_3390_12f8];
+        assert_eq!(bounds.map(|bound| rng.below(bound)), expected);
+        let mut items = [0, 1, 2, 3, 4, 5];
+        rng.shuffle(&mut items);
+        assert_eq!(items, [1, 3, 0, 5, 2, 4]);
     }
 
     #[test]

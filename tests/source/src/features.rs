@@ -27,7 +27,7 @@ fn rebuilt_packages(selections: &[String]) -> Vec<String> {
 
 #[test]
 fn running_and_testing_enable_the_same_features() {
-    // `determinism` has no dependencies, and `releases` must remain testable without the feature for mutants (injected bugs).
+    // `determinism` has only the generator as a dependency, and `releases` must remain testable without the feature for mutants (injected bugs).
     let tested_packages = packages().into_iter();
     let tested_packages =
         tested_packages.filter(|package| !["determinism", "releases"].contains(&&*package.name));
