@@ -13,7 +13,6 @@ mod admin_client;
 mod broker_upgrades;
 mod campaigns;
 mod common;
-mod compat;
 mod custom_paths;
 mod driver_failure;
 mod edges;
