@@ -2,7 +2,9 @@
 
 mod conditions;
 mod disks;
+mod impossible_names;
 
+use std::collections::BTreeSet;
 use std::mem::Discriminant;
 
 use determinism::Time;
@@ -93,6 +95,7 @@ pub struct Checker {
     version: u32,
     saved_file_names: Vec<String>,
     backup_names: Vec<String>,
+    requested_names: BTreeSet<String>,
     seen_declarations: Vec<Discriminant<Declaration>>,
 }
 
@@ -106,6 +109,7 @@ impl Checker {
     /// Checks `scenario` as a continuation of the parts checked so far.
     pub fn check_part(&mut self, scenario: &Scenario) -> CheckResult {
         self.version = self.version.max(scenario.version().unwrap_or(1));
+        self.note_requested_names(scenario);
         for statement in scenario.all_statements() {
             self.check_command(&statement.command.value, &statement.command.span)?;
             check_outcome_prefix(statement)?;
@@ -115,6 +119,7 @@ impl Checker {
 
     fn check_command(&mut self, command: &Command, span: &Span) -> CheckResult {
         self.check_quantifiers(command, span)?;
+        self.check_possible_names(command, span)?;
         match command {
             Command::Declaration(declaration) => self.check_declaration(declaration, span),
             Command::Action(action) => {

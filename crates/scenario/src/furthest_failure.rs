@@ -79,6 +79,12 @@ impl FurthestFailure {
             return Problem::new(quote, "this quote is not closed")
                 .with_suggestion("end the value with `]'` on the same line");
         }
+        // Likewise, the second word of a text in other quotes is not the mistake. The quotes of `scram` are valid.
+        let read = tokens.iter().take(self.position + 1);
+        let mut suspects = read.take_while(|token| token.kind.as_written() != "scram");
+        if let Some(problem) = suspects.find_map(Token::foreign_quote_problem) {
+            return problem;
+        }
         let expected: Vec<String> = self
             .expected
             .iter()

@@ -203,12 +203,28 @@ pub(crate) fn text<'t>(
     move |input: &mut Input<'t>| text_of_kind(input, kind, |text| Some(text.to_owned()))
 }
 
-/// Like [`word_of_kind`], but the word can be in quotes.
+/// Like [`text`], where every character counts as written, as in a title or in a value of `server.properties`.
+pub(crate) fn verbatim<'t>(
+    kind: &'static str,
+) -> impl Parser<Input<'t>, String, ErrMode<EmptyError>> {
+    move |input: &mut Input<'t>| match peek_word(input) {
+        Some((word, _)) => {
+            input.next_token();
+            Ok(word.to_owned())
+        }
+        None => Ok(text(kind).parse_next(input)?.value),
+    }
+}
+
+/// Like [`word_of_kind`], but the word can be in double quotes. Other quotes are refused, because they would change a name unnoticed.
 pub(crate) fn text_of_kind<'t, T>(
     input: &mut Input<'t>,
     kind: &'static str,
     convert: impl FnOnce(&'t str) -> Option<T>,
 ) -> ParseResult<Spanned<T>> {
+    if let Some(problem) = input.peek_token().and_then(Token::foreign_quote_problem) {
+        return abort(input, problem);
+    }
     if let Some(Token {
         kind: TokenKind::Word(text) | TokenKind::Text(text),
         span,

@@ -35,6 +35,32 @@ impl Token {
     pub(crate) fn has_open_scram_quote(&self) -> bool {
         matches!(&self.kind, TokenKind::Word(word) if word.starts_with("'SCRAM-") && !word.ends_with('\''))
     }
+
+    /// The error for a word that is set in other quotes than straight double ones. It does not repeat the word, which may be a secret.
+    pub(crate) fn foreign_quote_problem(&self) -> Option<Problem> {
+        let TokenKind::Word(word) = &self.kind else {
+            return None;
+        };
+        let (offset, quote) = foreign_quote(word)?;
+        let start = self.span.start + offset;
+        let message =
+            format!("{quote} is not a quote in a scenario, and would be part of the text");
+        let advice =
+            "remove these quotes, or use straight double quotes (\") around the whole text";
+        Some(Problem::new(start..start + quote.len_utf8(), message).with_suggestion(advice))
+    }
+}
+
+/// The quotes of shells, Markdown, word processors and other languages.
+const FOREIGN_QUOTES: &str = "'`´‘’‚‛“”„‟«»‹›′″‵‶ʹʺʻʼ❛❜❝❞「」『』〝〞〟＂＇｀";
+
+/// The opening quote of a word such as `'a'`, `“a`, `User:'a'` or `key='a'`, with its offset. An apostrophe is none.
+fn foreign_quote(word: &str) -> Option<(usize, char)> {
+    let is_quote = |c: char| FOREIGN_QUOTES.contains(c);
+    let (offset, quote) = word.char_indices().find(|(_, c)| is_quote(*c))?;
+    let (before, after) = (&word[..offset], &word[offset + quote.len_utf8()..]);
+    let encloses_part = before.ends_with([':', '=']) && after.ends_with(is_quote);
+    (before.is_empty() || encloses_part).then_some((offset, quote))
 }
 
 /// Splits one line into tokens. `start` is the byte offset of the line in the scenario's text.
@@ -161,6 +187,7 @@ pub(crate) fn optional(keyword: &str, value: Option<impl std::fmt::Display>) -> 
 pub(crate) fn word_or_quoted(text: &str) -> String {
     let bare = !text.is_empty()
         && !text.starts_with('#')
+        && foreign_quote(text).is_none()
         && !text
             .chars()
             .any(|c| c.is_whitespace() || matches!(c, '"' | '|') || needs_escape(c));

@@ -222,3 +222,65 @@ fn an_unknown_keyword_gets_a_hint() {
         assert!(error_for(line).ends_with(hint), "{}", error_for(line));
     }
 }
+
+#[test]
+fn other_quotes_than_straight_double_ones_are_refused() {
+    for (line, column, quote) in [
+        ("expect no topic 'orders'", 17, '\''),
+        ("expect no topic “orders”", 17, '“'),
+        ("expect no topic `orders`", 17, '`'),
+        ("expect no topic 'orders", 17, '\''),
+        ("never scram-user ‘alice’", 18, '‘'),
+        ("never scram-user „alice b“", 18, '„'),
+        ("never acl allow User:'alice' read topic t", 22, '\''),
+        ("never config topic t retention.ms='1'", 35, '\''),
+        ("never file 1:«quorum-state»", 14, '«'),
+        ("at 1s never exited 1 'no space'", 22, '\''),
+        ("admin set-credential 'alice' SCRAM-SHA-256", 22, '\''),
+        ("format 1 scram “alice”", 16, '“'),
+        ("title “A write”", 7, '“'),
+    ] {
+        let error = error_for(&format!("controllers 1\n{line}\n"));
+        let start = format!("s:2:{column}: {quote} is not a quote");
+        assert!(error.starts_with(&start), "{error}");
+        assert!(error.contains("straight double quotes"), "{error}");
+    }
+}
+
+#[test]
+fn apostrophes_values_of_set_and_the_quotes_of_scram_are_valid() {
+    for line in [
+        "set ssl.key.password 'a'",
+        "format 1 scram 'alice'",
+        "format 1 scram 'SCRAM-SHA-256=[name=a,password=b c]'",
+        "format 1 scram SCRAM-SHA-256=[name=a,password='b']",
+        "never scram-user o'brien",
+        "never scram-user \"'alice'\"",
+    ] {
+        let scenario = parse(&format!("controllers 1\n{line}\n")).expect(line);
+        check(&scenario).expect(line);
+    }
+}
+
+#[test]
+fn a_condition_cannot_name_what_kafka_refuses_unless_the_scenario_requests_it() {
+    for (condition, request) in [
+        ("topic \"'orders'\"", "create-topic \"'orders'\""),
+        ("topic orders*", "create-topic orders* replication-factor 1"),
+        ("topic a\u{200b}", "create-topic a\u{200b}"),
+        ("partition a,b 0", "create-topic a,b"),
+        ("config topic .. retention.ms", "create-topic .."),
+        (
+            "acl allow alice read topic t",
+            "create-acl allow alice read topic t",
+        ),
+        ("scram-user \"\"", "set-credential \"\" SCRAM-SHA-256"),
+    ] {
+        for verb in ["expect no", "never", "at 1s expect no", "when leader never"] {
+            let text = format!("controllers 1\n{verb} {condition}\n");
+            assert!(error_for(&text).contains("Kafka cannot have"), "{text}");
+            let text = format!("{text}refused admin {request}\n");
+            check(&parse(&text).expect(&text)).expect(&text);
+        }
+    }
+}

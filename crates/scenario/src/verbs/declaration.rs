@@ -11,9 +11,8 @@ use super::environment::environment;
 use crate::action::{Declaration, QuorumKind};
 use crate::grammar::{
     Input, ParseResult, abort, after, keyword, node_number, number, one_of, release, text,
-    word_of_kind,
+    verbatim, word_of_kind,
 };
-use crate::metadata_syntax::word;
 use crate::names::canonical_case;
 use crate::nodes::node_numbers;
 use crate::token::{quoted, word_or_quoted};
@@ -35,8 +34,8 @@ pub(crate) fn declaration(input: &mut Input<'_>) -> ParseResult<Declaration> {
 fn header(input: &mut Input<'_>) -> ParseResult<Declaration> {
     alt((
         after("version", number("the version of the format")).map(Declaration::Version),
-        after("title", word("a title in quotes")).map(Declaration::Title),
-        after("shows", repeat(1.., word("a word"))).map(Declaration::Shows),
+        after("title", verbatim("a title in quotes")).map(Declaration::Title),
+        after("shows", repeat(1.., verbatim("a word"))).map(Declaration::Shows),
     ))
     .parse_next(input)
 }
@@ -67,8 +66,11 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
             keyword("pedantic").value(Declaration::Pedantic),
         )),
         after("release", release).map(Declaration::Release),
-        after("set", (opt(node_number), property_name, word("a value")))
-            .map(|(node, key, value)| Declaration::Set { node, key, value }),
+        after(
+            "set",
+            (opt(node_number), property_name, verbatim("a value")),
+        )
+        .map(|(node, key, value)| Declaration::Set { node, key, value }),
         after("unset", (opt(node_number), text("a property name")))
             .map(|(node, key)| Declaration::Unset { node, key }),
         after("with", text("a known bug").map(canonical_case)).map(Declaration::With),

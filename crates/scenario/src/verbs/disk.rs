@@ -130,7 +130,8 @@ fn format_option(input: &mut Input<'_>) -> ParseResult<FormatOption> {
         after_either(["metadata-version", RELEASE_VERSION], metadata_version)
             .map(FormatOption::MetadataVersion),
         after("feature", formatted_feature_level).map(FormatOption::Feature),
-        after("scram", text("a user")).map(|user| FormatOption::Scram(user.value)),
+        after("scram", alt((shell_quoted, text("a user"))))
+            .map(|user| FormatOption::Scram(user.value)),
         reformat_policy.map(FormatOption::Formatted),
     ))
     .parse_next(input)
@@ -174,6 +175,14 @@ fn format(input: &mut Input<'_>) -> ParseResult<Format> {
         }
     }
     Ok(format)
+}
+
+/// Parses a value of `scram` in single quotes, as it is copied from a command line.
+fn shell_quoted(input: &mut Input<'_>) -> ParseResult<crate::Spanned<String>> {
+    crate::grammar::word_of_kind(input, "a user", |word| {
+        let inner = word.strip_prefix('\'')?;
+        (inner.ends_with('\'') || inner.starts_with("SCRAM-")).then(|| word.to_owned())
+    })
 }
 
 impl fmt::Display for DiskAction {
