@@ -141,10 +141,19 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
 }
 
+/// A scenario's file name without its extension; `None` for another file.
+///
+/// Letter case does not matter, and neither does the `.txt` that some editors add: a skipped file would count as passed.
+fn without_extension(name: &str) -> Option<&str> {
+    fn strip<'a>(name: &'a str, extension: &str) -> Option<&'a str> {
+        let (stem, last) = name.rsplit_once('.')?;
+        last.eq_ignore_ascii_case(extension).then_some(stem)
+    }
+    strip(strip(name, "txt").unwrap_or(name), EXTENSION)
+}
+
 fn read_policy(entry: &Candidate) -> ReadPolicy {
-    let is_scenario = Path::new(entry.path)
-        .extension()
-        .is_some_and(|extension| extension == EXTENSION);
+    let is_scenario = without_extension(entry.path).is_some();
     match (entry.kind, entry.via) {
         (EntryKind::Directory, Via::DIRECT) => ReadPolicy::Whole,
         (EntryKind::Directory, Via::Link) => {
@@ -157,4 +166,27 @@ fn read_policy(entry: &Candidate) -> ReadPolicy {
 
 fn cannot_read(path: &Path) -> Diagnosis {
     Diagnosis::new("scenarios cannot be read").at(path.display().to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::find;
+
+    #[test]
+    fn a_folder_yields_scenarios_in_any_letter_case_and_with_txt() {
+        let scenarios = [
+            "a.scenario",
+            "b.SCENARIO",
+            "c.scenario.txt",
+            "d.Scenario.TXT",
+        ];
+        let others = ["scenario.txt", "e.txt", "f.scenario.bak", "g.scenario~"];
+        let folder = tempfile::tempdir().unwrap();
+        for name in scenarios.iter().chain(&others) {
+            std::fs::write(folder.path().join(name), "controllers 1\n").unwrap();
+        }
+        let found = find(&[folder.path().to_owned()]).ok().unwrap();
+        let paths: Vec<_> = found.into_iter().map(|source| source.path).collect();
+        assert_eq!(paths, scenarios.map(|name| folder.path().join(name)));
+    }
 }
