@@ -184,7 +184,7 @@ skips! {
     Audit, "SNAP-3/no-audit", Omitted, ["SNAP-3"],
         "An upgrade path is audited only if it is supported and finishes as requested.";
     RealNode, "CB-2/real-node", Omitted, ["CB-2", "CB-1", "CB-3"],
-        "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only the moment of a leader change. \
+        "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only repetitions and the moment of a leader change. \
          Small files other than quorum-state count as synced.";
     RealFault, "EXIT-1/real-node-faults", Omitted, ["EXIT-1"],
         "Read errors, flipped bits, injected controller errors and records, small appends and combined nodes need the model.";

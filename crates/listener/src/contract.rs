@@ -9,7 +9,7 @@ use crate::{Event, LeaderAndEpoch};
 ///
 /// | id (CB: callback) | invariant |
 /// |---|---|
-/// | CB-1 | snapshots neither rewind nor repeat; commits have no gaps; leadership is announced only past the epoch's start offset |
+/// | CB-1 | snapshots neither rewind nor repeat; commits have no gaps; a leader change is news; leadership is announced only past the epoch's start offset |
 /// | CB-2 | no snapshot or bootstrap load while the local replica is the leader |
 /// | CB-3 | within a bounded time, a raft leader's controller becomes active in the same epoch, or raft resigns |
 ///
@@ -26,7 +26,34 @@ pub struct Contract {
     leader_epoch: Option<i32>,
     /// The epoch that raft leads without an active controller, and the time when this was first observed.
     inactive_since: Option<(i32, Time)>,
+    sequence: Sequence,
     violation: Option<ContractViolation>,
+}
+
+/// The part of CB-1 that needs only the arguments of one listener's callbacks, and so can also check Kafka's own classes.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Sequence {
+    leader: Option<LeaderAndEpoch>,
+    last_committed: Option<i64>,
+}
+
+impl Sequence {
+    /// A leader change must bring a higher epoch, or the first leader of the same one (`shouldFireLeaderChange` in
+    /// `4.4:raft/…/KafkaRaftClient.java`).
+    pub fn on_leader_change(&mut self, new: LeaderAndEpoch) -> Option<ContractViolation> {
+        let old = self.leader.replace(new)?;
+        let is_news = (new.epoch, new.leader.is_some()) > (old.epoch, old.leader.is_some());
+        (!is_news).then_some(ContractViolation::StaleLeaderChange { epoch: new.epoch })
+    }
+
+    /// The offsets `first` to `last` must lie after those of the previous commit.
+    pub fn on_commit(&mut self, first: i64, last: i64) -> Option<ContractViolation> {
+        let previous = self.last_committed.replace(last)?;
+        (first <= previous).then_some(ContractViolation::Gap {
+            expected: previous.saturating_add(1),
+            base_offset: first,
+        })
+    }
 }
 
 impl Contract {
@@ -41,6 +68,7 @@ impl Contract {
             last_event_was_load: false,
             leader_epoch: None,
             inactive_since: None,
+            sequence: Sequence::default(),
             violation: None,
         }
     }
@@ -109,6 +137,9 @@ impl Contract {
                 self.last_event_was_load = false;
             }
             Event::LeaderChange(leader) => {
+                if let Some(violation) = self.sequence.on_leader_change(*leader) {
+                    self.record_violation(violation);
+                }
                 self.leader_epoch = leader.is_leader(self.local).then_some(leader.epoch);
             }
             Event::BeginShutdown => self.leader_epoch = None,
@@ -166,6 +197,8 @@ pub enum ContractViolation {
         epoch_start_offset: Option<i64>,
         position: i64,
     },
+    /// CB-1: a leader change repeats or contradicts the previous one.
+    StaleLeaderChange { epoch: i32 },
     /// CB-2: the listener received a snapshot while its replica was the leader.
     LoadWhileActive { epoch: i32, end_offset: i64 },
     /// CB-3: raft leads, but the controller is not active.
@@ -177,6 +210,7 @@ impl ContractViolation {
         match self {
             ContractViolation::Gap { .. }
             | ContractViolation::LoadWithoutJump { .. }
+            | ContractViolation::StaleLeaderChange { .. }
             | ContractViolation::LedBeforeCaughtUp { .. } => "CB-1",
             ContractViolation::LoadWhileActive { .. } => "CB-2",
             ContractViolation::LeaderWithoutController { .. } => "CB-3",
@@ -209,6 +243,10 @@ impl ContractViolation {
                 "leadership of epoch {epoch}, which starts at {}, announced at position {position}",
                 epoch_start_offset.map_or_else(|| "an unknown offset".into(), |o| o.to_string()),
             ),
+            ContractViolation::StaleLeaderChange { epoch } => write!(
+                f,
+                "a leader change in epoch {epoch} that is no newer than the previous one"
+            ),
             ContractViolation::LoadWhileActive { epoch, end_offset } => write!(
                 f,
                 "a checkpoint up to {end_offset} for the active listener of epoch {epoch}"
@@ -218,5 +256,48 @@ impl ContractViolation {
                 "raft leads epoch {epoch}, the controller is not active and raft did not resign"
             ),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use records::NodeId;
+
+    use super::{Contract, ContractViolation, Sequence};
+    use crate::{Event, LeaderAndEpoch};
+
+    fn violation(changes: &[(Option<i32>, i32)]) -> Option<ContractViolation> {
+        let mut contract = Contract::new(NodeId(3));
+        for &(leader, epoch) in changes {
+            let leader = leader.map(NodeId);
+            contract.observe(&Event::LeaderChange(LeaderAndEpoch { leader, epoch }));
+        }
+        contract.take_violation()
+    }
+
+    #[test]
+    fn a_leader_change_must_be_news() {
+        assert_eq!(
+            violation(&[(None, 1), (Some(1), 1), (Some(1), 2), (None, 3)]),
+            None
+        );
+        for changes in [
+            [(None, 1), (None, 1)],
+            [(Some(1), 1), (Some(1), 1)],
+            [(Some(1), 1), (Some(2), 1)],
+            [(Some(1), 1), (None, 1)],
+            [(None, 2), (Some(1), 1)],
+        ] {
+            let stale = ContractViolation::StaleLeaderChange { epoch: 1 };
+            assert_eq!(violation(&changes), Some(stale), "{changes:?}");
+        }
+    }
+
+    #[test]
+    fn a_commit_must_not_repeat() {
+        let mut sequence = Sequence::default();
+        assert_eq!(sequence.on_commit(0, 4), None);
+        assert_eq!(sequence.on_commit(5, 5), None);
+        assert!(sequence.on_commit(0, 4).is_some());
     }
 }

@@ -24,7 +24,7 @@ mod event;
 mod leader_and_epoch;
 mod raft_client;
 
-pub use contract::{Contract, ContractViolation};
+pub use contract::{Contract, ContractViolation, Sequence};
 pub use dispatcher::{Dispatcher, ReadMode};
 pub use event::{CommitSource, CommittedBatches, Event, ListenerId, SnapshotReader};
 pub use leader_and_epoch::LeaderAndEpoch;

@@ -90,6 +90,7 @@ impl Machine {
             exited_process: _,
             // Used only in diagnostics.
             epoch_responses: _,
+            thread_events: _,
             voter_update_epoch: _,
             sent_requests: _,
             last_error: _,

@@ -110,6 +110,7 @@ pub struct Machine {
     /// Incremented by every pause and resume, to invalidate scheduled resumes.
     pub(super) pause_generation: u32,
     pub(super) starts: u32,
+    pub(super) thread_events: u64,
     /// Whether the last process continues one that was leading when its files were copied.
     pub(super) resumed_as_leader: bool,
     /// Whether a log segment was not durable when the last process started.
@@ -215,6 +216,7 @@ impl Machine {
             stopped_threads: [false; Thread::ALL.len()],
             pause_generation: 0,
             starts: 0,
+            thread_events: 0,
             buffered_messages: Vec::new(),
             held_messages: Vec::new(),
             busy_loop: BusyLoop::default(),
@@ -407,6 +409,11 @@ impl Machine {
             Some((_, at)) => *at = now,
             None => self.fetches.push((replica, now)),
         }
+    }
+
+    /// The number of events that threads of this machine have run. [`NodeView::callbacks`] are those of the last one.
+    pub fn thread_events(&self) -> u64 {
+        self.thread_events
     }
 
     /// The number of process starts on this machine, including failed ones.

@@ -182,6 +182,7 @@ impl World {
         self.digest
             .write_u64(now.as_micros() << 16 | u64::from(index) << 4 | thread as u64);
         let id = machine.id;
+        machine.thread_events += 1;
         let disk = &mut machine.disk;
         disk.syncs_take_time = self.environment.has_page_cache;
         let result = process.run(thread, self.scheduler.raft_event(), now, disk, observer);

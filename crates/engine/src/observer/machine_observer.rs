@@ -217,7 +217,15 @@ impl MachineObserver<'_> {
 
     fn observe_callbacks(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         let mut violation = None;
-        for (listener, callback) in node.callbacks() {
+        // A machine is also observed when no thread has run, such as after a sync or a command.
+        let is_new = state.callbacks_of.update(self.machine.thread_events());
+        for (listener, callback) in node.callbacks().iter().filter(|_| is_new) {
+            let sequence = &mut state.sequences[*listener as usize];
+            violation = violation.or(match *callback {
+                Callback::LeaderChange(leader) => sequence.on_leader_change(leader),
+                Callback::Commit(first, last) => sequence.on_commit(first, last),
+                _ => None,
+            });
             let found = self.check_listener(state, *listener, *callback);
             match (found, node.rules().listener.leader_promise) {
                 (Some(found), LeaderPromise::UnlessResigned) => {

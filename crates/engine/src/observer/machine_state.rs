@@ -45,6 +45,10 @@ pub(super) struct MachineState {
     pub(super) broker_warnings: usize,
     pub(super) voters: StoredVoters,
     pub(super) last_callbacks: LastCallbacks,
+    /// The thread event whose callbacks were observed last.
+    pub(super) callbacks_of: LastValue<u64>,
+    /// The sequence of callbacks that each listener has received.
+    pub(super) sequences: [listener::Sequence; 3],
     /// The disk's operation count at the last observation, used to detect disk changes.
     pub(super) operations: Option<u64>,
     /// End offset of the last activation's bootstrap records, until they are committed.

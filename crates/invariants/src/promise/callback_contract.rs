@@ -17,7 +17,8 @@ impl<const K: u8> Promise for CallbackContract<K> {
     const STATEMENT: &str = match K {
         1 => {
             "A listener skips offsets only by loading one snapshot or bootstrap file, and then receives commits without \
-                gaps; it learns that it leads an epoch only after it has passed the start offset of this epoch."
+                gaps; it learns of each leader change once, and that it leads an epoch only after it has passed the start offset \
+                of this epoch."
         }
         2 => {
             "An active controller never loads a snapshot or bootstrap file; when it stops being active, its \

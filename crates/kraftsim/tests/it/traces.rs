@@ -97,3 +97,21 @@ fn a_trace_shows_the_kraft_version_of_describe_features() {
     let details: Vec<&Value> = responses.filter_map(|event| event.get("detail")).collect();
     assert_eq!(details, ["kraft.version 0", "kraft.version 1"]);
 }
+
+#[test]
+fn a_callback_is_listed_once_although_a_sync_or_a_command_follows_it() {
+    for environment in ["lan", "ideal"] {
+        let dir = with_scenario(&format!(
+            "version 4\ncontrollers 1 2 3\nenvironment {environment}\nformat all\nstart all\n\
+             run until committed at-least 1 on 3 within 10s\npause 3\nrun 1ms\nresume 3\nrun until stable\ncallbacks 3\n"
+        ));
+        let result = result(&dir, "--transcript");
+        let transcript = result["transcript"].as_str().unwrap();
+        let lines = transcript.lines().filter(|line| line.contains(" handle"));
+        let callbacks: Vec<_> = lines.collect();
+        let distinct: std::collections::BTreeSet<_> = callbacks.iter().collect();
+        assert_eq!(callbacks.len(), distinct.len(), "{transcript}");
+        // Kafka 4.4.0 logs four: each of two listeners hears of the epoch, and then of its leader.
+        assert_eq!(transcript.matches("handleLeaderChange").count(), 4);
+    }
+}
