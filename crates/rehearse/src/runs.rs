@@ -139,7 +139,7 @@ impl Runs {
             verdict
         });
         let mut verdicts: Vec<Verdict> = verdicts.collect();
-        verdicts.sort_by_key(|verdict| Reverse((verdict.status(), verdict.result())));
+        verdicts.sort_by_key(|it| Reverse((it.exit_status() == 1, it.status(), it.result())));
         verdicts
     }
 

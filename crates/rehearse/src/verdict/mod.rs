@@ -230,9 +230,10 @@ impl<'a> Verdict<'a> {
         self.claim().finds_no_loss()
     }
 
-    /// 1 if the status is at least `fails_from`, 130 after an interruption, and otherwise 0.
+    /// 1 if the status is at least `fails_from` or a step of any run ends without an active controller, 130 after an interruption,
+    /// and otherwise 0.
     pub fn exit_status(&self) -> u8 {
-        if self.status() >= self.fails_from {
+        if self.status() >= self.fails_from || self.has(|kind| *kind == ProblemKind::NoController) {
             1
         } else if self.has(|kind| matches!(kind, ProblemKind::Interrupted)) {
             130

@@ -9,7 +9,7 @@ pub enum Status {
     Warning,
     /// The command was interrupted before all runs had completed.
     Incomplete,
-    /// The cluster does not behave as requested. `rehearse` still exits with status 0, unless `--require` says otherwise.
+    /// The cluster does not behave as requested. `rehearse` fails for this only if no controller is active, or with `--require`.
     Unhealthy,
     /// Loss, corruption, a violated invariant or an unmet requirement.
     Failed,

@@ -15,9 +15,9 @@ use crate::release_args::OverrideArgs;
 
 const AFTER_HELP: &str = "\
 A step ends when the cluster is stable and has not changed for 1.5 s, or after 12 s of simulated time. Brokers, an active controller \
-and long quorum timeouts extend that wait. The rehearsal works on copies in memory; the directories are only read. If Kafka would not start, the rehearsal says so and \
-has status 0: this is a result, not an error. In a pipeline, add --require healthy.\n\n\
-Exit status: 0 the rehearsal ran; 1 loss, a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 bad usage \
+and long quorum timeouts extend that wait. The rehearsal works on copies in memory; the directories are only read. A node that stays down \
+or a refused request gives status 0 while a controller is active. In a pipeline, add --require healthy.\n\n\
+Exit status: 0 the rehearsal ran; 1 no active controller after a step, loss, a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 bad usage \
 or input, such as a directory that does not exist, or files that cannot be read completely: nothing can be concluded from a part. \
 docs/limits.md says how much is read at most.";
 

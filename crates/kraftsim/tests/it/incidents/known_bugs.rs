@@ -84,10 +84,10 @@ fn a_run_with_an_accepted_bug_has_not_passed() {
 }
 
 #[test]
-fn a_cluster_that_does_not_start_has_failed_whatever_the_exit_status() {
+fn a_cluster_that_does_not_start_has_failed() {
     let dir = cluster_after("release 4.4.0\ncontrollers 1\nformat all\nstart all\nrun 2s\n");
     let document = dir.json("rehearse -c kept/a/node-1/server.properties --on 4.0.2 --seeds 1");
-    assert_eq!(answer(&document), json!(["failed", 0, []]));
+    assert_eq!(answer(&document), json!(["failed", 1, []]));
 }
 
 /// 3.9.2 lets a restarted broker keep its leaderships (KAFKA-18106).

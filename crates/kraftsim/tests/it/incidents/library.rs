@@ -54,6 +54,37 @@ fn the_library_verdict_is_that_of_the_command() {
 }
 
 #[test]
+fn a_step_without_an_active_controller_fails_without_a_requirement() {
+    let dir = Workdir::new();
+    let scenario = "version 4\nrelease 4.3.1\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nstop all\n";
+    dir.write("a.scenario", scenario);
+    dir.run_ok("run a.scenario --keep kept");
+    for (nodes, steps, status) in [
+        (&[1][..], &[][..], 1),
+        (&[1, 2], &[], 0),
+        (&[1, 2], &["stop 2"], 1),
+        (&[1, 2], &["stop 2", "start 2"], 1),
+    ] {
+        let mut line = "rehearse --on 4.3.1 --seeds 1".to_owned();
+        let mut request = Request::new(Release::V4_3_1).seeds(1);
+        for id in nodes {
+            let folder = format!("kept/a/node-{id}");
+            line = format!("{line} -c {folder}/server.properties");
+            request = request
+                .config(dir.join(&format!("{folder}/server.properties")))
+                .data(NodeId(*id), dir.join(&format!("{folder}/data")));
+        }
+        for step in steps {
+            (line, request) = (format!("{line} --{step}"), request.step(step));
+        }
+        let output = dir.command(&line).output().unwrap();
+        assert_eq!(output.status.code(), Some(status.into()), "{line}");
+        let report = rehearse(&request).unwrap();
+        assert_eq!(report.verdict().exit_status(), status, "{line}");
+    }
+}
+
+#[test]
 fn a_bad_request_is_an_error_and_no_verdict() {
     let incident = Incident::new("lost-found-no-procedure");
     let good = || request(incident.0.path(), Release::V4_2_0);
