@@ -110,11 +110,11 @@ impl Bug {
     /// Configures random runs of `profile` with the bug `injected` enabled, and most other known bugs disabled.
     pub fn exploration(self, profile: &str, injected: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
-        // Bugs that stay in searches or are outside the fault model are never disabled.
+        // Bugs that come with their rule or are outside the fault model are never disabled.
         // Minor (`is_pedantic`) bugs are disabled only in the `limits` profile.
         let other_bugs = KNOWN_BUGS
             .iter()
-            .filter(|bug| !bug.stays_in_searches())
+            .filter(|bug| !bug.has(releases::BugProperty::ComesWithRule))
             .filter(|bug| {
                 !bug.is_outside_fault_model() && (profile == "limits" || !bug.is_pedantic())
             })

@@ -123,7 +123,7 @@ fn row(bug: &KnownBug, searches: &Searches) -> String {
     });
     let search_result = if bug.is_outside_fault_model() {
         "outside the fault model".to_owned()
-    } else if bug.stays_in_searches() && !searches.contains_key(bug.id) {
+    } else if !searches.contains_key(bug.id) {
         "not searched".to_owned()
     } else {
         seeds_until_found(searches.get(bug.id))

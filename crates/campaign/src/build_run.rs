@@ -78,7 +78,7 @@ pub(crate) fn remove_accepted_signatures(
     records: &mut Vec<ViolationRecord>,
     accepted: &AcceptedBugs,
 ) -> Vec<String> {
-    let (AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names)) = accepted else {
+    let AcceptedBugs::Exactly(names) = accepted else {
         return Vec::new();
     };
     let is_accepted = |record: &mut ViolationRecord| {
@@ -177,7 +177,7 @@ fn a_periodically_checked_violation_is_ordered_by_earliest_onset() {
         let breach = Breach::EpochsIncomplete { offset, epoch };
         let node = records::NodeId(1);
         run.report(Time::from_secs(5), node, property, breach);
-        let policy = engine::judge::Policy::for_random_runs(AcceptedBugs::Standard);
+        let policy = engine::judge::Policy::for_random_runs(AcceptedBugs::DocumentedExits);
         let judgement = Judgement::new(run.check_summary(), policy);
         assert_eq!(distinct(judgement.violations())[0].violation.id, first);
     }

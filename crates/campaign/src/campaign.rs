@@ -119,7 +119,7 @@ impl Campaign {
         let accepted = if new_only {
             AcceptedBugs::All
         } else {
-            AcceptedBugs::Standard
+            AcceptedBugs::DocumentedExits
         };
         Campaign::new(Kind::Faults(Slots { slots, frozen }), accepted)
     }
@@ -190,7 +190,7 @@ impl Campaign {
             bug_overrides,
             with_brokers: false,
         };
-        Campaign::new(Kind::ProfilePaths(paths), AcceptedBugs::Standard)
+        Campaign::new(Kind::ProfilePaths(paths), AcceptedBugs::All)
     }
 
     /// A campaign that runs the upgrade paths of `generator`. Fails if its releases or the bug overrides are invalid.
@@ -203,16 +203,13 @@ impl Campaign {
             .into_iter()
             .flat_map(<[Release; 2]>::from)
             .collect();
-        Checker::of(AcceptedBugs::Standard, bug_overrides.clone()).validate(releases.clone())?;
+        Checker::of(AcceptedBugs::All, bug_overrides.clone()).validate(releases.clone())?;
         let upgrades = GeneratedPaths {
             generator,
             bug_overrides,
             releases,
         };
-        Ok(Campaign::new(
-            Kind::Upgrades(upgrades),
-            AcceptedBugs::Standard,
-        ))
+        Ok(Campaign::new(Kind::Upgrades(upgrades), AcceptedBugs::All))
     }
 
     /// Adds brokers or combined nodes to the paths of the `upgrade` profile. Other kinds of campaign are unchanged.

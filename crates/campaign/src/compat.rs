@@ -1,8 +1,6 @@
 //! Keeps what earlier releases stored and accepted: frozen strings, the fields of shards, defaults, and older method names.
 
 use engine::judge::{AcceptedBugs, JudgedViolation, Judgement, Status};
-use invariants::known_failures::findings;
-use releases::KNOWN_BUGS;
 use search::explore::{FaultContract, Recipe, SeedOutcome, keeps_frozen_run};
 use serde_json::Value;
 
@@ -17,13 +15,6 @@ pub(crate) fn accepted_with_latest_as_default(accepted: &AcceptedBugs, seed: u64
     match accepted {
         _ if keeps_frozen_run(seed) => accepted.clone(),
         AcceptedBugs::Exactly(_) => accepted.clone(),
-        // The list can have signatures, which `All` would lose.
-        AcceptedBugs::Only(names) => {
-            let known = KNOWN_BUGS.iter().map(|bug| bug.id);
-            let known = known.chain(findings().map(|(name, _)| name));
-            let known = known.chain(invariants::bugs_of_real_nodes());
-            AcceptedBugs::Only(known.map(str::to_owned).chain(names.clone()).collect())
-        }
         _ => AcceptedBugs::All,
     }
 }

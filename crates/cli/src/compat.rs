@@ -3,15 +3,7 @@
 #[cfg(test)]
 mod tests;
 
-use campaign::{AcceptedBugs, ViolationRecord};
-
-/// What `--accept` means in `explore` without `--profile latest`: a list also accepts what earlier releases accepted beside it.
-pub(crate) fn accepted_by_explore(option: AcceptedBugs) -> AcceptedBugs {
-    match option {
-        AcceptedBugs::Exactly(names) if !names.is_empty() => AcceptedBugs::Only(names),
-        other => other,
-    }
-}
+use campaign::ViolationRecord;
 
 /// The name that older kraftsim versions gave to a failure folder: `Q-1-the-voter-set-at-offset-has-new-members`.
 pub(crate) fn long_folder_name(violation: &ViolationRecord) -> String {

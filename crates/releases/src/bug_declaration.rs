@@ -16,12 +16,8 @@ pub enum BugProperty {
     DependsOnDelta,
     /// The bug needs a transaction of several batches, which random runs write only if all such bugs are fixed, or one is injected.
     NeedsSplitTransaction,
-    /// Kept for earlier releases of kraftsim, and defined in `compat`. No declaration lists it.
-    #[doc(hidden)]
-    FormerRule,
-    /// Kept in the same way.
-    #[doc(hidden)]
-    SymptomOverlooked,
+    /// The bug is the behaviour of its rule, so a rule set or a rule change that selects this behaviour adds the bug to a release.
+    ComesWithRule,
 }
 
 /// Declares a constant of [`KnownBug`](crate::KnownBug) for each bug, and a list of them all. The doc comment is the bug's summary.

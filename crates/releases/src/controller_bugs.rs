@@ -22,6 +22,7 @@ known_bugs! {
         affects: between(Release::V4_0_0, Release::V4_2_2),
         source: "fixed in 4.3.0 (pull request 20716): metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java; \
             docs/findings/elr-cleared-by-assignment.md",
+        properties: [ComesWithRule],
         precondition: "A broker with a new disk, or with a moved replica, reports its directories while a partition has eligible leader \
             replicas. The partition loses them.",
         workaround: "Start the brokers that have their data first, or upgrade the controllers to 4.3.",
@@ -33,6 +34,7 @@ known_bugs! {
         sets: replication.reassignment_end = ReassignmentEnd::OnlyAddedInSync,
         affects: &[Release::V3_7_2],
         source: "fixed in 3.8.0: metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentReplicas.java",
+        properties: [ComesWithRule],
         workaround: "Lower a replication factor only while `kafka-topics.sh --describe` lists the remaining replicas in the Isr.",
     }
     /// The storage tool formats no directory if the meta.properties of one of them is unreadable.
@@ -42,6 +44,7 @@ known_bugs! {
         affects: &[Release::V3_7_2],
         source: "fixed in 3.8.0: core/src/main/scala/kafka/tools/StorageTool.scala",
         scenario: None,
+        properties: [ComesWithRule],
         workaround: "Remove the failed directory from log.dirs.",
     }
     /// Below metadata.version 3.6-IV0, each attempt to remove the last member of an ISR writes a record that only raises the leader epoch.
@@ -50,7 +53,7 @@ known_bugs! {
         sets: replication.isr_shrink_epoch = IsrShrinkEpoch::WhenWanted,
         affects: &[Release::V3_7_2],
         source: "fixed in 3.8.0: metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java",
-        properties: [Pedantic],
+        properties: [Pedantic, ComesWithRule],
     }
     /// A running broker that registers again, as after an upgrade to metadata.version 3.7-IV2, gets a new epoch. Its requests with the
     /// old epoch are refused.
@@ -60,6 +63,7 @@ known_bugs! {
         except_in: V3_7_2 => BrokerRegistration::NamedFinalizedFeatures,
         affects: between(Release::V3_7_2, Release::V3_8_1),
         source: "fixed in 3.9.0: metadata/src/main/java/org/apache/kafka/controller/ClusterControlManager.java",
+        properties: [ComesWithRule],
     }
     /// A broker can register although it does not know a finalized feature, because only the features that it lists are checked.
     KAFKA_17305 = "KAFKA-17305" {
@@ -67,6 +71,7 @@ known_bugs! {
         sets: safeguards.unlisted_features_are_checked = Safeguard::Missing,
         affects: between(Release::V3_7_2, Release::V3_8_1),
         source: "fixed in 3.9.0: metadata/src/main/java/org/apache/kafka/controller/ClusterControlManager.java",
+        properties: [ComesWithRule],
     }
     /// The metadata loader can ask for a snapshot that ends inside a batch, if a ZooKeeper migration begins a transaction there. A
     /// replica cannot continue to fetch from such a snapshot.
@@ -76,6 +81,7 @@ known_bugs! {
         affects: between(Release::V3_7_2, Release::V3_9_2),
         source: "fixed in 4.0.0: metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java",
         scenario: None,
+        properties: [ComesWithRule],
     }
     /// The controller places any number of new partitions before it refuses a request for too many, and can run out of memory.
     KAFKA_17870 = "KAFKA-17870" {
@@ -84,6 +90,7 @@ known_bugs! {
         affects: between(Release::V3_7_2, Release::V3_9_0),
         source: "fixed in 3.9.1: metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
         scenario: None,
+        properties: [ComesWithRule],
     }
     /// The storage tool takes --no-initial-controllers to mean kraft.version 0, and refuses it together with --feature kraft.version=1.
     KAFKA_18028 = "KAFKA-18028" {
@@ -91,6 +98,7 @@ known_bugs! {
         sets: storage.kraft_version = FormatKRaftVersion::WithInitialVoters,
         affects: &[Release::V3_9_0],
         source: "fixed in 3.9.1: metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java",
+        properties: [ComesWithRule],
         workaround: "Run `kafka-storage.sh format` without --feature kraft.version=1.",
     }
     /// The controller stores an ACL whose principal does not have the form TYPE:NAME, which an authorizer cannot parse.
@@ -99,6 +107,7 @@ known_bugs! {
         sets: safeguards.principal_is_checked = Safeguard::Missing,
         affects: between(Release::V3_7_2, Release::V3_9_0),
         source: "fixed in 3.9.1: metadata/src/main/java/org/apache/kafka/controller/AclControlManager.java",
+        properties: [ComesWithRule],
     }
     /// A new broker process that registers before the old one was fenced keeps its leaderships and its places in the ISRs. It is fenced
     /// meanwhile, and may have lost messages.
@@ -108,6 +117,7 @@ known_bugs! {
         sets: replication.new_incarnation = NewIncarnation::UncleanWithElrRecords,
         affects: between(Release::V3_7_2, Release::V3_9_2),
         source: "fixed in 4.0.0: metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
+        properties: [ComesWithRule],
         precondition: "A new broker process that registers before the old one was fenced keeps its leaderships and its places in the \
             ISRs. It is fenced meanwhile, and may have lost messages.",
         workaround: "After a kill, wait until the broker is fenced (broker.session.timeout.ms, by default 9 s) before starting it again.",
@@ -119,6 +129,7 @@ known_bugs! {
         affects: between(Release::V4_0_0, Release::V4_0_2),
         source: "fixed in 4.1.0: metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java",
         scenario: None,
+        properties: [ComesWithRule],
     }
     /// A controller of a dynamic quorum cannot be given a dynamic config of its own, because it counts as an unknown node.
     KAFKA_18928 = "KAFKA-18928" {
@@ -126,6 +137,7 @@ known_bugs! {
         sets: replication.configurable_nodes = ConfigurableNodes::BrokersAndVoters,
         affects: between(Release::V3_9_0, Release::V4_2_2),
         source: "fixed in 4.3.0: metadata/src/main/java/org/apache/kafka/controller/QuorumController.java",
+        properties: [ComesWithRule],
         workaround: "Set the config in server.properties, or for the whole cluster with `kafka-configs.sh --alter --broker-defaults`.",
     }
     /// A new active controller gives a session to brokers that are already fenced. A combined node that was stopped cleanly cannot
@@ -135,7 +147,7 @@ known_bugs! {
         sets: replication.sessions_at_activation = SessionsAtActivation::AllBrokers,
         affects: between(Release::V4_0_0, Release::V4_0_2),
         source: "fixed in 4.1.0: metadata/src/main/java/org/apache/kafka/controller/ClusterControlManager.java",
-        properties: [Pedantic],
+        properties: [Pedantic, ComesWithRule],
     }
     /// The controller adds a new ACL to its memory before the record is written.
     KAFKA_19347 = "KAFKA-19347" {
@@ -144,6 +156,7 @@ known_bugs! {
         affects: between(Release::V3_7_2, Release::V4_0_2),
         source: "fixed in 4.1.0: metadata/src/main/java/org/apache/kafka/controller/AclControlManager.java",
         scenario: None,
+        properties: [ComesWithRule],
     }
     /// The controller resigns if one request deletes more than 10,000 ACLs.
     KAFKA_19411 = "KAFKA-19411" {
@@ -152,6 +165,7 @@ known_bugs! {
         affects: &[Release::V3_7_2, Release::V3_8_1, Release::V3_9_0, Release::V3_9_1, Release::V4_0_0],
         source: "fixed in 3.9.2, 4.0.1: metadata/src/main/java/org/apache/kafka/controller/AclControlManager.java",
         scenario: None,
+        properties: [ComesWithRule],
         workaround: "Run `kafka-acls.sh --remove` with several narrower filters.",
     }
     /// If a partition has neither in-sync nor eligible replicas, the controller elects its last known leader even while that is fenced.
@@ -160,6 +174,7 @@ known_bugs! {
         sets: replication.last_known_leader = LastKnownLeader::EvenIfFenced,
         affects: between(Release::V4_0_0, Release::V4_0_2),
         source: "fixed in 4.1.0: metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java",
+        properties: [ComesWithRule],
         workaround: "Raise eligible.leader.replicas.version with kafka-features.sh only when the controllers run 4.1 or later.",
     }
     /// A request for more than 10,000 additional partitions fails, and still creates some of them.
@@ -168,6 +183,7 @@ known_bugs! {
         sets: safeguards.new_partitions_are_limited = Safeguard::Missing,
         affects: between(Release::V3_7_2, Release::V4_3_1),
         source: "fixed in 4.3.2: metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
+        properties: [ComesWithRule],
         workaround: "Add at most 10,000 partitions with one `kafka-topics.sh --alter`.",
     }
     /// If a topic still has a config that 4.0 has removed, such as message.format.version, every change of its other configs is refused.
@@ -176,6 +192,7 @@ known_bugs! {
         sets: safeguards.removed_configs_are_dropped = Safeguard::Missing,
         affects: between(Release::V4_0_0, Release::V4_2_0),
         source: "fixed in 4.2.1: metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java",
+        properties: [ComesWithRule],
         workaround: "Before the upgrade to 4.x, remove such configs with `kafka-configs.sh --alter --delete-config`, or upgrade to 4.2.1 \
             or later.",
     }
@@ -185,7 +202,7 @@ known_bugs! {
         sets: replication.reassignment_end = ReassignmentEnd::AllInSync,
         affects: between(Release::V3_8_1, Release::V4_2_2),
         source: "fixed in 4.3.0: metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentReplicas.java",
-        properties: [Pedantic],
+        properties: [Pedantic, ComesWithRule],
         workaround: "Move the lagging replica too, with kafka-reassign-partitions.sh.",
     }
     /// A manual assignment can place a replica on a broker whose log directories are all cordoned.
@@ -194,6 +211,7 @@ known_bugs! {
         sets: replication.cordoned_assignment = CordonedAssignment::Accepted,
         affects: between(Release::V4_3_0, Release::V4_3_1),
         source: "fixed in 4.3.2: metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
+        properties: [ComesWithRule],
     }
     /// The partition counts of a CreateTopics request are added as 32-bit integers. If the sum overflows, the request passes the limit of
     /// 10,000 partitions, which protects the controller's memory.

@@ -254,6 +254,7 @@ known_bugs! {
         affects: between(Release::V3_9_0, Release::Kip1170),
         source: "metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentRevert.java; docs/findings/unmarked-unclean-cancel.md",
         scenario: Some("simulations/findings/unmarked-unclean-cancel.scenario"),
+        properties: [ComesWithRule],
         workaround: "Before `kafka-reassign-partitions.sh --cancel`, set unclean.leader.election.enable=false for the topic.",
     }
     /// If one of the new partitions of a topic is placed only on brokers that cannot lead, the request is refused, and the partitions
@@ -265,6 +266,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (createPartitions); \
             docs/findings/partial-new-partitions.md",
         scenario: Some("simulations/findings/partial-new-partitions.scenario"),
+        properties: [ComesWithRule],
         workaround: "After a refused request for more partitions, check their number with `kafka-topics.sh --describe`.",
     }
     /// A request that assigns a replica to an offline directory, or reports its directory as offline, can also elect it. The election
@@ -276,6 +278,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (handleAssignReplicasToDirs); \
             docs/findings/offline-replica-elected.md",
         scenario: Some("simulations/findings/offline-replica-elected.scenario"),
+        properties: [ComesWithRule],
     }
     /// If a reassignment ends while the ISR is below its minimum, the removed replicas are in the ELR, although their brokers delete
     /// them. One that is added again can be elected without any message.
@@ -286,6 +289,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java (maybePopulateTargetElr); \
             docs/findings/removed-replica-in-elr.md",
         scenario: Some("simulations/findings/removed-replica-in-elr.scenario"),
+        properties: [ComesWithRule],
         workaround: "Do not reassign a partition to a broker that `kafka-topics.sh --describe` lists in its Elr. Start a replica that \
             has the messages first.",
     }

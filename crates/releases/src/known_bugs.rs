@@ -87,6 +87,11 @@ impl UnknownBug {
 }
 
 impl KnownBug {
+    /// Whether the bug has this property.
+    pub fn has(&self, property: BugProperty) -> bool {
+        self.properties.contains(&property)
+    }
+
     /// Whether the bug is a minor defect that loses no data. Only a scenario that declares `pedantic` reports it.
     pub fn is_pedantic(&self) -> bool {
         self.properties.contains(&BugProperty::Pedantic)
@@ -139,7 +144,7 @@ impl KnownBug {
 
     /// Whether `change` adds this bug to `release`, by selecting the behaviour that the bug has there.
     fn is_added_by(&self, change: RuleChange, release: Release) -> bool {
-        change.targets(self.field) && self.comes_with_its_behaviour() && {
+        change.targets(self.field) && self.has(BugProperty::ComesWithRule) && {
             let mut rules = Rules::without_bugs(release);
             (self.apply)(&mut rules);
             change.is_active_in(&rules)

@@ -29,7 +29,6 @@ mod bug_declaration;
 mod change;
 pub mod classes;
 pub mod client;
-mod compat;
 pub mod config;
 mod conflicts;
 pub mod controller;

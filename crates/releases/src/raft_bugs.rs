@@ -18,6 +18,7 @@ known_bugs! {
         affects: between(Release::V3_7_2, Release::V3_9_2),
         source: "fixed in 4.0.0: core/src/main/scala/kafka/raft/KafkaMetadataLog.scala",
         scenario: None,
+        properties: [ComesWithRule],
     }
     /// Every three fetch timeouts, a voter fetches from the leader even if a fetch to a bootstrap server is in flight. If that server is
     /// the leader too, the voter gets the same records twice, and exits.
@@ -26,6 +27,7 @@ known_bugs! {
         sets: raft.update_voter_idle = UpdateVoterIdle::FetchesFromLeader,
         affects: between(Release::V3_9_0, Release::V4_0_2),
         source: "fixed in 4.1.0 (pull request 19416): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
+        properties: [ComesWithRule],
         workaround: "Start the process again.",
     }
     /// A replica reads a response to FETCH_SNAPSHOT with an unexpected error as if it had data, and exits over its snapshot id.
@@ -35,6 +37,7 @@ known_bugs! {
         affects: between(Release::V3_7_2, Release::V4_0_2),
         source: "fixed in 4.1.0 (pull request 19416): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         scenario: None,
+        properties: [ComesWithRule],
     }
     /// A voter ignores the leader's address in a response to UPDATE_RAFT_VOTER. If that leader is not in its voter set yet, it exits.
     IGNORED_LEADER_ADDRESS = "IGNORED-LEADER-ADDRESS" {
@@ -42,6 +45,7 @@ known_bugs! {
         sets: raft.update_voter_leader_address = UpdateVoterLeaderAddress::WhenAbsent,
         affects: between(Release::V3_9_0, Release::V4_0_2),
         source: "fixed in 4.1.0 (pull request 19416): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
+        properties: [ComesWithRule],
         workaround: "Start the process again.",
     }
     /// A replica does not notice that the connection of a FETCH_SNAPSHOT request has closed, and waits for the request timeout. A voter
@@ -51,7 +55,7 @@ known_bugs! {
         sets: raft.lost_fetch_snapshot = LostFetchSnapshot::TimesOut,
         affects: &[Release::V3_7_2],
         source: "fixed in 3.8.0 (pull request 15986): raft/src/main/java/org/apache/kafka/raft/RaftUtil.java",
-        properties: [Pedantic],
+        properties: [Pedantic, ComesWithRule],
     }
     /// A process exits if the file of a snapshot is deleted from outside before its first read, instead of forgetting the snapshot.
     MISSING_SNAPSHOT_FILE = "MISSING-SNAPSHOT-FILE" {
@@ -60,6 +64,7 @@ known_bugs! {
         affects: between(Release::V3_7_2, Release::V4_2_2),
         source: "fixed in 4.3.0 (pull request 19762): core/src/main/scala/kafka/raft/KafkaMetadataLog.scala",
         scenario: None,
+        properties: [ComesWithRule],
         workaround: "Delete snapshots only while the node is stopped.",
     }
     /// The only voter fails to start once, if it was killed as a candidate. Runs report it as sole-voter-killed-while-voting.
@@ -70,7 +75,7 @@ known_bugs! {
         source: "fixed in 4.0.0 (pull request 18240): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java; \
             docs/findings/sole-voter-killed-while-voting.md",
         scenario: Some("simulations/findings/sole-voter-killed-while-voting.scenario"),
-        properties: [ChangesMostRuns],
+        properties: [ChangesMostRuns, ComesWithRule],
         workaround: "Start the process again.",
     }
     /// A voter with a new address skips its UPDATE_RAFT_VOTER request whenever a fetch is in flight, which is nearly always. The voter set
@@ -80,7 +85,7 @@ known_bugs! {
         sets: raft.update_voter = UpdateVoter::WhenOutOfDate,
         affects: between(Release::V3_9_0, Release::V4_0_2),
         source: "fixed in 4.1.0 (pull request 19416): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
-        properties: [Pedantic, OnlyDelays],
+        properties: [Pedantic, OnlyDelays, ComesWithRule],
         workaround: "Run remove-controller and then add-controller of kafka-metadata-quorum.sh for the voter that has moved.",
     }
     /// A voter whose UPDATE_RAFT_VOTER request is due polls without waiting for as long as another request to the leader is in flight.
@@ -89,6 +94,6 @@ known_bugs! {
         sets: raft.voter_update_wakeup = VoterUpdateWakeup::Counted,
         affects: between(Release::V4_1_0, Release::V4_1_2),
         source: "fixed in 4.2.0 (KAFKA-19605): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
-        properties: [Pedantic],
+        properties: [Pedantic, ComesWithRule],
     }
 }

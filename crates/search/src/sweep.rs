@@ -209,14 +209,6 @@ impl<'a> Sweep<'a> {
         self.recovery.unmet_property()
     }
 
-    /// Whether the user has said which known bugs are accepted, so that the causes of a run decide its outcome.
-    pub fn judges_by_cause(&self) -> bool {
-        matches!(
-            self.policy.accepted,
-            AcceptedBugs::All | AcceptedBugs::Exactly(_)
-        )
-    }
-
     pub fn files(&self) -> &InputFiles {
         self.files
     }

@@ -36,7 +36,7 @@ pub struct Checker {
 impl Checker {
     /// Creates a checker that fails on any violation, even one that a known Kafka bug causes, like `explore --accept none`.
     pub fn strict() -> Self {
-        Checker::of(AcceptedBugs::Only([].into()), BugOverrides::default())
+        Checker::of(AcceptedBugs::NONE, BugOverrides::default())
     }
 
     /// Creates a checker that fails only on new or injected bugs, which is the default of `explore`.
@@ -47,11 +47,6 @@ impl Checker {
     /// Creates a checker without validating the bug names in `accepted` and `bugs`.
     #[doc(hidden)]
     pub fn of(accepted: AcceptedBugs, bugs: BugOverrides) -> Self {
-        let accepted = if accepted == AcceptedBugs::Standard {
-            AcceptedBugs::All
-        } else {
-            accepted
-        };
         Checker {
             accepted,
             accepted_signatures: Vec::new(),
@@ -64,7 +59,7 @@ impl Checker {
     /// Also accepts the known bug of this name, such as `first-level-too-old`.
     pub fn accept(mut self, hazard: &str) -> Self {
         match (Hazard::named(hazard), &mut self.accepted) {
-            (Some(known), AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names)) => {
+            (Some(known), AcceptedBugs::Exactly(names)) => {
                 names.extend([known.name.to_owned()]);
             }
             (Some(_), _) => {}
@@ -78,7 +73,7 @@ impl Checker {
     /// Also accepts the violations with this [`invariants::signature`] if a node runs real Kafka jars, where causes are unknown.
     pub fn accept_signature(mut self, signature: &str) -> Self {
         self.accepted_signatures.push(signature.to_owned());
-        if let AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names) = &mut self.accepted {
+        if let AcceptedBugs::Exactly(names) = &mut self.accepted {
             names.insert(ACCEPTED_SIGNATURE.to_owned());
         }
         self

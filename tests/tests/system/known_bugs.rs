@@ -77,13 +77,9 @@ fn the_limits_profile_fails_only_for_known_bugs() {
     for (options, has_accepted_failures) in [("--accept all", true), ("--new-only", false)] {
         let report = run_json(&format!("{line} {options}"));
         assert_eq!(report["passed"], true, "{}", report["distinct"]);
-        // `--new-only` does not fix the former rules.
-        let is_former_rule = |id: &str| {
-            releases::KnownBug::named(id)
-                .is_ok_and(|bug| bug.has(releases::BugProperty::FormerRule))
-        };
         let mut causes = report["excused"].as_object().unwrap().keys();
-        assert_eq!(causes.any(|id| !is_former_rule(id)), has_accepted_failures);
+        let has_bug = causes.any(|id| releases::KnownBug::named(id).is_ok());
+        assert_eq!(has_bug, has_accepted_failures);
     }
 }
 

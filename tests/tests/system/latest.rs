@@ -67,7 +67,7 @@ fn as_a_default_it_fails_for_known_bugs_only_in_the_runs_of_the_earlier_default(
             vec![("old", runs, 1)],
             false,
         );
-        let campaign = campaign.accepting(AcceptedBugs::Only([].into()));
+        let campaign = campaign.accepting(AcceptedBugs::DocumentedExits);
         let campaign = if is_default {
             campaign.accepting_latest_causes()
         } else {

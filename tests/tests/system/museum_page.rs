@@ -96,7 +96,8 @@ fn the_recorded_seeds_still_find_their_bugs() {
             .get(bug.id)
             .and_then(|search| search.median.as_ref())
         else {
-            let is_searched = !bug.is_outside_fault_model() && !bug.stays_in_searches();
+            let is_searched =
+                !bug.is_outside_fault_model() && !bug.has(releases::BugProperty::ComesWithRule);
             bugs_without_seed.extend(is_searched.then_some(bug.id));
             continue;
         };

@@ -1,47 +1,60 @@
-//! Tests that searches name the bugs that kraftsim 0.1.3 overlooked, and keep their exit status.
+//! Tests that runs and searches name the bugs that come with a rule, and accept only those that the user names.
 #![cfg(feature = "full-tests")]
 
+use engine::run::BugOverrides;
 use invariants::Symptom;
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::repository::root;
-use releases::{BugProperty, KNOWN_BUGS};
+use releases::{BugProperty, KNOWN_BUGS, KnownBug, Release};
 
 use crate::stored::causes_of;
 
+/// On 3.9.2, a broker that restarts soon after a kill hits KAFKA-18106.
 #[test]
-fn explore_accepts_a_former_rule_unless_it_is_injected_or_nothing_is_accepted() {
-    let explore = "explore --profile brokers --kafka 3.9.2 --seeds 12 --jobs 1 --no-failures";
-    for (options, code) in [
-        ("", 0),
-        ("--new-only", 0),
-        ("--accept sole-voter-killed-while-voting", 0),
-        ("--accept none", 1),
-        ("--with KAFKA-18106", 1),
+fn explore_accepts_only_the_bugs_that_are_named() {
+    let explore = "explore --profile brokers --kafka 3.9.2 --seeds 1..21 --jobs 1 --no-failures";
+    let acceptance = |options: &str| {
+        let report = run_line(format!("{explore} --json {options}").trim()).json();
+        let mut bugs = report["known_bugs_hit"].as_array().unwrap().iter();
+        let bug = bugs.find(|bug| bug["name"] == "KAFKA-18106")?;
+        assert!(bug["acceptance"] == "explicitly" || report["passed"] == false);
+        Some(bug["acceptance"].as_str().unwrap().to_owned())
+    };
+    for (options, expected) in [
+        ("", Some("not-accepted")),
+        (
+            "--accept sole-voter-killed-while-voting",
+            Some("not-accepted"),
+        ),
+        ("--accept KAFKA-18106", Some("explicitly")),
+        ("--new-only", None),
     ] {
-        run_line(format!("{explore} {options}").trim()).assert_out(code, "KAFKA-18106");
+        assert_eq!(acceptance(options).as_deref(), expected, "{options}");
     }
-    let fixed = run_line(&format!("{explore} --without KAFKA-18106"));
-    fixed.assert_code(0);
-    assert!(!fixed.out.contains("KAFKA-18106 in"), "{}", fixed.out);
 }
 
 #[test]
-fn an_upgrade_path_accepts_the_consequence_of_a_former_rule_unless_it_is_injected() {
-    let explore = "explore --profile upgrade --seeds 275 --jobs 1 --no-failures";
-    let explore = format!("{explore} --without CONFIG-OF-A-DELETED-TOPIC");
-    let bug = "ELR-CLEARED-BY-ASSIGNMENT";
-    run_line(&explore).assert_out(0, bug);
-    run_line(&format!("{explore} --with {bug}")).assert_code(1);
-    run_line(&format!("{explore} --accept none")).assert_code(1);
+fn a_search_for_new_failures_fixes_every_bug_that_the_user_has_not_selected() {
+    let rules = |release| {
+        let fixes = BugOverrides::default().without_known_bugs(&[release]);
+        fixes.rules(release).unwrap()
+    };
+    for release in Release::ALL {
+        assert_eq!(rules(release).active_bugs().next(), None, "{release}");
+    }
+    let bug = KnownBug::KAFKA_18106;
+    let custom = "4.4.0+replication.new_incarnation=UncleanWithElrRecords";
+    let custom = custom.parse().unwrap();
+    assert_eq!(Vec::from_iter(rules(custom).active_bugs()), [bug]);
 }
 
 #[test]
-fn the_scenario_of_a_former_rule_fails_without_its_expectations_and_names_the_bug() {
+fn the_scenario_of_a_bug_fails_without_its_expectations_and_names_the_bug() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("input.scenario");
     for bug in KNOWN_BUGS
         .iter()
-        .filter(|bug| bug.has(BugProperty::FormerRule))
+        .filter(|bug| bug.has(BugProperty::ComesWithRule))
     {
         let Some(scenario) = bug.scenario.filter(|path| path.contains("museum")) else {
             continue;
@@ -113,6 +126,8 @@ fn exhaust_names_a_lost_bootstrap_record_and_goes_on_to_the_outcome() {
         "4.3.1",
         "--drops",
         "0",
+        "--accept",
+        "formatted-by-4.4-for-an-older-server",
     ]);
     result.assert_out(0, "formatted-by-4.4-for-an-older-server");
     result.assert_out(0, "lost: SCRAM user alice");

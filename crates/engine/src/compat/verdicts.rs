@@ -1,9 +1,8 @@
-//! What released invocations accept by default, and what else in a verdict depends on the age of a check.
+//! What in a verdict depends on the age of a check.
 
 use invariants::{Age, CheckSummary, Invariants, Violation};
-use releases::{BugProperty, KnownBug};
 
-use crate::judge::{AcceptedBugs, AddedFaults, JudgedViolation, Judgement, Origin, Policy};
+use crate::judge::{JudgedViolation, Judgement, Origin, Policy};
 use crate::playback::Session;
 use crate::run::Run;
 
@@ -62,43 +61,6 @@ pub(crate) fn fails_version_1(age: Age) -> bool {
 /// Whether `expect violation` also covers this violation if it comes after that line, as it did in kraftsim 0.1.3.
 pub(crate) fn is_expected_at_any_time(violation: &Violation) -> bool {
     violation.breach.is_hashed()
-}
-
-/// The cause for which `sweep` and `exhaust` accept this violation if they are not told what to accept.
-pub(crate) fn searched_past(
-    policy: &Policy,
-    summary: &CheckSummary,
-    violation: &Violation,
-) -> Option<&'static str> {
-    let is_default = matches!(
-        policy.accepted,
-        AcceptedBugs::Standard | AcceptedBugs::Only(_)
-    );
-    (is_default && policy.added_faults != AddedFaults::None)
-        .then(|| summary.overlooked_cause(violation))?
-}
-
-/// Whether an invocation of an earlier release accepts `cause` without naming it. A search that passed then must not begin to fail for
-/// a known bug, and a list could not name what was not reported.
-pub(crate) fn accepts(
-    policy: &Policy,
-    summary: &CheckSummary,
-    entry: &JudgedViolation,
-    cause: &str,
-) -> bool {
-    let is_old = match entry.origin {
-        Origin::Check(age) => matches!(age, Age::Hashed | Age::BesideHash),
-        Origin::OtherExit => true,
-    };
-    let is_former_rule =
-        || KnownBug::named(cause).is_ok_and(|bug| bug.has(BugProperty::FormerRule));
-    let is_beside_list = match &policy.accepted {
-        AcceptedBugs::Standard => true,
-        AcceptedBugs::Only(names) => !names.is_empty() && (!is_old || is_former_rule()),
-        _ => false,
-    };
-    is_beside_list && !entry.is_hashed()
-        || searched_past(policy, summary, &entry.violation).is_some()
 }
 
 /// The number of violations that stored journals can have so far. Pass it to [`journaled_beside_hash`].

@@ -16,7 +16,6 @@ use super::evidence::{
 use super::policy::{AcceptedBugs, AddedFaults, Policy, Status, Transcript};
 use super::result::{Acceptance, KnownBugsHit, RunResult};
 use super::skip_notes::{omission_notes, stop_warnings};
-use crate::compat::verdicts as compat;
 
 /// A violation, or the exit of a process, with its known causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -192,17 +191,10 @@ impl Judgement {
         }
     }
 
-    /// The known bugs behind a violation. One that is accepted by default is recognized without a rerun, so `entry` does not list it.
+    /// The known bugs behind a violation; empty if there are none, or before attribution.
     #[doc(hidden)]
     pub fn causes_of(&self, entry: &JudgedViolation) -> Vec<&'static str> {
-        let by_default = || {
-            Some(vec![compat::searched_past(
-                &self.policy,
-                &self.summary,
-                &entry.violation,
-            )?])
-        };
-        entry.causes.clone().or_else(by_default).unwrap_or_default()
+        entry.causes.clone().unwrap_or_default()
     }
 
     fn is_injected(&self, cause: &str) -> bool {
@@ -220,7 +212,6 @@ impl Judgement {
         } else if *accepted == AcceptedBugs::DocumentedExits
             && exit_of(&entry.violation).is_some()
             && KnownFailure::is_documented_exit(cause)
-            || compat::accepts(&self.policy, &self.summary, entry, cause)
         {
             Acceptance::ByDefault
         } else {
@@ -348,8 +339,7 @@ impl Judgement {
             let status = self.status(entry);
             let is_permitted = entry.violation.breach.exit_justification().is_some();
             if entry.origin != Origin::OtherExit || status >= Status::Accepted && !is_permitted {
-                let causes = Some(self.causes_of(entry))
-                    .filter(|causes| entry.causes.is_some() || !causes.is_empty());
+                let causes = entry.causes.clone();
                 checks.add_violated(entry.violation.id, status, causes.into_iter().collect());
             }
         }

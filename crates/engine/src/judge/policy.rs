@@ -44,12 +44,10 @@ pub enum Exits {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum AcceptedBugs {
-    /// The default of `explore` for the frozen profiles: see `docs/compatibility.md`.
+    /// The caller does not say, so only a scenario's `accept` lines accept anything.
     #[default]
-    Standard,
+    Unspecified,
     All,
-    /// Like [`Self::Exactly`], and what earlier releases accepted besides such a list: see `docs/compatibility.md`.
-    Only(BTreeSet<String>),
     /// These known bugs, by name, and no others.
     Exactly(BTreeSet<String>),
     /// The known bugs that make a process exit which only needs to start again.
@@ -77,11 +75,11 @@ impl AcceptedBugs {
     pub fn names(&self, cause: &str) -> bool {
         match self {
             AcceptedBugs::All => true,
-            AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names) => {
+            AcceptedBugs::Exactly(names) => {
                 let general_bug = KnownFailure::named(cause).and_then(|row| row.case_of);
                 names.contains(cause) || general_bug.is_some_and(|bug| names.contains(bug.id))
             }
-            AcceptedBugs::Standard | AcceptedBugs::DocumentedExits => false,
+            AcceptedBugs::Unspecified | AcceptedBugs::DocumentedExits => false,
         }
     }
 }
@@ -154,7 +152,7 @@ impl Default for Policy {
         Policy {
             exits: Exits::Unexpected,
             permitted_exits: BTreeSet::new(),
-            accepted: AcceptedBugs::Only(BTreeSet::new()),
+            accepted: AcceptedBugs::Unspecified,
             requires_effects: true,
             added_faults: AddedFaults::None,
             transcript: Transcript::Compared,
@@ -181,14 +179,11 @@ impl Policy {
                     _ => None,
                 });
         let names: Vec<&str> = declared.flatten().map(|name| &*name.value).collect();
-        let mut policy = Policy {
+        let policy = Policy {
             exits,
             requires_effects: scenario.is_version_2_or_later(),
             ..Policy::default()
         };
-        if scenario.has_default(VersionDefault::NothingAccepted) {
-            policy.accepted = AcceptedBugs::NONE;
-        }
         policy.accepting((!names.is_empty()).then(|| AcceptedBugs::named(names)))
     }
 

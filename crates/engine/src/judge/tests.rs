@@ -61,26 +61,19 @@ fn an_unknown_or_injected_cause_fails_whatever_is_accepted() {
 }
 
 #[test]
-fn released_policies_accept_what_their_release_did_not_report() {
-    let only =
-        |names: &[&str]| AcceptedBugs::Only(names.iter().map(|name| (*name).to_owned()).collect());
-    for (accepted, occasion, expected) in [
-        (
-            AcceptedBugs::Standard,
-            Occasion::Event,
-            Acceptance::NotAccepted,
-        ),
-        (
-            AcceptedBugs::Standard,
-            Occasion::ChangedDisk,
-            Acceptance::ByDefault,
-        ),
-        (only(&[OTHER_BUG]), Occasion::Event, Acceptance::NotAccepted),
-        (only(&[OTHER_BUG]), Occasion::Recheck, Acceptance::ByDefault),
-        (only(&[]), Occasion::Recheck, Acceptance::NotAccepted),
-    ] {
-        let bugs = judged(occasion, accepted, &[BUG], &[]).known_bugs();
-        assert_eq!(bugs.iter().collect::<Vec<_>>(), [(BUG, expected)]);
+fn only_the_named_bugs_are_accepted() {
+    for occasion in [Occasion::Event, Occasion::ChangedDisk, Occasion::Recheck] {
+        for bug in releases::KNOWN_BUGS {
+            let other = if bug.id == BUG { OTHER_BUG } else { BUG };
+            for (accepted, expected) in [
+                (AcceptedBugs::default(), Acceptance::NotAccepted),
+                (AcceptedBugs::named([other]), Acceptance::NotAccepted),
+                (AcceptedBugs::named([bug.id]), Acceptance::Explicitly),
+            ] {
+                let bugs = judged(occasion, accepted, &[bug.id], &[]).known_bugs();
+                assert_eq!(bugs.iter().collect::<Vec<_>>(), [(bug.id, expected)]);
+            }
+        }
     }
 }
 

@@ -4,7 +4,6 @@ use determinism::Time;
 use invariants::Violation;
 use invariants::inspection::{Exit, Inspection};
 use records::NodeId;
-use releases::Rules;
 
 use super::observer::Observer;
 use super::results::Results;
@@ -42,11 +41,6 @@ impl Results {
         for index in count - new_count..count {
             self.record_violation(now, &self.invariants.violations()[index].clone());
         }
-    }
-
-    /// Notes the rules of a process that starts, by which released functions name the cause of a violation.
-    pub(super) fn record_rules(&mut self, rules: &Rules) {
-        self.invariants.record_former_rules(rules);
     }
 }
 

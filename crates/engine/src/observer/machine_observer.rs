@@ -94,7 +94,6 @@ impl MachineObserver<'_> {
             self.track_start();
             let release = self.machine.started_rules().release;
             self.results.invariants.record_release(self.id, release);
-            self.results.record_rules(self.machine.started_rules());
             state.is_real = node::external::ExternalNode::is_needed(
                 self.machine.started_config(),
                 self.machine.started_rules(),

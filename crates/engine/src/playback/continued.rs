@@ -23,11 +23,6 @@ impl Continuation<'_, '_, '_> {
         &self.executor.run
     }
 
-    /// Whether a violation or an assertion has failed the run so far.
-    pub fn has_failed(&self) -> bool {
-        !self.executor.agent.judge(self.run(), &[]).assertions_hold()
-    }
-
     /// Whether an assertion or a wait has failed so far.
     pub fn has_failed_line(&self) -> bool {
         let judgement = self.executor.agent.judge(self.run(), &[]);

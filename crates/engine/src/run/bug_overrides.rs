@@ -1,4 +1,4 @@
-use releases::{KNOWN_BUGS, KnownBug, Release, Rules, UnknownBug};
+use releases::{BugProperty, KNOWN_BUGS, KnownBug, Release, Rules, UnknownBug};
 use scenario::Spanned;
 use scenario::action::Declaration;
 
@@ -36,14 +36,11 @@ impl BugOverrides {
         self
     }
 
-    /// Also removes every known bug of these releases that was not added, so that only new failures remain. Two kinds stay: those that
-    /// need a fault that random runs never inject, and those that only a [`pedantic`](KnownBug::is_pedantic) scenario reports. So do
-    /// some that a search accepts instead, so that its seeds keep their events.
+    /// Also removes every known bug of these releases, so that only new failures remain. A bug stays if it is injected, or if only
+    /// the rule changes of a custom release add it.
     #[must_use]
     pub fn without_known_bugs(self, releases: &[Release]) -> Self {
-        self.without_matching(releases, |bug| {
-            !bug.is_outside_fault_model() && !bug.is_pedantic()
-        })
+        self.without_matching(releases, |_| true)
     }
 
     /// Also removes the [pedantic](KnownBug::is_pedantic) bugs of these releases that were not added.
@@ -53,16 +50,14 @@ impl BugOverrides {
     }
 
     fn without_matching(mut self, releases: &[Release], is_removed: fn(&KnownBug) -> bool) -> Self {
-        for bug in KNOWN_BUGS
-            .iter()
-            .filter(|bug| is_removed(bug) && !bug.stays_in_searches())
-        {
+        for bug in KNOWN_BUGS.iter().filter(|bug| is_removed(bug)) {
             let is_overridden = self
                 .with
                 .iter()
                 .chain(&self.without)
                 .any(|id| Rules::known_bug(id) == Ok(bug.id));
-            if !is_overridden && releases.iter().any(|release| bug.is_in(*release)) {
+            let is_built_in = |release: &Release| bug.is_in(*release) && bug.is_in(release.base());
+            if !is_overridden && releases.iter().any(is_built_in) {
                 self.without.push(bug.id.to_owned());
             }
         }
@@ -82,7 +77,7 @@ impl BugOverrides {
     pub fn has_bug(&self, bug: &KnownBug, releases: impl IntoIterator<Item = Release>) -> bool {
         let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
         let is_added = |release| {
-            bug.comes_with_its_behaviour()
+            bug.has(BugProperty::ComesWithRule)
                 && !self.with.is_empty()
                 && self
                     .rules(release)

@@ -71,8 +71,6 @@ pub(crate) struct FrozenView {
     pub(super) hashed: Vec<Violation>,
     /// The invariants and symptoms that earlier releases have seen.
     symptoms: BTreeSet<(&'static str, Symptom)>,
-    /// The ids of the [former rules](releases::Rules::former_rules) of all processes.
-    pub(super) former_rules: BTreeSet<&'static str>,
 }
 
 impl FrozenView {

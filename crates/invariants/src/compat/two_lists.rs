@@ -3,10 +3,8 @@
 use std::collections::BTreeSet;
 
 use records::NodeId;
-use releases::{KnownBug, Rules};
 
 use super::frozen_view::{Age, is_hashed_kind, is_of_disk_or_exit};
-use crate::known_failures::KNOWN_FAILURES;
 use crate::{Breach, CheckSummary, Invariants, Occasion, Symptom, Violation};
 
 #[doc(hidden)]
@@ -92,15 +90,6 @@ impl Violation {
     pub fn was_always_reported(&self) -> bool {
         is_of_disk_or_exit(self.id, self.breach.symptom())
     }
-
-    /// The [overlooked bug](KnownBug::was_overlooked) that has this violation as its symptom. No two share a symptom that is not hashed.
-    pub fn former_rule(&self) -> Option<&'static KnownBug> {
-        let rows = KNOWN_FAILURES
-            .iter()
-            .filter(|row| !self.breach.is_hashed() && row.matches(self.breach.symptom(), None));
-        rows.filter_map(|row| row.bug)
-            .find(|bug| bug.was_overlooked())
-    }
 }
 
 impl CheckSummary {
@@ -109,44 +98,5 @@ impl CheckSummary {
         self.exits
             .iter()
             .filter(|violation| !violation.was_always_reported())
-    }
-
-    /// The [`Violation::former_rule`], if a process of the run had it without an injection.
-    pub fn overlooked_bug(&self, violation: &Violation) -> Option<&'static KnownBug> {
-        violation
-            .former_rule()
-            .filter(|bug| self.frozen.former_rules.contains(bug.id))
-    }
-
-    /// The id of the [`Self::overlooked_bug`], or else the name of a finding that has this unhashed symptom, if its preconditions held.
-    pub fn overlooked_cause(&self, violation: &Violation) -> Option<&'static str> {
-        let symptom = violation.breach.symptom();
-        let finding = || {
-            let mut rows = KNOWN_FAILURES.iter().filter(|row| {
-                !symptom.is_hashed() && row.bug.is_none() && row.matches(symptom, None)
-            });
-            let held = |needed| self.preconditions_at(violation.at, None).contains(needed);
-            Some(rows.find(|row| row.needs.iter().all(held))?.finding?.0)
-        };
-        self.overlooked_bug(violation)
-            .map(|bug| bug.id)
-            .or_else(finding)
-    }
-}
-
-#[doc(hidden)]
-impl Invariants {
-    /// Records the former rules of a process that starts.
-    pub fn record_former_rules(&mut self, rules: &Rules) {
-        self.reports
-            .summary
-            .frozen
-            .former_rules
-            .extend(rules.former_rules().map(|bug| bug.id));
-    }
-
-    /// See [`CheckSummary::overlooked_cause`].
-    pub fn overlooked_cause(&self, violation: &Violation) -> Option<&'static str> {
-        self.reports.summary.overlooked_cause(violation)
     }
 }

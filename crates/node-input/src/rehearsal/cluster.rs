@@ -1,6 +1,7 @@
 //! Loads the user's node files, and builds the plans (sequences of upgrade steps) to simulate on them.
 
 use config::ProcessRole;
+use engine::judge::{AcceptedBugs, canonical_name};
 use engine::run::BugOverrides;
 use node::{AdvertisedRouting, NodeConfig};
 use records::NodeId;
@@ -8,7 +9,7 @@ use rehearse::diagnose::Cause;
 use rehearse::planning::{self, Assignment, LaterNodes, NextConfigs, StepArg};
 use rehearse::verdict::{EarlyExit, Inputs, NodeInput};
 use rehearse::{Plan, PlannedNode, UnreadFolder};
-use releases::{Release, Rules};
+use releases::{KNOWN_BUGS, Release, Rules};
 use terminal::Diagnosis;
 
 use super::plan_error::diagnosis;
@@ -32,6 +33,8 @@ pub struct ClusterFiles {
     pub live_copies: bool,
     /// The kinds of assumptions that the user confirms.
     pub assumptions: Vec<String>,
+    /// The names of the known bugs that the user accepts, or only `none`.
+    pub accepted: Vec<String>,
 }
 
 /// The nodes that the user has supplied, and the plans to rehearse on them.
@@ -44,6 +47,7 @@ pub struct LoadedCluster {
 impl LoadedCluster {
     /// Reads the nodes, and builds the plans that start them and then apply the steps. `warnings` may explain an error, too.
     pub fn read(files: &ClusterFiles, warnings: &mut Vec<String>) -> Result<Self, Diagnosis> {
+        let accepted = files.accepted_bugs()?;
         let (rules, later) = (files.rules()?, LaterNodes::of(&files.steps));
         let mut sources = files
             .nodes
@@ -81,6 +85,7 @@ impl LoadedCluster {
         for name in &files.assumptions {
             inputs.confirm(name);
         }
+        inputs.accept(accepted);
         Ok(LoadedCluster {
             sources,
             inputs,
@@ -90,6 +95,32 @@ impl LoadedCluster {
 }
 
 impl ClusterFiles {
+    /// A known bug would hit the user's own data here, so each must be named.
+    fn accepted_bugs(&self) -> Result<AcceptedBugs, Diagnosis> {
+        let names: Vec<&str> = self.accepted.iter().map(|name| name.trim()).collect();
+        let unknown = names.iter().find(|name| canonical_name(name).is_none());
+        let error = match (names.as_slice(), unknown) {
+            ([], _) => return Ok(AcceptedBugs::Unspecified),
+            ([name], _) if name.eq_ignore_ascii_case("none") => return Ok(AcceptedBugs::NONE),
+            (_, None) => return Ok(AcceptedBugs::named(names)),
+            (_, Some(name)) if name.eq_ignore_ascii_case("all") => {
+                Diagnosis::new("a rehearsal accepts known bugs only by name")
+                    .advice("run it without this option, and name the bugs that it prints")
+            }
+            (_, Some(name)) if name.eq_ignore_ascii_case("none") => {
+                Diagnosis::new("`none` stands beside another value")
+                    .advice("give only that word, or only the known bugs")
+            }
+            (_, Some(name)) => {
+                let example = releases::nearest(name, KNOWN_BUGS.iter().map(|bug| bug.id));
+                Diagnosis::new(format!("`{name}` is no known bug")).advice(format!(
+                    "name a cause that a rehearsal has printed, such as {example}"
+                ))
+            }
+        };
+        Err(error.at("--accept"))
+    }
+
     /// The releases of the first start and of the steps.
     pub fn all_releases(&self) -> impl Iterator<Item = Release> {
         let initial = self.releases.iter().map(|entry| entry.release);

@@ -97,6 +97,7 @@ impl Request {
             seed: 1,
             live_copies: false,
             assumptions: Vec::new(),
+            accepted: Vec::new(),
         };
         Request {
             files,
@@ -151,6 +152,12 @@ impl Request {
     /// Confirms the assumptions of this kind that the verdict lists.
     pub fn assume(mut self, kind: &str) -> Self {
         self.files.assumptions.push(kind.to_owned());
+        self
+    }
+
+    /// Accepts the known bug with this name, so that its violations do not fail the verdict. A loss that it causes still does.
+    pub fn accept(mut self, bug: &str) -> Self {
+        self.files.accepted.push(bug.to_owned());
         self
     }
 

@@ -38,6 +38,7 @@ impl Finding {
     pub(super) const DELETING_RETENTION: &str = "deleting-retention";
     pub(crate) const EMPTY_LEADER: &str = "empty-leader";
     pub(super) const FETCHES_AGAIN: &str = "fetches-again";
+    pub(super) const TWO_QUORUMS: &str = "two-quorums";
 
     pub fn description(&self) -> &str {
         &self.sentence
@@ -125,6 +126,10 @@ impl Finding {
     #[doc(hidden)]
     pub fn is_fetched_again_by(&self, node: NodeId) -> bool {
         self.key == (Some(node), Self::FETCHES_AGAIN)
+    }
+
+    pub(crate) fn allows_two_quorums(&self) -> bool {
+        self.key.1 == Self::TWO_QUORUMS
     }
 
     /// Whether a setting deletes messages soon after the start, or an empty leader erases whatever its followers have.

@@ -1,7 +1,7 @@
 //! Explains why a cluster does not work, and finds procedures that repair it.
 //!
 //! Reading order: [`Diagnosis`], `causes`, [`ProcedureStep`], `schedule` (from a proposal to steps), `execution` (the steps in the
-//! simulator), `verification` (whether one works), `search` (which are offered), `evidence` (which of them can be verified), `script` (the steps as commands),
+//! simulator), `verification` and `violations` (whether one works), `search` (which are offered), `evidence` (which of them can be verified), `script` (the steps as commands),
 //! `report` (the JSON).
 
 mod causes;
@@ -17,10 +17,12 @@ mod script;
 mod search;
 mod step;
 mod verification;
+mod violations;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::{counted, nodes};
+use invariants::Violation;
 use records::NodeId;
 
 use self::known_ids::KnownIds;
@@ -80,8 +82,8 @@ pub struct Procedure {
     leaves_offline: bool,
     /// What the procedure does to `min.insync.replicas`, if it bootstraps a cluster with eligible leader replicas.
     overrides: Overrides,
-    /// The violations in the runs of the procedure, unless it loses metadata.
-    violations: Vec<ProblemKind>,
+    /// The accepted violations in the runs of the procedure, each with the known bugs that cause it.
+    violations: Vec<(Vec<&'static str>, Violation)>,
     /// The running nodes that it stops.
     stopped_nodes: Vec<NodeId>,
 }
@@ -126,7 +128,9 @@ impl<'a> Diagnosis<'a> {
             inputs.nodes_with(|node| node.exit.is_some()).is_empty() && results.count() > 0;
         let (mut verified, mut rejected) =
             search.verified_procedures(if can_start { &findings } else { &[] });
-        let (obstacles, withheld) = evidence::remove_unverifiable(inputs, &baseline, &mut verified);
+        let (obstacles, mut withheld) =
+            evidence::remove_unverifiable(inputs, &baseline, &mut verified);
+        withheld.extend(search::remove_unaccepted(&mut verified));
         rejected.extend(
             withheld
                 .iter()
@@ -319,7 +323,7 @@ impl Procedure {
             claim: Claim::of(metadata_checks, &trial.messages, remaining),
             trial,
             overrides: candidate.overrides.clone(),
-            violations: candidate.violations.clone(),
+            violations: candidate.violations.all.clone(),
             lost_brokers: partitions.empty_brokers(&schedule.placement),
         }
     }
@@ -373,20 +377,19 @@ impl Procedure {
         }
         let change = config_override::worst_change(&self.overrides.of_given_brokers);
         parts.extend(change.map(|change| format!("the procedure {change}")));
-        parts.extend(self.violations.iter().filter_map(|kind| match kind {
-            ProblemKind::KnownBug(bug, _) => Some(format!("known bug: {bug}")),
-            ProblemKind::Violation(violation) => Some(format!("{} is violated", violation.id)),
-            _ => None,
-        }));
+        let bugs: BTreeSet<_> = self.violations.iter().flat_map(|(bugs, _)| bugs).collect();
+        parts.extend(bugs.iter().map(|bug| format!("known bug: {bug}")));
         parts.join("; ")
     }
 
-    /// The violations in the runs of the procedure, its side effects on the brokers' settings, and how to avoid these.
+    /// The accepted violations in the runs of the procedure, its side effects on the brokers' settings, and how to avoid these.
     pub fn warnings(&self) -> Vec<String> {
         let changes = &self.overrides.of_given_brokers;
         let remedy = config_override::remedy(changes, true);
         let unchecked = config_override::describe_unchecked(&self.overrides.of_other_brokers);
-        let violations = self.violations.iter().flat_map(ProblemKind::details);
+        let violations = self.violations.iter().cloned();
+        let violations =
+            violations.flat_map(|(bugs, it)| ProblemKind::KnownBug(bugs, it).details());
         violations
             .chain(changes.iter().map(ToString::to_string))
             .chain(remedy.map(|remedy| format!("what to do: {remedy}")))

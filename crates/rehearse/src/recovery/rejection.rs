@@ -37,6 +37,8 @@ pub enum Rejection {
     },
     /// A run violates the invariant with this id.
     Violation(&'static str),
+    /// A run violates the invariant with this id. The procedure is offered once the user accepts these known bugs.
+    KnownBugs(&'static str, Vec<&'static str>),
     /// Voters that lack records could elect a leader of their own.
     SecondQuorum,
     /// It destroys data that the cluster keeps without it, or that another log has.
@@ -68,6 +70,15 @@ impl Rejection {
         }
     }
 
+    /// Whether the procedure violates an invariant, or leaves two quorums possible.
+    pub fn is_unsafe(&self) -> bool {
+        match self {
+            Self::Violation(_) | Self::KnownBugs(..) => true,
+            Self::LeavesFault(finding) => finding.allows_two_quorums(),
+            _ => false,
+        }
+    }
+
     /// The name in `--json`.
     pub fn name(&self) -> &'static str {
         match self {
@@ -75,7 +86,7 @@ impl Rejection {
             Self::LeavesFault(_) => "leaves-fault",
             Self::NeedsAssumption => "needs-assumption",
             Self::Unhealthy { .. } => "unhealthy",
-            Self::Violation(_) => "violation",
+            Self::Violation(_) | Self::KnownBugs(..) => "violation",
             Self::SecondQuorum => "second-quorum",
             Self::LosesData => "loses-data",
             Self::NoImprovement => "no-improvement",
@@ -97,6 +108,10 @@ impl fmt::Display for Rejection {
                 return write!(f, "after it, Kafka exits on {}", nodes(exited));
             }
             Self::Violation(id) => return write!(f, "it violates the invariant {id}"),
+            Self::KnownBugs(id, bugs) => {
+                let names = bugs.join(",");
+                return write!(f, "it violates the invariant {id} through a known bug; `--accept {names}` allows that");
+            }
             Self::Unhealthy {
                 has_leader: false, ..
             } => "after it, there is not always a leader",

@@ -9,9 +9,10 @@ use super::rejection::{RejectedProcedure, Rejection, findings_of};
 use super::runner::Runner;
 use super::schedule::{BrokerDelay, RunningNodes, Schedule};
 use super::step::{BackupScope, ProcedureStep};
+use super::violations::KnownViolations;
 use crate::config_override::Overrides;
 use crate::diagnose::{Finding, ProcedureKind, RecoveryProcedure, Trial};
-use crate::verdict::{Inputs, ProblemKind};
+use crate::verdict::Inputs;
 use crate::{Edit, MessageState, Plan, RunResults};
 
 /// The maximum number of single-fault procedures (parts) that are combined into one procedure.
@@ -27,8 +28,7 @@ pub(super) struct VerifiedProcedure {
     /// The parts of the metadata that must survive, each with its worst status in the runs of this procedure.
     pub(super) obligations: Vec<crate::inventory::Obligation>,
     pub(super) overrides: Overrides,
-    /// The violations that neither rule out the procedure, nor follow from a loss that it reports.
-    pub(super) violations: Vec<ProblemKind>,
+    pub(super) violations: KnownViolations,
 }
 
 impl VerifiedProcedure {
@@ -196,10 +196,13 @@ impl Search<'_> {
         for candidate in verified {
             let larger = &candidate.procedure;
             // `first` is the release of the first start.
-            let is_subset = |VerifiedProcedure { procedure, .. }: &VerifiedProcedure| {
+            let is_offered = |it: &VerifiedProcedure| it.violations.rejection().is_none();
+            let is_subset = |smaller: &VerifiedProcedure| {
+                let procedure = &smaller.procedure;
                 let is_included = |edit: &Edit| larger.edits.contains(edit);
                 (procedure.first, &procedure.steps) == (larger.first, &larger.steps)
                     && procedure.edits.iter().all(is_included)
+                    && (is_offered(smaller) || !is_offered(&candidate))
             };
             if !minimal.iter().any(is_subset) {
                 minimal.push(candidate);
@@ -264,8 +267,13 @@ impl Search<'_> {
         let keeps_running = !schedule.kept_running.is_empty();
         let is_safe = is_harmless(trial) && (keeps_running || !schedule.has_stages());
         let others: Vec<NodeId> = all().filter(|id| !affected.contains(id)).collect();
-        let is_unharmed =
-            |results: RunResults| is_healthy(&results) && is_harmless(&Trial::of(&results));
+        let is_unharmed = |results: RunResults| {
+            let (runs, mut known) = ((schedule, &schedule.plan, &*others), <_>::default());
+            is_healthy(&results)
+                && is_harmless(&Trial::of(&results))
+                && self.check_violations(runs, &results, &mut known).is_ok()
+                && known.rejection().is_none()
+        };
         // For the nodes that are known to run, the search has decided that already.
         let can_others_run = keeps_running
             || is_safe
@@ -391,6 +399,26 @@ impl Search<'_> {
             is_resolved.then(|| (procedure.clone(), findings_after))
         })
     }
+}
+
+/// Removes the procedures that hit a known bug which is not accepted, and those that lose more than one of them. This follows the
+/// choice of the least destructive procedures, so that such a bug never makes a worse one the advice.
+pub(super) fn remove_unaccepted(
+    verified: &mut Vec<VerifiedProcedure>,
+) -> Vec<(VerifiedProcedure, Rejection)> {
+    let (mut removed, mut least) = (Vec::new(), None);
+    for candidate in std::mem::take(verified) {
+        let own = cost(&candidate.trial);
+        if let Some(reason) = candidate.violations.rejection() {
+            least.get_or_insert(own);
+            removed.push((candidate, reason));
+        } else if least.is_some_and(|least| own > least) {
+            removed.push((candidate, Rejection::LosesData));
+        } else {
+            verified.push(candidate);
+        }
+    }
+    removed
 }
 
 /// Keeps only the procedures that satisfy `is_better`, if there are any.

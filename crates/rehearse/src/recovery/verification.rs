@@ -1,20 +1,15 @@
 //! Runs one procedure, and decides whether it works.
 
-use invariants::Symptom;
 use records::NodeId;
 
 use super::execution::execute;
 use super::rejection::Rejection;
 use super::schedule::{BrokerDelay, RunningNodes, Schedule};
 use super::search::{Search, VerifiedProcedure, cost, is_harmless, is_healthy};
-use crate::compat::verdicts::ruling_violation;
+use super::violations::KnownViolations;
 use crate::diagnose::{Assumption, Finding, ProcedureKind, RecoveryProcedure, Trial};
 use crate::run::rehearse_with_operator;
-use crate::verdict::{ProblemKind, violation_problems};
-use crate::{Edit, Plan, PlannedNode, RunResults};
-
-/// The invariant that an unexpected exit violates.
-const EXIT: &str = "EXIT-1";
+use crate::{Edit, Inventory, Plan, Rehearsal, RunResults};
 
 impl Search<'_> {
     /// Returns the procedure if it improves the cluster. The nodes in `started_twice` may exit at their first start.
@@ -159,20 +154,14 @@ impl Search<'_> {
             results = run_seeds(seed_count)?;
         }
         let mut trial = Trial::of(&results);
-        // Any other exit than the one before the second start leaves its node down, and so has rejected the procedure already.
-        let is_expected = |id: &str| id == EXIT && !schedule.started_twice.is_empty();
-        // Lost metadata explains a violation, and is reported as a loss.
-        let mut runs = results.groups().iter().map(|group| &group.example);
-        if let Some(id) = runs.find_map(|run| ruling_violation(&run.check_summary, is_expected))
-            && !trial.loses_metadata()
-        {
-            return Err(Rejection::Violation(id));
-        }
+        let mut violations = KnownViolations::default();
+        self.check_violations((schedule, &schedule.plan, &[]), &results, &mut violations)?;
         if !self.logs_agree && !trial.loses_metadata() {
             for Plan { order, .. } in procedure.with_each_majority_first(self.plan()) {
                 let mut plan = schedule.plan.clone();
                 plan.order = order;
                 let run = run(&plan, 1)?;
+                self.check_violations((schedule, &plan, &[]), &run, &mut violations)?;
                 let majority_trial = Trial::of(&run);
                 if majority_trial.always_has_leader() || majority_trial.loses_metadata() {
                     results.endings.extend(run.endings);
@@ -189,21 +178,8 @@ impl Search<'_> {
                 return Err(Rejection::SecondQuorum);
             }
         }
-        let kinds = violation_problems(&results).into_iter().map(|it| it.kind);
-        // The runs begin after the stop of the running nodes, and so lack the controlled shutdowns that fence their brokers. Only
-        // an active controller grants those, and it has fenced the killed brokers already.
-        let is_leader = |node: &PlannedNode| node.running_state().is_some_and(|it| it.is_leader);
-        let are_fenced = !schedule.stopped.is_empty() && self.plan().nodes.iter().any(is_leader);
-        let violations = kinds.filter(|kind| match kind {
-            _ if trial.loses_metadata() => false,
-            ProblemKind::Violation(it) => !is_expected(it.id),
-            ProblemKind::KnownBug(_, it) => {
-                !(are_fenced && it.breach.symptom() == Symptom::ReplacedBrokerStays)
-            }
-            _ => true,
-        });
         Ok(VerifiedProcedure {
-            violations: violations.collect(),
+            violations,
             procedure: procedure.clone(),
             schedule: schedule.clone(),
             trial,
@@ -223,9 +199,18 @@ impl Search<'_> {
         self.runner.run(seed_count.min(self.seed_count), &|index| {
             let mut plan = plan.clone();
             plan.seed = plan.seed.wrapping_add(index);
-            rehearse_with_operator(&plan, inventory, schedule.placement.clone(), &|runner| {
-                execute(runner, running, &schedule.steps)
-            })
+            run_once(inventory, schedule, &plan, running)
         })
     }
+}
+
+pub(super) fn run_once(
+    inventory: &Inventory,
+    schedule: &Schedule,
+    plan: &Plan,
+    running: &[NodeId],
+) -> Rehearsal {
+    rehearse_with_operator(plan, inventory, schedule.placement.clone(), &|runner| {
+        execute(runner, running, &schedule.steps)
+    })
 }

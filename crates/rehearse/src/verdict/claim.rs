@@ -42,7 +42,7 @@ impl Claim {
         for problem in problems {
             let uncertainty = match &problem.kind {
                 // These invariants report a wrong metadata image on some node, which comparing only the leader's image cannot detect.
-                ProblemKind::Violation(violation)
+                ProblemKind::Violation(violation) | ProblemKind::KnownBug(_, violation)
                     if ["SNAP-3", "BRK-1"].contains(&violation.id) =>
                 {
                     Uncertainty::UnsafeRestart

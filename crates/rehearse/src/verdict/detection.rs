@@ -160,7 +160,12 @@ pub(super) fn majority_behind(inputs: &Inputs, results: &RunResults) -> Option<P
     is_possible.then_some(ProblemKind::MajorityBehind(behind))
 }
 
-pub(super) fn run_problems(plan: &Plan, results: &RunResults, messages: &Messages) -> Vec<Problem> {
+pub(super) fn run_problems(
+    inputs: &Inputs,
+    plan: &Plan,
+    results: &RunResults,
+    messages: &Messages,
+) -> Vec<Problem> {
     let mut problems: Vec<Problem> = Vec::new();
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
     for (index, step) in steps.enumerate() {
@@ -170,6 +175,8 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults, messages: &Message
             let phases = &group.example.phases;
             let mut kinds = phase_problems(step, &phases[index]);
             kinds.extend(lasting_problems(step, phases, index));
+            let stranded = StrandedPartitions::of(inputs, &group.example, index);
+            kinds.extend(stranded.into_iter().map(ProblemKind::Stranded));
             for kind in kinds {
                 let (step, runs) = (Some(index), group.runs.len());
                 let is_same =
@@ -275,8 +282,6 @@ fn lasting_problems(
         });
     }
     kinds.extend(empty_leader_warning(phases, index).map(ProblemKind::Irregularity));
-    let stranded = StrandedPartitions::of(phases, index);
-    kinds.extend(stranded.into_iter().map(ProblemKind::Stranded));
     if audit.has_late_voter {
         kinds.push(ProblemKind::Irregularity(late_voter_warning()));
     }

@@ -119,7 +119,7 @@ impl Problem {
             Kind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)
             }
-            Kind::KnownBug(bug, _) => format!("the known bug {bug} occurs{in_runs}"),
+            Kind::KnownBug(ids, _) => format!("the known bug {} occurs{in_runs}", ids.join(", ")),
             Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
             Kind::Unmet(requirement, _) => unmet_headline(*requirement),
             Kind::HarmfulStart(start) => format!("{start}{in_runs}"),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use config::ProcessRole;
 use engine::describe::nodes;
+use engine::judge::AcceptedBugs;
 use raft_log::SegmentOffsets;
 use records::NodeId;
 
@@ -92,6 +93,7 @@ pub struct Inputs {
     pub(crate) check: CrossCheck,
     pub(crate) next_restart: NextRestart,
     confirmed_assumptions: Vec<String>,
+    pub(crate) accepted: AcceptedBugs,
 }
 
 impl Inputs {
@@ -164,6 +166,7 @@ impl Inputs {
             is_live,
             check: CrossCheck::default(),
             confirmed_assumptions: Vec::new(),
+            accepted: AcceptedBugs::Unspecified,
         };
         inputs.check = inputs.cross_check(&original_plan);
         inputs.check.warnings.extend(inputs.running_without_log());
@@ -193,6 +196,11 @@ impl Inputs {
         self.check
             .faults
             .retain(|finding| !finding.is_dismissed_by(name));
+    }
+
+    /// Sets the known bugs whose violations neither fail a run nor rule out a recovery procedure.
+    pub fn accept(&mut self, bugs: AcceptedBugs) {
+        self.accepted = bugs;
     }
 
     /// Lets a running cluster elect its leader again, so that [`crate::RunSettings::leader`] can choose it.

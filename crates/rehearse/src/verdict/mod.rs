@@ -46,7 +46,7 @@ pub(crate) use self::text::message_losses;
 pub use self::text::{LostRange, run_noun};
 pub use self::unchecked::Unchecked;
 use self::violations::Attribution;
-pub(crate) use self::violations::problems as violation_problems;
+pub(crate) use self::violations::Causes;
 pub use crate::config_override::ConfigOverride;
 use crate::diagnose::Finding;
 use crate::diagnose::{Assumption, Cause, Trial};
@@ -110,14 +110,19 @@ impl<'a> Verdict<'a> {
             recorded: Now::of(inputs),
             compared: Compared::of(inputs),
             after_start: AfterStart::default(),
-            attribution: Attribution::of(&inputs.inventory, plan, results),
+            attribution: Attribution::of(inputs, plan, results),
             obligations,
             fails_from: Status::Failed,
         };
         verdict.notes.extend(deferred_exits_note(results));
         verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
-        verdict.add(detection::run_problems(plan, results, &verdict.messages));
-        verdict.add(violations::problems(results));
+        verdict.add(detection::run_problems(
+            inputs,
+            plan,
+            results,
+            &verdict.messages,
+        ));
+        verdict.add(verdict.attribution.problems.clone());
         verdict.add(
             detection::recorded_outage(inputs, results)
                 .into_iter()
@@ -191,6 +196,7 @@ impl<'a> Verdict<'a> {
                 self.attribution.result == RunResult::Passed
             }
             ProblemKind::Unmet(Requirement::Passed, _) => has_warning,
+            ProblemKind::Stranded(_) => false,
             kind => kind.status() >= Status::Unhealthy && !kind.is_violation(),
         });
         if has_failed || self.attribution.result == RunResult::Failed {

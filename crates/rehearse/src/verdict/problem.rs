@@ -6,7 +6,7 @@ use config::preflight::RemovedProperty;
 use engine::describe::nodes;
 use invariants::Violation;
 use records::NodeId;
-use releases::{KnownBug, Release};
+use releases::Release;
 
 use super::brokers::{self, OutagePeriod, Unavailable, describe_old_brokers};
 use super::inputs::EarlyExit;
@@ -111,8 +111,8 @@ pub enum ProblemKind {
     UnknownLogs(Vec<NodeId>),
     /// Every node runs and knows a leader, but the cluster does not settle.
     Unstable(Instability),
-    /// A known bug that is accepted by default violates an invariant. If that loses data or availability, another problem says so.
-    KnownBug(&'static KnownBug, Violation),
+    /// The known bugs with these names violate an invariant, and are accepted. If that loses data or availability, another problem says so.
+    KnownBug(Vec<&'static str>, Violation),
     /// These brokers are fenced and not given, so they stay down.
     FencedBrokers {
         brokers: Vec<NodeId>,
@@ -227,6 +227,7 @@ impl ProblemKind {
                 Status::Warning,
                 if *offline > 0 { 0 } else { 5 },
             ),
+            Self::Stranded(it) if it.fails() => ("stranded-partitions", Status::Failed, 2),
             Self::Stranded(_) => ("stranded-partitions", Status::Warning, 0),
             Self::OfflineNow(_) => ("offline-now", Status::Warning, 2),
             Self::Downtime => ("downtime", Status::Passed, 0),
@@ -300,7 +301,7 @@ impl ProblemKind {
             ],
             Self::IgnoredProperty(property) => vec![property.to_string()],
             Self::Violation(violation) => vec![violation.to_string()],
-            Self::KnownBug(bug, violation) => vec![format!("known bug {bug}: {violation}")],
+            Self::KnownBug(bugs, it) => vec![format!("known bug {}: {it}", bugs.join(", "))],
             Self::Unmet(requirement, why) => {
                 vec![format!("{}: {why}", unmet_headline(*requirement))]
             }

@@ -47,17 +47,17 @@ pub enum Requirement {
     Quorum,
     /// The status is [`Status::Passed`], so there is no warning.
     Passed,
-    /// No invariant is violated, not even by a known bug that is accepted by default.
+    /// No invariant is violated, not even by a known bug that is accepted.
     NoKnownBug,
 }
 
 impl Requirement {
-    /// The argument of `--require`. For [`Self::Rollback`], this is the older alias `way-back`.
+    /// The argument of `--require`.
     pub fn name(self) -> &'static str {
         match self {
             Requirement::Active => "active",
             Requirement::NoLoss => "no-loss",
-            Requirement::Rollback => "way-back",
+            Requirement::Rollback => "rollback",
             Requirement::Healthy => "healthy",
             Requirement::Available => "available",
             Requirement::Messages => "messages",
@@ -70,23 +70,5 @@ impl Requirement {
 }
 
 pub(super) fn unmet_headline(requirement: Requirement) -> String {
-    let name = match requirement {
-        Requirement::Rollback => "rollback",
-        _ => requirement.name(),
-    };
-    format!("--require {name} is not met")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{Requirement, unmet_headline};
-
-    #[test]
-    fn an_unmet_requirement_has_its_standard_name() {
-        assert_eq!(
-            unmet_headline(Requirement::Rollback),
-            "--require rollback is not met"
-        );
-        assert_eq!(Requirement::Rollback.name(), "way-back");
-    }
+    format!("--require {} is not met", requirement.name())
 }

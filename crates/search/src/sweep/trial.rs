@@ -55,11 +55,7 @@ impl Sweep<'_> {
         let mut failed_at = None;
         let recover = |cluster: &mut Continuation<'_, '_, '_>| {
             // Whether a violation is accepted shows only after the run, so it is no reason to skip the recovery.
-            let has_failed = if self.judges_by_cause() {
-                cluster.has_failed_line()
-            } else {
-                cluster.has_failed()
-            };
+            let has_failed = cluster.has_failed_line();
             failed_at = (after.is_empty() && has_failed).then(|| cluster.run().now());
             // A failure that follows from a lost request will be excused, so the recovery must still be checked.
             if failed_at.is_some() && !cluster.has_unacknowledged_request() {
@@ -120,9 +116,7 @@ impl Sweep<'_> {
         outcome: &mut ScenarioOutcome,
     ) -> (SweepRun, LostRequests) {
         let judgement = &mut outcome.judgement;
-        if self.judges_by_cause() {
-            ScenarioInputs::new(scenario, options, self.files).attribute(judgement, outcome.events);
-        }
+        ScenarioInputs::new(scenario, options, self.files).attribute(judgement, outcome.events);
         let lost = LostRequests::excuse(
             judgement,
             |request| can_cost(point, request),

@@ -118,10 +118,10 @@ fn a_path_with_a_known_bug_has_that_result_whatever_is_accepted() {
     }
 }
 
-/// Other profiles accept KAFKA-18106 by default. It is so common on 3.9.2 that any generator soon shows it.
+/// KAFKA-18106 is so common on 3.9.2 that any generator soon shows it.
 #[test]
 #[cfg(feature = "full-tests")]
-fn the_profile_latest_accepts_no_bug_for_its_age() {
+fn the_profile_latest_accepts_no_bug_that_loses_messages() {
     let mut reports =
         (1..=200).map(|seed| explore(&format!("--profile latest --kafka 3.9.2 --seeds {seed}")));
     let has_only_the_bug = |report: &Value| {

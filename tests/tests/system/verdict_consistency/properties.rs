@@ -61,8 +61,7 @@ fn cross_check_with_explore(exploration: Exploration, seed: u64) -> Judgement {
         .run_seed(seed)
         .scenario_with_all_violations()
         .to_string();
-    let campaign = Campaign::from_exploration(exploration, false)
-        .accepting(AcceptedBugs::Only(BTreeSet::new()));
+    let campaign = Campaign::from_exploration(exploration, false).accepting(AcceptedBugs::NONE);
     let (result, judgement) = (
         campaign.run_seed(seed, &[]),
         ScenarioFile::new(&text).cross_checked_verdict(),

@@ -170,10 +170,8 @@ fn a_known_bug_has_one_result_whatever_is_accepted() {
     let whole = format!("{LOSES_USER}run until stable\n");
     let declared = whole.replace("controllers 1\n", &format!("controllers 1\naccept {BUG}\n"));
     let named = format!("--accept {}", BUG.to_uppercase());
-    let current = LOSES_USER.replace("version 3", "version 4");
     let cases = [
-        (LOSES_USER, "exhaust --crashes 0", "", 0, "by-default"),
-        (&current, "exhaust --crashes 0", "", 1, "not-accepted"),
+        (LOSES_USER, "exhaust --crashes 0", "", 1, "not-accepted"),
         (
             LOSES_USER,
             "exhaust --crashes 0",

@@ -6,7 +6,7 @@ use engine::describe::{self, counted};
 use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::diagnose::{Cause, Finding, NodeFacts};
-use rehearse::recovery::Diagnosis;
+use rehearse::recovery::{Diagnosis, Rejection};
 use rehearse::verdict::{ProblemKind as Kind, Status};
 use rehearse::{FileDamage, level_name};
 use summary::{Block, Summary, Tone};
@@ -227,11 +227,12 @@ fn other_procedures(diagnosis: &Diagnosis) -> Summary {
         .with_all(steps)
 }
 
-/// What was tried, if nothing works.
+/// What was tried: everything if nothing works, and otherwise what violates an invariant, because it can look like a repair.
 fn rejected_procedures(diagnosis: &Diagnosis) -> Summary {
-    let rejected = diagnosis.rejected.iter();
-    let rejected = rejected.filter(|_| diagnosis.procedures.is_empty());
-    let pairs = rejected.map(|procedure| {
+    let mut rejected = Vec::from_iter(&diagnosis.rejected);
+    rejected.retain(|it| diagnosis.procedures.is_empty() || it.reason.is_unsafe());
+    rejected.sort_by_key(|it| !matches!(it.reason, Rejection::KnownBugs(..)));
+    let pairs = rejected.iter().map(|procedure| {
         [
             Block::step("tried", &procedure.title),
             Block::step("but", procedure.reason.to_string()),
@@ -243,6 +244,14 @@ fn rejected_procedures(diagnosis: &Diagnosis) -> Summary {
     let rest = (!rest.is_empty()).then(|| Block::details(heading, rest.concat()));
     Summary::section("Recovery procedures that do not work; take none of them")
         .with_all(pairs.concat().into_iter().chain(rest))
+}
+
+/// The known bugs that rule out the least destructive procedure which has no other fault.
+fn blocking_bugs<'a>(diagnosis: &'a Diagnosis) -> Option<&'a [&'static str]> {
+    diagnosis.rejected.iter().find_map(|it| match &it.reason {
+        Rejection::KnownBugs(_, bugs) => Some(bugs.as_slice()),
+        _ => None,
+    })
 }
 
 fn details(diagnosis: &Diagnosis) -> [Block; 2] {
@@ -317,6 +326,12 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
     let has_facts = |id: &NodeId| facts.iter().any(|facts| facts.node == *id);
     let hint = if verdict.has(|kind| matches!(kind, Kind::Interrupted)) {
         return "the search for a recovery procedure was interrupted".to_owned();
+    } else if let Some(bugs) = blocking_bugs(diagnosis) {
+        let names = bugs.join(",");
+        &format!(
+            ": one works, but hits a known bug; `kraftsim explain {}` describes the risk, and `--accept {names}` offers the procedure",
+            bugs[0]
+        )
     } else if let Some(instruction) = withholding_reason(diagnosis) {
         &format!(": {instruction}")
     } else if has_cause(diagnosis, Cause::Configuration) || verdict.has(Kind::is_start_script_exit)

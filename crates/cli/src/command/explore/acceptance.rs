@@ -15,12 +15,7 @@ impl ExploreArgs {
             let message = format!("--with injects {bug}, and an injected bug is never accepted");
             return Err(Diagnosis::new(message).advice("remove it from --with or from --accept"));
         }
-        let option = crate::accept::resolve(&self.accept)?;
-        if self.latest != Some(Latest::Requested) {
-            return Ok(option.map(crate::compat::accepted_by_explore));
-        }
-        let accepts_all = self.new_only || self.runs_upgrade_paths();
-        Ok(option.or((!accepts_all).then_some(AcceptedBugs::DocumentedExits)))
+        crate::accept::resolve(&self.accept)
     }
 
     /// Whether the seeds that only `latest` has accept every known bug. With a baseline, known failures fail nothing, and accepting

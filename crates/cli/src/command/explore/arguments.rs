@@ -51,9 +51,8 @@ Profiles:
   upgrade      upgrade paths with fewer steps and faults than those of --from and --to
   FILE.toml    your own mix of faults (docs/random-testing.md)
 
-A seed has passed, hit a known bug, or failed. Failures with no known cause are listed first. By default, --profile latest accepts the \
-known bugs behind Kafka's documented exits, and upgrade paths and --new-only accept every known bug. Other profiles, and --for without \
---profile, accept what docs/verdicts.md lists. --accept replaces these defaults, but without --profile latest a list of names also accepts the newer known bugs.
+A seed has passed, hit a known bug, or failed. Failures with no known cause are listed first. By default, a search accepts the \
+known bugs behind Kafka's documented exits, and upgrade paths and --new-only accept every known bug. --accept replaces these defaults.
 
 Exit status: 0 every seed passed, or hit only accepted known bugs; 1 a seed failed, or hit another known bug; 2 bad usage, or no verdict \
 on jars; 130 interrupted, and 0 for the seeds that ran. Ctrl-C stops with a summary of what ran; a second one exits at once.";

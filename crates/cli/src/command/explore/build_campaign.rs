@@ -62,11 +62,7 @@ impl ExploreArgs {
         let overrides = self.bug_overrides(releases)?;
         let exploration = |profile: &ProfileKind| {
             check_quorum_kind(profile, releases, selection)?;
-            let mut overrides = overrides.clone();
-            if self.new_only && *profile == ProfileKind::Faults(Profile::Limits) {
-                overrides = overrides.without_pedantic_bugs(releases);
-            }
-            let exploration = exploration_for_profile(profile, releases, overrides)?
+            let exploration = exploration_for_profile(profile, releases, overrides.clone())?
                 .with_selection(selection.clone());
             exploration.map_err(|error| Diagnosis::new(error.to_string()))
         };

@@ -34,7 +34,6 @@ pub struct CopiesArgs {
     /// The release that the nodes run: RELEASE for all of them, ID=RELEASE for one. In rehearse, any release can be jars:DIR
     #[arg(
         long,
-        alias = "kafka",
         value_name = "[ID=]RELEASE",
         required = true,
         value_parser = |text: &str| Assignment::parse(text, crate::builds::parse_release)
@@ -58,6 +57,10 @@ pub struct CopiesArgs {
     /// Confirm the assumptions of this kind that the verdict lists
     #[arg(long, value_name = "KIND", value_parser = clap::builder::PossibleValuesParser::new(Assumption::NAMES))]
     pub assume: Vec<String>,
+    /// Let these known bugs violate invariants, also in a recovery procedure; or `none`. A loss or a dead quorum still fails, and so
+    /// does a bug that --with injects
+    #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
+    pub accept: Vec<String>,
     /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
@@ -172,7 +175,6 @@ pub enum Requirement {
     /// A controller is active at the end, and no loss was found, not even a retention setting that deletes messages at the start
     NoLoss,
     /// After every step a controller is active, and the cluster can roll back to the earlier releases
-    #[value(alias = "way-back")]
     Rollback,
     /// The verdict is passed or warning: no file is damaged, and after every step all nodes run and follow an active controller,
     /// every given broker is unfenced, and no request is refused. It accepts nodes that a step stops, offline partitions, a quorum
@@ -189,7 +191,7 @@ pub enum Requirement {
     Messages,
     /// The same as no-loss, every voter and broker is given, and each metadata log is shown to be kept
     Metadata,
-    /// No invariant is violated, not even by a known bug that is accepted by default
+    /// No invariant is violated, not even by a known bug that is accepted
     NoKnownBug,
 }
 

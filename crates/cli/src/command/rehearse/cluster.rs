@@ -29,6 +29,7 @@ pub(in crate::command) fn read(
         seed: copies.seed,
         live_copies: copies.live_copies,
         assumptions: copies.assume.clone(),
+        accepted: copies.accept.clone(),
     };
     for release in files.all_releases() {
         copies.override_args().reject_overrides_on_jars(release)?;

@@ -8,7 +8,7 @@ use engine::judge::{Acceptance, RunResult};
 use invariants::known_failures::KnownFailure;
 use rehearse::diagnose::Cause;
 use rehearse::entity_list;
-use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Unavailable, Verdict};
+use rehearse::verdict::{Problem, ProblemKind as Kind, Requirement, Status, Unavailable, Verdict};
 use summary::{Block, Summary, Tone};
 
 use crate::output::join;
@@ -345,21 +345,32 @@ pub(in crate::command) fn known_causes(verdict: &Verdict) -> Vec<Block> {
             names.extend(row.and_then(|row| Some(row.finding?.0)));
         }
     }
-    names.into_iter().flat_map(known_bug_steps).collect()
+    let steps = names.into_iter().flat_map(known_bug_steps);
+    steps.chain(accept_option(verdict)).collect()
 }
 
 pub(in crate::command) fn accepted_bugs(verdict: &Verdict) -> Vec<Summary> {
     let bugs = verdict.known_bugs();
-    let accepted = bugs.iter();
-    let accepted = accepted.filter(|(_, state)| *state == Acceptance::ByDefault);
-    let to_fail = "rehearse with `--require no-known-bug`";
-    let summary = |(name, _): (&str, _)| {
-        let title = format!("{name} occurs, and is accepted by default");
+    let accepted = bugs.iter().filter(|(_, state)| state.is_accepted());
+    let summary = |(name, state): (&str, _)| {
+        let is_default = state == Acceptance::ByDefault;
+        let suffix = if is_default { " by default" } else { "" };
+        let title = format!("{name} occurs, and is accepted{suffix}");
         Summary::new(Tone::Warning, "known bug", title)
             .with_all(known_bug_steps(name))
-            .with(Block::step("to fail", to_fail))
+            .with_all(is_default.then(|| Block::step("to fail", "add `--accept none`")))
     };
     accepted.map(summary).collect()
+}
+
+/// The option that accepts every known bug of the runs, if nothing else fails the command.
+fn accept_option(verdict: &Verdict) -> Option<Block> {
+    let bugs = verdict.known_bugs();
+    let helps = verdict.result() == Some(RunResult::KnownBug)
+        && bugs.iter().any(|(_, state)| !state.is_accepted())
+        && !verdict.has(|kind| matches!(kind, Kind::Unmet(Requirement::NoKnownBug, _)));
+    let option = format!("--accept {}", join(bugs.iter().map(|(name, _)| name), ","));
+    helps.then(|| Block::command("to accept", option))
 }
 
 /// What the files record, how they were read, and what was not checked.

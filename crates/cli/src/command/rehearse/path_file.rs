@@ -15,6 +15,7 @@ use terminal::Diagnosis;
 
 use super::args::{CopiesArgs, RehearseArgs};
 use super::steps::{SCENARIO_STEP, STEP_LOCATION, is_step};
+use crate::output::join;
 
 /// Options whose values are file paths. In a path file, they are relative to its folder.
 const FILE_OPTIONS: [&str; 3] = ["config", "then-config", "data"];
@@ -83,10 +84,8 @@ fn expand_seed_range(mut args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis
 }
 
 fn long_names(command: &Command) -> Vec<&str> {
-    let aliases = command.get_arguments().filter_map(Arg::get_all_aliases);
     let names = command.get_arguments().filter_map(Arg::get_long);
     names
-        .chain(aliases.flatten())
         .filter(|name| !["path", SCENARIO_STEP, STEP_LOCATION].contains(name))
         .collect()
 }
@@ -156,6 +155,12 @@ fn name_and_value(line: &str, has_steps: bool) -> (&str, &str) {
         .filter(|_| name == "upgrade")
     {
         (name, value) = ("release-version", version.trim_start_matches('='));
+    }
+    // Stored path files have these spellings, which the command line does not take.
+    match (name, value.trim()) {
+        ("kafka", _) => name = "on",
+        ("require", "way-back") => value = "rollback",
+        _ => {}
     }
     if (is_step(name) || name == "on") && !FILE_OPTIONS.contains(&name) {
         let comment = value
@@ -272,12 +277,17 @@ fn resolve_values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
     }
     if matches!(
         name,
-        "on" | "kafka" | "then" | "roll" | "roll-brokers" | "start" | "with"
+        "on" | "then" | "roll" | "roll-brokers" | "start" | "with"
     ) {
         return value
             .split_whitespace()
             .map(|word| resolve_rule_files(word, folder).into())
             .collect();
+    }
+    // A scenario's `accept` line separates the names with spaces.
+    if name == "accept" {
+        let names = value.split([',', ' ', '\t']).filter(|it| !it.is_empty());
+        return vec![join(names, ",").into()];
     }
     if !FILE_OPTIONS.contains(&name) {
         return vec![value.into()];
@@ -289,4 +299,16 @@ fn resolve_values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
     let mut joined = OsString::from(node);
     joined.push::<&OsStr>(folder.join(file).as_ref());
     vec![joined]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::name_and_value;
+
+    #[test]
+    fn the_spellings_of_stored_files_are_read() {
+        assert_eq!(name_and_value("kafka 3.9.2", false), ("on", "3.9.2"));
+        let expected = ("require", "rollback");
+        assert_eq!(name_and_value("require way-back", true), expected);
+    }
 }

@@ -178,11 +178,11 @@ pub(super) fn document(
     unused_rules: Vec<String>,
     exit: Exit,
 ) -> impl Serialize {
-    let rows = results.endings.iter().map(|group| GroupDocument {
+    let rows = results.groups.iter().map(|group| GroupDocument {
         raw_outcome: &group.trial.run.text,
         outcome: match group.result() {
             _ if group.has_failed() || group.is_unacknowledged() => &group.trial.run.text,
-            RunResult::KnownBug if results.sweep.judges_by_cause() => "known bug",
+            RunResult::KnownBug => "known bug",
             _ => "passed",
         },
         result: group.result().name(),

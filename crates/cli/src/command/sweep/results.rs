@@ -23,7 +23,7 @@ const RUNS_PER_JOB: usize = 8;
 /// The runs with the same result and the same `causes`, which are ids of known Kafka bugs.
 #[derive(Clone)]
 pub(super) struct Group<'a> {
-    /// The number of runs with each result. Only [`Results::endings`] can have more than one.
+    /// The number of runs with each result.
     pub(super) results: ResultCounts,
     pub(super) known_bugs: KnownBugsHit,
     /// The first violation of the first run, even if it is accepted or expected.
@@ -116,8 +116,6 @@ pub(super) struct Results<'a> {
     pub(super) sweep: &'a Sweep<'a>,
     /// The passing groups and then the failing groups, each in descending order of size.
     pub(super) groups: Vec<Group<'a>>,
-    /// The rows of the JSON key `endings`. Unless the user says what is accepted, they keep together the runs that do not fail.
-    pub(super) endings: Vec<Group<'a>>,
     /// The known bugs of all runs, including the one without a fault.
     pub(super) known_bugs: KnownBugsHit,
     /// `--accept` as printed commands repeat it.
@@ -154,7 +152,6 @@ impl<'a> Results<'a> {
             jar_releases,
             sweep,
             groups: Vec::new(),
-            endings: Vec::new(),
             known_bugs: sweep.judgement.known_bugs(),
             accept_flag,
             findings: Findings::default(),
@@ -180,7 +177,7 @@ impl<'a> Results<'a> {
         results.findings.add(own, 0, || trigger.clone());
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
         let progress = progress_bar(points.len() as u64, template);
-        let (mut groups, mut endings) = (Groups(BTreeMap::new()), Groups(BTreeMap::new()));
+        let mut groups = Groups(BTreeMap::new());
         for chunk in points.chunks(RUNS_PER_JOB * jobs.count()) {
             let trials = jobs.map(chunk.to_vec(), |point| sweep.judge(point));
             for (point, trial) in chunk.iter().zip(trials) {
@@ -194,13 +191,12 @@ impl<'a> Results<'a> {
                 }
                 let bugs = group.known_bugs.iter().map(|(name, _)| name.to_owned());
                 let detail = (group.result(), bugs.collect::<Vec<_>>());
-                endings.add(sweep.judges_by_cause().then(|| detail.clone()), &group);
                 groups.add(detail, &group);
             }
             progress.inc(chunk.len() as u64);
         }
         progress.finish_and_clear();
-        (results.groups, results.endings) = (groups.into_sorted(), endings.into_sorted());
+        results.groups = groups.into_sorted();
         results
     }
 

@@ -1,5 +1,7 @@
 //! Tests what `rehearse` and `diagnose` say about runs that hit a known bug.
 
+use kraftsim::rehearsal::{Request, rehearse};
+use kraftsim::{NodeId, Release};
 use serde_json::{Value, json};
 
 use crate::workdir::{Workdir, assert_contains, list};
@@ -37,24 +39,33 @@ fn answer(document: &Value) -> Value {
 }
 
 #[test]
-fn a_run_with_an_accepted_bug_has_not_passed() {
+fn a_known_bug_fails_unless_it_is_accepted_by_name() {
     let dir = cluster_after(KILLED_REPLICA);
+    dir.write("accept.path", "accept KAFKA-18106 KAFKA-19522\n");
     let line = |command| format!("{command} {BOTH_NODES} --seeds 1 --jobs 1");
     for (command, expected) in [
         (
             "rehearse --on 4.0.2",
-            json!(["known-bug", 0, [[BUG, "by-default"]]]),
+            json!(["known-bug", 1, [[BUG, "not-accepted"]]]),
         ),
         (
             "diagnose --on 4.0.2",
-            json!(["known-bug", 0, [[BUG, "by-default"]]]),
+            json!(["known-bug", 1, [[BUG, "not-accepted"]]]),
         ),
         (
-            "rehearse --on 4.0.2 --require passed",
-            json!(["known-bug", 0, [[BUG, "by-default"]]]),
+            "rehearse --on 4.0.2 --accept KAFKA-18106",
+            json!(["known-bug", 1, [[BUG, "not-accepted"]]]),
         ),
         (
-            "rehearse --on 4.0.2 --require no-known-bug",
+            "diagnose --on 4.0.2 --accept kafka-18106,19522",
+            json!(["known-bug", 0, [[BUG, "explicitly"]]]),
+        ),
+        (
+            "rehearse --on 4.0.2 --require passed --path accept.path",
+            json!(["known-bug", 0, [[BUG, "explicitly"]]]),
+        ),
+        (
+            "rehearse --on 4.0.2 --require no-known-bug --accept KAFKA-19522",
             json!(["known-bug", 1, [[BUG, "not-accepted"]]]),
         ),
         (
@@ -62,24 +73,50 @@ fn a_run_with_an_accepted_bug_has_not_passed() {
             json!(["passed", 0, []]),
         ),
         (
-            "rehearse --on 4.1.2 --with kafka-19522",
+            "rehearse --on 4.1.2 --with kafka-19522 --accept KAFKA-19522",
             json!(["failed", 1, [[BUG, "injected"]]]),
         ),
     ] {
         assert_eq!(answer(&dir.json(&line(command))), expected, "{command}");
     }
     for command in ["rehearse --on 4.0.2", "diagnose --on 4.0.2"] {
-        let text = String::from_utf8(dir.run_ok(&line(command)).stdout).unwrap();
         let harm = kraftsim::releases::harm(BUG).unwrap().sentence;
-        for part in [
-            "known bug: KAFKA-19522",
-            harm,
-            "accepted by default",
-            "--require no-known-bug",
+        for (option, part) in [
+            ("", "--accept KAFKA-19522"),
+            (
+                " --accept KAFKA-19522",
+                "KAFKA-19522 occurs, and is accepted",
+            ),
         ] {
+            let output = dir.command(&(line(command) + option)).output().unwrap();
+            let text = String::from_utf8(output.stdout).unwrap();
+            assert_contains(&text, harm);
             assert_contains(&text, part);
         }
-        assert!(!text.contains("--accept"), "{text}");
+    }
+}
+
+#[test]
+fn the_library_accepts_a_known_bug_by_name() {
+    let dir = cluster_after(KILLED_REPLICA);
+    let mut request = Request::new(Release::V4_0_2).seeds(1);
+    for id in [1, 11] {
+        request = request
+            .config(dir.join(&format!("kept/a/node-{id}/server.properties")))
+            .data(NodeId(id), dir.join(&format!("kept/a/node-{id}/data")));
+    }
+    let status = |names: &[&str]| {
+        let request = names
+            .iter()
+            .fold(request.clone(), |it, name| it.accept(name));
+        rehearse(&request).ok().map(|it| it.verdict().exit_status())
+    };
+    assert_eq!(status(&[BUG]), Some(0));
+    for names in [&[][..], &["none"], &["KAFKA-18106"]] {
+        assert_eq!(status(names), Some(1), "{names:?}");
+    }
+    for names in [&["all"][..], &["none", BUG], &["KAFKA-1"], &["BRK-3"]] {
+        assert_eq!(status(names), None, "{names:?}");
     }
 }
 

@@ -1,11 +1,14 @@
 //! Tests incidents in which a naive check would pass wrongly, or a naive recovery procedure would do harm.
-//! In the JSON output, `ways_out` lists the recovery procedures, and `then` is the result after a procedure.
+//! In the JSON output, `procedures` lists the recovery procedures, and `then` is the result after a procedure.
 #![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
 
 use super::{Incident, causes, list, strings_at};
 use crate::workdir::assert_contains;
+
+/// The options for killed brokers, whose restart hits a known bug of 3.9.
+const KILLED_ON_3_9: &str = "--on 3.9.2 --accept KAFKA-18106";
 
 /// Diagnoses an incident, and asserts that the output reports `cause`, is short and agrees with `rehearse`.
 #[track_caller]
@@ -19,7 +22,7 @@ fn assert_diagnosis(incident: &Incident, options: &str, cause: &str) -> Value {
     for key in ["status", "lossless", "missing", "messages", "problems"] {
         assert_eq!(document["verdict"][key], rehearsal["verdict"][key], "{key}");
     }
-    for id in strings_at(&rehearsal["violations"], "id") {
+    for id in strings_at(&rehearsal["all_violations"], "id") {
         assert!(!text.contains(id), "{text}");
     }
     document
@@ -61,7 +64,7 @@ fn the_last_replica_without_its_folders_starts_after_an_election() {
     assert_eq!(lost_partitions(&document["verdict"]).len(), 6);
     let first = json!({ "partition": "orders-0", "held_by": [2, 3], "first_offset": 0, "last_offset": 19, "certain": true });
     assert_eq!(document["verdict"]["messages"]["losses"][0], first);
-    let procedure = &document["ways_out"][0];
+    let procedure = &document["procedures"][0];
     assert_eq!(
         (start_order(procedure).as_str(), &procedure["lossless"]),
         ("2 3 E 1", &json!(true))
@@ -75,7 +78,7 @@ fn the_last_replica_without_its_folders_starts_after_an_election() {
 #[test]
 fn a_restored_last_replica_loses_only_messages_without_another_copy() {
     let incident = Incident::new("restored-last-replica");
-    let procedure = &assert_diagnosis(&incident, "--on 3.9.2", "replica-behind")["ways_out"][0];
+    let procedure = &assert_diagnosis(&incident, "--on 3.9.2", "replica-behind")["procedures"][0];
     assert_eq!(
         (
             start_order(procedure).as_str(),
@@ -97,7 +100,7 @@ fn wiped_combined_nodes_run_as_controllers_only_until_the_intact_broker_leads() 
         "--on 3.9.2",
         "not-formatted",
     );
-    let procedure = &document["ways_out"][0];
+    let procedure = &document["procedures"][0];
     assert_eq!(start_order(procedure), "1 2 3 E 1 2 E");
     assert_eq!(lost_partitions(&procedure["then"]), ["logs-0", "logs-1"]);
     assert_eq!(procedure["lost_brokers"], json!([1, 2]));
@@ -116,12 +119,12 @@ fn wiped_combined_nodes_run_as_controllers_only_until_the_intact_broker_leads() 
 #[test]
 fn a_cloned_disk_gets_a_new_directory_id() {
     let incident = Incident::new("cloned-disk");
-    let document = assert_diagnosis(&incident, "--on 3.9.2", "duplicate-directory-id");
+    let document = assert_diagnosis(&incident, KILLED_ON_3_9, "duplicate-directory-id");
     assert_eq!(lost_partitions(&document["verdict"]), ["logs-2"]);
     assert_eq!(document["verdict"]["missing"], json!([]));
-    assert_eq!(start_order(&document["ways_out"][0]), "1 2 3 E");
+    assert_eq!(start_order(&document["procedures"][0]), "1 2 3 E");
     assert_eq!(
-        causes(&repair_and_diagnose(&incident, "--on 3.9.2")),
+        causes(&repair_and_diagnose(&incident, KILLED_ON_3_9)),
         ["replicas-gone"]
     );
 }
@@ -140,7 +143,7 @@ fn executed_procedures_leave_a_healthy_cluster_with_all_messages() {
             "--on 4.3.1",
             "other-cluster-id",
         ),
-        ("swapped-disks", "--on 3.9.2", "other-node-id"),
+        ("swapped-disks", KILLED_ON_3_9, "other-node-id"),
         (
             "lost-found-no-procedure",
             "--on 4.2.0 -c server.properties",
@@ -154,7 +157,7 @@ fn executed_procedures_leave_a_healthy_cluster_with_all_messages() {
     ] {
         let incident = Incident::new(name);
         let document = assert_diagnosis(&incident, options, cause);
-        let procedures = list(&document["ways_out"]);
+        let procedures = list(&document["procedures"]);
         // The controllers' restored logs end before the broker's log begins, so the files cannot prove that they share a history.
         let is_proven_lossless = name != "controllers-restored-broker-newer";
         assert!(
@@ -187,7 +190,7 @@ fn no_procedure_uses_a_cluster_id_generated_by_the_docker_image() {
     let incident = Incident::new("invented-cluster-id");
     let options = "-c compose.yml --on 4.0.0 --unformatted 1,2,3";
     assert_eq!(
-        assert_diagnosis(&incident, options, "other-cluster-id")["ways_out"],
+        assert_diagnosis(&incident, options, "other-cluster-id")["procedures"],
         json!([])
     );
     assert_contains(
@@ -206,7 +209,7 @@ fn a_start_script_with_another_cluster_id_exits() {
     let id = std::fs::read_to_string(incident.0.path().join("cluster.id")).unwrap();
     let options = format!("-c server.properties --on 3.9.2 --cluster-id={}", id.trim());
     assert_eq!(
-        assert_diagnosis(&incident, &options, "other-cluster-id")["ways_out"],
+        assert_diagnosis(&incident, &options, "other-cluster-id")["procedures"],
         json!([])
     );
 }
@@ -277,7 +280,7 @@ fn a_procedure_stops_only_the_node_that_it_repairs() {
     let incident = Incident::new("tiered-storage-without-plugin");
     incident.shell("echo garbage > data-2/__cluster_metadata-0/quorum-state");
     let document = assert_diagnosis(&incident, "--on 4.3.1", "damaged-file");
-    let stops = list(&document["ways_out"][0]["commands"])
+    let stops = list(&document["procedures"][0]["commands"])
         .iter()
         .filter(|command| command["action"] == "stop");
     let nodes: Vec<_> = stops.map(|command| command["node"].clone()).collect();
@@ -296,7 +299,7 @@ fn a_legacy_archive_can_prove_a_loss_but_not_its_absence() {
     reduce_to_legacy_archive(&broken);
     let document = assert_diagnosis(&broken, "--on 3.9.2", "replica-behind");
     assert_eq!(lost_partitions(&document["verdict"]).len(), 6);
-    assert!(list(&document["ways_out"]).is_empty());
+    assert!(list(&document["procedures"]).is_empty());
 
     let healthy = Incident::new("tiered-storage-without-plugin");
     let line = "rehearse --on 4.3.1 --require no-loss --require healthy";

@@ -1,5 +1,5 @@
 //! Compares `diagnose` with the random incidents that `oracle/kafka-oracle incidents` recorded on real Kafka (see `oracle/README.md`).
-//! In a diagnosis, `now` predicts a start without repair, `ways_out` lists the recovery procedures, and `then` predicts their result.
+//! In a diagnosis, `now` predicts a start without repair, `procedures` lists the recovery procedures, and `then` predicts their result.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -77,7 +77,9 @@ fn check_incident(name: &str) -> Option<bool> {
     let arguments: Vec<&str> = strings(&recording["arguments"]).collect();
     let incident = Incident::new(name);
     let seeds = tier::by_tier(2, 4, 32);
-    let line = format!("diagnose --seeds {seeds} --jobs 1 {}", arguments.join(" "));
+    // Most restarts of killed brokers on 3.9 hit this bug. Accepting it keeps their recorded procedures in the comparison.
+    let options = format!("--seeds {seeds} --jobs 1 --accept KAFKA-18106");
+    let line = format!("diagnose {options} {}", arguments.join(" "));
     // `plain` is the real start without repair. `held` describes the disks before that start: it lists the partitions that had already
     // lost all (`gone`) or some (`diminished`) of their messages.
     let (unrepaired_run, prior_losses) = (&recording["plain"], &recording["held"]["gone"]);
@@ -114,14 +116,14 @@ fn check_incident(name: &str) -> Option<bool> {
     );
 
     let lacks_messages = recording["held"]["diminished"] != json!([]);
-    for prediction in [&document["now"], &document["ways_out"][0]["then"]] {
+    for prediction in [&document["now"], &document["procedures"][0]["then"]] {
         assert!(
             !lacks_messages || prediction["messages"]["state"] != "kept",
             "{name}"
         );
     }
 
-    let (procedure, real_repair) = (&document["ways_out"][0], &recording["procedure"]);
+    let (procedure, real_repair) = (&document["procedures"][0], &recording["procedure"]);
     // The recorded procedure let a damaged replica lead, and real Kafka lost messages that another replica had.
     let is_withheld = name == "seed-3009";
     assert_eq!(
@@ -198,7 +200,7 @@ fn clusters_that_stopped_under_load_raise_no_alarm() {
         let document = Incident::new(name).json(&line);
         assert_eq!(document["verdict"]["exit_status"], 0, "{name}");
         assert_eq!(document["verdict"]["metadata"]["state"], "kept", "{name}");
-        assert_eq!(document["ways_out"], json!([]), "{name}");
+        assert_eq!(document["procedures"], json!([]), "{name}");
     }
 }
 
@@ -319,7 +321,7 @@ fn a_folder_gets_no_topic_id_that_its_broker_never_replayed() {
     // Undo the other mistake of this incident, because of which no procedure is offered.
     incident.shell("cp data-12/*/orders-1/*00.log $(echo data-11/*/orders-1)");
     let document = incident.json("diagnose --on 4.3.1 --now 2026-12-30");
-    let procedures = document["ways_out"].to_string();
+    let procedures = document["procedures"].to_string();
     assert!(
         procedures.contains("orders-0/partition.metadata")
             && !procedures.contains("events-0/partition.metadata")

@@ -80,6 +80,11 @@ fn the_bug_is_predicted_if_elr_was_enabled_before_the_copy() {
         strings_at(&diagnosis["known_bugs_hit"], "name"),
         ["elr-enabled-while-offline"]
     );
+    for (accepted, status) in [("KAFKA-18106", 1), ("elr-enabled-while-offline", 0)] {
+        let report = run(&dir, &format!("rehearse --accept {accepted}"), &[1, 11, 12]);
+        assert_eq!(report["result"], "known-bug");
+        assert_eq!(report["verdict"]["exit_status"], status, "{accepted}");
+    }
 }
 
 #[test]

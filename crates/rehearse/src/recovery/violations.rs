@@ -1,0 +1,127 @@
+//! Decides whether the violations in the runs of a procedure rule it out.
+
+use invariants::{Breach, Symptom, Violation};
+
+use super::rejection::Rejection;
+use super::schedule::Schedule;
+use super::search::Search;
+use super::verification::run_once;
+use crate::verdict::Causes;
+use crate::{Loss, Plan, PlannedNode, RunResults};
+
+/// The invariant that an unexpected exit violates.
+const EXIT: &str = "EXIT-1";
+
+/// The violations of a procedure that known bugs cause, each with the names of these bugs.
+#[derive(Clone, Debug, Default)]
+pub(super) struct KnownViolations {
+    pub(super) all: Vec<(Vec<&'static str>, Violation)>,
+    /// The id of a violated invariant whose bugs the user has not accepted.
+    unaccepted: Option<&'static str>,
+}
+
+impl KnownViolations {
+    /// Why the procedure is not offered, unless the user accepts every bug.
+    pub(super) fn rejection(&self) -> Option<Rejection> {
+        let id = self.unaccepted?;
+        let mut bugs: Vec<_> = self.all.iter().flat_map(|it| it.0.clone()).collect();
+        bugs.sort_unstable();
+        bugs.dedup();
+        Some(Rejection::KnownBugs(id, bugs))
+    }
+}
+
+impl Search<'_> {
+    /// Adds the violations of `results` to `known`, or fails for one that no known bug explains. `plan` and `running` are the
+    /// arguments of those runs.
+    pub(super) fn check_violations(
+        &self,
+        (schedule, plan, running): (&Schedule, &Plan, &[records::NodeId]),
+        results: &RunResults,
+        known: &mut KnownViolations,
+    ) -> Result<(), Rejection> {
+        let rerun = |plan: &Plan| run_once(&self.inputs.inventory, schedule, plan, running);
+        for run in results.groups().iter().map(|group| &group.example) {
+            let losses = Vec::from_iter(run.phases.iter().flat_map(|phase| &phase.losses));
+            for violation in run.all_violations() {
+                if self.is_expected(schedule, violation)
+                    || is_announced_loss(&losses, &violation.breach)
+                {
+                    continue;
+                }
+                let causes = Causes::of(&self.inputs.accepted, (plan, &rerun), run, violation);
+                if !causes.are_known() {
+                    return Err(Rejection::Violation(violation.id));
+                }
+                if !causes.are_accepted() {
+                    known.unaccepted.get_or_insert(violation.id);
+                }
+                let (bugs, mut listed) = (causes.names(), known.all.iter());
+                if !listed.any(|(others, other)| *others == bugs && other.id == violation.id) {
+                    known.all.push((bugs, violation.clone()));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the procedure announces the violation as a first start that exits, or only its simulation has it.
+    fn is_expected(&self, schedule: &Schedule, violation: &Violation) -> bool {
+        let exits_once = |id| {
+            let mut twice = schedule.started_twice.iter();
+            twice.any(|node| schedule.plan.renumbered(*node) == id)
+        };
+        // The runs begin after the stop of the running nodes, and so lack the controlled shutdowns that fence their brokers. Only
+        // an active controller grants those, and it has fenced the killed brokers already.
+        let is_leader = |node: &PlannedNode| node.running_state().is_some_and(|it| it.is_leader);
+        let are_fenced = !schedule.stopped.is_empty() && self.plan().nodes.iter().any(is_leader);
+        violation.id == EXIT && violation.node.is_some_and(exits_once)
+            || are_fenced && violation.breach.symptom() == Symptom::ReplacedBrokerStays
+    }
+}
+
+/// Whether the violation concerns only given records whose loss the procedure reports. A record that the run has committed can have
+/// the same offset, but its epoch is later.
+fn is_announced_loss(losses: &[&Loss], breach: &Breach) -> bool {
+    let (Breach::CommittedReplaced { offset, epoch, .. }
+    | Breach::LeaderIncomplete {
+        offset,
+        committed_in: epoch,
+        ..
+    }
+    | Breach::LogsDiffer { offset, epoch, .. }) = *breach
+    else {
+        return false;
+    };
+    let mut losses = losses.iter();
+    losses.any(|loss| (loss.offsets.0..=loss.offsets.1).contains(&offset) && loss.epoch == epoch)
+}
+
+#[cfg(test)]
+mod tests {
+    use records::NodeId;
+
+    use super::*;
+    use crate::LossCause;
+
+    #[test]
+    fn a_reported_loss_excuses_only_its_own_records() {
+        let loss = Loss {
+            held_by: vec![NodeId(1)],
+            offsets: (10, 20),
+            epoch: 2,
+            cause: LossCause::NotOnLeader(NodeId(2)),
+        };
+        for (offset, epoch, is_announced) in [(15, 2, true), (21, 2, false), (15, 3, false)] {
+            let found = 4;
+            let breach = Breach::CommittedReplaced {
+                offset,
+                epoch,
+                found,
+            };
+            assert_eq!(is_announced_loss(&[&loss], &breach), is_announced);
+        }
+        let other = Breach::HighWatermarkDecreased { from: 15, to: 12 };
+        assert!(!is_announced_loss(&[&loss], &other));
+    }
+}
