@@ -55,7 +55,7 @@ class Judge(unittest.TestCase):
         }
         self.way_out = {"kind": "format-missing", "lossless": True, "then": trial(), "commands": commands}
         self.verdict = {"status": "failed", "lossless": True}
-        self.report = {"verdict": self.verdict, "findings": [{"cause": "not-formatted"}], "now": trial(), "ways_out": [self.way_out]}
+        self.report = {"verdict": self.verdict, "findings": [{"cause": "not-formatted"}], "now": trial(), "procedures": [self.way_out]}
 
     def judged(self) -> judge.Judgement:
         return judge.judge(self.recording, self.report)
@@ -115,14 +115,14 @@ class Judge(unittest.TestCase):
     def test_any_alarm_about_a_healthy_cluster_is_false(self) -> None:
         self.recording |= {"mistakes": [], "plain": real_run()}
         self.verdict["status"] = "warning"
-        self.report = calm = self.report | {"ways_out": []}
+        self.report = calm = self.report | {"procedures": []}
         self.assert_fails()
         for alarm in (
             {"verdict": self.verdict | {"status": "unhealthy"}},
             {"verdict": self.verdict | {"lossless": False}},
             {"now": trial(("topic", "orders"))},
             {"now": trial(offsets=(0, 4))},
-            {"ways_out": [self.way_out]},
+            {"procedures": [self.way_out]},
         ):
             self.report = calm | alarm
             self.assert_fails(judge.FALSE_ALARM)
@@ -225,7 +225,7 @@ class Answers(unittest.TestCase):
         self.messages = {"state": "unchecked", "unknown": [{"partition": "logs-2", "node": 3}]}
         answers = {"now": self.now, "after_start": self.after_start, "compared": self.compared}
         self.verdict = {"status": "failed", "lossless": True, "messages": self.messages, "answers": answers}
-        self.report = {"verdict": self.verdict, "findings": [], "now": trial(), "ways_out": []}
+        self.report = {"verdict": self.verdict, "findings": [], "now": trial(), "procedures": []}
 
     def assert_judged(self, *kinds: str) -> None:
         judgement = judge.judge(self.recording, self.report, self.given)
@@ -338,7 +338,7 @@ class Answers(unittest.TestCase):
     def test_unknown_does_not_excuse_a_procedure(self) -> None:
         self.messages["unknown"].append({"partition": "orders-0", "node": 1})
         then = {"missing": [], "messages": self.messages}
-        self.report["ways_out"] = [{"kind": "any", "lossless": False, "commands": [], "then": then}]
+        self.report["procedures"] = [{"kind": "any", "lossless": False, "commands": [], "then": then}]
         self.recording["procedure"] = {"commands": [], "failure": None, "result": real_run(**TRUNCATED)}
         self.assert_judged(judge.LOSES_MORE)
 

@@ -29,7 +29,7 @@ def proposed(kraftsim: Path, folder: Path, release: str, kind: str) -> dict[str,
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     if done.returncode != 1:
         raise RecoveryError(f"diagnose exited with {done.returncode}: {done.stderr}")
-    procedures: list[dict[str, Any]] = json.loads(done.stdout)["ways_out"]
+    procedures: list[dict[str, Any]] = json.loads(done.stdout)["procedures"]
     for procedure in procedures:
         if procedure["kind"] == kind:
             return procedure

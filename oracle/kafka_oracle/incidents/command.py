@@ -116,7 +116,7 @@ def as_recorded(way_out: Json, run: Json) -> Json:
 
 
 def paste_stopped(recording: Json, report: Json, args: Namespace, work: Path) -> None:
-    way_out, base = next(iter(report["ways_out"]), None), bases.named(recording["base"])
+    way_out, base = next(iter(report["procedures"]), None), bases.named(recording["base"])
     run = judge.stored_run(recording, way_out) if way_out and not args.again else None
     if way_out and not run:
         copy = runs.unpack(args.out / name_of(recording["seed"]) / ARCHIVE, work / "procedure")
@@ -127,29 +127,29 @@ def paste_stopped(recording: Json, report: Json, args: Namespace, work: Path) ->
 
 def paste_beside(recording: Json, args: Namespace, work: Path) -> list[Json]:
     """Returns the procedures for the second staging, whose cluster gets the first of them. There are none without that staging."""
-    archive, release, ways_out = args.out / name_of(recording["seed"]) / PASTED, recording["release"], []
+    archive, release, procedures = args.out / name_of(recording["seed"]) / PASTED, recording["release"], []
     if archive.exists():
-        ways_out = program.diagnose_archives(args.kraftsim, runs.unpack(archive, work / "pasted"), release)["ways_out"]
-    if args.verdicts_only or ways_out and judge.stored_run(recording, ways_out[0]):
-        return list(ways_out)
+        procedures = program.diagnose_archives(args.kraftsim, runs.unpack(archive, work / "pasted"), release)["procedures"]
+    if args.verdicts_only or procedures and judge.stored_run(recording, procedures[0]):
+        return list(procedures)
     incident, hosts = drawn(recording["seed"]), work / "procedure" / "hosts"
     with cache.reserved(incident.base), beside.staged(incident, hosts.with_name("cluster"), args.kraftsim) as stage:
         hosts.mkdir()
         for path in list(stage.nodes.folder.glob(program.HOST_ARCHIVES)):
             shutil.move(path, hosts)
         runs.pack(hosts, work / PASTED)
-        ways_out = program.diagnose_archives(args.kraftsim, hosts, release)["ways_out"]
-        recording["procedure"] = as_recorded(ways_out[0], stage.paste(ways_out[0]["commands"])) if ways_out else None
+        procedures = program.diagnose_archives(args.kraftsim, hosts, release)["procedures"]
+        recording["procedure"] = as_recorded(procedures[0], stage.paste(procedures[0]["commands"])) if procedures else None
     shutil.copy(work / PASTED, archive)
-    return list(ways_out)
+    return list(procedures)
 
 
 def examine(recording: Json, args: Namespace, work: Path) -> Judgement:
     archive = args.out / name_of(recording["seed"]) / ARCHIVE
     try:
         report = diagnose(args.kraftsim, recording, runs.unpack(archive, work / "given"))
-        if "when_copied" in recording and report["ways_out"]:
-            report["ways_out"] = paste_beside(recording, args, work) or report["ways_out"]
+        if "when_copied" in recording and report["procedures"]:
+            report["procedures"] = paste_beside(recording, args, work) or report["procedures"]
     except program.NoVerdictError as error:
         mistakes = recording["mistakes"]
         if recording["plain"]["nodes"].get(error.refused_node) == "exited":

@@ -172,7 +172,7 @@ def alarms(report: Json) -> list[str]:
     found += [f"loss in {loss['partition']}" for loss in claim.losses]
     if after_start := verdict.get("answers", {}).get("after_start"):
         found += listed("offline:", after_start["offline_partitions"]) + listed("brokers down:", after_start["brokers_down"])
-    return found + [f"procedure {way_out['kind']}" for way_out in report["ways_out"]]
+    return found + [f"procedure {way_out['kind']}" for way_out in report["procedures"]]
 
 
 def check_answers(judgement: Judgement, recording: Json, verdict: Json, given: Given) -> set[str]:
@@ -257,11 +257,11 @@ def judge(recording: Json, report: Json, given: Given | None = None) -> Judgemen
     # Beside running nodes, the procedure had a cluster of its own.
     pasted: Json = recording.get("procedure") or {}
     held, restored = pasted.get("held") or recording["held"], undated(recording, verdict, given)
-    for trial, before in [(report["now"], recording["held"]), *((way_out["then"], held) for way_out in report["ways_out"][:1])]:
+    for trial, before in [(report["now"], recording["held"]), *((way_out["then"], held) for way_out in report["procedures"][:1])]:
         if state(trial, "messages") == "kept":
             judgement.fail(FALSELY_GREEN, "messages are called kept", sorted(set(before.get("diminished", [])) - restored))
     judgement.check_losses("plain start", loss, surely_gone, report["now"], verdict["lossless"])
-    for way_out in report["ways_out"][:1]:
+    for way_out in report["procedures"][:1]:
         procedure = stored_run(recording, way_out)
         judgement.procedure = "run" if procedure else "not run"
         if procedure:

@@ -31,7 +31,6 @@ pub struct DiagnosedOutage {
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct Diagnosis {
     pub findings: Vec<Finding>,
-    #[serde(rename = "ways_out")]
     pub procedures: Vec<Procedure>,
 }
 
@@ -39,7 +38,6 @@ pub struct Diagnosis {
 #[derive(Clone, Debug, Deserialize)]
 pub struct Finding {
     pub cause: String,
-    #[serde(rename = "sentence")]
     pub description: String,
 }
 

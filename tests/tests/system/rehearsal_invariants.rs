@@ -59,7 +59,7 @@ fn a_violation_caused_by_an_injected_bug_is_reported() {
     let (exit, printed, _) = run_captured(&[&args_with_bug[..], &["--json"]].concat());
     assert_eq!(exit, Exit::Failed, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
-    assert_eq!(document["violations"][0]["id"], "BOOT-1", "{printed}");
+    assert_eq!(document["all_violations"][0]["id"], "BOOT-1", "{printed}");
 }
 
 /// Recorded clusters whose log begins without a metadata.version, because their first active controller was killed (KAFKA-20839).

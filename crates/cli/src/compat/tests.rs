@@ -64,22 +64,6 @@ fn explore_counts_seeds_and_outcomes() {
 }
 
 #[test]
-fn rehearse_requires_and_reports_a_rollback() {
-    let folder = tempfile::tempdir().unwrap();
-    let demo = folder.path().join("demo");
-    output(&["examples", "write", demo.to_str().unwrap(), "upgrades"]);
-    let path = demo.join("upgrades/to-4.4.path");
-    let line = "rehearse --jobs 1 --seeds 1 --require rollback --require way-back --path";
-    let rehearsal = document(line, &[path.to_str().unwrap()]);
-    assert_alias(
-        &rehearsal["outcomes"][0]["phases"][1],
-        "rollback",
-        "way_back",
-    );
-    assert!(!output(&["rehearse", "--help"]).contains("way-back"));
-}
-
-#[test]
 fn a_failure_folder_is_recognised_under_its_legacy_name() {
     let folder = tempfile::tempdir().unwrap();
     let line = "explore --jobs 1 --seeds 1..4 --effort 0 --with MUTANT-BOOTSTRAP-LACKS-A-RECORD --failures";

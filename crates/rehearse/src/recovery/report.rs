@@ -18,8 +18,6 @@ struct Report<'a> {
     /// The runs without any repair.
     now: TrialReport,
     findings: Vec<FindingReport<'a>>,
-    /// The older name of `procedures`.
-    ways_out: Vec<ProcedureReport<'a>>,
     procedures: Vec<ProcedureReport<'a>>,
     rejected_procedures: Vec<RejectedReport<'a>>,
     unread_replicas: BTreeMap<i32, &'a BTreeSet<String>>,
@@ -33,8 +31,6 @@ struct Report<'a> {
 #[derive(Serialize)]
 struct FindingReport<'a> {
     cause: &'static str,
-    /// The older name of `description`.
-    sentence: &'a str,
     description: &'a str,
     evidence: Option<String>,
 }
@@ -118,7 +114,6 @@ impl Diagnosis<'_> {
     fn report(&self) -> Report<'_> {
         let findings = self.findings.iter().map(|finding| FindingReport {
             cause: finding.cause.name(),
-            sentence: finding.description(),
             description: finding.description(),
             evidence: finding.evidence.as_ref().map(ToString::to_string),
         });
@@ -134,7 +129,6 @@ impl Diagnosis<'_> {
             verdict: self.verdict.report_with(self.headline(), self.first_line()),
             now: trial_report(&self.now),
             findings: findings.collect(),
-            ways_out: self.procedures.iter().map(procedure_report).collect(),
             procedures: self.procedures.iter().map(procedure_report).collect(),
             unread_replicas: self
                 .unread_replicas
@@ -223,66 +217,5 @@ fn node_report(facts: &NodeFacts) -> NodeReport<'_> {
             .iter()
             .map(|(location, why)| format!("{location}: {why}"))
             .collect(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{Diagnosis, Procedure, Trial};
-    use crate::diagnose::{Cause, Finding, ProcedureKind};
-    use crate::verdict::{Claim, Status, Verdict};
-    use crate::{Messages, Plan, RunResults};
-
-    #[test]
-    fn legacy_json_keys_match_their_replacements() {
-        let (plan, results) = (Plan::new(Vec::new()), RunResults::default());
-        let diagnosis = Diagnosis {
-            verdict: Verdict {
-                plan: &plan,
-                timings: &results,
-                problems: Vec::new(),
-                messages: Messages::default(),
-                not_checked: Vec::new(),
-                notes: Vec::new(),
-                fails_from: Status::Unhealthy,
-                obligations: Vec::new(),
-                minor_notes: Vec::new(),
-                recorded: <_>::default(),
-                compared: <_>::default(),
-                after_start: <_>::default(),
-                attribution: <_>::default(),
-            },
-            facts: Vec::new(),
-            now: Trial::of(&results),
-            findings: vec![Finding::new(Cause::EmptyLog, "the log is empty")],
-            procedures: vec![Procedure {
-                claim: Claim::of(&[], &Messages::default(), []),
-                kind: ProcedureKind::CopyLog,
-                title: "copy the log".to_owned(),
-                only_if: None,
-                steps: Vec::new(),
-                commands: Vec::new(),
-                trial: Trial::of(&results),
-                lost_brokers: Vec::new(),
-                leaves_offline: false,
-                overrides: <_>::default(),
-                violations: Vec::new(),
-                stopped_nodes: Vec::new(),
-            }],
-            rejected: Vec::new(),
-            unread_replicas: [].into(),
-            damaged_replicas: [].into(),
-            backup: Vec::new(),
-        };
-        let report = diagnosis.report();
-        let finding = &report.findings[0];
-        assert_eq!(
-            [finding.sentence, finding.description],
-            ["the log is empty"; 2]
-        );
-        assert_eq!(
-            [report.ways_out[0].title, report.procedures[0].title],
-            ["copy the log"; 2]
-        );
     }
 }

@@ -38,8 +38,6 @@ struct Document {
     #[serde(rename = "found")]
     inputs: ByNode<InputFiles>,
     phases: Vec<Phase>,
-    /// The violations that `hash` covers.
-    violations: Vec<Value>,
     all_violations: Vec<Value>,
     hash: String,
     outcomes: Vec<Outcome>,
@@ -74,7 +72,6 @@ pub(super) fn document(
             .iter()
             .map(|outcome| phase(sources, outcome, secrets))
             .collect(),
-        violations: rehearsal.violations.iter().map(json::violation).collect(),
         all_violations: all_violations(rehearsal),
         hash: format!("{:016x}", rehearsal.hash),
         outcomes: outcomes.collect(),
@@ -107,9 +104,6 @@ struct StepResult {
     exited: Vec<i32>,
     #[serde(rename = "answers")]
     responses: Vec<Response>,
-    /// A copy of `rollback`, for backward compatibility.
-    #[serde(rename = "way_back")]
-    legacy_rollback: Vec<RollbackDocument>,
     rollback: Vec<RollbackDocument>,
     reasons: Vec<String>,
 }
@@ -118,8 +112,6 @@ struct StepResult {
 struct Outcome {
     seeds: Vec<u64>,
     phases: Vec<StepResult>,
-    /// The violations that `hash` covers.
-    violations: Vec<Value>,
     all_violations: Vec<Value>,
     hash: String,
 }
@@ -147,15 +139,12 @@ fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
                 .cloned()
                 .map(|(command, text)| Response { command, text })
                 .collect(),
-            legacy_rollback: phase.rollbacks().iter().map(rollback).collect(),
             rollback: phase.rollbacks().iter().map(rollback).collect(),
             reasons: strings(deduplicate(&phase.findings)),
         });
-    let violations = &group.example.violations;
     Outcome {
         seeds: group.runs.iter().map(|run| run.seed).collect(),
         phases: phases.collect(),
-        violations: violations.iter().map(json::violation).collect(),
         all_violations: all_violations(&group.example),
         hash: format!("{:016x}", group.example.hash),
     }

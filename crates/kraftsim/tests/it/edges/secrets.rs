@@ -280,7 +280,7 @@ fn mistyped_lines_are_redacted() {
     cases.extend(env_lines.map(|line| ("a.env", &variables, line)));
     for (file, valid_config, line) in cases {
         dir.write(file, format!("{valid_config}{line}\n"));
-        let rehearse = "rehearse --kafka 4.4.0 --seeds 1";
+        let rehearse = "rehearse --on 4.4.0 --seeds 1";
         for command in [
             &format!("{rehearse} -v -c"),
             &format!("{rehearse} --json -c"),

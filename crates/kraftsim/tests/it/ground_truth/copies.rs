@@ -129,7 +129,7 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
     for way in copies {
         for document in diagnose_copy(&folder, "data/__cluster_metadata-0", &way, 0..4) {
             assert_eq!(document["verdict"]["exit_status"], 0, "{way}: {document}");
-            assert_eq!(document["ways_out"], Value::Array(Vec::new()), "{way}");
+            assert_eq!(document["procedures"], Value::Array(Vec::new()), "{way}");
         }
         // `--data` refuses a log directory that is a link.
         ways.extend([(format!("{link}; {way}"), 2..4), (way, 0..4)]);

@@ -101,7 +101,7 @@ fn no_procedure_sets_what_the_configuration_already_has() {
     cluster.shell("cp -a data-2/b data-2/b.old; truncate -s -312 data-2/b/logs-1/*10.log");
     let document = cluster.json("diagnose --on 4.4.0 --now 2027-01-02T12:36:59Z --seeds 2");
     assert_eq!(document["verdict"]["messages"]["state"], "unchecked");
-    assert_eq!(document["ways_out"], json!([]));
+    assert_eq!(document["procedures"], json!([]));
 }
 
 #[test]
@@ -385,7 +385,7 @@ fn a_log_that_retention_has_cut_between_two_copies_is_no_loss() {
     copies.arguments = copies.arguments.replace("--seeds 2", "--seeds 8");
     let document = copies.json("diagnose");
     assert_eq!(
-        json!([document["verdict"]["exit_status"], document["ways_out"]]),
+        json!([document["verdict"]["exit_status"], document["procedures"]]),
         json!([0, []])
     );
 }

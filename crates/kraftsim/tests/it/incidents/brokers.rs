@@ -1,5 +1,5 @@
 //! Tests broker faults that `diagnose` must find by inspecting files, because the simulation does not replicate topic messages.
-//! In the JSON output, `ways_out` lists the recovery procedures, and `then` is the result after a procedure.
+//! In the JSON output, `procedures` lists the recovery procedures, and `then` is the result after a procedure.
 #![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
@@ -84,7 +84,7 @@ fn records_missing_from_all_replicas_are_lost_unless_the_topic_is_compacted() {
 #[test]
 fn a_replica_without_its_first_segment_is_moved_aside_without_loss() {
     let document = diagnose_after("rm data-2/orders-0/*00.log");
-    let procedure = &document["ways_out"][0];
+    let procedure = &document["procedures"][0];
     assert_eq!(procedure["kind"], "move-aside");
     assert_eq!(procedure["lossless"], true);
 }
@@ -95,7 +95,7 @@ fn the_only_copy_of_a_partition_is_renamed_back() {
         "mv data-1/logs-0 data-1/logs-0.bak; mkdir data-1/lost+found; cp -r data-1/orders-0 data-1/orders-0.old",
     );
     let line = format!("diagnose {OPTIONS}");
-    assert_eq!(list(&incident.json(&line)["ways_out"]).len(), 1);
+    assert_eq!(list(&incident.json(&line)["procedures"]).len(), 1);
     incident.shell(&incident.text(&format!("{line} --procedure 1")));
     assert!(satisfies(&incident, "messages") && satisfies(&incident, "healthy"));
 }
@@ -130,7 +130,7 @@ fn a_longer_copy_of_a_partition_is_never_reported_as_kept() {
 #[test]
 fn a_partition_only_on_a_restored_disk_is_unchecked() {
     let document = Incident::new("seed-018").json(&format!("diagnose {OPTIONS}"));
-    let messages = &document["ways_out"][0]["then"]["messages"];
+    let messages = &document["procedures"][0]["then"]["messages"];
     assert_eq!(messages["state"], "unchecked");
     // The other brokers were killed, so their disks may be as old, unless they have more records.
     assert_eq!(messages["unchecked_partitions"], 5);
@@ -171,7 +171,7 @@ fn a_file_or_a_setting_that_stops_a_node_gets_the_smallest_repair() {
         let (incident, line) = (cluster_after(script), format!("diagnose {OPTIONS}"));
         let document = incident.json(&line);
         assert!(causes(&document).contains(&"damaged-file"), "{script}");
-        assert_eq!(document["ways_out"][0]["kind"], "move-aside", "{script}");
+        assert_eq!(document["procedures"][0]["kind"], "move-aside", "{script}");
         incident.shell(&incident.text(&format!("{line} --procedure 1")));
         assert!(satisfies(&incident, "messages"), "{script}");
     }
@@ -265,8 +265,8 @@ fn no_procedure_adopts_the_cluster_id_of_a_single_mismatched_node() {
     let document = diagnose_after(&format!(
         "sed -i s/^cluster.id=.*/cluster.id={other_id}/ data-1/meta.properties; truncate -s -200 data-[23]/__cluster_metadata-0/*.log"
     ));
-    assert!(!list(&document["ways_out"]).is_empty());
-    let procedures = document["ways_out"].to_string();
+    assert!(!list(&document["procedures"]).is_empty());
+    let procedures = document["procedures"].to_string();
     assert!(!procedures.contains(&format!("cluster.id={other_id}")));
 }
 
@@ -355,7 +355,7 @@ fn no_partition_stays_offline_after_the_procedure_for_a_replaced_disk() {
 fn a_directory_next_to_a_configured_one_gets_a_procedure_only_if_it_is_needed() {
     let mentions = |script: &str, nodes: &str, dir: &str| {
         let document = cluster_after(script).json(&format!("diagnose {OPTIONS} {nodes}"));
-        document["ways_out"].to_string().contains(dir)
+        document["procedures"].to_string().contains(dir)
     };
     let two = "-c 1.properties -c 2.properties";
     let all = &format!("{two} -c 3.properties");

@@ -1,5 +1,5 @@
 //! Tests that `diagnose` neither recommends a recovery procedure nor reports messages as kept if the input files do not prove the
-//! log end offsets. In JSON, `procedures` and `ways_out` list the procedures, each with its description (`do`) and result (`then`).
+//! log end offsets. In JSON, `procedures` lists the procedures, each with its description (`do`) and result (`then`).
 #![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
@@ -115,9 +115,9 @@ fn a_corrupt_batch_does_not_block_the_repair_of_another_fault() {
     let incident = Incident::new("empty-partitions");
     incident.shell(r"printf '\245' | dd of=$(ls n1/data/orders-0/*.log) bs=1 seek=30 conv=notrunc");
     let diagnose = || incident.json("diagnose --on 4.3.1 --seeds 1");
-    assert_eq!(diagnose()["ways_out"][0]["kind"], "elect-leaders");
+    assert_eq!(diagnose()["procedures"][0]["kind"], "elect-leaders");
     incident.shell("mkdir n2/data/lost+found");
-    let procedure = &diagnose()["ways_out"][0];
+    let procedure = &diagnose()["procedures"][0];
     assert_eq!(procedure["kind"], "move-aside");
     assert_eq!(procedure["then"]["messages"]["state"], "unchecked");
 }
@@ -185,7 +185,7 @@ fn a_wrong_node_id_is_not_reported_as_data_loss() {
         let document = incident.json("diagnose --on 4.4.0 --seeds 1");
         assert_eq!(document["verdict"]["status"], "unhealthy", "{node} {id}");
         assert_eq!(document["verdict"]["messages"]["losses"], json!([]));
-        let is_kept = document["ways_out"][0]["then"]["messages"]["state"] == "kept";
+        let is_kept = document["procedures"][0]["then"]["messages"]["state"] == "kept";
         assert_eq!(is_kept, omitted_node == 0, "{node} {id}");
     }
 }

@@ -1,4 +1,4 @@
-//! Tests that the library gives the same verdicts and diagnoses as the commands. In JSON, `ways_out` lists the recovery procedures.
+//! Tests that the library gives the same verdicts and diagnoses as the commands. In JSON, `procedures` lists the recovery procedures.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -129,8 +129,8 @@ fn the_library_diagnosis_matches_the_cli_output() {
         cli_json["verdict"]["problems"]
     );
     assert_eq!(
-        strings_at(&library_json["ways_out"][0]["commands"], "action"),
-        strings_at(&cli_json["ways_out"][0]["commands"], "action")
+        strings_at(&library_json["procedures"][0]["commands"], "action"),
+        strings_at(&cli_json["procedures"][0]["commands"], "action")
     );
 }
 

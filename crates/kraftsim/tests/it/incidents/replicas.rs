@@ -106,7 +106,7 @@ fn a_copy_of_a_segment_is_unknown_under_any_name_that_kafka_does_not_load() {
         ));
         let document = incident.json(&format!("diagnose {OPTIONS_4_4}"));
         // A broker cannot start with some of these names, so a procedure moves the file away.
-        let trial = document["ways_out"]
+        let trial = document["procedures"]
             .get(0)
             .map_or(&document["verdict"], |way| &way["then"]);
         assert_eq!(
