@@ -9,8 +9,7 @@ use records::{NodeId, Uuid};
 
 use super::assumption::Assumption;
 use super::cause::Cause;
-use super::directories::resync;
-use super::facts::{NodeFacts, Position};
+use super::facts::NodeFacts;
 use super::finding::Finding;
 use super::partition_folders::{
     damaged_files, later_retention, renamed_folders, replicas_behind, restored_disks,
@@ -18,15 +17,12 @@ use super::partition_folders::{
 };
 use super::quorum::{Quorum, directory_id};
 use super::shared_procedures::write_meta_properties;
+use super::voter_sets::split_quorum;
 use super::{addresses, connections, epoch_checkpoint};
 use crate::inventory::Inventory;
 use crate::messages::{BrokerStart, Effect, Placement};
 use crate::plan::{Plan, Step};
 use crate::plan_runner::PlanRunner;
-use crate::text::join_ids;
-
-/// The highest offset at which the voters record from `kafka-storage format` can appear, in the snapshot at offset 0 or the log.
-const LAST_FORMATTED_OFFSET: i64 = 2;
 
 /// The contradictions and assumptions in the files and configurations of a plan, after its edits and before any node starts.
 #[derive(Clone, Debug, Default)]
@@ -74,9 +70,8 @@ impl CrossCheck {
         assumptions.extend(low_limits_assumption(plan));
         assumptions.extend(super::configuration::principals_assumption(plan));
         faults.extend(duplicate_directories(&quorum, inventory));
-        for facts in quorum.facts.values() {
-            faults.extend(separate_quorum(&quorum, facts));
-        }
+        let (split, mut warnings) = split_quorum(&quorum, plan);
+        faults.extend(split);
         faults.extend(super::logs::permanent_fork(&quorum, inventory));
         faults.extend(quorum.world.machines().filter_map(|machine| {
             epoch_checkpoint::check(machine, quorum.facts.get(&machine.id())?)
@@ -86,7 +81,7 @@ impl CrossCheck {
         let placement = Placement::of(plan);
         faults.extend(replicas_behind(&placement, inventory));
         faults.extend(damaged_files(&placement, inventory));
-        let mut warnings = renamed_folders(inventory);
+        warnings.extend(renamed_folders(inventory));
         let start = BrokerStart::of(&inventory.partitions, &placement, None);
         for (effect, node, replicas) in start.iter() {
             let is_fault = matches!(effect, Effect::Damaged(_) | Effect::DamagedHeader);
@@ -179,51 +174,6 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
         )
     });
     findings.collect()
-}
-
-/// Reports a node that was formatted with its own voter set, and so forms a second quorum.
-fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
-    let (location, _) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0)?;
-    let (id, voters) = (facts.node, facts.voter_ids());
-    let is_from_format =
-        matches!(location.at, Position::Offset(..=LAST_FORMATTED_OFFSET)) && facts.log_start() == 0;
-    let is_in_other_quorum = |other: &&NodeFacts| {
-        !voters.contains(&other.node) && other.voter_ids().contains(&other.node)
-    };
-    let others: Vec<&NodeFacts> = quorum.facts.values().filter(is_in_other_quorum).collect();
-    let peer_voters = others
-        .first()
-        .filter(|_| is_from_format && voters.contains(&id))?
-        .voter_ids();
-    // A node that was added later has a longer log of the same quorum.
-    let continues_this_log = |other: &&NodeFacts| {
-        facts.log_end() > 0 && facts.batches.common_end(&other.batches) == Some(facts.log_end())
-    };
-    if others.iter().any(continues_this_log) {
-        return None;
-    }
-    let flag = if voters.len() == 1 {
-        "--standalone"
-    } else {
-        "--initial-controllers"
-    };
-    let bug = if quorum.is_static(id) {
-        " (KAFKA-19489)"
-    } else {
-        ""
-    };
-    let description = format!(
-        "node {id} was formatted with {flag}, so its voters are {{{}}}, but those of {} are {{{}}}: both quorums can elect a leader{bug}",
-        join_ids(&voters),
-        nodes(&others.iter().map(|other| other.node).collect::<Vec<_>>()),
-        join_ids(&peer_voters)
-    );
-    let finding = Finding::new(Cause::OtherVoters, description).with_node_and_tag(Some(id), "");
-    Some(
-        finding
-            .with_evidence(Some(location.clone()))
-            .with_procedures(quorum.world.machine(id).map(resync)),
-    )
 }
 
 /// Reports an index size limit below one time index entry. Kafka accepts the limit, and fails on the first write.

@@ -3,7 +3,7 @@
 //! Reading order: [`NodeFacts`] (the facts in a node's files), [`Cause`], [`Finding`] and [`RecoveryProcedure`] (problems and repairs),
 //! [`CreatedNode`] and `lost_voters` (recreating a lost voter), `quorum` (the facts of all nodes), `exits` (processes that exited),
 //! `leaderless` (running nodes without a leader), `stuck` (a leader without metadata.version), `logs` (lagging or diverged logs),
-//! [`before_start()`] (damage that recovery hides), `cross_check` and `addresses` (contradictions, and the [`Assumption`]s of a run),
+//! [`before_start()`] (damage that recovery hides), `cross_check`, `voter_sets` and `addresses` (contradictions, and the [`Assumption`]s of a run),
 //! `shared_procedures` and `directories` (recovery procedures that several findings share), [`ProcedureKind`] (their order), [`Trial`]
 //! (the result of a procedure).
 
@@ -31,6 +31,7 @@ mod quorum;
 mod removed_configs;
 mod shared_procedures;
 mod stuck;
+mod voter_sets;
 
 pub use assumption::Assumption;
 pub use before_start::{before_start, causes_of_loss};

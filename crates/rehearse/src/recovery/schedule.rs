@@ -9,7 +9,7 @@ use records::feature::METADATA_VERSION;
 use releases::Release;
 
 use super::step::{Condition, ProcedureStep};
-use crate::diagnose::{NodeFacts, ProcedureKind, RecoveryProcedure};
+use crate::diagnose::{Finding, NodeFacts, ProcedureKind, RecoveryProcedure};
 use crate::messages::{Placement, Stage};
 use crate::plan::{Edit, NodeChanges, Plan, Step};
 use crate::verdict::{Inputs, named_brokers};
@@ -102,7 +102,9 @@ impl Schedule {
         };
         schedule.add_edits(procedure);
         let late = schedule.brokers_that_need_a_leader(inputs);
-        schedule.start_all(procedure, delay, &late)?;
+        // Nodes that share an old voter set could elect a leader of their own if they started together.
+        let is_one_by_one = inputs.check.faults.iter().any(Finding::allows_two_quorums);
+        schedule.start_all(procedure, delay, (&late, is_one_by_one))?;
         for step in &procedure.steps {
             schedule.add_request(procedure, step);
         }
@@ -244,7 +246,7 @@ impl Schedule {
         &mut self,
         procedure: &RecoveryProcedure,
         delay: BrokerDelay,
-        late: &[NodeId],
+        (late, is_one_by_one): (&[NodeId], bool),
     ) -> Option<()> {
         let waiting = self.delayed_brokers(0);
         let is_last =
@@ -269,7 +271,9 @@ impl Schedule {
             .filter(|id| !waiting.contains(id) || voting.contains(id));
         let (last, first): (Vec<NodeId>, Vec<NodeId>) = early.partition(is_last);
         self.start(first);
-        self.start(last);
+        for ids in last.chunks(if is_one_by_one { 1 } else { usize::MAX }) {
+            self.start(ids.to_vec());
+        }
         for (index, stage) in self.stages.clone().into_iter().enumerate() {
             if index > 0 {
                 for id in stage.brokers.iter().filter(|id| voting.contains(id)) {

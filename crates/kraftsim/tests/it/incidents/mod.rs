@@ -23,6 +23,7 @@ mod replicas;
 mod returning_brokers;
 mod stable_steps;
 mod stranded;
+mod unsafe_procedures;
 
 use std::fs;
 use std::process::Output;
