@@ -277,7 +277,7 @@ impl Campaign {
         let judgement = self.judge(exploration, &outcome);
         // The summary counts each record as one failed seed, so record a failure only once, even if several nodes have it.
         let mut seen_failures = BTreeSet::new();
-        for entry in judgement.distinct_violations() {
+        for entry in judgement.violations() {
             let (violation, causes) = (&entry.violation, entry.causes.iter().flatten().copied());
             if judgement.status(entry) == Status::Accepted {
                 excused.extend(causes);
@@ -291,14 +291,9 @@ impl Campaign {
             hash: outcome.hash,
             violations,
             description: format!("{label}{}", outcome.drawn), // `drawn` describes the generated cluster.
-            has_hidden: compat::counts_as_hidden(&judgement),
+            has_hidden: judgement.with_status(Status::Accepted).next().is_some(),
             excused: to_strings(excused),
-            skipped: to_strings(
-                skipped
-                    .iter()
-                    .flat_map(|skip| skip.counted_names())
-                    .collect::<BTreeSet<_>>(),
-            ),
+            skipped: to_strings(skipped.iter().map(|skip| skip.name())),
             checks: StoredChecks::of(&judgement.checks()),
             reached: outcome
                 .reached
@@ -366,10 +361,8 @@ impl Campaign {
         for line in steps.chain(recovery) {
             writeln!(description, "  {line}").expect("writing to a string cannot fail");
         }
-        let judge = || self.judge(exploration, &outcome);
         let has_fault = !outcome.check_summary().logged_faults.is_empty();
-        let (hash, scenario, violations) = if has_fault || compat::needs_version_2(&outcome, judge)
-        {
+        let (hash, scenario, violations) = if has_fault {
             let scenario = outcome.scenario_with_all_violations();
             let run = attempt(&scenario, &Options::default(), &mut |_| Err(String::new()));
             let hash = run.map_or(outcome.hash, |(run, _)| run.hash());

@@ -1,7 +1,7 @@
 //! Keeps what earlier releases stored and accepted: frozen strings, the fields of shards, defaults, and older method names.
 
-use engine::judge::{AcceptedBugs, JudgedViolation, Judgement, Status};
-use search::explore::{FaultContract, Recipe, SeedOutcome, keeps_frozen_run};
+use engine::judge::AcceptedBugs;
+use search::explore::{FaultContract, Recipe, keeps_frozen_run};
 use serde_json::Value;
 
 use crate::profile::ProfileKind;
@@ -17,17 +17,6 @@ pub(crate) fn accepted_with_latest_as_default(accepted: &AcceptedBugs, seed: u64
         AcceptedBugs::Exactly(_) => accepted.clone(),
         _ => AcceptedBugs::All,
     }
-}
-
-/// Whether the JSON key `hidden` counts this run. It omits the accepted violations that the run hash omits.
-pub(crate) fn counts_as_hidden(judgement: &Judgement) -> bool {
-    (judgement.with_status(Status::Accepted)).any(JudgedViolation::is_hashed)
-}
-
-/// Whether the seed fails for a violation that version 1 of the scenario language, in which seeds are written, does not report.
-pub(crate) fn needs_version_2(outcome: &SeedOutcome, judge: impl FnOnce() -> Judgement) -> bool {
-    outcome.all_violations().count() > outcome.violations.len()
-        && judge().failures().any(|entry| !entry.is_hashed())
 }
 
 /// Derives the results of a shard that has none. It counts each accepted cause, but not the seeds that have any, so the number of known

@@ -256,12 +256,7 @@ impl ViolationRecord {
             node: violation.node.map(|node| node.0),
             at_us: violation.at.as_micros(),
             symptom: failure.symptom.name().to_owned(),
-            what: match &violation.breach {
-                invariants::Breach::RecordDiffers { difference, .. } => {
-                    format!("{}: {difference}", violation.what)
-                }
-                _ => violation.what.clone(),
-            },
+            what: violation.message(),
             statement: violation.statement().to_owned(),
             known_bugs,
             exit: failure.exit.map(ExitReason::stored_name),
@@ -306,7 +301,7 @@ impl fmt::Display for ViolationRecord {
             "{}{verb}{}: {}",
             self.id,
             node.unwrap_or_default(),
-            invariants::standard_wording(&self.what)
+            self.what
         )
     }
 }

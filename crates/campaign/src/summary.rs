@@ -372,20 +372,8 @@ impl Summary {
     pub fn checks(&self) -> Checks {
         let violations = self.distinct.iter().map(|failure| &failure.violation);
         let failed = violations.map(|violation| (&violation.id, &violation.known_bugs));
-        let seeds = |skip: &Skip| self.skipped.times(&skip.name().to_owned());
-        self.checks.to_checks(failed, |skip| {
-            // A name also counts the skips that were split from it, and is no reason of its own if one of them explains all its seeds.
-            let is_part = |part: &&Skip| {
-                **part != skip && part.counted_names().any(|name| name == skip.name())
-            };
-            seeds(&skip)
-                > Skip::ALL
-                    .iter()
-                    .filter(is_part)
-                    .map(seeds)
-                    .max()
-                    .unwrap_or(0)
-        })
+        let is_skipped = |skip: Skip| self.skipped.times(&skip.name().to_owned()) > 0;
+        self.checks.to_checks(failed, is_skipped)
     }
 
     pub fn seed_count(&self) -> u64 {

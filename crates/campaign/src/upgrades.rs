@@ -45,7 +45,7 @@ impl GeneratedPaths {
             Some(signature) => checker.shrink_to(verdict, signature, event_budget, should_stop),
             None => checker.shrink(verdict, event_budget, should_stop),
         };
-        let violations = verdict.judgement.distinct_violations();
+        let violations = verdict.judgement.violations();
         let early_upgrade = verdict.path.setup().early_upgrade;
         let early_upgrade =
             early_upgrade.map(|(release, moment)| format!("upgrade to {release} {moment}"));
@@ -105,7 +105,7 @@ impl GeneratedPaths {
                 judgement
                     .checks()
                     .skipped()
-                    .flat_map(invariants::Skip::counted_names)
+                    .map(invariants::Skip::name)
                     .collect::<std::collections::BTreeSet<_>>(),
             ),
             checks: StoredChecks::of(&judgement.checks()),

@@ -1,8 +1,6 @@
 //! Backward compatibility: the API names of earlier releases, and the wording that their transcripts and run hashes contain.
 //! Each alias reads `old name => current name`.
 
-pub(crate) mod verdicts;
-
 use std::fmt;
 
 use crate::observer::{CurrentWording, JournalEntry, JournalEvent};

@@ -171,7 +171,7 @@ fn violation_json(violation: &Violation, known_bugs: Option<&[&str]>) -> Value {
         node: violation.node.map(|node| node.0),
         at_us: violation.at.as_micros(),
         symptom: violation.breach.symptom().name(),
-        details: violation.frozen_description(),
+        details: &violation.message(),
         invariant: violation.statement(),
         known_bugs,
         permitted_because: violation

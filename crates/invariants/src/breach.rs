@@ -1,5 +1,4 @@
-//! Typed descriptions of violations. `{}` prints a wording that is frozen, because transcripts and run hashes contain it. All other
-//! output uses `{:#}`, which prints the wording in Kafka's terms that a variant declares after `standard`, or else the frozen one.
+//! Typed descriptions of violations.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -11,13 +10,12 @@ use raft_log::SourceKind;
 use records::NodeId;
 use releases::Release;
 
-use super::compat::wording::standard_wording;
 use super::exit_justification::ExitJustification;
 use super::observation::AdminChange;
 use super::one_line::joined;
 
 macro_rules! breaches {
-    ($($variant:ident $name:literal { $($field:ident: $kind:ty),* } => ($($text:tt)+) $(standard ($($standard:tt)+))?;)*
+    ($($variant:ident $name:literal { $($field:ident: $kind:ty),* } => ($($text:tt)+);)*
      @metadata $($promise:ident $promise_name:literal $statement:literal;)*) => {
         /// The kind of an invariant violation, with the observed values.
         #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,6 +48,10 @@ macro_rules! breaches {
                     $(Symptom::$promise => $promise_name,)*
                 }
             }
+
+            pub(crate) fn is_of_metadata_promise(self) -> bool {
+                matches!(self, $(Symptom::$promise)|*)
+            }
         }
 
         impl Breach {
@@ -76,39 +78,26 @@ macro_rules! breaches {
             #[allow(unused_variables, reason = "a text need not show every field")]
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 match self {
-                    $(Breach::$variant { $($field),* } => {
-                        $(if f.alternate() {
-                            return write!(f, $($standard)+);
-                        })?
-                        write!(f, $($text)+)
-                    })*
+                    $(Breach::$variant { $($field),* } => write!(f, $($text)+),)*
                     $(Breach::$promise { subject, offset } => write!(f, "{subject} at offset {offset}: {}", $statement),)*
-                    Breach::RecordDiffers { offset, difference } if f.alternate() => {
-                        write!(f, "{:#}: {difference}", Breach::ImageDiffers { offset: *offset })
-                    }
-                    Breach::RecordDiffers { offset, .. } => write!(f, "{}", Breach::ImageDiffers { offset: *offset }),
-                    Breach::Detailed { breach, difference } if f.alternate() => write!(f, "{breach:#}: {difference}"),
-                    Breach::Detailed { breach, .. } => write!(f, "{breach}"),
-                    Breach::PermittedExit { description, .. } => write!(f, "it exits: {}", standard_wording(description)),
+                    Breach::RecordDiffers { offset, difference } => write!(f, "{}: {difference}", Breach::ImageDiffers { offset: *offset }),
+                    Breach::Detailed { breach, difference } => write!(f, "{breach}: {difference}"),
+                    Breach::PermittedExit { description, .. } => write!(f, "it exits: {description}"),
                 }
             }
         }
     };
 }
 
-// Variant and field names are public API. Some fields hold text in the frozen wording, which `standard_wording` converts.
 breaches! {
     ActiveWithoutVersion "active-without-version" { epoch: i32, end_offset: i64 } => (
-        "it is active in epoch {epoch}, all that it wrote is committed up to offset {end_offset}, and the committed log \
-         has no metadata.version")
-        standard ("it is active in epoch {epoch}, all its records are committed up to offset {end_offset}, and the committed log \
+        "it is active in epoch {epoch}, all its records are committed up to offset {end_offset}, and the committed log \
          has no metadata.version");
     RecordBeforeVersion "record-before-version" { record: &'static str, offset: i64 } => (
         "{record} at offset {offset} is committed before any metadata.version");
     // In a variant name, `Other` means a mismatch: the observed value is not the expected one.
     OtherBootstrapSource "other-bootstrap-source" { epoch: i32, used: SourceKind, expected: SourceKind } => (
-        "the bootstrap records of epoch {epoch} have the source {used}, and on this disk the release takes {expected}")
-        standard ("the bootstrap records of epoch {epoch} have the source {used}, but on this disk the release uses {expected}");
+        "the bootstrap records of epoch {epoch} have the source {used}, but on this disk the release uses {expected}");
     OtherBootstrapRecords "other-bootstrap-records" { epoch: i32, source: SourceKind, written: usize, expected: usize } => (
         "the {written} bootstrap records of epoch {epoch} are not the {expected} that the release writes for the source \
          {source}");
@@ -120,10 +109,8 @@ breaches! {
          offset {offset} in epoch {epoch}");
     BootstrapTwice "bootstrap-twice" { first: i64, second: i64 } => (
         "bootstrap records are committed twice, at offset {first} and at offset {second}");
-    Contract "listener-contract" { broken: ContractViolation } => ("{}", broken.description())
-        standard ("{}", describe_contract(*broken));
-    NotDurable "not-durable" { what: &'static str } => ("{what} was written, and is not durable when the process goes on")
-        standard ("{what} was written, and is not durable when the process continues");
+    Contract "listener-contract" { broken: ContractViolation } => ("{}", broken.description());
+    NotDurable "not-durable" { what: &'static str } => ("{what} was written, and is not durable when the process continues");
     EpochNotStored "epoch-not-stored" { epoch: i32, stored: i32 } => (
         "the process is in epoch {epoch}, and quorum-state says epoch {stored}");
     LeaderNotStored "leader-not-stored" { epoch: i32, leader: Option<NodeId>, stored: Option<NodeId> } => (
@@ -132,9 +119,7 @@ breaches! {
         "the process voted for {} in epoch {epoch}, and quorum-state says {}", node_name(*vote), node_name(*stored));
     LogEndNotStored "log-end-not-stored" { end: i64, stored: i64 } => (
         "the log of the process ends at {end}, and its files end at {stored}");
-    FeaturesGuessed "features-guessed" { name: String, level: i16 } => (
-        "a node that knows no metadata tells a client {name} {level}")
-        standard ("a node without metadata reports the feature level {name} {level}");
+    FeaturesGuessed "features-guessed" { name: String, level: i16 } => ("a node without metadata reports the feature level {name} {level}");
     FeaturesDiffer "features-differ" { offset: i64 } => (
         "the features for a client, up to offset {offset}, are not those of the committed log");
     RequestVersion "request-version" { api: ApiKey, version: i16, release: Release } => (
@@ -155,9 +140,7 @@ breaches! {
     UnheardLeaderStays "unheard-leader-stays" { epoch: i32, millis: u64 } => (
         "it still leads epoch {epoch}, and no majority has fetched from it for {millis} ms");
     ConfirmedNotCommitted "confirmed-not-committed" { change: AdminChange } => ("{change}: confirmed, but not committed");
-    RefusedButCommitted "refused-but-committed" { change: AdminChange } => (
-        "{change}: refused, or only checked, and committed all the same")
-        standard ("{change}: refused or only validated, but committed");
+    RefusedButCommitted "refused-but-committed" { change: AdminChange } => ("{change}: refused or only validated, but committed");
     CommittedTruncated "committed-truncated" { end: i64, high_watermark: i64 } => (
         "the log was truncated to {end}, below the high watermark {high_watermark}");
     HighWatermarkDecreased "high-watermark-decreased" { from: i64, to: i64 } => (
@@ -171,9 +154,7 @@ breaches! {
     LeaderIncomplete "leader-incomplete" { epoch: i32, offset: i64, committed_in: i32, end: i64 } => (
         "it leads epoch {epoch} without offset {offset}, which was committed in epoch {committed_in}; its log ends at {end}");
     LogsDiffer "logs-differ" { first: NodeId, second: NodeId, offset: i64, epoch: i32, earlier: bool } => (
-        "the logs of nodes {first} and {second} both hold offset {offset} in epoch {epoch}, and differ {}",
-        if *earlier { "before it" } else { "there" })
-        standard ("{} both hold offset {offset} in epoch {epoch}, and differ {}",
+        "{} both hold offset {offset} in epoch {epoch}, and differ {}",
         log_owners(*first, *second), if *earlier { "before it" } else { "there" });
     NoMajority "no-majority" { offset: i64, holding: usize, voters: usize } => (
         "the high watermark is {offset}, and {holding} of {voters} voters have everything before it");
@@ -182,23 +163,19 @@ breaches! {
     VoterChangeTooEarly "voter-change-too-early" { offset: i64, before: i64 } => (
         "other voters were written at offset {offset}, and those at offset {before} are not committed");
     SnapshotUncommitted "snapshot-uncommitted" { end: i64, committed: i64 } => (
-        "a snapshot ends at offset {end}, and only what is before {committed} is committed")
-        standard ("a snapshot ends at offset {end}, but only the log before offset {committed} is committed");
+        "a snapshot ends at offset {end}, but only the log before offset {committed} is committed");
     SnapshotEpoch "snapshot-epoch" { end: i64, epoch: i32, expected: i32 } => (
-        "a snapshot that ends at offset {end} says epoch {epoch}, and what is before it is of epoch {expected}")
-        standard ("a snapshot that ends at offset {end} says epoch {epoch}, but its last record is of epoch {expected}");
+        "a snapshot that ends at offset {end} says epoch {epoch}, but its last record is of epoch {expected}");
     SnapshotInsideBatch "snapshot-inside-batch" { end: i64, first: i64, last: i64 } => (
         "a snapshot ends at offset {end}, inside the batch from {first} to {last}");
     LogStartUncovered "log-start-uncovered" { start: i64, snapshot: Option<i64> } => (
         "the log starts at offset {start}, and {}",
         snapshot.map_or("there is no durable snapshot".to_owned(), |end| format!("the latest durable snapshot ends at {end}")));
-    ImageDiffers "image-differs" { offset: i64 } => (
-        "what is known at offset {offset} is not what a replay of the committed log gives")
-        standard ("the metadata image at offset {offset} differs from a replay of the committed log");
-    ReplayDiffers "replay-differs" { offset: i64, difference: String } => ("in what is known at offset {offset}, {difference}")
-        standard ("in the metadata image at offset {offset}, {}", standard_wording(difference));
-    SnapshotDiffers "snapshot-differs" { end: i64, difference: String } => ("in the snapshot that ends at {end}, {difference}")
-        standard ("in the snapshot that ends at {end}, {}", standard_wording(difference));
+    ImageDiffers "image-differs" { offset: i64 } => ("the metadata image at offset {offset} differs from a replay of the committed log");
+    ReplayDiffers "replay-differs" { offset: i64, difference: String } => (
+        "in the metadata image at offset {offset}, {difference}");
+    SnapshotDiffers "snapshot-differs" { end: i64, difference: String } => (
+        "in the snapshot that ends at {end}, {difference}");
     SnapshotVoters "snapshot-voters" { end: i64, found: Vec<i32>, offset: i64, expected: Vec<i32> } => (
         "the snapshot that ends at {end} has the voters [{}], and those of offset {offset} are [{}]", joined(found), joined(expected));
     SnapshotWithoutVoters "snapshot-without-voters" { end: i64, offset: i64 } => (
@@ -206,22 +183,18 @@ breaches! {
     FormattedVoters "formatted-voters" { given: BTreeSet<i32>, found: BTreeSet<i32> } => (
         "the voters {{{}}} were given, and {{{}}} written", joined(given), joined(found));
     FormattedLevel "formatted-level" { name: String, level: i16 } => ("{name} {level} is not written");
-    TransactionVisible "transaction-visible" { offset: i64 } => ("what is known at offset {offset} is from inside a transaction")
-        standard ("the metadata image at offset {offset} is from inside a transaction");
+    TransactionVisible "transaction-visible" { offset: i64 } => ("the metadata image at offset {offset} is from inside a transaction");
     BrokerAhead "broker-ahead" { offset: i64, committed: i64 } => (
-        "the broker acts on offset {offset}, and only what is before {committed} is committed")
-        standard ("the broker acts on offset {offset}, but only the log before offset {committed} is committed");
+        "the broker acts on offset {offset}, but only the log before offset {committed} is committed");
     BrokerImageDiffers "broker-image-differs" { offset: i64 } => (
-        "the broker's metadata at offset {offset} are not what a replay of the committed log gives")
-        standard ("the broker's metadata at offset {offset} differ from a replay of the committed log");
+        "the broker's metadata at offset {offset} differ from a replay of the committed log");
     BrokerLacksFeature "broker-lacks-feature" { broker: NodeId, release: Release, name: String, level: i16 } => (
         "broker {broker} is unfenced on {release}, which does not support the finalized {name} {level}");
     PartitionState "partition-state" { partition: String, offset: i64, what: &'static str } => (
-        "partition {partition} at offset {offset}: {what}")
-        standard ("partition {partition} at offset {offset}: {}", standard_wording(what));
+        "partition {partition} at offset {offset}: {what}");
 
-    UnexpectedError "unexpected-error" { epoch: i32, error: String } => ("the controller renounced epoch {epoch}: {error}")
-        standard ("the controller renounced epoch {epoch}: {}", standard_wording(error));
+    UnexpectedError "unexpected-error" { epoch: i32, error: String } => (
+        "the controller renounced epoch {epoch}: {error}");
     VotersNotStored "voters-not-stored" { known: Vec<i32>, stored: Vec<i32> } => (
         "the replica knows the voters [{}], and its files say [{}]", joined(known), joined(stored));
     EpochsIncomplete "epochs-incomplete" { offset: i64, epoch: i32 } => (
@@ -230,45 +203,40 @@ breaches! {
         "a listener reads the log from its beginning, although a snapshot ends at {end}");
     ReplicaSkipsSnapshot "replica-skips-snapshot" { leader: NodeId } => (
         "it fetched the log from its beginning, although leader {leader} has a snapshot");
-    SnapshotOverdue "snapshot-overdue" { bytes: u64, millis: u64 } => (
-        "it has loaded {bytes} bytes in {millis} ms without writing a snapshot")
-        standard ("it has loaded {bytes} bytes {} without writing a snapshot",
+    SnapshotOverdue "snapshot-overdue" { bytes: u64, millis: u64 } => ("it has loaded {bytes} bytes {} without writing a snapshot",
         if *millis == 0 { "at once".to_owned() } else { format!("in {millis} ms") });
     CleaningOverdue "cleaning-overdue" { end: i64 } => (
         "the log is larger than the retention, and the old snapshot that ends at {end} is not deleted");
     WrongResponse "wrong-response" { request: String, found: Errors, expected: Vec<Errors> } => (
         "{request}: the response is {found}, and the model gives {}",
         expected.iter().map(ToString::to_string).collect::<Vec<_>>().join(" or "));
-    WrongResult "wrong-result" { request: String } => ("{request}: confirmed, but the committed state is not as the model says")
-        standard ("{request}: confirmed, but the committed state differs from the model");
+    WrongResult "wrong-result" { request: String } => ("{request}: confirmed, but the committed state differs from the model");
     UnrequestedChange "unrequested-change" { change: String } => ("{change}: committed, but never requested");
     ElrConfig "elr-config" { owner: String, key: String } => (
-        "after the upgrade that enables eligible leader replicas, {key} of {} is not as the model says", owner_name(owner))
-        standard ("after the upgrade that enables eligible leader replicas, {key} of {} differs from the model", owner_name(owner));
+        "after the upgrade that enables eligible leader replicas, {key} of {} differs from the model", owner_name(owner));
     RequestNotRefused "request-not-refused" { api: ApiKey, found: Errors, reason: &'static str } => (
         "it responds to {api} with {found}, although {reason}");
     RequestRefused "request-refused" { api: ApiKey, found: Errors } => ("it refuses {api} with {found} without a reason");
     // `Other` means a mismatch: the response, or the effect of the request, differs from the reference model.
     OtherResponse "other-response" { request: String, found: String, expected: String } => (
         "`{request}`: the response is {found}, and the model gives {expected}");
-    OtherEffect "other-effect" { request: String, difference: String } => ("after `{request}`, {difference}")
-        standard ("after `{request}`, {}", standard_wording(difference));
+    OtherEffect "other-effect" { request: String, difference: String } => ("after `{request}`, {difference}");
     BusyLoop "busy-loop" { events: u64, millis: u64 } => ("{events} events happen within {millis} ms, so the process is paused");
     FormatAccepted "format-accepted" { reason: &'static str } => ("the storage tool formats although {reason}");
     FormatRefused "format-refused" { error: String } => ("the storage tool refuses valid options: {error}");
     FormattedCredential "formatted-credential" { user: String } => ("the credential of {user} is not written");
 
     // Liveness violations. The variant names the diagnosed cause, and `unmet` describes the condition that did not hold.
-    ProcessExits "process-exits" { reason: ExitReason, unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
-    ClockBehind "clock-behind" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
-    NoActiveController "no-active-controller" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
-    NoVersionCommitted "no-version-committed" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
-    VoterChangePending "voter-change-pending" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
-    FeatureChangePending "feature-change-pending" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
-    NodeBehind "node-behind" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
-    NodeStopped "node-stopped" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
-    NoProgress "no-progress" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
-    LeaderDeposed "leader-deposed" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
+    ProcessExits "process-exits" { reason: ExitReason, unmet: String } => ("{unmet}");
+    ClockBehind "clock-behind" { unmet: String } => ("{unmet}");
+    NoActiveController "no-active-controller" { unmet: String } => ("{unmet}");
+    NoVersionCommitted "no-version-committed" { unmet: String } => ("{unmet}");
+    VoterChangePending "voter-change-pending" { unmet: String } => ("{unmet}");
+    FeatureChangePending "feature-change-pending" { unmet: String } => ("{unmet}");
+    NodeBehind "node-behind" { unmet: String } => ("{unmet}");
+    NodeStopped "node-stopped" { unmet: String } => ("{unmet}");
+    NoProgress "no-progress" { unmet: String } => ("{unmet}");
+    LeaderDeposed "leader-deposed" { unmet: String } => ("{unmet}");
 
     // `Own` is the violation of a custom (user-defined) invariant.
     Own "own-invariant" { what: String } => ("{what}");
@@ -282,7 +250,6 @@ breaches! {
     ReplicationFactorMismatch "other-replication-factor" { topic: String, found: usize, expected: usize } => (
         "a new partition of {topic} has the replication factor {found}, and partition 0 has {expected}");
 
-    // `compat` relies on the order of the variants above, so add new ones below.
     DynamicFormatRefused "dynamic-format-refused" { error: String } => ("the storage tool refuses kraft.version 1 for a dynamic quorum: {error}");
     AddressNotReported "address-not-reported" { seconds: u64 } => (
         "the voter set has another address for it, and it has sent no UPDATE_RAFT_VOTER for {seconds} s");
@@ -401,25 +368,5 @@ fn owner_name(broker_id: &str) -> String {
     match broker_id {
         "" => "the cluster".to_owned(),
         id => format!("broker {id}"),
-    }
-}
-
-fn describe_contract(broken: ContractViolation) -> String {
-    use ContractViolation::{Gap, LoadWhileActive, LoadWithoutJump};
-    match broken {
-        Gap {
-            expected,
-            base_offset,
-        } => {
-            format!("committed batches begin at {base_offset}, but the listener was at {expected}")
-        }
-        LoadWithoutJump {
-            position,
-            end_offset,
-        } => format!("a snapshot up to {end_offset} for a listener that was at {position}"),
-        LoadWhileActive { epoch, end_offset } => {
-            format!("a snapshot up to {end_offset} for the active listener of epoch {epoch}")
-        }
-        _ => broken.description().to_string(),
     }
 }

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use determinism::Time;
 use node::ExitReason;
 
-use crate::compat::frozen_view::FrozenView;
 use crate::explanation::Explanation;
 use crate::known_failures::Precondition;
 use crate::outputs::Outputs;
@@ -19,9 +18,6 @@ use crate::violation::Violation;
 #[non_exhaustive]
 pub struct CheckSummary {
     pub(crate) violations: Vec<Violation>,
-    pub(crate) frozen: FrozenView,
-    /// The violations, mostly process exits, that run hashes and version 1 scenarios ignore. Use [`Self::violations`], which has all.
-    pub exits: Vec<Violation>,
     /// The preconditions of known Kafka bugs that held at any time. See also [`Self::preconditions_at`].
     pub circumstances: BTreeSet<Precondition>,
     pub skipped: BTreeSet<Skip>,

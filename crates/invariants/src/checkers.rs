@@ -24,7 +24,6 @@ use super::logs::Logs;
 use super::mechanisms::Mechanisms;
 use super::metadata_checks::MetadataChecks;
 use super::observation::{Observation, Observed};
-use super::occasion::Occasion;
 use super::process_exit::ProcessExit;
 use super::promise::pedantic::PedanticChecks;
 use super::reports::Reports;
@@ -89,16 +88,14 @@ impl Invariants {
         breach: Breach,
     ) -> bool {
         self.reports
-            .add(now, Some(node), property.definition(), breach, None)
+            .add(now, Some(node), property.definition(), breach)
     }
 
     /// Like [`Self::observe`], for an inspection, which only the built-in invariants receive.
     #[doc(hidden)]
-    pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) -> usize {
-        let initial_count = self.violations().len();
+    pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) {
         let mut report = |invariant, breach| {
-            self.reports
-                .add(now, Some(node), invariant, breach, Some(&self.logs));
+            self.reports.add(now, Some(node), invariant, breach);
         };
         if let Some(strict) = &mut self.strict {
             strict.inspect(&self.logs, node, event, &mut report);
@@ -116,7 +113,7 @@ impl Invariants {
             if let Some(fact) = Fact::from_inspection(event) {
                 pedantic.check(node, &fact, |invariant, result| match result {
                     Ok(()) => _ = self.reports.summary.checked.insert(invariant.0),
-                    Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach, None),
+                    Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach),
                 });
             }
         } else if matches!(event, Inspection::Event { node, .. } if node.is_spinning() && node.role() != raft::Role::Leader)
@@ -126,19 +123,24 @@ impl Invariants {
         self.record_audit_skip(now, node, event);
         self.inspect_preconditions(now, event);
         self.explain_inspection(now, node, event);
-        self.violations().len() - initial_count
     }
 
-    /// Records a process exit, and checks it in a strict run. Returns the violation, if one belongs in the run's event journal.
+    /// Records a process exit, and checks it in a strict run.
     #[doc(hidden)]
-    pub fn on_exit(&mut self, now: Time, node: NodeId, exit: &Exit) -> Option<Violation> {
+    pub fn on_exit(&mut self, now: Time, node: NodeId, exit: &Exit) {
         let is_left_behind = self
             .metadata
             .as_ref()
             .is_some_and(|it| it.is_left_behind(node));
         self.reports.record_exit(now, node, exit, is_left_behind);
-        self.strict.as_ref()?;
-        self.reports.report_exit(node, exit)
+        if self.strict.is_some() {
+            self.reports.report_exit(node, exit);
+        }
+    }
+
+    /// Every violation so far, in order, once for each invariant and symptom.
+    pub fn violations(&self) -> &[Violation] {
+        self.reports.summary.violations()
     }
 
     /// Every spontaneous exit and every refused start so far, in order, even if the run is not strict.
@@ -146,16 +148,12 @@ impl Invariants {
         &self.reports.summary.process_exits
     }
 
-    /// The nodes whose disk was changed from outside, and the brokers that have exited.
+    /// Like [`Self::observe`], for an event after which the node writes nothing. Its violation explains no later one.
     #[doc(hidden)]
-    pub fn disk_changed_nodes_mut(&mut self) -> &mut BTreeSet<NodeId> {
-        &mut self.reports.context.disk_changed_nodes
-    }
-
-    /// Says why the following comparisons are made.
-    #[doc(hidden)]
-    pub fn set_occasion(&mut self, occasion: Occasion) {
-        self.reports.context.occasion = occasion;
+    pub fn observe_without_consequences(&mut self, now: Time, observation: &Observation<'_>) {
+        let diverged_nodes = self.reports.diverged_nodes.clone();
+        self.observe(now, observation);
+        self.reports.diverged_nodes = diverged_nodes;
     }
 
     /// Exempts the metadata images before `offset` from the comparison with a replay of the log (SNAP-3 and BOOT-2).
@@ -175,7 +173,6 @@ impl Invariants {
     /// The results so far: the violations, which checks ran or were skipped, and which processes exited.
     pub fn check_summary(&self) -> CheckSummary {
         let mut summary = self.reports.summary.clone();
-        summary.fill_released_fields();
         summary.checked = self.checked_ids();
         summary.is_strict = self.strict.is_some();
         self.add_exemptions(&mut summary);
@@ -266,19 +263,16 @@ impl Invariants {
         });
     }
 
-    /// Handles an observation at `now`, and returns the number of new violations. Each invariant is reported once.
+    /// Handles an observation at `now`, and returns the number of new violations.
     pub fn observe(&mut self, now: Time, observation: &Observation<'_>) -> usize {
         let initial_count = self.violations().len();
         self.track_disk_replacement(now, observation);
-        self.reports.context.has_brokers |=
-            matches!(observation.what, Observed::BrokerStarted { .. });
         self.mechanisms.observe(&self.logs, observation);
         let first_new_batch = self.logs.observe(observation);
         let new_batches = &self.logs.committed()[first_new_batch..];
         let node = observation.node;
         let mut report = |invariant, breach| {
-            self.reports
-                .add(now, Some(node), invariant, breach, Some(&self.logs));
+            self.reports.add(now, Some(node), invariant, breach);
         };
         let mut notify = |observation: &Observation<'_>| {
             self.checkers.observe(&self.logs, observation, &mut report);
@@ -328,8 +322,7 @@ impl Invariants {
             one_voter_change,
             ..
         } = &mut self.checkers;
-        let mut report =
-            |invariant, breach| self.reports.add(now, Some(node), invariant, breach, None);
+        let mut report = |invariant, breach| self.reports.add(now, Some(node), invariant, breach);
         let TrackedChecker { checker, coverage } = log_matching;
         if let Err(breach) = checker.observe_shared(&self.logs, node, coverage) {
             report(definition(checker), breach);
@@ -434,9 +427,7 @@ impl Invariants {
             .iter()
             .find(|property| property.id == id);
         let property = property.expect("the id is that of a liveness property");
-        let is_new = self
-            .reports
-            .add(now, None, property.definition(), breach, None);
+        let is_new = self.reports.add(now, None, property.definition(), breach);
         self.record_mechanisms(Compared::Other);
         is_new
     }

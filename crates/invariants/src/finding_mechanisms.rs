@@ -102,7 +102,6 @@ impl FindingMechanisms {
             Inspection::Sent {
                 number,
                 request: Some(ControllerRequest::DeleteAcls(_)),
-                ..
             } => _ = self.acl_deletions.insert(number),
             _ => {}
         }

@@ -27,7 +27,6 @@ pub(super) struct ImageReplay {
     next_offset: i64,
     /// Whether a replayed config is unsupported by some releases, which omit it from their images.
     pub(super) has_unsupported_config: bool,
-    pub(super) has_token_records: bool,
 }
 
 impl ImageReplay {
@@ -154,7 +153,6 @@ impl ImageReplay {
         );
         self.next_offset = range.last().next_offset().max(self.first_offset);
         self.has_unsupported_config |= range_replay.has_unsupported_config;
-        self.has_token_records |= range_replay.has_token_records;
         self.range_replays.push(range_replay);
     }
 
@@ -173,7 +171,6 @@ impl ImageReplay {
                 self.has_unsupported_config |=
                     !SupportedConfigs::in_every_release(config.resource_type, &config.name);
             }
-            self.has_token_records |= matches!(record.record, MetadataRecord::DelegationToken(_));
             match &record.record {
                 MetadataRecord::BeginTransaction(_) => {
                     self.pre_transaction = Some(self.image.clone());

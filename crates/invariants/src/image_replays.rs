@@ -113,14 +113,6 @@ impl ImageReplays {
         }
     }
 
-    pub(super) fn has_tokens_on_real_nodes(&self) -> bool {
-        self.has_real_nodes
-            && self
-                .by_release
-                .values()
-                .any(|replay| replay.has_token_records)
-    }
-
     /// Whether the replay of the image's release has reached its offset, and has its hash there.
     pub(super) fn has_same_hash(&self, view: &ObservedImage<'_>) -> bool {
         let replay = self.by_release.get(view.rules.release.name());
@@ -283,7 +275,7 @@ impl ImageReplays {
         })
     }
 
-    /// Adds the name of the topic of `key`, since the frozen text of a breach has only its id.
+    /// Adds the name of the topic of `key`, which has only its id.
     fn with_topic(&self, breach: Breach, key: &Key, input: ReplayInput<'_>) -> ReplayResult {
         let name = match key {
             Key::Topic(id) | Key::Partition(id, _) => self.topic_name(input.committed, *id),

@@ -75,8 +75,6 @@ pub enum Inspection<'a> {
         number: u32,
         /// The full controller request; `None` if the request is not for the quorum controller.
         request: Option<&'a ControllerRequest>,
-        /// Always `None`, and kept for compatibility: [`Self::Processed`] and [`Self::Arrived`] have the controller's state.
-        idle_controller: Option<&'a ActiveController<'a>>,
     },
     /// The active controller of a modelled node has processed a request of an administrator or a broker.
     Processed {

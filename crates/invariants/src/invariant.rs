@@ -166,17 +166,11 @@ impl<T: Checker> Invariant for T {
 /// A custom invariant. Every [`Invariant`] that can be cloned implements this trait.
 pub trait CustomInvariant: Invariant + fmt::Debug + Send + Sync {
     /// Clones the invariant with its state. Cloning a run clones its invariants.
-    fn clone_box(&self) -> Box<dyn CustomInvariant> {
-        self.copied()
-    }
-
-    /// An alias of [`Self::clone_box`]. For backward compatibility, this is the required method.
-    #[doc(hidden)]
-    fn copied(&self) -> Box<dyn CustomInvariant>;
+    fn clone_box(&self) -> Box<dyn CustomInvariant>;
 }
 
 impl<T: Invariant + fmt::Debug + Clone + Send + Sync + 'static> CustomInvariant for T {
-    fn copied(&self) -> Box<dyn CustomInvariant> {
+    fn clone_box(&self) -> Box<dyn CustomInvariant> {
         Box::new(self.clone())
     }
 }

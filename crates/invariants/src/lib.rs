@@ -30,7 +30,6 @@ mod catalogue;
 mod check_summary;
 mod checker_groups;
 mod checkers;
-mod compat;
 mod config_value;
 mod conformance;
 mod content;
@@ -61,7 +60,6 @@ mod metadata_facts;
 mod metadata_history;
 mod model_history;
 pub mod observation;
-mod occasion;
 mod offset_map;
 #[doc(hidden)]
 pub mod one_line;
@@ -96,8 +94,6 @@ pub use check_summary::CheckSummary;
 pub use checkers::Invariants;
 #[doc(hidden)]
 pub use checkers::recheck::Recheck;
-#[doc(hidden)]
-pub use compat::{frozen_view::Age, wording::standard_wording};
 pub use conformance::{
     bootstrap_as_formatted, formatted_as_requested, image_ladder, versions_allowed,
 };
@@ -116,8 +112,6 @@ pub use likely_causes::{
 pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use logged_fault::LoggedFault;
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
-#[doc(hidden)]
-pub use occasion::Occasion;
 pub use process_exit::ProcessExit;
 pub use promise::{
     acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, committed_is_kept,

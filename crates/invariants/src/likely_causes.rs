@@ -75,7 +75,7 @@ pub fn modelled_exit(violation: &Violation, summary: &CheckSummary) -> Option<Ex
 #[doc(hidden)]
 pub fn has_same_subject(first: &Violation, second: &Violation) -> bool {
     fn subject(violation: &Violation) -> Option<[&str; 2]> {
-        let detail = violation.difference();
+        let detail = violation.difference.as_deref();
         Some(match &violation.breach {
             Breach::RecordDiffers { difference, .. } => [difference, ""],
             Breach::ImageDiffers { .. }
@@ -90,9 +90,7 @@ pub fn has_same_subject(first: &Violation, second: &Violation) -> bool {
         })
     }
     match (subject(first), subject(second)) {
-        (None, None) => {
-            (&first.breach, first.difference()) == (&second.breach, second.difference())
-        }
+        (None, None) => (&first.breach, &first.difference) == (&second.breach, &second.difference),
         (first, second) => first == second,
     }
 }

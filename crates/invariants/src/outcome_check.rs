@@ -21,7 +21,7 @@ impl CheckSummary {
             summary: std::mem::take(self),
             ..Reports::default()
         };
-        reports.add(at, None, property.definition(), breach, None);
+        reports.add(at, None, property.definition(), breach);
         *self = reports.summary;
         let mut violations = self.violations().iter();
         violations

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use determinism::Digest;
 use image::MetadataImage;
+use image::parts::configs::{BROKER, TOPIC};
 use records::Uuid;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::{
@@ -117,6 +118,11 @@ impl fmt::Display for Key {
             Key::Fencing(id) => write!(f, "the fencing of broker {id}"),
             Key::Topic(id) => write!(f, "topic {id}"),
             Key::Partition(topic, index) => write!(f, "a partition of topic {topic}: {index}"),
+            Key::Config(TOPIC, topic, name) => write!(f, "config of topic `{topic}`: {name}"),
+            Key::Config(BROKER, id, name) if id.is_empty() => {
+                write!(f, "config of all brokers: {name}")
+            }
+            Key::Config(BROKER, id, name) => write!(f, "config of broker `{id}`: {name}"),
             Key::Config(kind, resource, name) => write!(f, "config of {kind} `{resource}`: {name}"),
             Key::Credential(mechanism, user) => write!(f, "credential {mechanism} of user {user}"),
             Key::NextProducerId => f.write_str("the next producer id"),

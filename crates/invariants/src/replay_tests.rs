@@ -66,7 +66,10 @@ fn show(
             rules,
         }),
     );
-    run.all_violations().map(|violation| violation.id).collect()
+    run.violations()
+        .iter()
+        .map(|violation| violation.id)
+        .collect()
 }
 
 #[test]
@@ -91,7 +94,7 @@ fn a_dropped_config_excuses_only_itself_and_only_after_a_snapshot() {
         Observed::LogBegins(LogStartState { start: 3, latest }),
     );
     assert_eq!(show(&mut run, (3, KEEPS), 3, &log[..2]), [""; 0]);
-    let key = Subject::Key("config of 2 `orders`: obsolete".to_owned());
+    let key = Subject::Key("config of topic `orders`: obsolete".to_owned());
     assert_eq!(
         run.check_summary()
             .skipped_parts
@@ -101,8 +104,7 @@ fn a_dropped_config_excuses_only_itself_and_only_after_a_snapshot() {
     );
 
     assert_eq!(show(&mut run, (3, KEEPS), 3, &log[..1]), ["SNAP-3"]);
-    assert!(run.violations().is_empty(), "the run hash stays");
-    let violation = run.all_violations().next().unwrap();
+    let violation = &run.violations()[0];
     assert!(
         violation.message().contains("name: segment.ms"),
         "{violation}"
@@ -133,12 +135,12 @@ fn a_log_without_its_beginning_is_replayed_from_its_snapshot() {
         let levels = [("metadata.version".to_owned(), level)].into();
         observe(&mut run, 1, Observed::features_reported(Some(10), &levels));
         assert_eq!(
-            run.all_violations()
+            run.violations()
+                .iter()
                 .any(|violation| violation.id == "FEAT-1"),
             is_violated
         );
     }
-    assert!(run.violations().is_empty(), "the run hash stays");
 }
 
 #[test]
@@ -165,10 +167,7 @@ fn a_signature_names_the_record_and_the_shorter_one_still_covers_it() {
     commit(&mut run, 0, &[metadata_version(20), config("segment.ms")]);
     show(&mut run, (1, KEEPS), 1, &[metadata_version(20)]);
     let violation = &run.violations()[0];
-    assert_eq!(
-        violation.frozen_description(),
-        crate::Breach::ImageDiffers { offset: 1 }.to_string()
-    );
+    assert_eq!(violation.breach, crate::Breach::ImageDiffers { offset: 1 });
     let actual = signature(violation);
     assert_eq!(actual, "SNAP-3/image-differs/in/ConfigRecord-missing");
     let accepted = [

@@ -8,12 +8,9 @@ use records::NodeId;
 
 use crate::breach::{Breach, Symptom};
 use crate::check_summary::CheckSummary;
-use crate::compat::frozen_view::{Age, Candidate};
 use crate::exit_justification::ExitJustification;
 use crate::inspection::Exit;
 use crate::known_failures::Precondition;
-use crate::logs::Logs;
-use crate::occasion::{Occasion, ReportContext};
 use crate::process_exit::ProcessExit;
 use crate::promise::exits::justification;
 use crate::signature::signature;
@@ -24,7 +21,6 @@ use crate::violation::{Definition, Violation};
 #[derive(Clone, Default)]
 pub(crate) struct Reports {
     pub(crate) summary: CheckSummary,
-    pub(crate) context: ReportContext,
     /// The nodes whose current process has been reported for metadata that do not match the committed log.
     pub(crate) diverged_nodes: BTreeSet<NodeId>,
     /// How many violations at the end of the list are so new that nobody has looked for their mechanisms.
@@ -43,75 +39,53 @@ impl fmt::Debug for Reports {
 
 impl Reports {
     /// Records a violation, once for each symptom, so that an accepted one cannot hide another. With real nodes, whose symptoms are
-    /// less specific, that is once for each signature. Returns whether the run's journal has it.
+    /// less specific, that is once for each signature. Returns whether it is new.
     pub(crate) fn add(
         &mut self,
         at: Time,
         node: Option<NodeId>,
         definition: Definition,
         breach: Breach,
-        logs: Option<&Logs>,
     ) -> bool {
         let (id, symptom) = (definition.0, breach.symptom());
-        self.summary.checked.insert(id);
-        let has_diverged = match symptom {
-            Symptom::ImageDiffers | Symptom::ReplayDiffers => true,
-            Symptom::Contract => self.context.occasion != Occasion::ResignedLeader,
-            _ => false,
-        };
-        self.diverged_nodes.extend(node.filter(|_| has_diverged));
-        let is_consequence = !has_diverged
-            && !self.diverged_nodes.is_empty()
-            && Skip::DivergedNode.invariants().contains(&id);
         let summary = &mut self.summary;
-        let real = summary
+        summary.checked.insert(id);
+        if matches!(
+            symptom,
+            Symptom::ImageDiffers | Symptom::ReplayDiffers | Symptom::Contract
+        ) {
+            self.diverged_nodes.extend(node);
+        }
+        // A controller that works on wrong metadata breaks the promises about its decisions as a consequence.
+        if symptom.is_of_metadata_promise()
+            && !self.diverged_nodes.is_empty()
+            && Skip::DivergedNode.invariants().contains(&id)
+        {
+            for node in &self.diverged_nodes {
+                summary.skip_once(at, Skip::DivergedNode, Subject::Node(*node));
+            }
+            return false;
+        }
+        let violation = Violation::new(at, node, definition, breach);
+        let own_signature = summary
             .skipped
             .contains(&Skip::RealNode)
-            .then(|| signature(&Violation::new(at, node, definition, breach.clone())));
-        let is_same = |other: &Violation| match &real {
+            .then(|| signature(&violation));
+        let is_same = |other: &Violation| match &own_signature {
             Some(own) => other.id == id && signature(other) == *own,
             None => other.id == id && other.breach.symptom() == symptom,
         };
         let is_new = !summary.violations.iter().any(is_same);
-        let has_new_signature = is_new && real.is_some();
-        let new = Candidate {
-            id,
-            symptom,
-            node,
-            exit: None,
-            logs,
-            is_consequence,
-            has_new_signature,
-            is_repeated_exit: false,
-        };
-        let age = summary.frozen.mark(new, &self.context, &summary.violations);
-        if age.was_reported() || is_new && !is_consequence {
-            let index = summary.frozen.superseded(&summary.violations, is_same);
-            return self.insert(index, Violation::new(at, node, definition, breach), age);
+        if is_new {
+            self.push(violation);
         }
-        for node in self.diverged_nodes.iter().filter(|_| is_consequence) {
-            summary.skip_once(at, Skip::DivergedNode, Subject::Node(*node));
-        }
-        false
+        is_new
     }
 
-    /// Appends a violation, which replaces the one at `index`. Returns whether the run's journal has it.
-    fn insert(&mut self, index: Option<usize>, violation: Violation, age: Age) -> bool {
-        let CheckSummary {
-            violations,
-            frozen,
-            last_symptom,
-            ..
-        } = &mut self.summary;
-        last_symptom.insert(violation.id, violation.at);
-        let is_journaled = frozen.insert(index.unwrap_or(violations.len()), &violation, age);
-        if let Some(index) = index {
-            self.unexamined -= usize::from(index >= violations.len() - self.unexamined);
-            violations.remove(index);
-        }
-        violations.push(violation);
+    fn push(&mut self, violation: Violation) {
+        self.summary.last_symptom.insert(violation.id, violation.at);
+        self.summary.violations.push(violation);
         self.unexamined += 1;
-        is_journaled
     }
 
     /// Adds an exit to `summary.process_exits`. Only [`Self::report_exit`] turns it into a reported violation. A node
@@ -148,10 +122,12 @@ impl Reports {
         });
     }
 
-    /// Reports the last recorded exit, once for each crash loop. Returns it if the run's journal has it.
-    pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
+    /// Reports the last recorded exit, once for each crash loop.
+    pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) {
         let summary = &mut self.summary;
-        let (last, earlier) = summary.process_exits.split_last()?;
+        let Some((last, earlier)) = summary.process_exits.split_last() else {
+            return;
+        };
         let violation = last.violation.clone();
         if let Some(cause) = last.justification {
             let skip = match cause {
@@ -159,11 +135,11 @@ impl Reports {
                 ExitJustification::OtherCluster => Skip::OtherCluster,
                 ExitJustification::Outage => Skip::Outage,
                 ExitJustification::UnsupportedLevel | ExitJustification::FinalizedWhileRunning => {
-                    return None;
+                    return;
                 }
             };
             summary.skip_once(violation.at, skip, Subject::Node(node));
-            return None;
+            return;
         }
         let is_repeated_exit = earlier.iter().any(|other| {
             other.justification.is_none()
@@ -171,26 +147,9 @@ impl Reports {
                 && other.violation.breach.exit_reason() == Some(exit.reason)
                 && without_restart(&other.preconditions).eq(without_restart(&last.preconditions))
         });
-        let new = Candidate {
-            id: violation.id,
-            symptom: violation.breach.symptom(),
-            node: Some(node),
-            exit: Some(exit),
-            logs: None,
-            is_consequence: false,
-            has_new_signature: false,
-            is_repeated_exit,
-        };
-        let age = summary.frozen.mark(new, &self.context, &summary.violations);
-        if is_repeated_exit && !age.was_reported() {
-            return None;
+        if !is_repeated_exit {
+            self.push(violation);
         }
-        self.insert(None, violation.clone(), age);
-        let summary = &self.summary;
-        summary
-            .frozen
-            .is_journaled(&summary.violations, exit, &self.context)
-            .then_some(violation)
     }
 }
 
@@ -217,60 +176,45 @@ mod tests {
         ] {
             let request = request.to_owned();
             let breach = Breach::WrongResult { request };
-            reports.add(Time::ZERO, None, ("LIN-2", "", ""), breach, None);
+            reports.add(Time::ZERO, None, ("LIN-2", "", ""), breach);
         }
         assert_eq!(reports.summary.violations().len(), 2);
     }
 
     #[test]
-    fn a_second_symptom_is_reported_and_a_recheck_changes_no_released_list() {
-        let mut run = crate::Invariants::new();
-        let mut add = |seconds, occasion, breach| {
-            run.set_occasion(occasion);
-            run.reports.add(
-                Time::from_secs(seconds),
-                None,
-                ("LOG-2", "", ""),
-                breach,
-                None,
-            );
-        };
+    fn each_symptom_is_reported_once_at_its_first_time() {
+        let mut reports = Reports::default();
         let missing = Breach::CommittedMissing { offset: 2, end: 1 };
-        add(1, Occasion::Recheck, missing.clone());
-        add(2, Occasion::Event, missing.clone());
-        add(
-            3,
-            Occasion::Event,
-            Breach::HighWatermarkDecreased { from: 2, to: 1 },
-        );
-        add(4, Occasion::Recheck, missing);
-        let times = |list: &[Violation]| {
-            list.iter()
-                .map(|violation| violation.at)
-                .collect::<Vec<_>>()
-        };
-        let summary = run.check_summary();
-        assert_eq!(times(summary.violations()), [2, 3].map(Time::from_secs));
-        assert_eq!(times(run.violations()), [Time::from_secs(2)]);
-        assert_eq!(run.released_violations().count(), 1);
+        let decreased = Breach::HighWatermarkDecreased { from: 2, to: 1 };
+        for (seconds, breach) in (1..).zip([missing.clone(), missing.clone(), decreased, missing]) {
+            reports.add(Time::from_secs(seconds), None, ("LOG-2", "", ""), breach);
+        }
+        let times: Vec<_> = reports
+            .summary
+            .violations()
+            .iter()
+            .map(|it| it.at)
+            .collect();
+        assert_eq!(times, [1, 3].map(Time::from_secs));
     }
 
     #[test]
-    fn only_the_replacement_of_a_violation_is_examined_again() {
-        let mut run = crate::Invariants::new();
-        let missing = Breach::CommittedMissing { offset: 2, end: 1 };
-        let decreased = Breach::HighWatermarkDecreased { from: 2, to: 1 };
-        for (occasion, breach) in [
-            (Occasion::Recheck, missing.clone()),
-            (Occasion::Recheck, decreased),
-            (Occasion::Event, missing),
-        ] {
-            run.set_occasion(occasion);
-            let reports = &mut run.reports;
-            reports.add(Time::ZERO, None, ("LOG-2", "", ""), breach.clone(), None);
-            assert_eq!(std::mem::take(&mut reports.unexamined), 1);
-            assert_eq!(reports.summary.violations().last().unwrap().breach, breach);
-        }
-        assert_eq!(run.reports.summary.violations().len(), 2);
+    fn a_diverged_node_excuses_a_decision_but_no_invalid_partition() {
+        let mut reports = Reports::default();
+        let mut add = |id, breach| reports.add(Time::ZERO, Some(NodeId(1)), (id, "", ""), breach);
+        assert!(add("SNAP-3", Breach::ImageDiffers { offset: 1 }));
+        let (subject, partition, offset) = (String::new(), String::new(), 2);
+        assert!(!add(
+            "BRK-3",
+            Breach::FencedLeaderElected { subject, offset }
+        ));
+        assert!(add(
+            "BRK-3",
+            Breach::PartitionState {
+                partition,
+                offset,
+                what: ""
+            }
+        ));
     }
 }

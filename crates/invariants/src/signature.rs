@@ -25,7 +25,7 @@ pub fn signature(violation: &Violation) -> String {
 
 /// The part of a violation's difference that does not depend on the seed.
 fn subject(violation: &Violation) -> Option<String> {
-    let difference = violation.difference()?;
+    let difference = violation.difference.as_deref()?;
     let (first_word, rest) = difference.split_once(' ')?;
     match violation.breach {
         Breach::ImageDiffers { .. } => Some(difference_kind(difference)),
@@ -166,7 +166,15 @@ fn difference_kind(difference: &str) -> String {
     {
         return format!("{kind}-missing-{kind}");
     }
-    // Skip record fields, which are in braces. A word in backquotes is the resource name of a config.
+    // Skip record fields, which are in braces. A word in backquotes is the resource name of a config, whose type does not count.
+    let owners = [
+        "config of topic `",
+        "config of broker `",
+        "config of all brokers",
+    ];
+    let difference = owners.iter().fold(difference.to_owned(), |text, owner| {
+        text.replace(owner, "`")
+    });
     let mut depth = 0;
     let words = difference.split(' ').filter_map(|word| {
         depth += word.matches('{').count();
@@ -243,6 +251,17 @@ mod tests {
             difference_kind(&difference),
             "FeatureLevelRecord-missing-FeatureLevelRecord"
         );
+    }
+
+    #[test]
+    fn the_owner_of_a_config_is_no_part_of_a_signature() {
+        for (kind, owner) in [(2, "orders"), (4, "11"), (4, "")] {
+            let key = crate::plain_entries::Key::Config(kind, owner.into(), "retention.ms".into());
+            assert_eq!(
+                difference_kind(&format!("{key} is missing")),
+                "config-missing"
+            );
+        }
     }
 
     #[test]

@@ -135,21 +135,6 @@ macro_rules! skips {
     };
 }
 
-impl Skip {
-    /// The name of this skip, and that of the skip from which it was split. Campaigns count both, so that released JSON keys stay.
-    #[doc(hidden)]
-    pub fn counted_names(self) -> impl Iterator<Item = &'static str> {
-        let former = match self {
-            Skip::OtherCluster | Skip::Renunciation | Skip::DamagedDisk => Some(Skip::DiskFault),
-            Skip::UnsupportedLevel => Some(Skip::StrandedNode),
-            Skip::AddressUpdate => Some(Skip::VoterChange),
-            Skip::Handover => Some(Skip::Promptness),
-            _ => None,
-        };
-        [self].into_iter().chain(former).map(Skip::name)
-    }
-}
-
 const METADATA_PROMISES: [&str; 22] = [
     "META-1", "BOOT-4", "BRK-3", "BRK-4", "BRK-5", "BRK-6", "BRK-7", "DIR-1", "DIR-2", "ELR-1",
     "ELR-2", "FEAT-3", "FEAT-4", "LIN-4", "LIN-5", "META-2", "META-3", "PART-1", "PART-2",
@@ -169,8 +154,6 @@ skips! {
         "LIN-3 could not check some requests. Each has one of the other reasons.";
     DiskFault, "EXIT-1/disk-fault", NotApplicable, ["EXIT-1"],
         "EXIT-1 permits an exit that a failed or changed disk of that node explains.";
-    FencedLeader, "BRK-3/fenced-leader", Omitted, ["BRK-3"],
-        "Up to kraftsim 0.1.3, BRK-3 accepted the fenced leaders of releases up to 4.0. Only stored results have this skip.";
     StrandedNode, "LIVE-3/stranded-node", NotApplicable, ["LIVE-3"],
         "LIVE-3 does not wait for a node that knows the address of no voter.";
     VoterChange, "LIVE-1/voter-change", NotApplicable, ["LIVE-1"],

@@ -17,9 +17,8 @@ pub struct Violation {
     pub node: Option<NodeId>,
     /// The kind of violation, with the observed values.
     pub breach: Breach,
-    /// The description of `breach` in frozen wording, because it is stored, followed by the [`difference`](Self::difference), if there
-    /// is one. [`Self::message`] has the text for users.
-    pub what: String,
+    /// The first record, key or topic that differs, if `breach` does not name it.
+    pub difference: Option<String>,
     /// The rule in one sentence.
     pub sentence: &'static str,
     /// Where Kafka or its documents state the rule.
@@ -38,41 +37,26 @@ impl Violation {
         (id, sentence, source): Definition,
         breach: Breach,
     ) -> Self {
-        // Callers match on `breach` and build this struct, so it keeps the released variant and the released fields.
-        let (what, breach) = match breach {
-            Breach::Detailed { breach, difference } => (format!("{breach}: {difference}"), *breach),
-            breach => (breach.to_string(), breach),
+        let (breach, difference) = match breach {
+            Breach::Detailed { breach, difference } => (*breach, Some(difference)),
+            breach => (breach, None),
         };
         Violation {
             id,
             at,
             node,
             breach,
-            what,
+            difference,
             sentence,
             source,
         }
     }
 
-    /// The first record, key or topic that differs, if `breach` does not name it.
-    pub fn difference(&self) -> Option<&str> {
-        self.what
-            .strip_prefix(&self.breach.to_string())?
-            .strip_prefix(": ")
-    }
-
-    /// [`Self::what`] without the difference: the part that run hashes cover.
-    #[doc(hidden)]
-    pub fn frozen_description(&self) -> &str {
-        let difference = self.difference().map_or(0, |text| ": ".len() + text.len());
-        &self.what[..self.what.len() - difference]
-    }
-
     /// The description of the violation for users.
     pub fn message(&self) -> String {
-        match self.difference() {
-            Some(difference) => format!("{:#}: {difference}", self.breach),
-            None => format!("{:#}", self.breach),
+        match &self.difference {
+            Some(difference) => format!("{}: {difference}", self.breach),
+            None => self.breach.to_string(),
         }
     }
 }
@@ -80,7 +64,6 @@ impl Violation {
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let (Breach::PermittedExit { description, .. }, Some(node)) = (&self.breach, self.node) {
-            let description = crate::compat::wording::standard_wording(description);
             return write!(f, "unexpected exit of node {node}: {description}");
         }
         write!(f, "{} violated", self.id)?;

@@ -225,14 +225,14 @@ impl ContractViolation {
                 base_offset,
             } => write!(
                 f,
-                "committed batches begin at {base_offset}, the listener stood at {expected}"
+                "committed batches begin at {base_offset}, but the listener was at {expected}"
             ),
             ContractViolation::LoadWithoutJump {
                 position,
                 end_offset,
             } => write!(
                 f,
-                "a checkpoint up to {end_offset} for a listener that stood at {position}"
+                "a snapshot up to {end_offset} for a listener that was at {position}"
             ),
             ContractViolation::LedBeforeCaughtUp {
                 epoch,
@@ -249,7 +249,7 @@ impl ContractViolation {
             ),
             ContractViolation::LoadWhileActive { epoch, end_offset } => write!(
                 f,
-                "a checkpoint up to {end_offset} for the active listener of epoch {epoch}"
+                "a snapshot up to {end_offset} for the active listener of epoch {epoch}"
             ),
             ContractViolation::LeaderWithoutController { epoch } => write!(
                 f,

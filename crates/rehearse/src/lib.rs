@@ -7,7 +7,6 @@
 
 mod broker_outcome;
 mod broker_roll;
-mod compat;
 mod config_override;
 mod crash;
 pub mod diagnose;

@@ -28,7 +28,7 @@ pub struct Rehearsal {
     pub phases: Vec<PhaseOutcome>,
     /// The executed actions as scenario commands, preceded by the nodes' configurations and directories.
     pub script: Vec<Command>,
-    /// The violations that `hash` covers. [`Self::all_violations`] has the others too.
+    /// Every violation, in order, once for each invariant and symptom.
     pub violations: Vec<Violation>,
     /// The determinism hash of all phases.
     pub hash: u64,

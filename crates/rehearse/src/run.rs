@@ -25,7 +25,6 @@ use super::quiet::{Goal, Instability};
 use super::rollback::{rollbacks, running_releases};
 use super::step_audit::StepAudit;
 use super::tools;
-use crate::compat::verdicts::violations_of_hash;
 
 /// Runs the plan with its seed. The first start and each step are one phase, which ends when the cluster's state stops changing.
 pub fn rehearse(plan: &Plan) -> Rehearsal {
@@ -97,15 +96,15 @@ fn run_phases(
         outcome
     });
     let phases = phases.collect();
-    let run = runner.run();
+    let check_summary = runner.run().check_summary();
 
     Rehearsal {
         seed: plan.seed,
         crash: plan.crash,
         phases,
-        violations: violations_of_hash(run.observer().invariants()),
-        check_summary: run.check_summary(),
-        hash: run.hash(),
+        violations: check_summary.violations().to_vec(),
+        hash: runner.run().hash_with(&check_summary),
+        check_summary,
         written_records: (log_end(&runner) - initial_end).max(0).unsigned_abs(),
         script: runner.cluster.into_script().0,
     }
@@ -308,7 +307,7 @@ fn observe_phase(
             PhaseEnd::TimeLimit
         },
         took: run.now().since(before.time),
-        hash: run.hash(),
+        hash: run.hash_with(run.observer().invariants().results()),
         findings: findings(world),
         facts: QuorumFacts::of(run),
         replaced: replaced_voters(run),

@@ -59,7 +59,7 @@ pub use command::Command;
 pub use condition::Condition;
 pub use document::{ExpectedOutcome, Scenario, ScenarioLine, Statement};
 pub use limits::VERSION;
-pub use modernize::{modernize_message, modernize_syntax};
+pub use modernize::modernize_syntax;
 pub use names::{check_feature, feature_level};
 pub use nearest::{nearest, nearest_key};
 pub use parse::{parse, parse_command};

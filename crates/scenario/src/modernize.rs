@@ -21,21 +21,6 @@ pub fn modernize_syntax(text: &str) -> Result<String, Problem> {
     Ok(updated)
 }
 
-/// Replaces the legacy keywords in the condition that the text of a violation quotes. Run hashes and JSON keep the original text.
-pub fn modernize_message(message: impl std::fmt::Display) -> String {
-    let message = message.to_string();
-    let rewrite = |(open, close): (&str, char)| {
-        let (before, rest) = message.split_once(open)?;
-        let (text, after) = rest.split_once(close)?;
-        let command = parse_command(&format!("expect {text}")).ok()?;
-        let condition = command.condition()?;
-        (condition.to_string() == text)
-            .then(|| format!("{before}{open}{condition:#}{close}{after}"))
-    };
-    let delimiters = [("expected ", ';'), ("`", '`')];
-    delimiters.into_iter().find_map(rewrite).unwrap_or(message)
-}
-
 /// Rewrites one command. Each edit is verified by reparsing, because a keyword such as `quiet` can also be a topic name.
 fn modernize_line(line: &str) -> Result<String, Problem> {
     let (mut updated, mut command) = (line.to_owned(), parse_command(line)?);

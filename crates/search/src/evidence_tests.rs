@@ -177,7 +177,7 @@ fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
         assert_eq!(justifications(&summary), [justification], "{commands}");
         let last_skip = summary.skipped.iter().rfind(|skip| **skip != Skip::Spin);
         assert_eq!(last_skip.copied(), skip, "{commands}");
-        let exit_violations = &summary.exits;
+        let exit_violations = summary.violations();
         assert_eq!(exit_violations.len(), usize::from(justification.is_none()));
     }
 }
@@ -203,7 +203,7 @@ fn a_harmless_command_does_not_disable_any_check() {
              run 1s; crash 2 at append 1 of *.log; start 2; run 3s; {command}; start 2; run 3s"
         ));
         assert_eq!(justifications(&summary), [None], "{option}{command}");
-        assert_eq!(summary.exits[0].node, Some(NodeId(2)));
+        assert_eq!(summary.violations()[0].node, Some(NodeId(2)));
         assert_eq!(summary.skipped, [].into(), "{option}{command}");
     }
 }
@@ -230,7 +230,7 @@ fn the_reference_model_accepts_what_kafka_does() {
         let run = run_of(&parse_semicolon_separated(&format!(
             "{WITH_BROKER}; start 11; run 3s; create-topic b; run 1s; {commands}; run 1s"
         )));
-        let violation = run.observer().invariants().all_violations().next();
+        let violation = run.observer().invariants().violations().first();
         assert_eq!(violation, None, "{commands}");
         assert!(run.check_summary().checked.contains("LIN-2"));
     }

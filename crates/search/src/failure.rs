@@ -40,9 +40,9 @@ impl Failure {
     /// The failure that a violation is an instance of.
     pub fn of(violation: &Violation) -> Self {
         // A violation without a node is about liveness. Keep the awaited condition, and drop the cluster state that follows it.
-        let description = violation.frozen_description();
+        let description = violation.breach.to_string();
         let label = match violation.node {
-            Some(_) => description,
+            Some(_) => &description,
             None => description.split([':', ';']).next().unwrap_or_default(),
         };
         Failure {
@@ -104,14 +104,14 @@ mod tests {
 
     use super::*;
 
-    fn failure(breach: Breach, what: &str) -> Failure {
-        let (id, at, what) = ("X-1", Time::ZERO, what.to_owned());
+    fn failure(breach: Breach, difference: &str) -> Failure {
+        let (id, at, difference) = ("X-1", Time::ZERO, Some(difference.to_owned()));
         Failure::of(&Violation {
             id,
             at,
             node: None,
             breach,
-            what,
+            difference,
             source: "",
             sentence: "",
         })

@@ -96,7 +96,10 @@ pub fn triage(scenario: &Scenario, files: &InputFiles) -> Vec<(Failure, Vec<&'st
     let Some((run, _)) = rerun.run_without(&[], None) else {
         return Vec::new();
     };
-    let original = evidence(run.observer().reported_violations(), run.world().events());
+    let original = evidence(
+        run.observer().invariants().violations(),
+        run.world().events(),
+    );
     let causes = attribute(&rerun, &original);
     original
         .failures
@@ -117,7 +120,9 @@ pub fn causes_of_violation(
     let (run, _) = rerun.run_without(&[], None)?;
     let violation = run
         .observer()
-        .reported_violations()
+        .invariants()
+        .violations()
+        .iter()
         .find(|violation| violation.id == id)?;
     causes(&rerun, &evidence([violation], run.world().events())).pop()
 }

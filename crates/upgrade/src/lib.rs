@@ -8,7 +8,6 @@
 
 mod builder;
 mod checker;
-mod compat;
 mod error;
 mod execution;
 mod expected;

@@ -279,7 +279,7 @@ impl Verdict {
                 fault.unwrap_or_default()
             )?;
         }
-        for entry in self.judgement.distinct_violations() {
+        for entry in self.judgement.violations() {
             write!(f, "\n  {}", entry.violation)?;
             let causes = entry.causes.as_deref().unwrap_or_default();
             if !self.path.has_jars() || !causes.is_empty() {

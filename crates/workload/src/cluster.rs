@@ -235,6 +235,11 @@ impl Cluster {
         !nodes.is_empty()
     }
 
+    /// Every violation so far.
+    pub fn violations(&self) -> &[invariants::Violation] {
+        self.run.observer().invariants().violations()
+    }
+
     pub fn command_count(&self) -> usize {
         self.preamble.len() + self.director.command_count()
     }

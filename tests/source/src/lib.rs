@@ -3,7 +3,6 @@
 #![cfg(test)]
 
 mod bug_names;
-mod check_age;
 mod features;
 mod hygiene;
 mod layers;

@@ -193,7 +193,14 @@ impl Replay<'_, '_, '_> {
             if difference.is_none() && entry.leader.is_some() && !awaits_fencing {
                 difference = self.await_state(&expected, &mut simulated)?;
             }
-            let violation = self.session.violations().first().map(ToString::to_string);
+            let violation = self
+                .session
+                .run()
+                .observer()
+                .invariants()
+                .violations()
+                .first()
+                .map(ToString::to_string);
             if let Some(description) = difference.or(violation) {
                 return Ok(Some(format!(
                     "action {} ({}): {description}",

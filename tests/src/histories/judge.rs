@@ -176,7 +176,13 @@ pub fn compare_against(recording: &Recording, oracle: &Recording) -> HistoryVerd
 /// Adds an `expect violation` line for each violated invariant. Returns a difference for each violation, except BOOT-1 after an
 /// interrupted activation: real Kafka has that bug too.
 fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
-    let violated = player.session.violations().iter();
+    let violated = player
+        .session
+        .run()
+        .observer()
+        .invariants()
+        .violations()
+        .iter();
     let ids: BTreeSet<&'static str> = violated.map(|violation| violation.id).collect();
     if ids.is_empty() {
         return Vec::new();

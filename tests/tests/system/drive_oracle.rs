@@ -101,7 +101,7 @@ fn a_known_bug_violates_an_invariant_in_a_schedule() {
         for line in schedule.lines() {
             session.line(&ScheduleLine::Whole(line.to_owned()));
         }
-        let violations = session.all_violations();
+        let violations = session.violations().iter();
         violations
             .map(|violation| violation.id)
             .collect::<std::collections::BTreeSet<_>>()

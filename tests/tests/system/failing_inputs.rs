@@ -68,7 +68,7 @@ fn assert_a_changed_formatted_directory_violates_tool_3() {
             .push(("/data/bootstrap.checkpoint".to_owned(), true));
         let mut checkers = Invariants::strict();
         checkers.inspect(Time::ZERO, NodeId(1), &Inspection::FormattedFiles(&files));
-        let ids = checkers.all_violations().map(|violation| violation.id);
+        let ids = checkers.violations().iter().map(|violation| violation.id);
         ids.collect::<Vec<_>>()
     });
     assert_eq!(violations, [vec![], vec!["TOOL-3"]]);
@@ -152,7 +152,7 @@ fn right_and_wrong_record(id: &str, checkers: &Invariants) -> [VersionedRecord; 
 
 fn assert_only_the_wrong_record_violates(id: &str) {
     let checkers = checkers_after(CLUSTER);
-    assert_eq!(checkers.all_violations().next(), None);
+    assert_eq!(checkers.violations(), []);
     let is_violated_by = |record: VersionedRecord| {
         let mut checkers = checkers.clone();
         let mut builder = BatchBuilder::data(checkers.logs().committed_end(), 1, 0);
@@ -165,7 +165,8 @@ fn assert_only_the_wrong_record_violates(id: &str) {
             checkers.observe(Time::from_secs(2), &Observation { node, what });
         }
         checkers
-            .all_violations()
+            .violations()
+            .iter()
             .any(|violation| violation.id == id)
     };
     let results = right_and_wrong_record(id, &checkers).map(is_violated_by);

@@ -420,7 +420,7 @@ fn broken_promises(batches: &[Batch]) -> (Vec<invariants::Symptom>, BTreeSet<&'s
     }
     let summary = invariants.check_summary();
     let symptoms = summary
-        .exits
+        .violations()
         .iter()
         .map(|violation| violation.breach.symptom());
     (symptoms.collect(), summary.checked)

@@ -18,7 +18,7 @@ fn run(release: &str, declarations: &str, commands: &str) -> Run {
 }
 
 fn violates(run: &Run, id: &str) -> bool {
-    let mut violations = run.observer().invariants().all_violations();
+    let mut violations = run.observer().invariants().violations().iter();
     violations.any(|violation| violation.id == id)
 }
 

@@ -112,7 +112,7 @@ fn count_cuts_with_findings(name: &str, text: &str) -> usize {
             return false;
         };
         audited.audit();
-        let found = audited.observer().invariants().all_violations();
+        let found = audited.observer().invariants().violations().iter();
         let found: BTreeSet<&str> = found.map(|violation| violation.id).collect();
         if !found.contains("SNAP-3") {
             return false;

@@ -34,10 +34,8 @@ impl ScheduleSession {
     }
 
     /// Every invariant violation so far.
-    pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
-        self.invariants()
-            .into_iter()
-            .flat_map(Invariants::all_violations)
+    pub fn violations(&self) -> &[Violation] {
+        self.invariants().map_or(&[], Invariants::violations)
     }
 
     /// The checks of the run; `None` before `init`.

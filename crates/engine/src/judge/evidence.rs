@@ -1,20 +1,18 @@
 //! The violations, exits and expectations of a run, before a policy is applied.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use determinism::Time;
-use invariants::{Age, CheckSummary, ExitJustification, StrictProperty, Violation};
+use invariants::{CheckSummary, ExitJustification, StrictProperty, Violation};
 use node::ExitReason;
 use records::NodeId;
 use scenario::{Problem, Span};
 
-use crate::compat::verdicts as compat;
-
 /// The source of a violation. The [`Exits`](super::Exits) policy selects the sources that fail a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
-    /// A check reported the violation. Only `compat` interprets the value.
-    Check(Age),
+    /// A check reported the violation.
+    Check,
     /// An exit for which EXIT-1 reported no violation, because the exit is permitted or a duplicate, or EXIT-1 is disabled.
     OtherExit,
 }
@@ -27,8 +25,10 @@ pub(super) fn candidates(summary: &CheckSummary) -> impl Iterator<Item = (&Viola
             justification != ExitJustification::DiskFault && !exit.is_refused_start
         })
     });
-    compat::in_released_order(summary)
-        .map(|(violation, age)| (violation, Origin::Check(age)))
+    summary
+        .violations()
+        .iter()
+        .map(|violation| (violation, Origin::Check))
         .chain(other_exits.map(|exit| (&exit.violation, Origin::OtherExit)))
 }
 
@@ -42,22 +42,13 @@ pub(super) fn exit_of(violation: &Violation) -> Option<(NodeId, ExitReason)> {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ExpectedFailures {
     pub(crate) invariants: Vec<String>,
-    /// For each of `invariants`, the time of the last line that expects it.
-    expected_at: BTreeMap<&'static str, Time>,
     exits: BTreeSet<(Time, (NodeId, ExitReason))>,
 }
 
 impl ExpectedFailures {
-    pub(crate) fn add_invariant(&mut self, id: &'static str, now: Time) {
-        self.invariants.push(id.to_owned());
-        self.expected_at.insert(id, now);
-    }
-
-    /// A line covers only what preceded it, so that it cannot hide another symptom.
+    /// Whether a line expects the invariant of `violation`. That covers its later symptoms too.
     pub(super) fn has_violation(&self, violation: &Violation) -> bool {
-        self.expected_at
-            .get(violation.id)
-            .is_some_and(|at| violation.at <= *at || compat::is_expected_at_any_time(violation))
+        self.invariants.iter().any(|id| id == violation.id)
     }
 
     /// Marks one exit as expected. Later exits of the same node are not covered.

@@ -16,7 +16,7 @@ mod tests;
 pub use causes::{describe_causes, describe_causes_of, describe_stored_causes, explain_exit};
 pub use checks::{CheckResult, Checks, NotChecked};
 pub use evidence::UnacknowledgedRequest;
-pub(crate) use evidence::{ExpectedFailures, FailedLine, Origin, UnmetRequirement};
+pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement};
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript, canonical_name};
 pub use result::{Acceptance, KnownBugsHit, RunResult};

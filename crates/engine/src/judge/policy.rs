@@ -11,7 +11,6 @@ use scenario::action::Declaration;
 use scenario::{Command, Scenario, VersionDefault};
 
 use super::evidence::{ExpectedFailures, FailedLine, Origin, candidates, exit_of};
-use crate::compat::verdicts as compat;
 
 /// Decides which results fail a run. The default is the policy of `kraftsim run` for a version 3 scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,9 +31,7 @@ pub struct Policy {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Exits {
-    /// The violations of EXIT-1 except the documented exits, as in scenario version 1.
-    Undocumented,
-    /// The violations of EXIT-1, as in scenario version 2 and in random runs.
+    /// The violations of EXIT-1, as in scenario versions 1 and 2 and in random runs.
     Violations,
     /// Every exit that no scenario line injects or expects, as in scenario version 3.
     Unexpected,
@@ -166,10 +163,8 @@ impl Policy {
     pub fn of(scenario: &Scenario) -> Self {
         let exits = if scenario.has_default(VersionDefault::ExitsFail) {
             Exits::Unexpected
-        } else if scenario.is_version_2_or_later() {
-            Exits::Violations
         } else {
-            Exits::Undocumented
+            Exits::Violations
         };
         let declared =
             scenario
@@ -192,10 +187,6 @@ impl Policy {
     pub fn accepting(mut self, option: Option<AcceptedBugs>) -> Self {
         use AcceptedBugs::{All, Exactly};
         let Some(option) = option else { return self };
-        // Whoever says what is accepted gets no violation excused by the file's version.
-        if self.exits == Exits::Undocumented {
-            self.exits = Exits::Violations;
-        }
         self.accepted = match (self.accepted, option) {
             (All, Exactly(added)) if !added.is_empty() => All,
             (Exactly(names), Exactly(added)) if !added.is_empty() => Exactly(&names | &added),
@@ -217,10 +208,7 @@ impl Policy {
 
     /// Whether an unexpected violation or exit of this origin is a failure rather than a warning.
     pub(super) fn reports(&self, origin: Origin) -> bool {
-        match origin {
-            Origin::Check(age) => self.exits != Exits::Undocumented || compat::fails_version_1(age),
-            Origin::OtherExit => self.exits == Exits::Unexpected,
-        }
+        origin == Origin::Check || self.exits == Exits::Unexpected
     }
 
     /// The status of a violation before it is attributed to known bugs.

@@ -1,4 +1,4 @@
-use invariants::{Breach, Invariants, Occasion, StrictProperty};
+use invariants::{Breach, Invariants, StrictProperty};
 use records::NodeId;
 
 use super::*;
@@ -7,14 +7,8 @@ const BUG: &str = "MISSING-EPOCHS";
 const OTHER_BUG: &str = "KAFKA-20839";
 
 /// A run with one violation that has these causes.
-fn judged(
-    occasion: Occasion,
-    accepted: AcceptedBugs,
-    causes: &[&'static str],
-    injected: &[String],
-) -> Judgement {
+fn judged(accepted: AcceptedBugs, causes: &[&'static str], injected: &[String]) -> Judgement {
     let mut run = Invariants::strict();
-    run.set_occasion(occasion);
     let breach = Breach::HighWatermarkDecreased { from: 2, to: 1 };
     run.report(
         determinism::Time::ZERO,
@@ -29,20 +23,18 @@ fn judged(
 
 #[test]
 fn acceptance_decides_the_status_and_never_the_result() {
-    for occasion in [Occasion::Event, Occasion::ChangedDisk, Occasion::Recheck] {
-        for (accepted, is_accepted) in [
-            (AcceptedBugs::All, true),
-            (AcceptedBugs::named(["missing-epochs", "20839"]), true),
-            (AcceptedBugs::named([BUG]), false),
-            (AcceptedBugs::DocumentedExits, false),
-            (AcceptedBugs::NONE, false),
-        ] {
-            let judgement = judged(occasion, accepted, &[BUG, OTHER_BUG], &[]);
-            assert_eq!(
-                (judgement.result(), judgement.passed()),
-                (RunResult::KnownBug, is_accepted)
-            );
-        }
+    for (accepted, is_accepted) in [
+        (AcceptedBugs::All, true),
+        (AcceptedBugs::named(["missing-epochs", "20839"]), true),
+        (AcceptedBugs::named([BUG]), false),
+        (AcceptedBugs::DocumentedExits, false),
+        (AcceptedBugs::NONE, false),
+    ] {
+        let judgement = judged(accepted, &[BUG, OTHER_BUG], &[]);
+        assert_eq!(
+            (judgement.result(), judgement.passed()),
+            (RunResult::KnownBug, is_accepted)
+        );
     }
 }
 
@@ -52,7 +44,7 @@ fn an_unknown_or_injected_cause_fails_whatever_is_accepted() {
         (&[][..], vec![]),
         (&[BUG, OTHER_BUG], vec!["20839".to_owned()]),
     ] {
-        let judgement = judged(Occasion::Event, AcceptedBugs::All, causes, &injected);
+        let judgement = judged(AcceptedBugs::All, causes, &injected);
         assert_eq!(
             (judgement.result(), judgement.passed()),
             (RunResult::Failed, false)
@@ -62,17 +54,15 @@ fn an_unknown_or_injected_cause_fails_whatever_is_accepted() {
 
 #[test]
 fn only_the_named_bugs_are_accepted() {
-    for occasion in [Occasion::Event, Occasion::ChangedDisk, Occasion::Recheck] {
-        for bug in releases::KNOWN_BUGS {
-            let other = if bug.id == BUG { OTHER_BUG } else { BUG };
-            for (accepted, expected) in [
-                (AcceptedBugs::default(), Acceptance::NotAccepted),
-                (AcceptedBugs::named([other]), Acceptance::NotAccepted),
-                (AcceptedBugs::named([bug.id]), Acceptance::Explicitly),
-            ] {
-                let bugs = judged(occasion, accepted, &[bug.id], &[]).known_bugs();
-                assert_eq!(bugs.iter().collect::<Vec<_>>(), [(bug.id, expected)]);
-            }
+    for bug in releases::KNOWN_BUGS {
+        let other = if bug.id == BUG { OTHER_BUG } else { BUG };
+        for (accepted, expected) in [
+            (AcceptedBugs::default(), Acceptance::NotAccepted),
+            (AcceptedBugs::named([other]), Acceptance::NotAccepted),
+            (AcceptedBugs::named([bug.id]), Acceptance::Explicitly),
+        ] {
+            let bugs = judged(accepted, &[bug.id], &[]).known_bugs();
+            assert_eq!(bugs.iter().collect::<Vec<_>>(), [(bug.id, expected)]);
         }
     }
 }

@@ -20,8 +20,6 @@ pub enum EventDetail {
     Fencing(Vec<(NodeId, bool)>),
     /// The finalized `kraft.version` in a response to `describe-features`.
     KRaftVersion(i16),
-    /// The id of the invariant, and the current wording of the violation.
-    Violation(&'static str, String),
 }
 
 impl fmt::Display for EventDetail {
@@ -41,7 +39,6 @@ impl fmt::Display for EventDetail {
                 f.write_str(&changes.collect::<Vec<_>>().join(", "))
             }
             EventDetail::KRaftVersion(level) => write!(f, "kraft.version {level}"),
-            EventDetail::Violation(_, message) => f.write_str(message),
         }
     }
 }

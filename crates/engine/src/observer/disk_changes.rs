@@ -31,6 +31,8 @@ pub(super) struct DiskChanges {
     pub(super) touched_nodes: BTreeSet<NodeId>,
     /// The stopped nodes whose disks have changed.
     pub(super) changed_nodes: BTreeSet<NodeId>,
+    /// The nodes that may overwrite their changed files once they are part of the quorum again.
+    pub(super) recovering_nodes: BTreeSet<NodeId>,
     pub(super) cluster_ids: BTreeMap<NodeId, String>,
     /// Whether a command has edited files on any disk. From then on, an imported disk may be a copy of an edited one.
     has_edits: bool,

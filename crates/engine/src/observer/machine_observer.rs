@@ -2,7 +2,7 @@
 
 use determinism::Time;
 use disk::path;
-use invariants::{Comparison, Observed, Occasion, Skip, Subject};
+use invariants::{Comparison, Observation, Observed, Skip, Subject};
 use node::{Callback, Listener, NodeView, Thread};
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::NodeId;
@@ -61,13 +61,6 @@ impl MachineObserver<'_> {
 
     pub(super) fn check(&mut self, event: Observed<'_>) {
         self.results.check(self.now, self.id, event);
-    }
-
-    /// Makes a comparison, and says why.
-    pub(super) fn on_occasion(&mut self, occasion: Occasion, compare: impl FnOnce(&mut Self)) {
-        self.results.invariants.set_occasion(occasion);
-        compare(self);
-        self.results.invariants.set_occasion(Occasion::Event);
     }
 
     pub(super) fn rechecks<'b>(&'b mut self, node: NodeView<'b>) -> Rechecks<'b> {
@@ -227,10 +220,11 @@ impl MachineObserver<'_> {
             });
             let found = self.check_listener(state, *listener, *callback);
             match (found, node.rules().listener.leader_promise) {
+                // Such a callback comes from a leader that has resigned, and so can write nothing.
                 (Some(found), LeaderPromise::UnlessResigned) => {
-                    self.on_occasion(Occasion::ResignedLeader, |observer| {
-                        observer.check(Observed::Contract(found));
-                    });
+                    let (node, what) = (self.id, Observed::Contract(found));
+                    let invariants = &mut self.results.invariants;
+                    invariants.observe_without_consequences(self.now, &Observation { node, what });
                 }
                 _ => violation = violation.or(found),
             }

@@ -11,7 +11,6 @@ mod activation;
 mod audit;
 mod bootstraps;
 mod callback_orders;
-mod compat;
 mod detail;
 mod detail_tracker;
 mod disk_changes;

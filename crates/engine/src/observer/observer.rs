@@ -101,10 +101,6 @@ impl Observer {
         fault: &node::BrokerFault,
     ) {
         let exit = self.results.broker_exit(now, broker, fault);
-        self.results
-            .invariants
-            .disk_changed_nodes_mut()
-            .insert(broker.id());
         self.results.record_exit(now, broker.id(), &exit);
     }
 
@@ -126,7 +122,7 @@ impl Observer {
             new_snapshots: _,
             seen_snapshots: _,
             commits: _,
-            reports_all_exits: _,
+            journaled_violations: _,
             journal: _,
             keeps_progress: _,
             keeps_details: _,
@@ -272,9 +268,9 @@ impl Observer {
             && machine.has_role(ProcessRole::Controller)
             && !results.disks.has_foreign_cluster_id(node)
         {
-            results.invariants.disk_changed_nodes_mut().remove(&node);
+            results.disks.recovering_nodes.remove(&node);
         } else if !is_unchanged {
-            results.invariants.disk_changed_nodes_mut().insert(node);
+            results.disks.recovering_nodes.insert(node);
         }
         let data = match change {
             DiskChange::Formatted => EventData::Format,
@@ -328,6 +324,7 @@ impl Observer {
                 let mut recheck = self.results.invariants.recheck(now, node);
                 recheck.audit_snapshot(end, &values, &readers);
             }
+            self.results.record_new_violations();
         }
     }
 
@@ -341,6 +338,14 @@ impl Observer {
         self.results
             .check_state(&mut invariants, &self.machines, world, readers);
         self.results.invariants = invariants;
+        self.results.record_new_violations();
+    }
+
+    /// Ends the journal with the violations that only the [`Self::final_summary`] has.
+    pub(crate) fn record_final_violations(&mut self, summary: &CheckSummary) {
+        for violation in &summary.violations()[self.results.journaled_violations..] {
+            self.results.record_violation(violation);
+        }
     }
 
     /// The results that the checks would have after [`Self::check_state`].
@@ -415,9 +420,11 @@ impl Observer {
             only_thread,
         };
         observer.observe_process(state);
+        self.results.record_new_violations();
     }
 
     pub(crate) fn report_liveness_violation(&mut self, now: Time, id: &str, breach: Breach) {
-        self.results.report_liveness_violation(now, id, breach);
+        self.results.invariants.report_liveness(now, id, breach);
+        self.results.record_new_violations();
     }
 }

@@ -1,5 +1,5 @@
 //! Decides when a state of a process is compared although no event reports it: when it has changed, before it is lost, and at the end
-//! of a run. These comparisons leave no trace in the journal, and the other checks do not depend on them.
+//! of a run. The other checks do not depend on these comparisons.
 
 use bytes::Bytes;
 use determinism::{Digest, Time};

@@ -1,7 +1,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use invariants::{Breach, Invariants, Observation, Observed, SharedBatches, Skip, Violation};
+use invariants::inspection::{Exit, Inspection};
+use invariants::{Invariants, Observation, Observed, SharedBatches, Skip, Violation};
 use records::{NodeId, Uuid};
 
 use super::activation::ActivationRow;
@@ -59,8 +60,8 @@ pub(super) struct Results {
     pub(super) seen_snapshots: BTreeSet<u64>,
     /// Once a real node has run, each new high watermark with its time.
     pub(super) commits: Vec<(i64, Time)>,
-    /// Whether the journal includes the exits that version 1 scenarios do not report.
-    pub(super) reports_all_exits: bool,
+    /// How many of the violations are in the journal.
+    pub(super) journaled_violations: usize,
 }
 
 impl Results {
@@ -119,10 +120,22 @@ impl Results {
         {
             self.commits.push((offset, now));
         }
-        let new_count = self
-            .invariants
+        self.invariants
             .observe(now, &Observation { node, what: event });
-        self.record_last_violations(now, new_count);
+        self.record_new_violations();
+    }
+
+    /// Reports an inspection to the invariants, and records any violation.
+    #[inline]
+    pub(super) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
+        self.invariants.inspect(now, node, inspection);
+        self.record_new_violations();
+    }
+
+    /// Reports an exit to the invariants, and records any violation.
+    pub(super) fn record_exit(&mut self, now: Time, node: NodeId, exit: &Exit) {
+        self.invariants.on_exit(now, node, exit);
+        self.record_new_violations();
     }
 
     /// Records and checks appended batches that come from a loaded input file, which the nodes share.
@@ -131,19 +144,23 @@ impl Results {
             let batch = batches.batch(index).clone();
             self.record(now, Some(node), JournalEvent::Appended(batch));
         }
-        let new_count = self.invariants.observe_shared(now, node, batches);
-        self.record_last_violations(now, new_count);
+        self.invariants.observe_shared(now, node, batches);
+        self.record_new_violations();
     }
 
-    pub(super) fn record_violation(&mut self, now: Time, violation: &Violation) {
-        let event = JournalEvent::Violation(format!("of {}: {}", violation.id, violation.breach));
+    /// Adds the violations to the journal that it does not have yet.
+    #[inline]
+    pub(super) fn record_new_violations(&mut self) {
+        while let Some(violation) = self.invariants.violations().get(self.journaled_violations) {
+            self.record_violation(&violation.clone());
+        }
+    }
+
+    pub(super) fn record_violation(&mut self, violation: &Violation) {
+        let event =
+            JournalEvent::Violation(format!("of {}: {}", violation.id, violation.message()));
         let data = EventData::Violation(violation.id, violation.breach.symptom());
-        self.record_with_data(now, violation.node, event, data);
-        self.add_detail(|| Some(EventDetail::Violation(violation.id, violation.message())));
-    }
-
-    pub(super) fn report_liveness_violation(&mut self, now: Time, id: &str, breach: Breach) {
-        let is_new = self.invariants.report_liveness(now, id, breach);
-        self.record_last_violations(now, usize::from(is_new));
+        self.record_with_data(violation.at, violation.node, event, data);
+        self.journaled_violations += 1;
     }
 }

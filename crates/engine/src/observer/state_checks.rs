@@ -6,11 +6,11 @@ use image::MetadataImage;
 use invariants::check_quorum::CHECK_INTERVAL_MS;
 use invariants::inspection::Inspection;
 use invariants::observation::{ElectionState, Leadership, LogStartState, ObservedImage, Voters};
-use invariants::{Comparison, Observed, Occasion, Skip};
+use invariants::{Comparison, Observed, Skip};
 use listener::ContractViolation;
 use node::{Callback, Listener, NodeView};
 use records::{NodeId, OffsetAndEpoch};
-use releases::raft::{CommitEpoch, VoteMemory};
+use releases::raft::VoteMemory;
 
 use super::activation;
 use super::journal::JournalEvent;
@@ -278,14 +278,7 @@ impl MachineObserver<'_> {
         });
         if self.results.is_strict {
             let epoch = node.epoch();
-            let occasion = if self.machine.rules().raft.commit_epoch == CommitEpoch::OwnEpochFirst {
-                Occasion::Event
-            } else {
-                Occasion::CommitOfEarlierEpoch
-            };
-            self.on_occasion(occasion, |observer| {
-                observer.inspect(&Inspection::Committed { offset, epoch });
-            });
+            self.inspect(&Inspection::Committed { offset, epoch });
         }
     }
 

@@ -1,7 +1,7 @@
 //! Reports node state to the additional invariants that only strict mode checks.
 
 use invariants::inspection::{Bootstrap, Inspection, LeaderSettings, PERIOD};
-use invariants::{Comparison, Observed, ObservedActivation, Occasion, Skip, SourceKind, Subject};
+use invariants::{Comparison, Observed, ObservedActivation, Skip, SourceKind, Subject};
 use node::NodeView;
 use raft::Role;
 
@@ -129,23 +129,15 @@ impl MachineObserver<'_> {
             files: log_files(self.machine, node),
         };
         let faults = self.results.disk_faults(self.machine);
-        let is_intact = !faults.has_io_error && !faults.is_edited;
-        let occasion = if is_intact {
-            Occasion::Event
+        self.check_advertised_features(node);
+        if disk_excuse(state, faults).is_some() {
+            let invariants = &mut self.results.invariants;
+            state.checked.has_matched_edited_files =
+                invariants.inspect_damaged(self.now, self.id, &inspection);
         } else {
-            Occasion::ChangedDisk
-        };
-        self.on_occasion(occasion, |observer| {
-            observer.check_advertised_features(node);
-            if disk_excuse(state, faults).is_some() {
-                let invariants = &mut observer.results.invariants;
-                state.checked.has_matched_edited_files =
-                    invariants.inspect_damaged(observer.now, observer.id, &inspection);
-            } else {
-                observer.inspect(&inspection);
-            }
-        });
-        if is_intact {
+            self.inspect(&inspection);
+        }
+        if !faults.has_io_error && !faults.is_edited {
             let sent = self.machine.sent_requests();
             self.inspect(&Inspection::RequestsSent {
                 node,
@@ -160,11 +152,7 @@ impl MachineObserver<'_> {
         if self.results.disks.has_damage(self.id)
             && node.leader().is_some()
             && node.high_watermark() >= Some(self.results.invariants.logs().committed_end())
-            && self
-                .results
-                .invariants
-                .disk_changed_nodes_mut()
-                .contains(&self.id)
+            && self.results.disks.recovering_nodes.contains(&self.id)
         {
             let (epoch, log_end) = (node.epoch(), node.log_end_offset());
             self.results.disks.forget_overwritten(

@@ -23,9 +23,6 @@ impl JournalEntry {
                     format!("node {node} restarts on {release}, after running {previous}")
                 }
             }
-            (.., Some(EventDetail::Violation(id, message))) => {
-                format!("VIOLATION of {id}: {message}")
-            }
             (.., Some(fencing @ EventDetail::Fencing(_))) => format!("{fencing} ({text})"),
             (.., Some(version @ EventDetail::KRaftVersion(_))) => format!("{text}; {version}"),
             _ => self

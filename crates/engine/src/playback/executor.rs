@@ -158,9 +158,6 @@ impl<'l, 's> Executor<'l, 's> {
         let mut agent = ScenarioAgent::default();
         agent.is_version_2_or_later = scenario.is_version_2_or_later();
         agent.policy = crate::judge::Policy::of(scenario);
-        if agent.is_version_2_or_later {
-            run.observer_mut().report_all_exits();
-        }
         agent.recorder = (options.states == States::Recorded).then(Box::<Recorder>::default);
         Ok(Executor {
             run,

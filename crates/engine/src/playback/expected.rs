@@ -63,8 +63,8 @@ impl ScenarioAgent {
                 self.expected.add_exit(&exit.violation);
             }
         }
-        for id in ids {
-            self.expected.add_invariant(id, run.now());
-        }
+        self.expected
+            .invariants
+            .extend(ids.into_iter().map(str::to_owned));
     }
 }

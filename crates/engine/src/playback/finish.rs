@@ -114,7 +114,7 @@ impl Executor<'_, '_> {
         } else {
             Vec::new()
         };
-        let (run, agent) = (self.run, self.agent);
+        let (mut run, agent) = (self.run, self.agent);
         let mut judgement = agent.judge(&run, &ineffective);
         judgement.mismatches = mismatches
             .iter()
@@ -135,7 +135,13 @@ impl Executor<'_, '_> {
         judgement.warnings.clone_from(&warnings);
         warnings.extend(process_warnings);
         let recorded = agent.recorder.map(|recorder| recorder.finish());
-        let (changes, steps) = recorded.unwrap_or_default();
+        let (changes, mut steps) = recorded.unwrap_or_default();
+        let summary = judgement.check_summary();
+        let (hash, hash_with_files) = (run.hash_with(summary), run.hash_with_files(summary));
+        run.observer_mut().record_final_violations(summary);
+        if let Some(&last) = steps.last() {
+            steps.resize(run.observer().journal().len(), last);
+        }
         let observer = run.observer();
         ScenarioOutcome {
             title: agent.title,
@@ -147,14 +153,14 @@ impl Executor<'_, '_> {
             warnings,
             ineffective,
             violations: judgement
-                .distinct_violations()
+                .violations()
                 .map(|entry| entry.violation.clone())
                 .collect(),
             expected_violations: agent.expected.invariants,
             judgement,
             activations: observer.activations().to_vec(),
-            hash: run.hash(),
-            hash_with_files: run.hash_with_files(),
+            hash,
+            hash_with_files,
             bootstrap: observer.bootstrap_outcome().clone(),
             events: run.world().events(),
             simulated: run.now(),

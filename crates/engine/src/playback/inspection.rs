@@ -189,7 +189,7 @@ pub(super) fn detailed_line(run: &Run, entry: &JournalEntry) -> Option<String> {
             (!changes.is_empty()).then(|| EventDetail::Fencing(changes).to_string())
         }
         EventDetail::Restart(_) | EventDetail::KRaftVersion(_) => Some(entry.description()),
-        EventDetail::Message(_) | EventDetail::Violation(..) => None,
+        EventDetail::Message(_) => None,
     }
 }
 

@@ -27,6 +27,12 @@ const EXCEPTION_MESSAGE_MARKERS: [&str; 7] = [
     "the controller renounced epoch",
     "without an injected cause",
 ];
+/// After each of these markers, the text that follows the next colon quotes a differing record, whose ids a real node draws itself.
+const DIFFERENCE_MARKERS: [&str; 3] = [
+    " of the committed log",
+    ", and differ ",
+    " another batch of ",
+];
 
 /// Whether the output of real nodes matches a transcript after both are normalized with [`normalize`].
 pub(super) fn matches_normalized(expected: &[String], printed: &[String]) -> bool {
@@ -152,6 +158,7 @@ fn without_error_message(line: &str) -> &str {
     }
     EXCEPTION_MESSAGE_MARKERS
         .iter()
+        .chain(&DIFFERENCE_MARKERS)
         .filter_map(|marker| line.find(marker))
         .min()
         .map_or(line, up_to_colon)

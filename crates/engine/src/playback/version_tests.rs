@@ -282,7 +282,7 @@ fn failures_explain_the_state_in_standard_terms() {
 }
 
 #[test]
-fn hashed_texts_and_old_transcripts_keep_their_wording() {
+fn old_transcripts_keep_their_wording() {
     let after = |version, command| outcome(&text(version, &format!("{VOTERS};{command}")));
     let printed = |version| {
         after(version, "run while down 1 for 1s")
@@ -293,7 +293,7 @@ fn hashed_texts_and_old_transcripts_keep_their_wording() {
     assert!(printed(2).ends_with("did not go on holding: node 1: it runs"));
     assert!(printed(3).ends_with("stopped holding: node 1: it is running"));
     let violated = after(3, "expect down 1 else LIVE-1");
-    assert!(violated.violations[0].what.ends_with("it runs"));
+    assert!(violated.violations[0].message().ends_with("it is running"));
     let format = &violated.journal[0];
     assert_eq!(format.description(), "node 1 is formatted");
     assert!(

@@ -108,11 +108,7 @@ impl Run {
             return Ok(());
         }
         let text = self.condition_text(condition, invariant);
-        let actual = self.explain_with(
-            condition,
-            invariant.map_or(Wording::Standard, |_| Wording::Frozen),
-        );
-        let hint = invariant.map_or_else(|| self.exited_hint(condition), |_| "");
+        let (actual, hint) = (self.explain(condition), self.exited_hint(condition));
         Err(self.report_violation(
             invariant,
             condition,
@@ -120,18 +116,18 @@ impl Run {
         ))
     }
 
-    /// The wording for a failed wait. It must never change in violations, which are hashed, nor in the output of scenario versions 1 and 2.
+    /// The wording for a failed wait. Scenario versions 1 and 2 have their own, except in violations.
     fn failure_wording(&self, invariant: Option<&str>) -> Wording {
         match (invariant, self.spec.version) {
-            (None, 3..) => Wording::Standard,
-            _ => Wording::Frozen,
+            (None, ..3) => Wording::Frozen,
+            _ => Wording::Standard,
         }
     }
 
-    /// Formats a condition. Violations are hashed, so their text must be the same in every scenario version.
+    /// Formats a condition. A violation has the same text in every scenario version.
     fn condition_text(&self, condition: &Condition, invariant: Option<&str>) -> String {
         match invariant {
-            Some(_) => condition.without_secrets().to_string(),
+            Some(_) => format!("{:#}", condition.without_secrets()),
             None => self.format_condition(condition),
         }
     }

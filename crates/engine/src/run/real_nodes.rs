@@ -75,7 +75,7 @@ impl Run {
         let mut looping_machines = self
             .machines()
             .filter(|machine| machine.exit_reason() == Some(node::ExitReason::EndlessLoop));
-        looping_machines.any(is_real) && self.observer.reported_violations().next().is_some()
+        looping_machines.any(is_real) && !self.observer.invariants().violations().is_empty()
     }
 
     pub(super) fn release_at_start(

@@ -115,15 +115,8 @@ impl Run {
             )
         });
         let (now, number) = (self.now(), self.world.next_request_number());
-        self.observer.inspect(
-            now,
-            id,
-            &Inspection::Sent {
-                number,
-                request,
-                idle_controller: None,
-            },
-        );
+        self.observer
+            .inspect(now, id, &Inspection::Sent { number, request });
         self.world.send_admin_request(id, admin_request)
     }
 

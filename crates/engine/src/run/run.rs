@@ -2,7 +2,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use determinism::{Digest, Fingerprint, Time};
-use invariants::CustomInvariant;
+use invariants::{CheckSummary, CustomInvariant};
 use records::NodeId;
 use releases::{Release, Rules};
 use scenario::action::{Action, ClientAction, Declaration, ProcessAction};
@@ -400,23 +400,29 @@ impl Run {
         last.is_some_and(|(_, response)| response_code(response) == ResponseCode::NONE)
     }
 
-    /// The hash of the run. It covers every event, the resulting states, and the violations.
+    /// The hash of the run if it ended now. It covers every event, the resulting states, and the id and time of each violation.
     pub fn hash(&self) -> u64 {
+        self.hash_with(&self.check_summary())
+    }
+
+    /// [`Self::hash`], for a caller that has the current [`Self::check_summary`] already.
+    pub fn hash_with(&self, summary: &CheckSummary) -> u64 {
         let mut digest = Digest::new();
         digest.write_u64(self.world.hash());
-        for violation in crate::compat::verdicts::frozen_violations(self) {
+        for violation in summary.violations() {
             digest.write_bytes(violation.id.as_bytes());
             digest.write_u64(violation.at.as_micros());
-            digest.write_bytes(violation.frozen_description().as_bytes());
         }
         digest.value()
     }
 
-    /// Like [`Self::hash`], but it also covers the number of journal entries, and the names and sizes of all files.
-    pub fn hash_with_files(&self) -> u64 {
+    /// Like [`Self::hash_with`], but it also covers the number of the journal's other entries, and the names and sizes of all files.
+    pub fn hash_with_files(&self, summary: &CheckSummary) -> u64 {
         let mut digest = Digest::new();
-        digest.write_u64(self.hash());
-        digest.write_u64(self.observer.journal().len() as u64);
+        digest.write_u64(self.hash_with(summary));
+        let journal = self.observer.journal().iter();
+        let others = journal.filter(|entry| !matches!(entry.what, JournalEvent::Violation(_)));
+        digest.write_u64(others.count() as u64);
         for file in self
             .world
             .machines()

@@ -21,7 +21,6 @@ use crate::fact::Fact;
 use crate::inspection::{Inspection, LogFiles};
 use crate::invariant::{Checker, Context};
 use crate::observation::{Observation, Observed, ObservedImage};
-use crate::occasion::Occasion;
 use crate::skip::{Skip, Subject};
 use crate::violation::Definition;
 
@@ -232,9 +231,7 @@ impl Recheck<'_> {
         if let Some(skip) = self.excuse {
             return self.skip(skip);
         }
-        self.invariants.set_occasion(Occasion::Recheck);
-        let Invariants { reports, logs, .. } = &mut *self.invariants;
-        reports.add(self.now, Some(self.node), definition, breach, Some(logs));
-        self.invariants.set_occasion(Occasion::Event);
+        let reports = &mut self.invariants.reports;
+        reports.add(self.now, Some(self.node), definition, breach);
     }
 }

@@ -107,7 +107,7 @@ impl Broker {
 }
 
 impl Partition {
-    /// Formats the partition for a violation. Run hashes cover the text, so it must not change when a field is renamed.
+    /// Formats the partition for a violation.
     pub(super) fn describe(&self) -> String {
         format!(
             "Partition {{ leader: {}, replicas: [{}], isr: [{}], elr: {{{}}}, last_known_leader: [{}], adding: {{{}}}, \

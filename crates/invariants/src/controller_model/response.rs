@@ -111,7 +111,7 @@ pub(super) fn combine(outcomes: impl Iterator<Item = Outcome>) -> Outcome {
     }
 }
 
-/// Formats an outcome for a violation. Run hashes cover the text, so it must not change when a type or a field is renamed.
+/// Formats an outcome for a violation.
 pub(super) fn describe(outcome: &Outcome) -> String {
     match outcome {
         Ok(Response::Done) => Errors::NONE.to_string(),
@@ -128,7 +128,7 @@ pub(super) fn describe(outcome: &Outcome) -> String {
         }
         Ok(Response::Registered { epoch }) => format!("Registered {{ epoch: {epoch} }}"),
         Ok(Response::Heartbeat(heartbeat)) => format!(
-            "Heartbeat(HeartbeatReply {{ is_caught_up: {}, is_fenced: {}, in_controlled_shutdown: {}, should_shut_down: {} }})",
+            "Heartbeat {{ is_caught_up: {}, is_fenced: {}, in_controlled_shutdown: {}, should_shut_down: {} }}",
             heartbeat.is_caught_up,
             heartbeat.is_fenced,
             heartbeat.in_controlled_shutdown,
@@ -138,7 +138,7 @@ pub(super) fn describe(outcome: &Outcome) -> String {
             format!("ProducerIds {{ first: {first}, count: {count} }}")
         }
         Ok(Response::Partition(state)) => format!(
-            "Partition(PartitionStanding {{ leader: {}, leader_epoch: {}, isr: [{}], recovery_state: {}, partition_epoch: {} }})",
+            "Partition {{ leader: {}, leader_epoch: {}, isr: [{}], recovery_state: {}, partition_epoch: {} }}",
             state.leader,
             state.leader_epoch,
             joined(&state.isr),

@@ -290,7 +290,6 @@ impl State {
 
 /// How an image differs from the model.
 pub(crate) struct Difference {
-    /// The description in the frozen wording.
     pub(crate) text: String,
     /// The first key that differs, unless `text` names it.
     pub(crate) key: Option<String>,

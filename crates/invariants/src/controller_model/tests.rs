@@ -219,7 +219,7 @@ fn the_controller_may_choose_only_a_possible_placement() {
 }
 
 #[test]
-fn the_hashed_text_of_a_partition_is_frozen() {
+fn the_text_of_a_partition_has_all_fields() {
     let partition = super::metadata::Partition {
         replicas: vec![2, 1],
         elr: [1, 2].into(),
@@ -234,7 +234,7 @@ fn the_hashed_text_of_a_partition_is_frozen() {
 }
 
 #[test]
-fn the_hashed_text_of_deleted_acls_is_frozen() {
+fn the_text_of_deleted_acls_escapes_their_names() {
     let names = ["it's", "\"\\\n", "e\u{301}"].map(str::to_owned);
     let response = Response::DeletedAcls([([2, 3, 4, 3], names)].into());
     assert_eq!(

@@ -45,7 +45,7 @@ fn check_placement(
     };
     require(
         assignments.chunks(unfenced.len()).all(has_distinct_leaders),
-        InvalidChoice("the leaders do not take turns"),
+        InvalidChoice("the leaders are not assigned round-robin"),
     )
 }
 

@@ -181,7 +181,6 @@ impl Effects {
             Inspection::Sent {
                 number,
                 request: Some(_),
-                ..
             } => {
                 self.sent_count += 1;
                 self.pending.insert(number, Progress::Sent);

@@ -144,7 +144,6 @@ impl Responses {
             Inspection::Sent {
                 number,
                 request: Some(request),
-                ..
             } => match request {
                 ControllerRequest::UnregisterBroker(id) => {
                     _ = self.pending_registrations.insert(number, *id);
@@ -410,7 +409,6 @@ impl Responses {
             self.configs_before_elr = None;
             return Ok(());
         }
-        // These texts are frozen, because run hashes cover them.
         let change = match (record, change.filter(|change| !self.was_requested(change))) {
             _ if self.needs_no_request || model.is_in_transaction() => return Ok(()),
             (MetadataRecord::UnregisterController(change), _)
@@ -418,19 +416,17 @@ impl Responses {
                     .registration_counts
                     .contains_key(&NodeId(change.controller_id)) =>
             {
-                format!("Unregistration(NodeId({}))", change.controller_id)
+                format!("unregister controller {}", change.controller_id)
             }
-            (_, Some(AdminChange::SetFeature(name, level))) => {
-                format!("Feature(\"{name}\", {level})")
-            }
-            (_, Some(AdminChange::CreateTopic(name))) => format!("NewTopic(\"{name}\")"),
-            (_, Some(AdminChange::DeleteTopic(name))) => format!("DeletedTopic(\"{name}\")"),
-            (_, Some(AdminChange::SetTopicConfig(topic, key, value))) => {
-                format!(
-                    "TopicConfig(\"{topic}\", \"{key}\", \"{}\")",
-                    crate::config_value::redact_if_secret(key, value)
-                )
-            }
+            (
+                _,
+                Some(
+                    change @ (AdminChange::SetFeature(..)
+                    | AdminChange::CreateTopic(_)
+                    | AdminChange::DeleteTopic(_)
+                    | AdminChange::SetTopicConfig(..)),
+                ),
+            ) => change.to_string(),
             _ => return Ok(()),
         };
         Err(Breach::UnrequestedChange { change })

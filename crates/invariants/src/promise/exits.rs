@@ -199,17 +199,12 @@ mod tests {
             invariants.on_exit(Time::from_millis(at), NodeId(node), exit);
         }
         let reported: Vec<_> = invariants
-            .all_violations()
+            .violations()
+            .iter()
             .map(|violation| violation.at.as_millis())
             .collect();
         assert_eq!(reported, [1, 3, 4, 5]);
-        assert_eq!(
-            (
-                invariants.violations().len(),
-                invariants.process_exits().len()
-            ),
-            (1, 6)
-        );
+        assert_eq!(invariants.process_exits().len(), 6);
         let preconditions_at = |at| {
             invariants
                 .check_summary()

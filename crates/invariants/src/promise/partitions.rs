@@ -206,7 +206,7 @@ impl Partitions {
 fn state_violation(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<&'static str> {
     let (isr, leader) = (&partition.isr, partition.leader);
     Some(if isr.iter().any(|id| !partition.replicas.contains(id)) {
-        "its ISR has a broker that is no replica"
+        "its ISR has a broker that is not a replica"
     } else if (1..isr.len()).any(|at| isr[..at].contains(&isr[at])) {
         "its ISR has a broker twice"
     } else if partition

@@ -73,7 +73,7 @@ fn a_run_neither_advances_nor_passes_after_a_driver_failure() {
     };
     run.perform(&start, &(0..0)).unwrap();
     assert!(run.advance(Time::from_secs(1), &mut (), |_| true).is_err());
-    let judgement = Judgement::of(&[], run.check_summary(), Policy::default());
+    let judgement = Judgement::new(run.check_summary(), Policy::default());
     assert_eq!(judgement.driver_failure(), Some("no process"));
     assert!(!judgement.passed());
 }

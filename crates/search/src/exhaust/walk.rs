@@ -271,7 +271,7 @@ impl Walk<'_> {
             commands.truncate(length);
             (state.deviations.clone(), commands, None)
         };
-        let hash = cluster.run.hash_with_files();
+        let hash = cluster.run.hash_with_files(judgement.check_summary());
         self.result
             .add_path((judgement, result), (end, hash), describe);
     }

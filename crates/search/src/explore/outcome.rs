@@ -14,7 +14,7 @@ pub struct SeedOutcome {
     pub seed: u64,
     /// A description of the seed's random parameters: the quorum, the releases and the kinds of faults.
     pub drawn: String,
-    /// The violations that `hash` covers, at most one per invariant. [`Self::all_violations`] has the others too.
+    /// Every violation, in order.
     pub violations: Vec<Violation>,
     /// The run as commands: the declarations, then every action with its time.
     pub script: Vec<Command>,
@@ -52,9 +52,10 @@ impl SeedOutcome {
         recovered_in: Option<Time>,
     ) -> Self {
         let (run, world) = (&cluster.run, cluster.run.world());
-        let violations = cluster.violations().to_vec();
-        let (hash, events, messages) = (run.hash(), world.events(), world.messages_sent());
         let (simulated, check_summary) = (world.now(), run.check_summary());
+        let violations = check_summary.violations().to_vec();
+        let hash = run.hash_with(&check_summary);
+        let (events, messages) = (world.events(), world.messages_sent());
         let reached = coverage::reached_points(&cluster);
         let (script, faults) = cluster.into_script();
         SeedOutcome {
@@ -79,11 +80,9 @@ impl SeedOutcome {
         Scenario::from_commands(&self.drawn, &self.script)
     }
 
-    /// Every violation of the run: [`Self::violations`], followed by the others.
+    /// Every violation of the run.
     pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
-        let all = self.check_summary().violations().iter();
-        let others = all.filter(|violation| !self.violations.contains(violation));
-        self.violations.iter().chain(others)
+        self.violations.iter()
     }
 
     /// A scenario that reports [`Self::all_violations`]. It can run for longer than [`Self::scenario`].

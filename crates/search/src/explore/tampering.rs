@@ -33,7 +33,7 @@ fn tamper(cluster: &mut Cluster, id: NodeId, edit: impl Fn(&mut SimDisk)) {
 }
 
 fn violated_ids(cluster: &Cluster) -> Vec<&'static str> {
-    let violations = cluster.run.observer().invariants().all_violations();
+    let violations = cluster.run.observer().invariants().violations().iter();
     let mut ids: Vec<&str> = violations.map(|violation| violation.id).collect();
     ids.sort_unstable();
     ids.dedup();

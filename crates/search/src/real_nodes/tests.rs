@@ -143,7 +143,7 @@ fn the_offset_of_a_differing_record_may_differ_from_the_model_but_not_the_record
             ..modelled.clone()
         }
     };
-    let record = modelled.difference().unwrap();
+    let record = modelled.difference.as_deref().unwrap();
     assert_eq!(
         causes_on_model(&text, &on_jars(record)),
         ["LOST-SCRAM-USERS"]

@@ -64,7 +64,7 @@ impl CellOutcome {
         };
         let id = fixture.config.node_id();
         let mut run = rehearse(&Plan::new(vec![node]));
-        let default_failures = crate::compat::failures_of_matrix_cell(&run);
+        let default_failures = std::mem::take(&mut run.violations);
         let mut phase = run.phases.pop().expect("a rehearsal has a phase");
         let node = phase.nodes.remove(&id).expect("the node was started");
         let activation = node.deciding_activation();

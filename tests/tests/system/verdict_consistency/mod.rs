@@ -5,6 +5,7 @@ mod cases;
 mod entry_points;
 mod generator;
 mod one_answer;
+mod one_list;
 mod properties;
 mod searches;
 mod skips;

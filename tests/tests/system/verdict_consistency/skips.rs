@@ -24,7 +24,6 @@ fn records_from_the_zero_checkpoint_violate_boot_2() {
         judgement.checks().result("BOOT-2"),
         CheckResult::Violated { status, causes }
     );
-    assert!(judgement.failures().all(|entry| !entry.is_hashed()));
 }
 
 #[test]
@@ -61,5 +60,4 @@ fn a_resigned_leader_of_3_8_violates_the_listener_contract() {
     let text = "version 3\ncontrollers 1 2 3\nrelease 3.8.1\nformat all\nstart all\nrun 5s\ncrash all\nstart all\nrun 5s\n";
     let judgement = kraftsim::judge(text).unwrap();
     assert_eq!(judgement.causes(), ["KAFKA-17333"].into());
-    assert!(judgement.failures().all(|entry| !entry.is_hashed()));
 }

@@ -68,7 +68,7 @@ impl Failure {
         seeds: u64,
     ) -> Self {
         let node = first.node.map(|node| format!(" on node {node}"));
-        let what = invariants::standard_wording(&first.what);
+        let what = &first.what;
         let at = Time::from_micros(first.at_us);
         let event = format!("After {at}{}: {what}", node.unwrap_or_default());
         let is_invariant = ![LoggedFault::ID, NO_INVARIANT].contains(&&*first.id);

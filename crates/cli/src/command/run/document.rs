@@ -242,7 +242,7 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         failures: problems(&outcome.failures),
         warnings: problems(&outcome.warnings),
         ineffective: ineffective.collect(),
-        violations: judgement.distinct_violations().map(violation).collect(),
+        violations: judgement.violations().map(violation).collect(),
         exit_warnings: judgement
             .with_status(Status::Warning)
             .map(violation)

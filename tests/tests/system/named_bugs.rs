@@ -102,21 +102,6 @@ fn a_heartbeat_elects_a_replica_whose_directory_it_reports_as_offline() {
 }
 
 #[test]
-fn an_expected_violation_does_not_cover_a_later_symptom() {
-    let path = root().join("simulations/findings/partial-new-partitions.scenario");
-    let text = std::fs::read_to_string(path).unwrap();
-    let lines = text.lines().filter(|line| !line.starts_with('|'));
-    let first = lines
-        .collect::<Vec<_>>()
-        .join("\n")
-        .replace("release 4.4.0", "release 4.3.1");
-    let second = "\nadmin unregister-broker 12\ntry create-partitions a 10020\nrun 1s\n";
-    run_text(&first, &[]).assert_code(0);
-    run_text(&format!("{first}{second}"), &[]).assert_out(1, "kraftsim explain KAFKA-19673");
-    run_text(&format!("{first}{second}expect violation LIN-4\n"), &[]).assert_code(0);
-}
-
-#[test]
 fn exhaust_names_a_lost_bootstrap_record_and_goes_on_to_the_outcome() {
     let path = root().join("simulations/exhaust/state-3-one-voter.scenario");
     let result = run_cli(&[
