@@ -19,7 +19,10 @@ use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Special, Via, 
 /// A read-only file is never written, even if the system allows this for a privileged user. A complete checkpoint is
 /// therefore protected in the same way as on a `MemDisk`. Only regular files, and links to them, are read and written.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct StdDisk {}
+pub struct StdDisk {
+    /// Tells by its name whether a file can hold secrets.
+    is_secret: Option<fn(&str) -> bool>,
+}
 
 fn disk_error(operation: Operation, path: &str, error: &io::Error) -> DiskError {
     let path = path.to_owned();
@@ -37,7 +40,23 @@ const IS_A_DIRECTORY: &str = "is a directory";
 
 impl StdDisk {
     pub fn new() -> StdDisk {
-        StdDisk {}
+        StdDisk::default()
+    }
+
+    /// Like [`StdDisk::new`], but a file whose name satisfies `is_secret` gets mode 0600 before anything is written to it.
+    pub fn with_secret_files(is_secret: fn(&str) -> bool) -> StdDisk {
+        StdDisk {
+            is_secret: Some(is_secret),
+        }
+    }
+
+    fn open(self, path: &str, options: &mut OpenOptions) -> io::Result<File> {
+        let name = crate::path::file_name(path);
+        if self.is_secret.is_some_and(|is_secret| is_secret(name)) {
+            open_privately(path, options)
+        } else {
+            options.open(path)
+        }
     }
 
     fn or_current_dir(path: &str) -> &str {
@@ -63,6 +82,23 @@ impl StdDisk {
         }
         Ok(metadata)
     }
+}
+
+#[cfg(unix)]
+fn open_privately(path: &str, options: &mut OpenOptions) -> io::Result<File> {
+    use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
+    const OWNER_ONLY: u32 = 0o600;
+    let file = options.mode(OWNER_ONLY).open(path)?;
+    // Another program may have created it. What it shares only with a group is the operator's choice.
+    if file.metadata()?.permissions().mode() & 0o007 != 0 {
+        file.set_permissions(fs::Permissions::from_mode(OWNER_ONLY))?;
+    }
+    Ok(file)
+}
+
+#[cfg(not(unix))]
+fn open_privately(path: &str, options: &mut OpenOptions) -> io::Result<File> {
+    options.open(path)
 }
 
 /// Returns `None` if the entry has been deleted since it was listed, for example by a running Kafka process.
@@ -131,16 +167,17 @@ impl Disk for StdDisk {
             Ok(_) | Err(DiskError::NotFound { .. }) => {}
             Err(error) => return Err(error),
         }
-        File::create(path)
-            .map(|_| ())
-            .map_err(|error| disk_error(Operation::Create, path, &error))
+        self.open(
+            path,
+            OpenOptions::new().write(true).create(true).truncate(true),
+        )
+        .map(|_| ())
+        .map_err(|error| disk_error(Operation::Create, path, &error))
     }
 
     fn append(&mut self, path: &str, bytes: &Bytes) -> Result<()> {
         Self::writable_metadata(Operation::Append, path)?;
-        OpenOptions::new()
-            .append(true)
-            .open(path)
+        self.open(path, OpenOptions::new().append(true))
             .and_then(|mut file| file.write_all(bytes))
             .map_err(|error| disk_error(Operation::Append, path, &error))
     }

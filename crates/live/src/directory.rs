@@ -59,7 +59,7 @@ fn is_non_bootstrap_snapshot(entry: &Entry) -> bool {
 
 impl Directory {
     pub(crate) fn open(dir: &str, allows_foreign_log: bool) -> Result<Self, LiveError> {
-        let mut disk = StdDisk::new();
+        let mut disk = StdDisk::with_secret_files(FileKind::has_records);
         if disk
             .size(&path::join(dir, config::meta_properties::FILE_NAME))?
             .is_none()

@@ -79,6 +79,14 @@ impl FileKind {
         }
     }
 
+    /// Whether a file with this name holds metadata records, and so can hold SCRAM keys and passwords.
+    pub fn has_records(name: &str) -> bool {
+        matches!(
+            Self::from_name(name),
+            FileKind::Segment | FileKind::Checkpoint | FileKind::Legacy
+        )
+    }
+
     /// The original name of a renamed segment such as `00000000000000000000.log.bak`. Kafka's own suffixes, such as `.swap`, do not count.
     pub fn original_segment_name(name: &str) -> Option<&str> {
         let offset = name.split_once(".log")?.0;

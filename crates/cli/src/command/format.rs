@@ -50,7 +50,7 @@ pub struct FormatArgs {
     #[arg(short, long = "feature", value_name = "NAME=LEVEL")]
     pub features: Vec<String>,
     /// Add a credential: 'SCRAM-SHA-256=[name=alice,password=…]', with salt="…" and iterations=N if wanted, or
-    /// saltedpassword="…" and salt="…"
+    /// saltedpassword="…" and salt="…". The files that hold it get mode 0600, so run this as Kafka's user
     #[arg(short = 'S', long = "add-scram", value_name = "CREDENTIAL")]
     pub scram: Vec<String>,
     /// Leave directories that are formatted already as they are, and format the others
@@ -176,7 +176,11 @@ pub fn run(args: &FormatArgs, console: &mut Console) -> Result<Exit, CommandErro
             return print_refusal(args, console, &message);
         }
     };
-    let mut disk = StdDisk::new();
+    let mut disk = if args.scram.is_empty() {
+        StdDisk::new()
+    } else {
+        StdDisk::with_secret_files(raft_log::FileKind::has_records)
+    };
     let mut values = args.value_source();
     let plan = match plan(&rules, &config, &args.request(), &mut disk, &mut values) {
         Ok(plan) => plan,

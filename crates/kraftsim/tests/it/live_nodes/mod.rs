@@ -64,8 +64,13 @@ fn a_replay_detects_changed_inputs_and_rules() {
     cluster.start(1, "--record a.jsonl");
     cluster.commit_config("7000001");
     cluster.kill(1, "INT");
-    let metadata = fs::metadata(cluster.path("a.jsonl")).unwrap();
-    assert_eq!(metadata.permissions().mode() & 0o777, 0o600);
+    for file in [
+        "a.jsonl",
+        "data-1/__cluster_metadata-0/00000000000000000000.log",
+    ] {
+        let metadata = fs::metadata(cluster.path(file)).unwrap();
+        assert_eq!(metadata.permissions().mode() & 0o777, 0o600, "{file}");
+    }
     cluster.expect(
         "live --replay a.jsonl --report a.html",
         0,
