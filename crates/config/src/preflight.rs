@@ -25,6 +25,7 @@ pub use cause::{Cause, Effect};
 pub use fix::{Fix, PropertyChange};
 #[doc(hidden)]
 pub use jaas::{JaasEntry, JaasError, pseudonym};
+pub use lines::{REDACTED, has_placeholder};
 pub use not_checked::{NotChecked, not_checked};
 pub use problem::{Problem, problems, problems_with};
 pub use removed::{RemovedProperty, removed_properties};

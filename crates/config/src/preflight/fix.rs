@@ -5,7 +5,7 @@ use std::fmt;
 use records::NodeId;
 use releases::classes::{STANDARD_AUTHORIZER, replacement};
 
-use super::lines::{is_unresolved, items, property};
+use super::lines::{has_placeholder, is_unresolved, items, property};
 use super::security::{
     ANONYMOUS, AUTHORIZER, CONTROLLER_MECHANISM, Channel, EARLY_START, SUPER_USERS, super_users,
 };
@@ -39,7 +39,7 @@ impl Fix {
     ) -> Fix {
         let changes = affected.iter().map(|config| {
             let (key, value) = automatic_change(cause, config, nodes)?;
-            Some(PropertyChange {
+            (!has_placeholder(&value)).then(|| PropertyChange {
                 node: config.node_id,
                 key: key.to_owned(),
                 value: Some(value),

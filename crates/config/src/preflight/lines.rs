@@ -12,6 +12,16 @@ pub(super) fn is_unresolved(value: &str) -> bool {
     value.contains("${")
 }
 
+/// In an archive of `kraftsim collect`, this replaces a value of which the checks only need to know that it is set.
+pub const REDACTED: &str = "redacted";
+
+/// Whether an archive has left out a part of this value, so that it must not be written to a host.
+pub fn has_placeholder(value: &str) -> bool {
+    let mut entries = items(value, ';');
+    value.contains("${redacted")
+        || entries.any(|entry| entry.strip_prefix("User:").unwrap_or(entry) == REDACTED)
+}
+
 pub(super) fn items(list: &str, separator: char) -> impl Iterator<Item = &str> {
     list.split(separator)
         .map(str::trim)

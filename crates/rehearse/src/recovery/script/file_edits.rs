@@ -91,13 +91,17 @@ impl Script<'_> {
         let (name, location) = setting
             .as_ref()
             .map_or((key, key), |setting| (&setting.name, &setting.location));
+        let is_masked = value.is_some_and(config::preflight::has_placeholder);
         let text = match value {
+            Some(value) if is_masked => format!(
+                "set {name} by hand ({location}): it is {value}, with what the archive has left out in place of `redacted`"
+            ),
             Some(value) if setting.is_none() => format!("set {name}={value}"),
             Some(value) => format!("set {name}={value} ({location})"),
             None => format!("remove {location}"),
         };
         let shell = setting
-            .filter(|setting| setting.syntax != Syntax::Other)
+            .filter(|setting| setting.syntax != Syntax::Other && !is_masked)
             .map(|setting| set_property(&setting, key, value));
         self.add(Some(id), Action::Edit, text, shell);
     }
