@@ -23,5 +23,6 @@ pub use load::{EntryFilter, LoadedNode, ScannedDirectory, load};
 pub mod collect {
     pub use crate::given::collect::{Checksums, Collector, Report};
     pub use crate::given::collect_format::Collection;
+    pub use crate::given::masking::Masking;
     pub use crate::segment_end::UnreadableReason;
 }

@@ -2,11 +2,14 @@
 
 use std::fs;
 use std::io::{self, IsTerminal as _, Write};
+use std::os::fd::AsFd as _;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use files::json::Secrets;
 use files::new_folder::{Access, check_new_file, discard_partial_file, write_error};
-use node_input::collect::{Checksums, Collector, Report};
+use node_input::collect::{Checksums, Collector, Masking, Report};
 use summary::{Block, Summary, Tone, whole};
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit, Interrupt, Layout, Style};
@@ -18,7 +21,7 @@ const AFTER_HELP: &str = "\
 Run it on each Kafka host, as a user who can read the log directories. The server may be running: collect only reads, and takes \
 no lock. Then: kraftsim diagnose --on RELEASE host-1.tar.gz host-2.tar.gz ...\n\n\
 The archive has the values of the configuration that a check reads, the metadata log, and the offsets and leader epochs of each replica. It has \
-no messages. Its checksum of the PLAIN password between the nodes helps to guess a weak one. The metadata log can hold secrets, such as SCRAM keys and the passwords in dynamic configs.\n\n\
+no messages. SCRAM keys, delegation tokens and passwords are masked, so it is no backup. Its 16-bit checksums of passwords help to guess a weak one.\n\n\
 Exit status: 0 the archive is written, and what could not be read is recorded in it as unknown; 2 bad usage or input, or the archive \
 could not be written.";
 
@@ -33,9 +36,12 @@ pub struct CollectArgs {
     /// The new archive, such as host-1.tar.gz, or - for standard output
     #[arg(short, long, value_name = "FILE")]
     pub output: PathBuf,
-    /// Store no checksums of the accounts with which the nodes connect to each other; they are then not compared
+    /// Store no checksums of passwords and keys; they are then not compared
     #[arg(long)]
     pub no_checksums: bool,
+    /// Copy the metadata log unchanged, with its SCRAM keys, delegation tokens and the passwords of dynamic configs
+    #[arg(long)]
+    pub show_secrets: bool,
     /// Leave out a directory that seems to belong to the node, and that its configuration does not name
     #[arg(long, value_name = "DIR")]
     pub exclude: Vec<PathBuf>,
@@ -48,7 +54,8 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
     } else {
         Checksums::Stored
     };
-    let mut collector = Collector::new(&args.config, checksums)?;
+    let secrets = Secrets::shown_if(args.show_secrets);
+    let mut collector = Collector::new(&args.config, checksums, secrets)?;
     let found_dirs = collector.directories().to_vec();
     for dir in &args.exclude {
         collector.exclude(dir)?;
@@ -84,12 +91,27 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
             )
             .into());
     } else {
+        restrict_redirected_output().map_err(|error| {
+            Diagnosis::new(format!("the output cannot be given mode 0600: {error}"))
+                .at("--output -")
+                .advice("name a new file with --output, or write to a pipe")
+        })?;
         collector.write(console.out, &mut progress)?
     };
     // Standard output may be the archive.
     let text = Layout::new(Style::Plain).summary(&summary(&report));
     console.err.write_all(text.as_bytes())?;
     Ok(Exit::SUCCESS)
+}
+
+/// Makes the file of `--output - > FILE` as private as that of `--output FILE`.
+fn restrict_redirected_output() -> io::Result<()> {
+    let output = fs::File::from(io::stdout().as_fd().try_clone_to_owned()?);
+    let metadata = output.metadata()?;
+    if metadata.is_file() && metadata.permissions().mode() & 0o077 != 0 {
+        output.set_permissions(fs::Permissions::from_mode(0o600))?;
+    }
+    Ok(())
 }
 
 /// Fails every write after Ctrl-C, which ends the collection.
@@ -167,10 +189,14 @@ fn summary(report: &Report) -> Summary {
             ),
         );
     }
-    let secrets = "the archive has no messages, but its metadata log can hold secrets, such as SCRAM keys and the passwords in dynamic configs";
+    let secrets = if report.masking == Masking::None {
+        "the archive has no messages, but its metadata log can hold secrets, such as SCRAM keys and the passwords in dynamic configs"
+    } else {
+        "the archive has no messages; SCRAM keys and passwords are masked, so it is no backup"
+    };
     add("secrets", secrets.to_owned());
     if report.has_checksums {
-        let checksums = "the archive has checksums of the accounts between the nodes, which help to guess a weak password; --no-checksums omits them";
+        let checksums = "the archive has checksums of passwords, which help to guess a weak one; --no-checksums omits them";
         add("secrets", checksums.to_owned());
     }
     let next = "collect the other nodes, then run `kraftsim diagnose --on RELEASE ARCHIVE...`";

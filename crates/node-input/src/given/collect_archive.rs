@@ -13,6 +13,7 @@ use world::unloaded_copies::is_in_nested_log_dir;
 
 use super::collect_format::{self as format, Collection, Directory, Folder, Log, Manifest};
 use super::host_copy::missing_directory;
+use super::masking::Masking;
 use super::node_properties::NodeProperties;
 use super::setting::Setting;
 use files::archive;
@@ -145,6 +146,10 @@ impl CollectArchive {
 
     pub(super) fn collection(&self) -> Collection {
         self.manifest.collection
+    }
+
+    pub(super) fn masking(&self) -> Masking {
+        self.manifest.masking
     }
 
     pub(super) fn has_continuations(&self) -> bool {

@@ -8,6 +8,7 @@ use disk::tree::SkippedEntry;
 use raft_log::SegmentOffsets;
 use serde::{Deserialize, Serialize};
 
+use super::masking::Masking;
 use crate::segment_end::UnreadableReason;
 
 pub(super) const VERSION: u64 = 1;
@@ -43,6 +44,8 @@ pub struct Collection {
 pub(super) struct Manifest {
     pub(super) notice: String,
     pub(super) collection: Collection,
+    #[serde(default)]
+    pub(super) masking: Masking,
     pub(super) configuration: Configuration,
     pub(super) directories: Vec<Directory>,
 }

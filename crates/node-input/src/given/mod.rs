@@ -3,8 +3,8 @@
 //! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `node_properties` and
 //! `setting` (the properties in them), `validation`, `directories`, `collect_archive`, `host_copy`, `metadata_logs`, `neighbours` and
 //! `subfolders` (where the data is), `entry_point` and `storage` (what a container or start script does to it), `InputNode` (a node with
-//! its data), [`node_files`] (the content of the directories). `collect` writes what `collect_archive` reads, with `collect_format` and
-//! `redaction`.
+//! its data), [`node_files`] (the content of the directories). `collect` writes what `collect_archive` reads, with `collect_format`,
+//! `redaction` (of the configuration) and `masking` (of the files).
 
 pub(crate) mod collect;
 mod collect_archive;
@@ -17,6 +17,8 @@ mod entry_point_exit;
 mod formats;
 mod host_copy;
 mod log_recovery;
+mod masked_alike;
+pub(crate) mod masking;
 mod metadata_logs;
 mod neighbours;
 pub mod node_files;
@@ -242,6 +244,7 @@ impl NodesArgs {
                 check_formatted(input)?;
             }
         }
+        masked_alike::mask_alike(&mut inputs);
         sharing::share_files(&mut inputs);
         Ok(inputs)
     }

@@ -4,14 +4,12 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use config::preflight::{JaasEntry, JaasError, pseudonym};
+use config::preflight::{JaasEntry, JaasError, REDACTED, pseudonym};
 use releases::is_known_key;
 use scenario::nearest_key;
 
 use super::value_forms::{is_account, is_principal, is_read, unexpected_from};
 
-/// Replaces a value of which the checks only need to know that it is set.
-const REDACTED: &str = "redacted";
 /// Replaces a value that a check needs. It has the form of an unresolved reference, which the checks take as unknown.
 pub(super) const UNKNOWN: &str = "${redacted}";
 const CHECKSUM_PREFIX: &str = "redacted-checksum-";
@@ -22,12 +20,12 @@ const CHECKSUM_ITERATIONS: u32 = 4096;
 /// An unknown key is kept if it is at most this many edits away from a known one. A longer difference may be a secret.
 const MAX_TYPOS: usize = 2;
 
-/// Whether an archive has checksums of the accounts with which the nodes connect to each other.
+/// Whether an archive has checksums of passwords: those with which the nodes connect to each other, and those in the metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Checksums {
     Stored,
-    /// The accounts are unknown, and are not compared.
+    /// The passwords are unknown, and are not compared.
     Omitted,
 }
 
@@ -175,14 +173,13 @@ fn placeholder(secret: &str) -> &'static str {
     }
 }
 
-/// A 16-bit checksum of a PLAIN password, which shows a mismatch between nodes. It also confirms a guess of a weak password.
 fn checksum(user: &str, password: &str) -> String {
-    let (salt, mut bits) = (format!("kraftsim collect {user}"), [0; 2]);
-    pbkdf2::pbkdf2_hmac::<sha2::Sha256>(
-        password.as_bytes(),
-        salt.as_bytes(),
-        CHECKSUM_ITERATIONS,
-        &mut bits,
-    );
-    format!("{CHECKSUM_PREFIX}{:04x}", u16::from_be_bytes(bits))
+    CHECKSUM_PREFIX.to_owned() + &checksum_digits(user, password.as_bytes())
+}
+
+/// A 16-bit checksum of the password of a user or a config, which shows a mismatch. It also confirms a guess of a weak password.
+pub(super) fn checksum_digits(owner: &str, password: &[u8]) -> String {
+    let (salt, mut bits) = (format!("kraftsim collect {owner}"), [0; 2]);
+    pbkdf2::pbkdf2_hmac::<sha2::Sha256>(password, salt.as_bytes(), CHECKSUM_ITERATIONS, &mut bits);
+    format!("{:04x}", u16::from_be_bytes(bits))
 }

@@ -18,6 +18,7 @@ use super::container::mounts::Mount;
 use super::container::service::Service;
 use super::directories::Directories;
 use super::entry_point_exit::EntryPointExit;
+use super::masking::Masking;
 use super::node_files::{NodeFile, files};
 use super::node_source::{NodeSource, Participation};
 use super::not_checked::UncheckedInput;
@@ -38,6 +39,7 @@ pub struct InputNode {
     pub unloaded_copies: BTreeSet<String>,
     /// Set if the node's directories come from a `kraftsim collect` archive.
     pub collection: Option<Collection>,
+    pub(super) masking: Masking,
     /// The node's initial files, before any entry point or start script has run.
     pub found: Vec<NodeFile>,
     /// Whether one of its directories holds a symbolic link.
@@ -120,6 +122,9 @@ impl InputNode {
             unreadable_folders: summaries.unreadable,
             unloaded_copies: copies.iter().map(|copy| disk::path::clean(copy)).collect(),
             collection: directories.archive().map(CollectArchive::collection),
+            masking: directories
+                .archive()
+                .map_or(Masking::None, CollectArchive::masking),
             found: initial_files,
             has_links,
             has_lock_file: !lock_notes.is_empty(),

@@ -15,6 +15,7 @@ mod incomplete_input;
 mod kept;
 mod known_bugs;
 mod library;
+mod masked_archives;
 mod min_isr;
 mod offline_partitions;
 mod pitfalls;

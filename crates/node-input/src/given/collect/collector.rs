@@ -5,13 +5,14 @@
 
 use std::collections::BTreeSet;
 use std::hash::Hash as _;
-use std::io::{self, Read, Write};
+use std::io::{self, Write};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::{fs, panic, thread};
 
 use disk::tree::SkippedEntry;
 use disk::{Disk as _, DiskError, Entry, EntryKind, StdDisk, path};
+use files::json::Secrets;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -22,18 +23,22 @@ use terminal::Diagnosis;
 use super::activity::Activity;
 use super::configuration;
 use super::folder::{self, Scan};
+use super::member::{ZeroPaddingReader, append_member, read_failure, stored_content};
 use super::open_files::{OpenFiles, is_metadata_log};
 use crate::given::collect_format::{
     self as format, Collection, Configuration, Directory, Log, Manifest,
 };
 use crate::given::directories::Directories;
 use crate::given::log_recovery::LogRecovery;
+use crate::given::masking::{Masker, Masking};
 use crate::given::neighbours;
 use crate::given::node_source::NodeSource;
 use crate::given::redaction::{self, Checksums};
 use crate::system_draws::SystemEntropy;
 
-const NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";
+const SECRETS_NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";
+const MASKED_NOTICE: &str =
+    "The secrets in these files are masked. They are no backup: never copy them to a Kafka host.";
 const FOLDERS_PER_CHUNK: usize = 512;
 /// The number of threads that scan partition folders. It is kept small so that the scan does not slow down a running broker.
 const SCAN_THREADS: usize = 4;
@@ -46,6 +51,7 @@ pub struct Collector {
     dirs: Vec<String>,
     /// The number of `dirs` that the configuration names. They come first.
     configured_count: usize,
+    masking: Masking,
 }
 
 /// A summary of a written archive.
@@ -66,11 +72,13 @@ pub struct Report {
     pub found: Vec<String>,
     /// Whether the archive has the checksum of a password or of a user name.
     pub has_checksums: bool,
+    pub masking: Masking,
 }
 
 impl Collector {
-    /// Reads a `server.properties`, and finds the directories of its node.
-    pub fn new(file: &str, checksums: Checksums) -> Result<Self, Diagnosis> {
+    /// Reads a `server.properties`, and finds the directories of its node. `secrets` concerns the files in them: the passwords of the
+    /// configuration are never stored.
+    pub fn new(file: &str, checksums: Checksums, secrets: Secrets) -> Result<Self, Diagnosis> {
         let (config, configuration) = configuration::read(file, checksums)?;
         let mut dirs = Directories::find(&NodeSource::default(), &config, None)?.paths();
         let configured_count = dirs.len();
@@ -88,6 +96,11 @@ impl Collector {
             configuration,
             dirs,
             configured_count,
+            masking: match checksums {
+                _ if secrets == Secrets::Shown => Masking::None,
+                Checksums::Stored => Masking::WithChecksums,
+                Checksums::Omitted => Masking::WithoutChecksums,
+            },
         })
     }
 
@@ -140,7 +153,7 @@ impl Collector {
     ) -> io::Result<Report> {
         let activity = Activity::sample(&self.dirs);
         let is_running = activity.has_run_since(&self.dirs);
-        let mut writer = Writer::new(out, &self.dirs, self.node)?;
+        let mut writer = Writer::new(out, &self.dirs, self.node, self.masking)?;
         let mut seen_folders = vec![BTreeSet::new(); self.dirs.len()];
         let mut scanned_count = 0;
         // If a server may be running, a second round reads the folders that were created or moved during the first.
@@ -205,6 +218,7 @@ struct Writer<'a> {
     directories: Vec<Directory>,
     replica_count: usize,
     unreadable_folders: Vec<SkippedEntry>,
+    masker: Option<Masker>,
 }
 
 /// A hash that identifies a directory. The boot id distinguishes cloned hosts, and the creation time distinguishes reused inodes.
@@ -217,7 +231,12 @@ fn directory_identity(dir: &str) -> Option<u64> {
 }
 
 impl<'a> Writer<'a> {
-    fn new(out: &'a mut dyn Write, dirs: &[String], node: NodeId) -> io::Result<Self> {
+    fn new(
+        out: &'a mut dyn Write,
+        dirs: &[String],
+        node: NodeId,
+        masking: Masking,
+    ) -> io::Result<Self> {
         let directory = |dir: &String| Directory {
             path: dir.clone(),
             identity: directory_identity(dir),
@@ -229,6 +248,7 @@ impl<'a> Writer<'a> {
             directories: dirs.iter().map(directory).collect(),
             replica_count: 0,
             unreadable_folders: Vec::new(),
+            masker: Masker::new(masking),
         };
         writer.append(
             format::VERSION_MEMBER,
@@ -294,12 +314,23 @@ impl<'a> Writer<'a> {
     /// Copies each file up to the size that it had when it was opened.
     fn copy(&mut self, index: usize, mut files: OpenFiles) -> io::Result<()> {
         for (path, open) in files.opened {
-            let size = open.metadata.len();
+            let (size, input) = match stored_content(self.masker.as_mut(), &path, open) {
+                Ok(content) => content,
+                Err(error) => {
+                    files.unreadable.insert(path, read_failure(&error));
+                    continue;
+                }
+            };
             let mut content = ZeroPaddingReader {
-                input: open.file,
+                input,
                 failure: None,
             };
-            self.append_reader(&format::file_member(index, &path), size, &mut content)?;
+            append_member(
+                &mut self.tar,
+                &format::file_member(index, &path),
+                size,
+                &mut content,
+            )?;
             match content.failure {
                 None => self.directories[index].copied.push(path),
                 Some(why) => drop(files.unreadable.insert(path, why)),
@@ -314,22 +345,17 @@ impl<'a> Writer<'a> {
     }
 
     fn append(&mut self, name: &str, mut content: &[u8]) -> io::Result<()> {
-        self.append_reader(name, content.len() as u64, &mut content)
-    }
-
-    fn append_reader(&mut self, name: &str, size: u64, content: &mut dyn Read) -> io::Result<()> {
-        let mut header = tar::Header::new_gnu();
-        header.set_size(size);
-        header.set_mode(0o600);
-        header.set_uid(0);
-        header.set_gid(0);
-        header.set_mtime(SystemEntropy.now_ms().unsigned_abs() / 1000);
-        self.tar.append_data(&mut header, name, content.take(size))
+        append_member(&mut self.tar, name, content.len() as u64, &mut content)
     }
 
     fn finish(mut self, collector: Collector, collection: Collection) -> io::Result<Report> {
+        let notice = self
+            .masker
+            .as_ref()
+            .map_or(SECRETS_NOTICE, |_| MASKED_NOTICE);
         let manifest = Manifest {
-            notice: NOTICE.to_owned(),
+            notice: notice.to_owned(),
+            masking: collector.masking,
             collection,
             configuration: collector.configuration,
             directories: std::mem::take(&mut self.directories),
@@ -348,7 +374,11 @@ impl<'a> Writer<'a> {
         Ok(Report {
             configured: configured.to_vec(),
             found: found.to_vec(),
-            has_checksums: properties.any(|property| redaction::has_checksum(&property.value)),
+            has_checksums: properties.any(|property| redaction::has_checksum(&property.value))
+                || self
+                    .masker
+                    .is_some_and(|masker| masker.has_password_checksums()),
+            masking: collector.masking,
             node: collector.node,
             collection,
             replicas: self.replica_count,
@@ -358,45 +388,23 @@ impl<'a> Writer<'a> {
     }
 }
 
-/// Pads with zeros after a read error, because the member's header already states its size.
-struct ZeroPaddingReader<R> {
-    input: R,
-    failure: Option<String>,
-}
-
-impl<R: Read> Read for ZeroPaddingReader<R> {
-    fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
-        if self.failure.is_none() {
-            self.failure = self
-                .input
-                .read_exact(buf)
-                .err()
-                .map(|error| match error.kind() {
-                    io::ErrorKind::UnexpectedEof => "it was truncated while it was read".to_owned(),
-                    _ => error.to_string(),
-                });
-        }
-        if self.failure.is_some() {
-            buf.fill(0);
-        }
-        Ok(buf.len())
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn an_open_file_is_copied_if_it_grows_and_unreadable_if_it_shrinks() {
-        for (new_content, expected) in [("node.id=1\nversion=1", (1, 0)), ("node", (0, 1))] {
+        let changes = [("node.id=1\nversion=1", (1, 0)), ("node", (0, 1))];
+        let cases = [Masking::None, Masking::WithChecksums]
+            .map(|masking| changes.map(|change| (masking, change)));
+        for (masking, (new_content, expected)) in cases.concat() {
             let (temp, mut out) = (tempfile::tempdir().unwrap(), Vec::new());
             let (dirs, file) = (
                 [temp.path().display().to_string()],
                 temp.path().join("meta.properties"),
             );
             std::fs::write(&file, "node.id=1").unwrap();
-            let mut writer = Writer::new(&mut out, &dirs, NodeId(1)).unwrap();
+            let mut writer = Writer::new(&mut out, &dirs, NodeId(1), masking).unwrap();
             let files = OpenFiles::in_directory(&dirs[0], &writer.list(0));
             std::fs::write(&file, new_content).unwrap();
             std::fs::remove_file(&file).unwrap();
