@@ -106,8 +106,6 @@ impl LogDirs {
             let entries = disk.list(&dir).map_err(BrokerFault::Disk)?;
             let is_checkpoint =
                 |entry: &Entry| offset_checkpoint::FILE_NAMES.contains(&entry.name.as_str());
-            // Only real brokers write checkpoints. To look for them elsewhere would change the seeds with slow or failing reads.
-            let has_checkpoints = entries.iter().any(is_checkpoint);
             for entry in entries {
                 let path = path::join(&dir, &entry.name);
                 if entry.kind != EntryKind::Directory || entry.name == REMOTE_INDEX_CACHE {
@@ -120,10 +118,9 @@ impl LogDirs {
                     None => return Err(BrokerFault::UnknownFolder { path }),
                     Some((METADATA_TOPIC, ..) | (.., Some(_))) => {}
                     Some((_, partition_index, None)) => {
-                        if has_checkpoints {
-                            let epochs = path::join(&path, leader_epochs::FILE_NAME);
-                            read_checkpoint(disk, epochs, leader_epochs::parse)?;
-                        }
+                        // Kafka reads this file for every log (`4.4:storage/…/epoch/LeaderEpochFileCache.java`).
+                        let epochs = path::join(&path, leader_epochs::FILE_NAME);
+                        read_checkpoint(disk, epochs, leader_epochs::parse)?;
                         dirs.load_folder(disk, image, (index, path), partition_index, stray_id)?;
                     }
                 }
