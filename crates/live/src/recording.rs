@@ -16,13 +16,15 @@ use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use releases::Rules;
 use serde::{Deserialize, Serialize};
-use server::{Input, Server};
+use server::Input;
 
 use crate::directory::LOCK_FILE;
 use crate::error::LiveError;
 use crate::limits::MAX_RECORDED_FILE_BYTES;
 
 const VERSION: u64 = 1;
+/// Rises with each release that changes the hash of a step. A recording stores only hashes, so it cannot be converted.
+pub const MODEL_REVISION: u32 = 1;
 /// The line length limit. It must fit the first line, which holds the configuration and all files in base64.
 const MAX_LINE_BYTES: u64 = 2 * MAX_RECORDED_FILE_BYTES;
 
@@ -32,9 +34,9 @@ const MAX_LINE_BYTES: u64 = 2 * MAX_RECORDED_FILE_BYTES;
 pub struct Start {
     #[serde(rename = "kraftsim-live")]
     version: u64,
-    /// Whether the server parsed requests as leniently as Kafka. False in recordings made by kraftsim 0.1.1.
+    /// The [`MODEL_REVISION`] of the node; 0 if the recording does not name it.
     #[serde(default)]
-    lenient: bool,
+    pub model_revision: u32,
     /// The name of the Kafka release.
     pub kafka: String,
     /// The known Kafka bugs that were enabled with `--with`.
@@ -60,15 +62,6 @@ impl Start {
             parts: Components::AllRoles,
             chance: NodeRng::from_rng(Rng::from_seed(self.seed)),
             wall_clock: raft::WallClock::starting_at(self.wall_clock_ms),
-        }
-    }
-
-    /// A server that responds like the one that was recorded.
-    pub fn server(&self) -> Server {
-        if self.lenient {
-            Server::default()
-        } else {
-            Server::strict()
         }
     }
 
@@ -130,7 +123,7 @@ impl Writer {
         config: &ServerConfig,
         disk: &mut impl Disk,
     ) -> Result<Self, LiveError> {
-        (start.version, start.lenient) = (VERSION, true);
+        (start.version, start.model_revision) = (VERSION, MODEL_REVISION);
         start.read_files(config, disk)?;
         let mut writer = Writer(file);
         writer.write_line(&start)?;

@@ -227,7 +227,7 @@ struct Harness {
 }
 
 impl Harness {
-    fn start(server: Server, header: &Value, port: i32) -> Self {
+    fn start(header: &Value, port: i32) -> Self {
         let mut disk = MemDisk::new();
         let meta = format!(
             "version=1\ncluster.id={}\nnode.id=1\n",
@@ -257,7 +257,7 @@ impl Harness {
         let node =
             Node::start(Start::default().node(config, rules), Time::ZERO, &mut disk).unwrap();
         let mut harness = Harness {
-            server,
+            server: Server::default(),
             node,
             disk,
             now: Time::ZERO,
@@ -313,7 +313,7 @@ fn decode_hex(hex: &Value) -> Option<Bytes> {
 }
 
 /// Maps the name of each request whose response or effect on leadership differs from Kafka's to a description of both results.
-fn find_differences(server: Server, request_count: usize) -> BTreeMap<String, String> {
+fn find_differences() -> BTreeMap<String, String> {
     let path = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../../tests/fixtures/unusual-requests.jsonl.gz"
@@ -333,9 +333,9 @@ fn find_differences(server: Server, request_count: usize) -> BTreeMap<String, St
             .first_chunk()
             .unwrap(),
     );
-    let mut harness = Harness::start(server, &lines[0], port);
+    let mut harness = Harness::start(&lines[0], port);
     let mut differences = BTreeMap::new();
-    for line in &lines[1..=request_count] {
+    for line in &lines[1..=1_370] {
         let name = line["name"].as_str().unwrap();
         let request = decode_hex(&line["request"]).unwrap();
         let epoch = harness.node.replica().epoch();
@@ -363,7 +363,7 @@ fn find_differences(server: Server, request_count: usize) -> BTreeMap<String, St
 
 #[test]
 fn only_the_documented_responses_differ_from_kafka() {
-    let mut differences = find_differences(Server::default(), 1_370);
+    let mut differences = find_differences();
     let docs = include_str!("../../../docs/live.md");
     for (description, names) in KNOWN_DIFFERENCES {
         for name in *names {
@@ -375,16 +375,4 @@ fn only_the_documented_responses_differ_from_kafka() {
         );
     }
     assert!(differences.is_empty(), "{differences:#?}");
-}
-
-#[test]
-fn strict_mode_differs_from_kafka() {
-    let differences = find_differences(Server::strict(), 200);
-    for name in [
-        "Envelope: RequestPrincipal is null",
-        "Envelope: bytes after the last field",
-        "ApiVersions: the software 'a b'",
-    ] {
-        assert!(differences.contains_key(name), "{name}");
-    }
 }

@@ -14,7 +14,7 @@ use records::wire::{Described as _, Layout, message};
 use releases::controller::KRaftVersionFeatureRecord;
 use releases::{Rules, controller_api_versions};
 
-use crate::io::{Mode, Rejection};
+use crate::io::Rejection;
 use crate::{cluster, envelope, lenient};
 
 message! {
@@ -86,25 +86,22 @@ pub(crate) fn api_versions_layout(version: i16) -> Layout {
     Layout::for_version(version, api.first_flexible_version())
 }
 
-/// Builds the response frame for an `ApiVersions` request. Only `Mode::Kafka` validates the request's fields.
+/// Builds the response frame for an `ApiVersions` request.
 pub(crate) fn api_versions_response(
     node: &Node,
-    mode: Mode,
     prefix: RequestPrefix,
     frame: &Bytes,
 ) -> Result<Bytes, Rejection> {
     let rules = node.rules();
     let layout = api_versions_layout(prefix.version);
-    if check_served(rules, prefix).is_err()
-        && (mode == Mode::Strict || lenient::has_header(frame, layout))
-    {
+    if check_served(rules, prefix).is_err() && lenient::has_header(frame, layout) {
         // Respond in version 0 with the supported range, so that a newer client can retry (KIP-511).
         let supported_range = served_apis(rules).filter(|(key, _)| *key == prefix.api_key);
         let response = ApiVersionsResponseData::new(Errors::UNSUPPORTED_VERSION, supported_range);
         return Ok(prefix.response(&response, api_versions_layout(0))?);
     }
     let request: ApiVersionsRequest = RequestPrefix::request(frame, layout)?;
-    if mode == Mode::Kafka && !request.is_valid(prefix.version) {
+    if !request.is_valid(prefix.version) {
         let response = ApiVersionsResponseData::new(Errors::INVALID_REQUEST, []);
         return Ok(prefix.response(&response, layout)?);
     }

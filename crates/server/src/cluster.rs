@@ -7,7 +7,7 @@ use protocol::wire::frame::RequestPrefix;
 use records::feature::Capability;
 use records::wire::{Layout, message};
 
-use crate::io::{Mode, Rejection};
+use crate::io::Rejection;
 
 pub(crate) const API_KEY: i16 = 60;
 const BROKER_ENDPOINT: i8 = 1;
@@ -47,7 +47,6 @@ message! {
 
 pub(crate) fn describe(
     node: &Node,
-    mode: Mode,
     prefix: RequestPrefix,
     frame: &Bytes,
 ) -> Result<Bytes, Rejection> {
@@ -68,12 +67,10 @@ pub(crate) fn describe(
             Errors::UNSUPPORTED_VERSION,
             "this controller knows no metadata.version in which controllers register",
         ),
-        CONTROLLER_ENDPOINT if request.include_authorized_operations && mode == Mode::Kafka => {
-            DescribeClusterResponse {
-                authorized_operations: ALL_OPERATIONS,
-                ..describe_controllers(node)
-            }
-        }
+        CONTROLLER_ENDPOINT if request.include_authorized_operations => DescribeClusterResponse {
+            authorized_operations: ALL_OPERATIONS,
+            ..describe_controllers(node)
+        },
         CONTROLLER_ENDPOINT => describe_controllers(node),
         BROKER_ENDPOINT if prefix.version == 0 => not_a_broker(Errors::INVALID_REQUEST),
         BROKER_ENDPOINT => not_a_broker(Errors::MISMATCHED_ENDPOINT_TYPE),

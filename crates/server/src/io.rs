@@ -82,15 +82,6 @@ impl Output {
     }
 }
 
-/// Whether requests are parsed and validated exactly as Kafka does.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Mode {
-    #[default]
-    Kafka,
-    /// Decodes frames without normalizing them, and skips most of Kafka's validation. Recordings made by kraftsim 0.1.1 need this.
-    Strict,
-}
-
 /// Why the server closes a connection instead of responding to a request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]

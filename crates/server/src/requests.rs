@@ -13,27 +13,22 @@ use protocol::wire::{Api, Message};
 use records::NodeId;
 
 use crate::envelope::EnvelopeRequest;
-use crate::io::{Mode, Output, Rejection, Step};
+use crate::io::{Output, Rejection, Step};
 use crate::{apis, checks, cluster, envelope, lenient};
 
 /// The incoming requests that await a response from the node, by request id.
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
     pending: BTreeMap<u64, PendingRequest>,
-    mode: Mode,
 }
 
-impl Mode {
-    fn normalize(self, prefix: RequestPrefix, frame: &Bytes) -> lenient::NormalizedRequest {
-        match apis::request_schema(prefix) {
-            Some((schema, layout)) if self == Mode::Kafka => {
-                lenient::normalize(frame, schema, layout)
-            }
-            _ => lenient::NormalizedRequest {
-                frame: frame.clone(),
-                cluster_id: None,
-            },
-        }
+fn normalize(prefix: RequestPrefix, frame: &Bytes) -> lenient::NormalizedRequest {
+    match apis::request_schema(prefix) {
+        Some((schema, layout)) => lenient::normalize(frame, schema, layout),
+        None => lenient::NormalizedRequest {
+            frame: frame.clone(),
+            cluster_id: None,
+        },
     }
 }
 
@@ -53,13 +48,6 @@ enum Route {
 }
 
 impl Requests {
-    pub(crate) fn new(mode: Mode) -> Self {
-        Requests {
-            pending: BTreeMap::new(),
-            mode,
-        }
-    }
-
     pub(crate) fn receive(
         &mut self,
         node: &mut Node,
@@ -68,7 +56,7 @@ impl Requests {
         frame: &Bytes,
         step: &mut Step,
     ) {
-        let response = match route(node, self.mode, frame) {
+        let response = match route(node, frame) {
             Ok(Route::ToNode(routed)) => {
                 let (pending, payload) = *routed;
                 let version = pending.prefix.version;
@@ -91,55 +79,47 @@ impl Requests {
     }
 }
 
-fn route(node: &Node, mode: Mode, frame: &Bytes) -> Result<Route, Rejection> {
+fn route(node: &Node, frame: &Bytes) -> Result<Route, Rejection> {
     let prefix = RequestPrefix::decode(frame)?;
     if prefix.api_key == ApiKey::ApiVersions.code() {
-        let request = mode.normalize(prefix, frame);
-        return apis::api_versions_response(node, mode, prefix, &request.frame).map(Route::Respond);
+        let request = normalize(prefix, frame);
+        return apis::api_versions_response(node, prefix, &request.frame).map(Route::Respond);
     }
     apis::check_served(node.rules(), prefix)?;
-    let request = mode.normalize(prefix, frame);
+    let request = normalize(prefix, frame);
     match prefix.api_key {
-        cluster::API_KEY => {
-            cluster::describe(node, mode, prefix, &request.frame).map(Route::Respond)
-        }
+        cluster::API_KEY => cluster::describe(node, prefix, &request.frame).map(Route::Respond),
         // The broker shares its connection among all clients, so a bad request inside an envelope must not close it.
-        envelope::API_KEY => route_envelope(node, mode, prefix, &envelope::decode(&request.frame)?)
+        envelope::API_KEY => route_envelope(node, prefix, &envelope::decode(&request.frame)?)
             .or_else(|error| envelope::encode_response(prefix, Err(error)).map(Route::Respond)),
-        _ => route_request(node, mode, prefix, None, &request),
+        _ => route_request(node, prefix, None, &request),
     }
 }
 
 fn route_envelope(
     node: &Node,
-    mode: Mode,
     envelope_prefix: RequestPrefix,
     envelope: &EnvelopeRequest,
 ) -> Result<Route, Errors> {
-    let parse_error = match mode {
-        Mode::Kafka => envelope.check().map(|()| Errors::UNSUPPORTED_VERSION)?,
-        Mode::Strict => Errors::INVALID_REQUEST, // As in recordings made by kraftsim 0.1.1.
-    };
+    envelope.check()?;
+    let parse_error = Errors::UNSUPPORTED_VERSION;
     let prefix = RequestPrefix::decode(&envelope.request).map_err(|_| parse_error)?;
     apis::check_served(node.rules(), prefix).map_err(|_| Errors::UNSUPPORTED_VERSION)?;
     if !envelope::is_forwardable(prefix.api_key) {
         return Err(Errors::INVALID_REQUEST);
     }
-    let request = mode.normalize(prefix, &envelope.request);
-    route_request(node, mode, prefix, Some(envelope_prefix), &request).map_err(|_| parse_error)
+    let request = normalize(prefix, &envelope.request);
+    route_request(node, prefix, Some(envelope_prefix), &request).map_err(|_| parse_error)
 }
 
 fn route_request(
     node: &Node,
-    mode: Mode,
     prefix: RequestPrefix,
     envelope: Option<RequestPrefix>,
     request: &lenient::NormalizedRequest,
 ) -> Result<Route, Rejection> {
     let frame = Frame::<RequestHeader>::decode(&request.frame);
-    if mode == Mode::Kafka
-        && let Some(response) = checks::wrong_partition_response(node, prefix, request, &frame)?
-    {
+    if let Some(response) = checks::wrong_partition_response(node, prefix, request, &frame)? {
         return wrap_in_envelope(envelope, response).map(Route::Respond);
     }
     let message = frame?.message;
@@ -160,9 +140,7 @@ fn route_request(
             .error_response(Errors::INCONSISTENT_CLUSTER_ID, "")
             .map(Route::Respond);
     }
-    if mode == Mode::Kafka
-        && let Some((error, text)) = checks::validation_error(node, &message)?
-    {
+    if let Some((error, text)) = checks::validation_error(node, &message)? {
         return pending.error_response(error, text).map(Route::Respond);
     }
     match transit::from_wire_message(prefix.correlation_id, message) {

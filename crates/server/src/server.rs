@@ -5,7 +5,7 @@ use disk::Disk;
 use node::{Destination, Lifecycle, Node, RaftEvent, Termination, Thread};
 
 use crate::client::Client;
-use crate::io::{Input, Mode, Step};
+use crate::io::{Input, Step};
 use crate::requests::Requests;
 
 /// The connections and open requests of one node. The caller owns the node, and passes it to each method.
@@ -18,15 +18,6 @@ pub struct Server {
 }
 
 impl Server {
-    /// A server that responds as in kraftsim 0.1.1, to replay sessions recorded by that version. It refuses some requests that Kafka
-    /// tolerates, and accepts some that Kafka refuses.
-    pub fn strict() -> Self {
-        Server {
-            requests: Requests::new(Mode::Strict),
-            ..Server::default()
-        }
-    }
-
     /// The next timer-driven input, and when it is due. The node's simulated threads run round-robin, so that none starves.
     pub fn next_due(&self, node: &Node, now: Time) -> (Time, Input) {
         let threads = Thread::ALL

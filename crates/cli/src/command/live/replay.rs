@@ -10,7 +10,7 @@ use engine::describe::{counted, escape_unprintable};
 use engine::playback::{ExternalRun, Files, Options, ScenarioOutcome};
 use engine::run::BugOverrides;
 use files::new_folder::Access;
-use live::recording::{Reader, RecordedStep, RecordingError, Start};
+use live::recording::{MODEL_REVISION, Reader, RecordedStep, RecordingError, Start};
 use node::{NodeStart, Termination};
 use scenario::Scenario;
 use server::{Input, Server};
@@ -24,7 +24,11 @@ const NOT_CHECKED_NOTE: &str = "Invariants are not checked: they need the state 
 
 #[derive(Default)]
 struct ReplayResult {
+    /// The steps before the first difference.
     matching_steps: u64,
+    replayed_steps: u64,
+    /// The recorded steps after the exit of the replayed node.
+    remaining_steps: u64,
     hash: Digest,
     termination: Option<Termination>,
     /// The line number and content of the first step whose output differs from the recording.
@@ -52,7 +56,8 @@ pub(super) fn run(
     let node = node_start(args, &args.override_args().overrides()?, &start).map_err(read_error)?;
     let (id, release) = (node.config.node_id(), node.rules.release);
     let mut run = ExternalRun::start(node, &files);
-    let result = replay(&mut run, start.server(), &mut reader, args.report.is_some())
+    let is_other_model = start.model_revision != MODEL_REVISION;
+    let result = replay(&mut run, &mut reader, is_other_model, args.report.is_some())
         .map_err(corruption_error)?;
     if result.matching_steps == 0 && result.difference.is_none() {
         let reason = run
@@ -64,7 +69,7 @@ pub(super) fn run(
     let mut outcome = run.finish(
         result.termination.as_ref(),
         result.hash.value(),
-        result.matching_steps,
+        result.replayed_steps,
     );
     outcome.title = Some(format!("Live node {id} on {release}"));
     let steps = counted(result.matching_steps, "step");
@@ -80,7 +85,14 @@ pub(super) fn run(
                 "other outputs at line {line} (`{input}` at {at}), after {steps} with the same"
             );
             let advice = "To get the recorded outputs, use the release, the options and the build of kraftsim that made the recording.";
-            Summary::new(Tone::Bad, "failed", text).with(Block::text(advice))
+            let label = if is_other_model {
+                "different"
+            } else {
+                "failed"
+            };
+            Summary::new(Tone::Bad, label, text)
+                .with_all(is_other_model.then(|| describe_other_model(&start, &result)))
+                .with(Block::text(advice))
         }
     };
     match (&result.termination, &result.difference) {
@@ -98,6 +110,19 @@ pub(super) fn run(
         writeln!(console.err, "wrote {}", report_path.display())?;
     }
     Ok(Exit::failed_if(result.difference.is_some().into()))
+}
+
+fn describe_other_model(start: &Start, result: &ReplayResult) -> Block {
+    let replayed = counted(result.replayed_steps, "step");
+    let extent = match result.remaining_steps {
+        0 => format!("All {replayed} were replayed"),
+        rest => format!("The node exits after {replayed}, and {rest} more were recorded"),
+    };
+    Block::text(format!(
+        "The recording has revision {} of the model, and this kraftsim has revision {MODEL_REVISION}, so a correction of the model can be \
+         the cause. {extent}. From that line on, the states may not be those of the recorded node.",
+        start.model_revision
+    ))
 }
 
 /// Builds the node's startup parameters. Command-line options override the recorded ones.
@@ -130,14 +155,15 @@ fn node_start(
     Ok(start.node(config, rules))
 }
 
-/// Replays the recorded inputs until an output differs. The remaining inputs are skipped, since they react to the recorded outputs.
+/// Replays the recorded inputs until an output differs, since the later ones react to the recorded outputs. A recording of another
+/// model is replayed to its end, because a correction can change every later hash and yet no decision.
 fn replay(
     run: &mut ExternalRun,
-    mut server: Server,
     reader: &mut Reader<impl BufRead>,
+    is_other_model: bool,
     should_record_states: bool,
 ) -> Result<ReplayResult, RecordingError> {
-    let mut result = ReplayResult::default();
+    let (mut result, mut server) = (ReplayResult::default(), Server::default());
     if should_record_states {
         run.observe();
     }
@@ -157,11 +183,19 @@ fn replay(
                 run.note_message(peer, message.kind, message.is_received);
             }
         }
-        let Some(step) = step.filter(|step| step.hash == recorded.hash) else {
+        let is_same = step.as_ref().is_some_and(|step| step.hash == recorded.hash);
+        if !is_same && result.difference.is_none() {
             result.difference = Some((reader.line(), recorded));
-            break;
+            if !is_other_model {
+                break;
+            }
+        }
+        let Some(step) = step else {
+            result.remaining_steps += 1;
+            continue;
         };
-        result.matching_steps += 1;
+        result.matching_steps += u64::from(result.difference.is_none());
+        result.replayed_steps += 1;
         result.hash.write_u64(step.hash);
         result.termination = step.ended;
     }
