@@ -2,12 +2,8 @@
 
 use engine::judge::AcceptedBugs;
 use search::explore::{FaultContract, Recipe, keeps_frozen_run};
-use serde_json::Value;
 
 use crate::profile::ProfileKind;
-use crate::result::{PathOutcome, is_injected};
-use crate::result_counts::ResultCounts;
-use crate::summary::Summary;
 
 /// What a seed accepts if `--for` has selected the profile `latest`. Only the runs that the earlier default had too can fail for a
 /// known bug, unless the user accepts nothing.
@@ -17,52 +13,6 @@ pub(crate) fn accepted_with_latest_as_default(accepted: &AcceptedBugs, seed: u64
         AcceptedBugs::Exactly(_) => accepted.clone(),
         _ => AcceptedBugs::All,
     }
-}
-
-/// Derives the results of a shard that has none. It counts each accepted cause, but not the seeds that have any, so the number of known
-/// bugs can be too high. `options` are those of the shard.
-pub(crate) fn add_missing_results(summary: &mut Summary, options: &Value) {
-    if summary.results.total() > 0 {
-        return;
-    }
-    let injected: Vec<String> = serde_json::from_value(options["with"].clone()).unwrap_or_default();
-    for result in &mut summary.failures {
-        result.mark_injected(&injected);
-    }
-    let of_injected = summary
-        .failed_for
-        .iter()
-        .filter(|(causes, _)| causes.iter().any(|cause| is_injected(cause, &injected)));
-    let failed = of_injected
-        .fold(summary.new, |sum, (_, count)| {
-            sum.saturating_add(count.times)
-        })
-        .min(summary.failed);
-    let seeds = summary
-        .seed_count()
-        .saturating_sub(summary.pending.len() as u64);
-    let rest = seeds.saturating_sub(summary.failed);
-    let as_expected = summary.ends.times(&PathOutcome::Documented).min(rest);
-    let accepted = if summary.ends.iter().next().is_some() {
-        (rest - as_expected).saturating_sub(summary.ends.times(&PathOutcome::Completed))
-    } else {
-        let counts = || summary.excused.iter().map(|(_, count)| count.times);
-        let at_most = counts()
-            .fold(0, u64::saturating_add)
-            .max(summary.hidden)
-            .min(rest);
-        let at_least = counts()
-            .fold(summary.hidden, u64::max)
-            .saturating_sub(summary.failed);
-        summary.has_estimated_results = at_least < at_most;
-        at_most
-    };
-    summary.results = ResultCounts {
-        passed: rest - as_expected - accepted,
-        as_expected,
-        known_bug: summary.failed - failed + accepted,
-        failed,
-    };
 }
 
 /// Phrases of the frozen descriptions, each with its replacement.

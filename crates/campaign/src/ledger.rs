@@ -12,7 +12,7 @@ use terminal::Diagnosis;
 use crate::counts::Counts;
 use crate::coverage::CoverageFile;
 use crate::result::{CoveragePoint, SeedResult};
-use crate::resume::{ResumeFile, add_seed};
+use crate::resume::{ForeignSearch, ResumeFile, add_seed};
 use crate::seeds::Seeds;
 
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
@@ -86,6 +86,12 @@ impl Ledger {
     pub fn previously_failed(&self, seeds: Seeds) -> Vec<Seeds> {
         let resume_file = self.resume_file.as_ref();
         resume_file.map_or(Vec::new(), |resume_file| resume_file.failed_in(seeds))
+    }
+
+    /// The searches in the resume file that another revision ran.
+    pub fn foreign_searches(&self) -> Vec<ForeignSearch> {
+        let resume_file = self.resume_file.as_ref();
+        resume_file.map_or(Vec::new(), ResumeFile::foreign_searches)
     }
 
     /// Records the result of a seed. If the files cannot be written now, the next write includes it.

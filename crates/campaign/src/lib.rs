@@ -31,6 +31,7 @@ mod gate;
 pub mod jobs;
 mod latest;
 mod ledger;
+mod old;
 mod profile;
 mod profile_file;
 mod profile_paths;
@@ -60,6 +61,7 @@ pub use engine::judge::AcceptedBugs;
 pub use gate::{Gate, Replacement};
 pub use latest::LATEST_REVISION;
 pub use ledger::{Ledger, LedgerFiles};
+pub use old::REVISION;
 pub use profile::{ProfileKind, bundled_recipe};
 pub use replay::Replay;
 pub use result::{
@@ -67,7 +69,7 @@ pub use result::{
     ViolationRecord,
 };
 pub use result_counts::ResultCounts;
-pub use resume::has_resumable_seeds;
+pub use resume::{ForeignSearch, has_resumable_seeds};
 pub use runner::{Runner, StopReason};
 pub use seeds::{ParseSeedsError, Seeds, UNBOUNDED};
 pub use summary::{DistinctFailure, Overlap, Summary};

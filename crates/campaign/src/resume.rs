@@ -6,17 +6,33 @@ use std::path::{Path, PathBuf};
 
 use files::format_version;
 use files::new_folder::save_file;
+use serde::Serialize;
 use terminal::Diagnosis;
 
 use super::coverage::read_state_file;
+use super::old::{self, REVISION};
 use super::seeds::Seeds;
 
 const FILE_NAME: &str = "seeds-that-ran.txt";
+const FAILED_PREFIX: &str = "failed: ";
+
+/// A search in the resume file whose seeds had other runs than they have in this kraftsim.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct ForeignSearch {
+    /// The command without its seeds, as it was stored.
+    pub command: String,
+    pub revision: Option<u32>,
+    /// The program that can repeat or continue the search.
+    pub program: String,
+    pub ran: Vec<Seeds>,
+    pub failed: Vec<Seeds>,
+}
 
 /// A file in the `--failures` directory that lists the seeds that have run, for each combination of exploration options.
 pub(super) struct ResumeFile {
     path: PathBuf,
-    /// The current exploration's key in `ranges`: its options, excluding the seeds.
+    /// The current exploration's key in `ranges`: its options without the seeds, and the revision.
     key: String,
     /// The seeds that have run under each key, as sorted, non-adjacent ranges. Failed seeds are also listed under [`failed_key`].
     ranges: BTreeMap<String, Vec<Seeds>>,
@@ -26,7 +42,33 @@ impl ResumeFile {
     pub(super) fn read(failures_dir: &Path, key: String) -> Result<Self, Diagnosis> {
         let path = failures_dir.join(FILE_NAME);
         let ranges = read_ranges(&path)?;
+        let key = with_revision(&key);
         Ok(ResumeFile { path, key, ranges })
+    }
+
+    /// The searches of other revisions. Their lines are kept, and count for no seed.
+    pub(super) fn foreign_searches(&self) -> Vec<ForeignSearch> {
+        let all = self.ranges.iter();
+        let searches = all.filter(|(key, _)| !key.starts_with(FAILED_PREFIX));
+        let searches = searches.map(|(key, ran)| {
+            let (command, identity) = key.rsplit_once(" # ").unwrap_or((key, ""));
+            let revision = identity.rsplit_once(" revision ");
+            let revision = revision.and_then(|(_, number)| number.parse().ok());
+            ForeignSearch {
+                command: command.to_owned(),
+                revision,
+                program: old::program_of_revision(revision),
+                ran: ran.clone(),
+                failed: self
+                    .ranges
+                    .get(&failed_key(key))
+                    .cloned()
+                    .unwrap_or_default(),
+            }
+        });
+        searches
+            .filter(|search| search.revision != Some(REVISION))
+            .collect()
     }
 
     /// The seeds that have not run, in order.
@@ -88,12 +130,19 @@ impl ResumeFile {
 
 /// Whether an earlier search with `--resume` has run seeds under this key. A file that cannot be read has none.
 pub fn has_resumable_seeds(failures_dir: &Path, key: &str) -> bool {
-    read_ranges(&failures_dir.join(FILE_NAME))
-        .is_ok_and(|ranges| ranges.get(key).is_some_and(|seeds| !seeds.is_empty()))
+    read_ranges(&failures_dir.join(FILE_NAME)).is_ok_and(|ranges| {
+        ranges
+            .get(&with_revision(key))
+            .is_some_and(|seeds| !seeds.is_empty())
+    })
+}
+
+fn with_revision(key: &str) -> String {
+    format!("{key} revision {REVISION}")
 }
 
 fn failed_key(key: &str) -> String {
-    format!("failed: {key}")
+    format!("{FAILED_PREFIX}{key}")
 }
 
 fn read_ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {

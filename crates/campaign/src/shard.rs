@@ -1,6 +1,6 @@
 //! Splits a campaign across machines. Each shard runs a range of the seeds and stores its summary, and the summaries are then merged.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -14,15 +14,14 @@ use serde_json::Value;
 use terminal::Diagnosis;
 
 use crate::campaign::Campaign;
+use crate::old::{self, REVISION};
+use crate::result::SeedResult;
 use crate::seeds::Seeds;
 use crate::summary::Summary;
 
 const MAX_SHARDS: u64 = 100_000;
 /// The maximum number of seeds whose results fit into one shard file.
 pub const MAX_SEEDS_PER_SHARD: u64 = 10_000_000;
-/// The kraftsim versions that produce the same run and verdict for every seed, so that their shards can be merged. The shards of
-/// 0.1.1 carry the version 0.1.0. Add a version only if it reproduces the stored shard files in `tests/compat`.
-const COMPATIBLE_VERSIONS: [&str; 5] = ["0.1.0", "0.1.2", "0.1.3", "0.1.4", "0.1.5"];
 
 /// One of `count` shards of a campaign. `index` starts at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,6 +78,8 @@ pub struct ShardFile {
     version: u64,
     /// The kraftsim version that wrote the file.
     kraftsim: String,
+    /// The [`REVISION`] of that kraftsim; `None` if the file does not name it.
+    pub revision: Option<u32>,
     pub shard: Shard,
     /// The seeds of the whole campaign.
     pub seeds: Seeds,
@@ -86,6 +87,9 @@ pub struct ShardFile {
     pub options: Value,
     /// The summary of the seeds that have run, which are a prefix of the shard's range.
     pub summary: Summary,
+    /// The scenario of each distinct failure, by its seed. Unlike the seed, it keeps its run under another revision.
+    #[serde(default)]
+    pub scenarios: BTreeMap<u64, String>,
 }
 
 impl ShardFile {
@@ -94,10 +98,12 @@ impl ShardFile {
         ShardFile {
             version: format_version::CURRENT,
             kraftsim: env!("CARGO_PKG_VERSION").to_owned(),
+            revision: Some(REVISION),
             shard,
             seeds,
             options,
             summary: Summary::default(),
+            scenarios: BTreeMap::new(),
         }
     }
 
@@ -124,7 +130,7 @@ impl ShardFile {
         if text.trim_end() != with_checksum(checksummed) {
             Err(unreadable("content that does not match its checksum"))
         } else if file.is_consistent() {
-            crate::compat::add_missing_results(&mut file.summary, &file.options);
+            old::add_missing_results(&mut file.summary, &file.options);
             Ok(file)
         } else {
             Err(unreadable(
@@ -174,9 +180,37 @@ impl ShardFile {
         (rest.from < rest.to).then_some(rest)
     }
 
-    /// Whether another release of kraftsim has begun this shard.
-    pub fn is_of_other_release(&self) -> bool {
-        self.kraftsim != env!("CARGO_PKG_VERSION")
+    /// Whether this kraftsim generates other runs for the seeds, so that it can neither repeat nor continue them.
+    pub fn is_of_other_revision(&self) -> bool {
+        self.revision != Some(REVISION)
+    }
+
+    /// The release of kraftsim that wrote the file.
+    pub fn writer(&self) -> String {
+        escape_unprintable(old::writer_of_shard(&self.kraftsim)).into_owned()
+    }
+
+    /// The seeds whose verdict awaits the comparison with the baseline.
+    pub fn pending(&self) -> &[SeedResult] {
+        &self.summary.pending
+    }
+
+    /// Keeps the scenario of each distinct failure, and no other. It reruns only the seeds that have none yet.
+    pub fn update_scenarios(&mut self, campaign: &Campaign) {
+        let summary = &self.summary;
+        let failures = summary
+            .distinct
+            .iter()
+            .chain(summary.logged_faults.values());
+        let new_paths = summary.new_paths.iter().map(|(_, count)| count.first_seed);
+        let by_cause = summary.failed_for.iter().map(|(_, count)| count.first_seed);
+        let earliest = failures.map(|failure| failure.earliest);
+        let seeds: BTreeSet<u64> = earliest.chain(new_paths).chain(by_cause).collect();
+        self.scenarios.retain(|seed, _| seeds.contains(seed));
+        for seed in seeds {
+            let scenario = || campaign.replay(seed).scenario.to_string();
+            self.scenarios.entry(seed).or_insert_with(scenario);
+        }
     }
 
     /// Describes how the campaign of this shard differs from that of `other`, if it does.
@@ -187,7 +221,14 @@ impl ShardFile {
             .keys()
             .chain(theirs.keys())
             .find(|key| ours.get(*key) != theirs.get(*key));
-        if let Some(key) = differing_key {
+        if self.revision != other.revision {
+            let describe = |file: &ShardFile| {
+                let revision = file.revision.map(|number| format!(" (revision {number})"));
+                format!("kraftsim {}{}", file.writer(), revision.unwrap_or_default())
+            };
+            let (ours, theirs) = (describe(self), describe(other));
+            Some(format!("the runs of {ours}, not of {theirs}"))
+        } else if let Some(key) = differing_key {
             let [ours, theirs] = [ours.get(key), theirs.get(key)]
                 .map(|value| value.unwrap_or(&Value::Null).to_string());
             // The text of a profile is long, and may differ only at its end.
@@ -214,13 +255,7 @@ impl ShardFile {
                 self.shard.count, other.shard.count
             ))
         } else {
-            let versions = [&self.kraftsim, &other.kraftsim].map(String::as_str);
-            let have_same_runs = versions[0] == versions[1]
-                || versions
-                    .iter()
-                    .all(|version| COMPATIBLE_VERSIONS.contains(version));
-            let [ours, theirs] = versions.map(escape_unprintable);
-            (!have_same_runs).then(|| format!("kraftsim {ours}, not {theirs}"))
+            None
         }
     }
 
@@ -283,12 +318,20 @@ impl fmt::Display for ShardProblem {
     }
 }
 
-/// Merges the shards of the campaign to which most files belong.
-///
-/// # Errors
-///
-/// Lists every shard that is missing, duplicate, foreign or unfinished.
-pub fn merge(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProblem>> {
+/// The shards of one campaign, taken together.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Merged {
+    /// The results of all seeds that have run.
+    pub file: ShardFile,
+    /// The releases of kraftsim that wrote the shards.
+    pub writers: BTreeSet<String>,
+    /// Every shard that is missing, duplicate, foreign or unfinished.
+    pub problems: Vec<ShardProblem>,
+}
+
+/// Merges the shards of the campaign to which most files belong; `None` if there is no file.
+pub fn merge(files: &[(PathBuf, ShardFile)]) -> Option<Merged> {
     let mut campaigns: Vec<(usize, &ShardFile)> = Vec::new();
     for (_, file) in files {
         match campaigns
@@ -302,8 +345,8 @@ pub fn merge(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProbl
     let (_, reference) = campaigns
         .into_iter()
         .rev()
-        .max_by_key(|(count, _)| *count)
-        .ok_or_else(Vec::new)?;
+        .max_by_key(|(count, _)| *count)?;
+    let mut writers = BTreeSet::new();
     let mut combined = ShardFile {
         summary: Summary::default(),
         shard: Shard { index: 1, count: 1 },
@@ -324,6 +367,8 @@ pub fn merge(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProbl
                 file.remaining_seeds()
                     .map(|rest| ShardProblem::Unfinished(path.clone(), file.shard, rest)),
             );
+            writers.insert(file.writer());
+            combined.scenarios.extend(file.scenarios.clone());
             combined
                 .summary
                 .merge(file.summary.clone())
@@ -338,9 +383,9 @@ pub fn merge(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProbl
         )));
         from = to + 1;
     }
-    if problems.is_empty() {
-        Ok(combined)
-    } else {
-        Err(problems)
-    }
+    Some(Merged {
+        file: combined,
+        writers,
+        problems,
+    })
 }

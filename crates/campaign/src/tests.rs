@@ -37,29 +37,3 @@ fn a_seed_cannot_be_merged_twice() {
     summary.merge(of(4)).unwrap();
     assert_eq!(summary.merge(of(3)), Err(Overlap(3)));
 }
-
-#[test]
-fn a_shard_without_results_counts_no_seed_with_an_accepted_bug_as_passed() {
-    let derive = |accepted: &[&[&str]]| {
-        let mut summary = Summary::default();
-        for (seed, names) in (1..).zip(accepted) {
-            let excused = crate::result::to_strings(names.iter().copied());
-            let result = SeedResult {
-                seed,
-                excused,
-                ..SeedResult::default()
-            };
-            summary.merge(Summary::of(&result)).unwrap();
-        }
-        let exact = std::mem::take(&mut summary.results).known_bug;
-        crate::compat::add_missing_results(&mut summary, &serde_json::Value::Null);
-        assert_eq!(summary.results.total(), summary.seed_count());
-        (
-            exact,
-            summary.results.known_bug,
-            summary.has_estimated_results,
-        )
-    };
-    assert_eq!(derive(&[&["a"], &[], &["a"]]), (2, 2, false));
-    assert_eq!(derive(&[&["a", "b"], &[], &[]]), (1, 2, true));
-}

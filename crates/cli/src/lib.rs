@@ -13,7 +13,6 @@ mod builds;
 pub mod cli;
 pub mod command;
 mod command_line;
-mod compat;
 mod defaulted_args;
 mod help;
 pub mod jars_args;

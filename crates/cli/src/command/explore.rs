@@ -179,6 +179,9 @@ fn explore(
 ) -> Result<Exit, CommandError> {
     let seeds = ledger.remaining(args.seeds);
     let failed_earlier = ledger.previously_failed(args.seeds);
+    for search in ledger.foreign_searches() {
+        render::note_foreign_search(console, &search)?;
+    }
     print_earlier_results(console, args, &seeds, &failed_earlier)?;
     let resumed_exit = Exit::failed_if(failed_earlier.len() as u64);
     if seeds.is_empty() && args.output.format() == OutputFormat::Text {

@@ -1,5 +1,7 @@
 //! `kraftsim replay`: reruns a scenario with another Kafka release, set of known bugs or kraftsim build, and shows the first difference.
 
+mod old;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -22,7 +24,6 @@ use world::TraceOptions;
 use super::run;
 use super::run::document::{Include, document};
 use super::run::report::{RunReport, with_text};
-use crate::compat;
 use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::{OverrideArgs, release_parser};
@@ -47,7 +48,7 @@ pub struct ReplayArgs {
     #[arg(long, value_name = "RUN.json")]
     pub recorded: Option<PathBuf>,
     /// Run every process on this release in the second run
-    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    #[arg(long, value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
     /// The known bugs of the second run.
     #[command(flatten)]
@@ -218,11 +219,7 @@ fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
     })?;
     let [mut run] = <[RunTrace; 1]>::try_from(recorded.scenarios)
         .map_err(|runs| read_error(format!("{} scenarios", runs.len())))?;
-    for event in run.trace.iter_mut().filter(|event| event.kind.is_empty()) {
-        if let Some(node) = event.node {
-            (event.kind, event.release) = compat::event_kind_and_release(node, &event.message);
-        }
-    }
+    old::complete(&mut run);
     Ok(run)
 }
 

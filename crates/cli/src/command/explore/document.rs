@@ -30,8 +30,6 @@ pub(super) struct Document<'a> {
     interrupted: bool,
     #[serde(rename = "ended")]
     stop_reason: StopReason,
-    #[serde(rename = "held")]
-    legacy_passed_count: u64,
     passed_count: u64,
     failed: u64,
     #[serde(rename = "new")]
@@ -68,7 +66,6 @@ pub(super) fn document<'a>(
         seed_count: summary.seed_count(),
         interrupted: stop_reason == StopReason::Interrupted,
         stop_reason,
-        legacy_passed_count: summary.seed_count() - summary.failed,
         passed_count: summary.seed_count() - summary.failed,
         failed: summary.failed,
         unexplained_count: summary.new,

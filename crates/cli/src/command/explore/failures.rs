@@ -135,27 +135,20 @@ fn folder_for(
     folders: &[FailureFolder],
 ) -> Result<(String, bool), Diagnosis> {
     let (violation, seed) = (&failure.violation, failure.earliest);
-    // Finds the first folder name that is unused, or that already holds the same failure.
-    let find_name = |stem: String| {
-        let names = [stem.clone(), format!("{stem}-{seed}")].into_iter();
-        for name in names.chain((2..u32::MAX).map(|number| format!("{stem}-{seed}-{number}"))) {
-            let folder = args.failures.join(&name);
-            if folder.symlink_metadata().is_err() {
-                return Ok((name, false));
-            }
-            let is_taken = |other: &FailureFolder| other.folder.as_ref() == Some(&folder);
-            if !folders.iter().any(is_taken) && contains_failure(&folder, failure)? {
-                return Ok((name, true));
-            }
+    let stem = folder_name(violation);
+    let names = [stem.clone(), format!("{stem}-{seed}")].into_iter();
+    for name in names.chain((2..u32::MAX).map(|number| format!("{stem}-{seed}-{number}"))) {
+        let folder = args.failures.join(&name);
+        if folder.symlink_metadata().is_err() {
+            return Ok((name, false));
         }
-        Err(Diagnosis::new("there is no free name for a failure")
-            .at(args.failures.display().to_string()))
-    };
-    // Reuse a folder with the legacy long name if it holds this failure. New folders get the short name.
-    match find_name(crate::compat::long_folder_name(violation))? {
-        (_, false) => find_name(folder_name(violation)),
-        existing => Ok(existing),
+        let is_taken = |other: &FailureFolder| other.folder.as_ref() == Some(&folder);
+        if !folders.iter().any(is_taken) && contains_failure(&folder, failure)? {
+            return Ok((name, true));
+        }
     }
+    Err(Diagnosis::new("there is no free name for a failure")
+        .at(args.failures.display().to_string()))
 }
 
 fn contains_failure(folder: &Path, failure: &DistinctFailure) -> Result<bool, Diagnosis> {
@@ -273,7 +266,7 @@ fn write(
     let (original, shrunk, mut report) = shrink_failure(args, campaign, failure, shrinker)?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
     let is_interrupted = shrinker.should_stop();
-    let mut summary = document(args, failure, shrunk.as_ref(), &original);
+    let mut summary = document(args, name, failure, shrunk.as_ref(), &original);
     summary.changed_methods = args.executed_methods(scenario_text(&report));
     write_folder(args, name, (&original, &report), &summary)?;
     let written = WrittenFailure {
@@ -304,10 +297,7 @@ pub(super) fn write_folder(
             .iter()
             .map(|methods| methods.block(args)),
     )
-    .with(Block::command(
-        "repeat",
-        args.repeat_command(summary.original_seed),
-    ))
+    .with_all((summary.repeat_commands.iter()).map(|command| Block::command("repeat", command)))
     .with_all(skip_blocks(&shrunk.checks()));
     let summary = serde_json::to_string_pretty(summary).expect("all keys are strings");
     let logs = KafkaLogs::capture(shrunk)?.files();
@@ -349,8 +339,7 @@ pub(super) struct FailureFile {
     pub(super) violation: Option<Value>,
     pub(super) known_bugs: Vec<String>,
     pub(super) profile: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) revision: Option<u32>,
+    pub(super) revision: u32,
     pub(super) kafka: String,
     pub(super) failing_seeds: u64,
     pub(super) seeds: Vec<u64>,
@@ -372,18 +361,18 @@ pub(super) struct FailureFile {
 
 fn document(
     args: &ExploreArgs,
+    name: &str,
     failure: &DistinctFailure,
     shrunk: Option<&ShrunkScenario>,
     original: &RunReport,
 ) -> FailureFile {
     let unshrunk_count = original.scenario.statements().count();
-    let repeat_command = |seed: &u64| args.repeat_command(*seed);
     FailureFile {
         version: format_version::CURRENT,
         violation: shrunk.map(|shrunk| files::json::violation(&shrunk.violation)),
         known_bugs: failure.violation.known_bugs.clone(),
         profile: args.profile_name().to_owned(),
-        revision: args.revision(),
+        revision: campaign::REVISION,
         kafka: args.kafka_argument(),
         failing_seeds: failure.count,
         seeds: failure.seeds.clone(),
@@ -391,7 +380,7 @@ fn document(
         commands_before: shrunk.map_or(unshrunk_count, |shrunk| shrunk.commands_before),
         commands: shrunk.map_or(unshrunk_count, |shrunk| shrunk.commands),
         steps: None,
-        repeat_commands: failure.seeds.iter().map(repeat_command).collect(),
+        repeat_commands: vec![run_command(args, &args.failures.join(name))],
         signature: args.has_jars().then(|| failure.violation.signature.clone()),
         likely_causes: args
             .has_jars()

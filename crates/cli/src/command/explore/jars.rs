@@ -99,7 +99,7 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
     Ok(())
 }
 
-fn seeds_with_real_nodes(summary: &Summary) -> u64 {
+pub(super) fn seeds_with_real_nodes(summary: &Summary) -> u64 {
     summary.skipped.times(&Skip::RealNode.name().to_owned())
 }
 

@@ -1,5 +1,7 @@
 //! `kraftsim merge`: combines the result files of `explore --shard` into the result of the whole campaign.
 
+mod old;
+
 use std::path::PathBuf;
 
 use campaign::jobs::MAX_JOBS;
@@ -15,7 +17,8 @@ use crate::command::shrink::EffortArgs;
 use crate::output_args::OutputArgs;
 
 const AFTER_HELP: &str = "\
-The output, the failures, the coverage and the report are those of `kraftsim explore` with the same seeds on one machine.\n\n\
+The output, the failures, the coverage and the report are those of `kraftsim explore` with the same seeds on one machine. \
+If this kraftsim has other runs for the seeds, it reports the stored results, also those of an incomplete campaign.\n\n\
 Exit status: 0 and 1 as in explore; 2 a shard is missing, duplicate, foreign, unfinished or unreadable.";
 
 /// Arguments of `kraftsim merge`.
@@ -58,9 +61,6 @@ pub struct MergeArgs {
     pub output: OutputArgs,
 }
 
-/// Shards of earlier releases do not say which rules had no effect, so this many of their seeds are run again with the controls.
-const MAX_COMPARED_SEEDS: u64 = 200;
-
 fn report_problems(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, CommandError> {
     for problem in problems {
         console.notify(&problem.to_string())?;
@@ -80,10 +80,16 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         .iter()
         .map(|path| Ok((path.clone(), ShardFile::read(path)?)));
     let files: Vec<(PathBuf, ShardFile)> = files.collect::<Result<_, Diagnosis>>()?;
-    let mut combined = match campaign::shard::merge(&files) {
-        Ok(combined) => combined,
-        Err(problems) => return report_problems(&problems, console),
-    };
+    check_different(&[("--report", &merge.report), ("--coverage", &merge.coverage)])?;
+    crate::report_file::check(merge.report.as_deref())?;
+    if files.iter().any(|(_, file)| file.is_of_other_revision()) {
+        return old::report(merge, files, console);
+    }
+    let merged = campaign::shard::merge(&files).expect("a file is required");
+    if !merged.problems.is_empty() {
+        return report_problems(&merged.problems, console);
+    }
+    let combined = merged.file;
     let mut args = stored_options::decode_args(&combined, &merge.jars).map_err(|reason| {
         Diagnosis::new("the options of the shards cannot be read")
             .at(files[0].0.display().to_string())
@@ -101,8 +107,6 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         (merge.failures.clone(), merge.no_failures, merge.effort);
     (args.report, args.output) = (merge.report.clone(), merge.output.clone());
     (args.verbose, args.defaulted) = (merge.verbose, merge.defaulted.clone());
-    check_different(&[("--report", &merge.report), ("--coverage", &merge.coverage)])?;
-    crate::report_file::check(merge.report.as_deref())?;
     if args.writes_failures() {
         check_folder(&args.failures, "--failures")?;
     }
@@ -110,13 +114,6 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     let campaign = args.campaign(&releases, &args.selection())?;
     let mut runner = Runner::new(merge.jobs, None)?;
     runner.controls = args.controls(&releases, &args.selection())?;
-    let has_old_shard = files.iter().any(|(_, file)| file.is_of_other_release());
-    if has_old_shard && !runner.controls.is_empty() {
-        let mut first = args.seeds;
-        first.to = first.to.min(first.from.saturating_add(MAX_COMPARED_SEEDS));
-        let (summary, _) = runner.run(&campaign, &[first], |_, _| ());
-        combined.summary.without_effect = summary.without_effect;
-    }
     runner.gate = args.gate()?;
     let build_matches = runner.jobs.map(files.iter().collect(), |(_, file)| {
         file.matches_current_build(&campaign)
@@ -125,6 +122,9 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         return Ok(Exit::Interrupted);
     }
     args.check_jars()?;
+    if !build_matches.contains(&Some(true)) {
+        return old::report(merge, files, console);
+    }
     let files_of_other_builds = files
         .iter()
         .zip(build_matches)
@@ -136,10 +136,6 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         .collect();
     if !problems.is_empty() {
         return report_problems(&problems, console);
-    }
-    if combined.summary.has_estimated_results {
-        let note = "shards of earlier releases do not say which seeds hit an accepted known bug, so some that passed may count as such";
-        console.notify(&format!("note: {note}"))?;
     }
     let mut ledger_files = LedgerFiles::default();
     ledger_files.coverage.clone_from(&merge.coverage);

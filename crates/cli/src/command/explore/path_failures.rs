@@ -62,22 +62,11 @@ pub(super) fn shrink_all(
         .new_paths
         .iter()
         .map(|(failure, count)| (Some(failure), no_causes, count.times, count.first_seed));
-    // Shard files from older kraftsim versions do not group failures, so each of their seeds is its own group.
-    let ungrouped = summary.failures.iter().filter(|result| {
-        result.is_new()
-            && result
-                .path
-                .as_ref()
-                .is_some_and(|path| path.new_failure.is_none())
-    });
     let by_known_cause = summary
         .failed_for
         .iter()
         .map(|(causes, count)| (None, &causes[..], count.times, count.first_seed));
-    let groups: Vec<_> = unexplained
-        .chain(ungrouped.map(|result| (None, no_causes, 1, result.seed)))
-        .chain(by_known_cause)
-        .collect();
+    let groups: Vec<_> = unexplained.chain(by_known_cause).collect();
     let budget = if args.writes_failures() {
         args.shrink_budget(args.has_jars())
     } else {
@@ -137,9 +126,13 @@ impl FailedPath {
             let original = campaign.replay(seed);
             let mut shrunk = run_as_scenario(&args.for_html(), &self.replay)?;
             SHRUNK_NAME.clone_into(&mut shrunk.source.name);
-            if shrunk.status() != RunStatus::Failed && self.id != LoggedFault::ID {
+            let is_reproduced = shrunk.status() == RunStatus::Failed || self.id == LoggedFault::ID;
+            let repeat_command = if is_reproduced {
+                run_command(args, &folder)
+            } else {
                 shrunk.source.text.push_str(NOT_REPRODUCED_NOTE);
-            }
+                args.repeat_command(seed)
+            };
             self.changed_methods = args.executed_methods(scenario_text(&shrunk));
             let commands = self.replay.scenario.statements().count();
             self.commands = Some(commands);
@@ -153,7 +146,7 @@ impl FailedPath {
                 violation: violation.map(files::json::violation),
                 known_bugs: self.known_bugs.clone(),
                 profile: args.profile_name().to_owned(),
-                revision: args.revision(),
+                revision: campaign::REVISION,
                 kafka: args.kafka_argument(),
                 failing_seeds: self.seed_count,
                 seeds: self.first_seeds.to_vec(),
@@ -161,7 +154,7 @@ impl FailedPath {
                 commands_before: original.scenario.statements().count(),
                 commands,
                 steps: Some(self.steps.clone()),
-                repeat_commands: vec![args.repeat_command(seed)],
+                repeat_commands: vec![repeat_command],
                 signature: None,
                 likely_causes: None,
                 changed_methods: self.changed_methods.clone(),

@@ -2,13 +2,15 @@
 
 use std::io;
 
-use campaign::{ResultCounts, Runner, SeedResult, Summary, ViolationRecord};
+use campaign::{ForeignSearch, ResultCounts, Runner, SeedResult, Summary, ViolationRecord};
+use engine::describe::{counted, escape_unprintable};
 use engine::judge::RunResult;
 use indicatif::ProgressBar;
 use terminal::{Console, progress_bar};
 
 use super::arguments::ExploreArgs;
 use super::meaning::meaning;
+use crate::output::join;
 
 /// Creates the progress bar. If the campaign can stop early, only the number of completed seeds is shown.
 pub(super) fn progress(runner: &Runner, seed_count: u64) -> ProgressBar {
@@ -111,6 +113,25 @@ pub(super) fn note_one_seed(console: &mut Console, args: &ExploreArgs) -> io::Re
         )?;
     }
     Ok(())
+}
+
+/// Reports a search that another revision has left in the resume file.
+pub(super) fn note_foreign_search(console: &mut Console, search: &ForeignSearch) -> io::Result<()> {
+    let count = search.ran.iter().map(|seeds| seeds.count());
+    let count = counted(count.fold(0, u64::saturating_add), "seed");
+    let (label, failed) = match &search.failed[..] {
+        [] => ("note", "none failed".to_owned()),
+        seeds => ("warning", format!("the seeds {} failed", join(seeds, " "))),
+    };
+    writeln!(
+        console.err,
+        "{label}: an earlier search ran {count} ({}), and {failed}. They have other runs in this kraftsim, so they do not count here.\n  \
+         {} repeats them: {} --seeds {}",
+        join(&search.ran, " "),
+        search.program,
+        escape_unprintable(&search.command),
+        join(search.failed.iter().chain(&search.ran).take(1), "")
+    )
 }
 
 /// The number of runs with each result. `failing` runs give the exit status 1, which the text mentions if some hit only known bugs.

@@ -107,6 +107,7 @@ struct Document<'a> {
     #[serde(flatten)]
     jars: Option<jars::Document<'a>>,
     failed_earlier: &'a [Seeds],
+    other_revisions: Vec<campaign::ForeignSearch>,
     passed: bool,
     result: Option<&'static str>,
     results: ResultCounts,
@@ -194,6 +195,7 @@ fn json_document<'a>(findings: &Findings<'a>, trace: Option<Trace<'a>>) -> Docum
         checks: checks::document(&summary.checks()),
         jars: jars::document(args, summary),
         failed_earlier: earlier_failures,
+        other_revisions: ledger.foreign_searches(),
         passed: findings.exit() == Exit::SUCCESS && jars::check_jars_ran(args, summary).is_ok(),
         result: findings.result().map(RunResult::name),
         results: summary.results,

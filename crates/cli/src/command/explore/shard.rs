@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use campaign::shard::{MAX_SEEDS_PER_SHARD, Shard, ShardFile};
 use campaign::{Campaign, Runner, Summary};
-use engine::describe::counted;
+use engine::describe::{counted, shell};
 use summary::{Block, Tone};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -41,6 +41,9 @@ fn open_or_create(
     }
     let advice = "name another file with --out; this one was not changed";
     let existing = ShardFile::read(path).map_err(|unreadable| unreadable.advice(advice))?;
+    if existing.is_of_other_revision() {
+        return Err(other_revision_error(&existing, path));
+    }
     let difference = existing
         .difference(&new_file)
         .or_else(|| (existing.shard != shard).then(|| format!("shard {}", existing.shard)));
@@ -55,6 +58,21 @@ fn open_or_create(
     }
 }
 
+fn other_revision_error(file: &ShardFile, path: &Path) -> Diagnosis {
+    let (summary, writer) = (&file.summary, file.writer());
+    let ran = counted(summary.seed_count(), "seed");
+    let counts = render::describe_counts(summary.results, summary.failed);
+    Diagnosis::new(format!(
+        "kraftsim {writer} began this shard, and its seeds have other runs in this kraftsim"
+    ))
+    .at(path.display().to_string())
+    .found(format!("the results of {ran}: {counts}"))
+    .advice(format!(
+        "continue it with kraftsim {writer}, or name another file with --out; `kraftsim merge {}` reports what it has",
+        shell::path(path)
+    ))
+}
+
 pub(super) fn run(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -63,7 +81,8 @@ pub(super) fn run(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let initial_file = open_or_create(args, campaign, shard, path)?;
-    let save = |new_results: &Summary| {
+    let mut scenarios = initial_file.scenarios.clone();
+    let mut save = |new_results: &Summary| {
         // Results after a JVM failure are invalid, so they are not saved.
         args.check_jars()?;
         let (mut file, mut new_results) = (initial_file.clone(), new_results.clone());
@@ -71,6 +90,10 @@ pub(super) fn run(
         file.summary
             .merge(new_results)
             .expect("only the rest of the seeds runs");
+        file.scenarios = std::mem::take(&mut scenarios);
+        file.update_scenarios(campaign);
+        scenarios.clone_from(&file.scenarios);
+        args.check_jars()?;
         file.write(path).map(|()| file)
     };
     let remaining = Vec::from_iter(initial_file.remaining_seeds());

@@ -17,7 +17,7 @@ use terminal::Diagnosis;
 use super::arguments::ExploreArgs;
 use crate::jars_args::PREFIX;
 
-const BOOLEAN_OPTIONS: [&str; 3] = ["new-only", "beyond", "brokers"];
+const BOOLEAN_OPTIONS: [&str; 3] = ["new-only", "unsupported", "brokers"];
 const VALUE_OPTIONS: [&str; 10] = [
     "baseline",
     "from",
@@ -31,13 +31,11 @@ const VALUE_OPTIONS: [&str; 10] = [
     "without",
 ];
 
-/// The options in a shard file. `accept`, `from`, `to` and `baseline` are omitted if unset, to match files from older versions.
+/// The options in a shard file.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct StoredOptions<'a> {
     profile: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    revision: Option<u32>,
     profile_file: Option<String>,
     kafka: Vec<String>,
     situation: Vec<&'static str>,
@@ -46,16 +44,12 @@ struct StoredOptions<'a> {
     with: &'a [&'static str],
     without: &'a [&'static str],
     new_only: bool,
-    #[serde(rename = "beyond")]
+    #[serde(rename = "unsupported")]
     allow_unsupported: bool,
     brokers: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
     accept: Option<&'a [&'static str]>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     from: Option<Vec<String>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     to: Option<Vec<String>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     baseline: Option<Vec<String>>,
 }
 
@@ -80,7 +74,6 @@ pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     let baseline = args.baseline.map(|jars| stored_names([&jars]));
     let options = StoredOptions {
         profile: name.trim_start_matches("./"),
-        revision: args.revision(),
         profile_file: text,
         kafka,
         situation: args.situation_names(),
@@ -133,13 +126,6 @@ pub(super) fn decode_args(file: &ShardFile, builds: &[Release]) -> Result<Explor
     };
     if args.profile == ProfileKind::Latest {
         args.latest = Some(super::arguments::Latest::Requested);
-        if options["revision"] != campaign::LATEST_REVISION {
-            return Err(format!(
-                "revision {} of the profile latest, and this kraftsim has revision {}",
-                options["revision"],
-                campaign::LATEST_REVISION
-            ));
-        }
         if args.upgrade.sources_and_targets().is_some() {
             args.profile = ProfileKind::UpgradePath;
         }
