@@ -46,7 +46,7 @@ test("the file includes the options of the run", async (t) => {
   assert.match(await checkSaved(await opened(t, "planted.html")), /^try with KAFKA-20839$/m);
   const bug = readFileSync("simulations/museum/KAFKA-20839.scenario", "utf8");
   await checkSaved(await opened(t, reportOf(bug, "--without", "KAFKA-20839")));
-  await checkSaved(await opened(t, reportOf(`version 1\nseed 3\n${STARTED}`, "--schedule", "9", "--wire", "on")));
+  await checkSaved(await opened(t, reportOf(`version 1\nseed 3\n${STARTED}`, "--seed", "9", "--wire", "on")));
   await checkSaved(await opened(t, reportOf(`${STARTED}upgrade 1 to 4.3.1\nrun 3s\n`, "--kafka", "kip-1170")));
 });
 

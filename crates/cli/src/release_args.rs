@@ -16,7 +16,7 @@ use crate::output::strings;
 #[derive(Clone, Debug, Args)]
 pub struct ReleaseArgs {
     /// The release whose rules are followed
-    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    #[arg(long, value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Release,
     /// The bug and rule overrides.
     #[command(flatten)]

@@ -71,7 +71,7 @@ function withCommandAfter(run, place, command) {
   return withoutExpectations(`${rows.join("\n")}\n`);
 }
 
-// The request that makes this run again. Only the saved text has the effect of `--schedule` and `--wire`.
+// The request that makes this run again. Only the saved text has the effect of `--seed` and `--wire`.
 function requestOf({ file, text, saved, choices, files }) {
   return { file, text: commandsOf(saved?.text ?? text), ...choices, files };
 }

@@ -24,10 +24,10 @@ use crate::upgrade_paths::{
 pub(super) struct Args {
     /// Only the paths generated from these seeds. Paths missing from DIR are first recorded, in one to two minutes each: this
     /// needs Java, and oracle/ with the releases 3.9.2 4.0.2 4.1.2 4.2.1 4.3.1 4.4.0 fetched
-    #[arg(long, alias = "draw", value_name = "A..B")]
+    #[arg(long, value_name = "A..B")]
     path_seeds: Option<Seeds>,
     /// Simulate each path with at most N seeds, and with N more in which the first leaders are isolated
-    #[arg(long, alias = "timings", value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..))]
     seed_count: u64,
     /// Print docs/generated/agreement-paths.md instead
     #[arg(long)]

@@ -76,9 +76,9 @@ fn shrinking_keeps_the_request_that_an_expectation_depends_on() {
 fn a_sweep_continues_runs_that_end_before_their_restart() {
     let sweep_outcomes = |scenario: &str| {
         let (code, document) = run_json(&["sweep", "--only", "crashes"], scenario);
-        // `endings` has one row per distinct outcome. `held` means that the runs with that outcome passed.
+        // `endings` has one row per distinct outcome.
         let rows = document["endings"].as_array().unwrap().iter();
-        let rows = rows.map(|row| (row["held"] == true, row["failed"] == true));
+        let rows = rows.map(|row| (row["passed"] == true, row["failed"] == true));
         (code, rows.collect::<Vec<_>>())
     };
     let (passed, failed) = ((true, false), (false, true));

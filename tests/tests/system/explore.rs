@@ -148,7 +148,7 @@ fn passing_seeds_exit_with_zero() {
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
     assert_eq!(document["ran"], 4);
-    assert_eq!(document["held"], 4); // `held` is the number of seeds that passed.
+    assert_eq!(document["passed_count"], 4);
 }
 
 /// Runs `explore --table`. Returns the exit status, and the output lines without their padding.

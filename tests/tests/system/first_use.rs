@@ -37,7 +37,7 @@ fn written_examples_work_in_any_folder_and_overwrite_nothing() {
     assert_eq!(run_cli(&args).code, 0);
     let config = format!("{dir}/upgrades/three-controllers/node-1/server.properties");
     assert_contains(
-        &run_cli(&["info", "-c", &config, "--on", "3.9.2"]).out,
+        &run_cli(&["info", "-c", &config, "--kafka", "3.9.2"]).out,
         "my ä",
     );
 }
@@ -59,23 +59,6 @@ fn examples_run_by_name_with_their_files() {
     for invalid_args in ["run upgrades", "run tours --bless", "write x nothing"] {
         assert_exit(&format!("examples {invalid_args}"), 2);
     }
-}
-
-#[test]
-fn the_kafka_flag_and_the_on_flag_are_aliases() {
-    for command in [
-        "explore --seeds 1",
-        "version-mapping",
-        "examples run kip-1170/state-4-static-on-4.3.1",
-    ] {
-        assert_eq!(
-            run_line(&format!("{command} --on 4.3.1")).out,
-            stdout_of_success(&format!("{command} --kafka 4.3.1"))
-        );
-    }
-    let rehearse =
-        |option| stdout_of_success(&format!("rehearse --path {PATH_FILE} --seeds 1 {option}"));
-    assert_eq!(rehearse("--kafka 2=4.0.2"), rehearse("--on 2=4.0.2"));
 }
 
 #[test]

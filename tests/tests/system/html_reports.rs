@@ -241,7 +241,7 @@ fn a_sweep_shows_the_first_run_of_each_outcome() {
     ]);
     let report = output.json();
     let titles: Vec<&str> = elements(&report["endings"])
-        .filter(|entry| entry["held"] == true || entry["failed"] == true) // `held` means passed.
+        .filter(|entry| entry["passed"] == true || entry["failed"] == true)
         .map(|entry| entry["outcome"].as_str().unwrap())
         .collect();
     let html = fs::read_to_string(file).unwrap();

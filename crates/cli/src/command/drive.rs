@@ -24,7 +24,7 @@ use crate::problems::{Problem, headline};
 )]
 pub struct DriveArgs {
     /// The release that all nodes run
-    #[arg(long, alias = "on", value_name = "RELEASE")]
+    #[arg(long, value_name = "RELEASE")]
     pub kafka: Release,
     /// Logging of the model crates.
     #[command(flatten)]

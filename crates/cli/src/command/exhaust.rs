@@ -89,7 +89,7 @@ pub struct ExhaustArgs {
     #[arg(long)]
     pub no_reductions: bool,
     /// Run every process on this release or rule-set file
-    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    #[arg(long, value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]

@@ -37,7 +37,7 @@ Exit status: with --accept, 1 if a cell fails or hits a known bug that is not ac
 #[command(arg = crate::output_args::verbose_flag())]
 pub struct MatrixArgs {
     /// Compare only these releases, rule-set files and jars:DIR, and show the metadata.version of each cell
-    #[arg(long, alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_or_jars_parser())]
+    #[arg(long, value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_or_jars_parser())]
     pub kafka: Vec<Release>,
     /// Compare each release of --kafka, or else the newest one, with itself under this rule
     #[arg(long = "rule", value_name = "RULE=BEHAVIOUR")]

@@ -20,13 +20,13 @@ use crate::release_args::{OverrideArgs, release_or_jars_parser};
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct RerunArgs {
     /// Use the run that `run --seeds` produces with this seed
-    #[arg(long = "seed", alias = "schedule", value_name = "SEED")]
+    #[arg(long = "seed", value_name = "SEED")]
     schedule: Option<u64>,
     /// Add commands, as in `run`
     #[arg(long, value_name = "[LINE:]COMMANDS")]
     insert: Option<String>,
     /// Run every process on this release or rule-set file; shrink also takes jars:DIR
-    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
+    #[arg(long, value_name = "RELEASE", value_parser = release_or_jars_parser())]
     kafka: Option<Release>,
     #[command(flatten)]
     overrides: OverrideArgs,

@@ -83,7 +83,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// Repeat the run that --seeds makes with this seed; the output is not compared then
-    #[arg(long = "seed", alias = "schedule", value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
+    #[arg(long = "seed", value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
     pub schedule: Option<u64>,
     /// Add commands, separated by semicolons, before this line or at the end; each command can have its own LINE. The output is
     /// not compared then
@@ -91,7 +91,7 @@ pub struct RunArgs {
     pub insert: Option<String>,
     /// Let every process run this release, rule-set file or jars:DIR, whatever the scenarios say; their output is not compared then.
     /// It is also the default release of `format`
-    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser(), conflicts_with = "bound")]
+    #[arg(long, value_name = "RELEASE", value_parser = release_or_jars_parser(), conflicts_with = "bound")]
     pub kafka: Option<Release>,
     /// The releases that run real Kafka jars.
     #[command(flatten)]

@@ -70,7 +70,7 @@ pub struct SweepArgs {
     #[command(flatten)]
     pub accept: AcceptArgs,
     /// Run every process on this release, rule-set file or jars:DIR
-    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
+    #[arg(long, value_name = "RELEASE", value_parser = release_or_jars_parser())]
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]

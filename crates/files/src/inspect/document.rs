@@ -39,7 +39,7 @@ struct BatchJson {
     header: json::BatchHeader,
     timestamp_ms: i64,
     crc: u32,
-    checksum_holds: bool,
+    checksum_valid: bool,
     records: Vec<Value>,
 }
 
@@ -138,9 +138,7 @@ impl Serialize for FileDocument<'_> {
         map.serialize_entry("size", &file.size)?;
         match &file.content {
             Content::Batches(batches) => {
-                let batches = MappedSeq(batches.as_slice(), |entry| {
-                    batch_json_with_alias(entry, *secrets)
-                });
+                let batches = MappedSeq(batches.as_slice(), |entry| batch_json(entry, *secrets));
                 map.serialize_entry("batches", &batches)?;
             }
             other => {
@@ -201,23 +199,16 @@ pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Val
     })
 }
 
-/// A batch as JSON, with its position, its records and whether its checksum is valid (`checksum_holds`).
+/// A batch as JSON, with its position, its records and whether its checksum is valid (`checksum_valid`).
 pub fn batch_json(entry: &PositionedBatch, secrets: Secrets) -> Value {
     to_json(BatchJson {
         position: entry.position,
         header: json::header(&entry.batch),
         timestamp_ms: entry.batch.base_timestamp(),
         crc: entry.batch.stored_checksum(),
-        checksum_holds: entry.checksum_holds,
+        checksum_valid: entry.checksum_holds,
         records: json::records(&entry.batch, secrets),
     })
-}
-
-/// Like [`batch_json`], with `checksum_valid` as an alias of the key `checksum_holds`. Diffs omit the alias.
-fn batch_json_with_alias(entry: &PositionedBatch, secrets: Secrets) -> Value {
-    let mut value = batch_json(entry, secrets);
-    value["checksum_valid"] = entry.checksum_holds.into();
-    value
 }
 
 fn quorum_state_json(state: &QuorumStateFile) -> Value {
@@ -273,7 +264,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_checksum_result_is_written_under_its_key_and_its_alias() {
+    fn the_checksum_result_is_written_with_the_batch() {
         for checksum_holds in [true, false] {
             let mut builder = BatchBuilder::data(0, 1, 0);
             builder.append_value(b"value");
@@ -282,9 +273,8 @@ mod tests {
                 batch: builder.finish(),
                 checksum_holds,
             };
-            let value = batch_json_with_alias(&entry, Secrets::Shown);
+            let value = batch_json(&entry, Secrets::Shown);
             assert_eq!(value["checksum_valid"], checksum_holds);
-            assert_eq!(value["checksum_holds"], checksum_holds);
         }
     }
 }

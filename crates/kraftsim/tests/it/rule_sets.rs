@@ -65,7 +65,7 @@ fn every_way_to_select_a_rule_set_gives_the_same_outcome() {
         "--kafka my.toml",
         "--with my.toml",
         "--rule both-files=legacy-file",
-        "--on 4.4.0+both_files=LegacyFile",
+        "--kafka 4.4.0+both_files=LegacyFile",
     ] {
         let outcome = folder.outcome(&format!("run a.scenario {options}"));
         assert_eq!(outcome, expected, "{options}");
@@ -97,8 +97,7 @@ fn a_stale_credential_is_reported_as_replacing_the_formatted_one() {
 fn each_outcome_has_a_command_that_reproduces_it() {
     let three_nodes = "version 2\ncontrollers 1 2 3\nformat 1 2 scram alice\nformat 3 scram bob\nstart all\nrun 5s\n";
     let folder = Folder::new(&[("three.scenario", three_nodes)]);
-    let schedules =
-        folder.run("run three.scenario --seeds 12").1["scenarios"][0]["schedules"].clone();
+    let schedules = folder.run("run three.scenario --seeds 12").1["scenarios"][0]["seeds"].clone();
     let commands = [
         "sweep a.scenario --only crashes --kafka my.toml",
         "exhaust state.scenario --drops 0 --rule both_files=LegacyFile",

@@ -162,7 +162,7 @@ fn a_failing_seed_reports_its_finding_and_can_be_shrunk() {
         ));
         let failed = &file.run_json("run --seeds 4..=4").1["scenarios"][0]["seeds"]["failed"][0];
         assert_eq!(failed["known_bugs"], json!(["leader-with-an-empty-disk"]));
-        let (_, shrunk) = file.run_json("shrink --schedule 4 --effort 50000");
+        let (_, shrunk) = file.run_json("shrink --seed 4 --effort 50000");
         assert_eq!(shrunk["known_bugs"], failed["known_bugs"]);
         assert_eq!(
             ScenarioFile::new(shrunk["scenario"].as_str().unwrap())

@@ -1,4 +1,4 @@
-//! Releases, rules, known bugs and invariants as JSON. The keys `quirk` and `quirks` are older names of `known_bug` and `known_bugs`.
+//! Releases, rules, known bugs and invariants as JSON.
 
 use invariants::Invariants;
 use releases::history::{self, HistoryEntry, Purpose};
@@ -13,7 +13,6 @@ use super::{commands, conditions, errors, terms};
 struct Index {
     releases: Vec<&'static str>,
     rules: Vec<String>,
-    quirks: Vec<&'static str>,
     known_bugs: Vec<&'static str>,
     harms: HarmsByName,
     invariants: Vec<&'static str>,
@@ -27,7 +26,6 @@ pub(super) fn index(rules: &Rules) -> impl Serialize {
     Index {
         releases: Release::ALL.map(Release::name).to_vec(),
         rules: rules.rows().iter().map(RuleRow::full_name).collect(),
-        quirks: KNOWN_BUGS.iter().map(|bug| bug.id).collect(),
         known_bugs: KNOWN_BUGS.iter().map(|bug| bug.id).collect(),
         harms: harms::by_name(
             KNOWN_BUGS
@@ -56,7 +54,6 @@ struct RuleOfRelease {
 struct ReleaseDocument {
     release: &'static str,
     rules: Vec<RuleOfRelease>,
-    quirks: Vec<&'static str>,
     known_bugs: Vec<&'static str>,
     harms: HarmsByName,
 }
@@ -73,7 +70,6 @@ pub(super) fn release(release: Release) -> impl Serialize {
     ReleaseDocument {
         release: release.name(),
         rules: rows.collect(),
-        quirks: rules.active_bugs().map(|bug| bug.id).collect(),
         known_bugs: rules.active_bugs().map(|bug| bug.id).collect(),
         harms: harms::by_name(rules.active_bugs().map(|bug| bug.id)),
     }
@@ -81,7 +77,6 @@ pub(super) fn release(release: Release) -> impl Serialize {
 
 #[derive(Serialize)]
 struct BugDocument {
-    quirk: &'static str,
     known_bug: &'static str,
     summary: &'static str,
     #[serde(flatten)]
@@ -100,7 +95,6 @@ struct BugDocument {
 
 pub(super) fn known_bug(bug: &KnownBug) -> impl Serialize {
     BugDocument {
-        quirk: bug.id,
         known_bug: bug.id,
         summary: bug.summary,
         harm: bug.harm.into(),

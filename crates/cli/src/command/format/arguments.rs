@@ -52,10 +52,9 @@ const fn quorum_option(long: &'static str, short: char, value: ValueMode) -> Too
 }
 
 /// The options that only kraftsim has and that take a value. `KRAFTSIM_FLAGS` lists those that take none.
-const KRAFTSIM_OPTIONS: [&str; 7] = [
+const KRAFTSIM_OPTIONS: [&str; 6] = [
     "--rule",
     "--kafka",
-    "--on",
     "--with",
     "--without",
     "--directory-id",

@@ -31,7 +31,7 @@ pub struct LiveArgs {
     )]
     pub config: Option<PathBuf>,
     /// The release whose rules are followed; by default, a replay uses those of its recording
-    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    #[arg(long, value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]

@@ -237,7 +237,7 @@ mod signals {
             "exhaust short.scenario --crashes 3 --drops 3 --window 600ms",
         );
         let run = run_and_interrupt(&dir, "run short.scenario --seeds 1000000");
-        assert_eq!(run["held"], 0, "{run}"); // The number of passing scenarios.
+        assert_eq!(run["passed_count"], 0, "{run}");
         assert_eq!(run["scenarios"][0]["verdict"], "interrupted");
         dir.format("", "");
         for command in ["rehearse", "diagnose"] {

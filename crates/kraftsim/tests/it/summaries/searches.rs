@@ -83,7 +83,7 @@ fn the_report_of_a_failed_sweep_opens_a_failing_run() {
     let dir = scenarios();
     let result = dir.json("sweep epoch.scenario --report a.html");
     let endings = result["endings"].as_array().unwrap();
-    assert!(endings.iter().any(|ending| ending["held"] == true));
+    assert!(endings.iter().any(|ending| ending["passed"] == true));
     let failed = endings
         .iter()
         .find(|ending| ending["failed"] == true)
