@@ -26,11 +26,13 @@ mod incidents;
 mod inputs;
 mod live_nodes;
 mod lost_logs;
+mod manual_0_1_5;
 mod real_nodes;
 mod real_timing;
 mod rule_sets;
 mod scenario_versions;
 mod stable;
+mod stored_files;
 mod summaries;
 mod terminal_and_signals;
 #[path = "../../../../tests/src/tier.rs"]

@@ -1,5 +1,9 @@
 //! Tests that the library gives the same verdicts and diagnoses as the commands. In JSON, `procedures` lists the recovery procedures.
 
+#[cfg(feature = "full-tests")]
+#[path = "../../../../../tests/manual-0.1.5/programs/rehearsals.rs"]
+mod as_in_0_1_5;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 

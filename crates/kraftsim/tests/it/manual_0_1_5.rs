@@ -1,0 +1,206 @@
+//! Tests that what the manual of 0.1.5 shows still works: see `tests/manual-0.1.5/README.md`.
+#![cfg(all(unix, feature = "cli", feature = "mutants", feature = "proptest"))]
+#![allow(unreachable_pub, reason = "each program also stands alone")]
+
+#[path = "../../../../tests/manual-0.1.5/programs/clusters.rs"]
+mod clusters;
+#[path = "../../../../tests/manual-0.1.5/programs/environments.rs"]
+mod environments;
+// It runs 256 paths.
+#[cfg(feature = "long-tests")]
+#[path = "../../../../tests/manual-0.1.5/programs/first_property.rs"]
+mod first_property;
+#[path = "../../../../tests/manual-0.1.5/programs/names.rs"]
+mod names;
+#[path = "../../../../tests/manual-0.1.5/programs/own_invariant.rs"]
+mod own_invariant;
+#[path = "../../../../tests/manual-0.1.5/programs/proposal.rs"]
+mod proposal;
+#[path = "../../../../tests/manual-0.1.5/programs/scenario.rs"]
+mod scenario;
+#[path = "../../../../tests/manual-0.1.5/programs/upgrade_property.rs"]
+mod upgrade_property;
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::stored_files::files_of;
+use crate::workdir::{Workdir, list, repo_root};
+
+/// The parts of command lines that are refused, each with what the error must name instead.
+const BREAKS: [(&str, &str); 5] = [
+    ("explore --profile all", "latest"),
+    ("explore --profile full", "latest"),
+    ("explore --profile upgrade", "--from"),
+    ("bench all", "latest"),
+    ("migrate --to", "--to"),
+];
+const PROFILES: &str = "latest bootstrap quorum membership brokers combined setup admin storage metadata voters directories limits \
+    chaos3 swarm disk snapshot tiny calm";
+
+fn read(name: &str) -> String {
+    fs::read_to_string(repo_root().join("tests/manual-0.1.5").join(name)).unwrap()
+}
+
+fn is_break(line: &str) -> bool {
+    BREAKS.iter().any(|(part, _)| line.contains(part))
+}
+
+#[test]
+fn the_programs_pass() {
+    clusters::main().unwrap();
+    environments::main().unwrap();
+    names::main().unwrap();
+    own_invariant::main().unwrap();
+    proposal::main().unwrap();
+    scenario::main().unwrap();
+    if cfg!(feature = "full-tests") {
+        upgrade_property::main().unwrap();
+    }
+}
+
+#[test]
+fn each_command_has_its_flags() {
+    let folder = Workdir::new();
+    for line in read("flags.txt").lines() {
+        let (command, flags) = line.split_once(' ').unwrap_or((line, ""));
+        let help = String::from_utf8(folder.run_ok(&format!("{command} --help")).stdout).unwrap();
+        let lines = help
+            .lines()
+            .filter(|line| line.trim_start().starts_with('-'));
+        let listed: Vec<_> = lines
+            .flat_map(|line| line.trim().split([' ', '[', '.']).take(2))
+            .collect();
+        for flag in flags.split_whitespace() {
+            let name = format!("{command} {flag}");
+            assert!(listed.contains(&flag) || is_break(&name), "{name}");
+        }
+    }
+}
+
+#[test]
+fn every_name_is_known() {
+    let index = Workdir::new().json("explain");
+    for line in read("names.txt").lines() {
+        let (kind, names) = line.split_once(' ').unwrap();
+        for name in names.split(' ') {
+            assert!(
+                list(&index[kind]).iter().any(|known| known == name),
+                "{kind}: {name}"
+            );
+        }
+    }
+    for name in PROFILES.split(' ') {
+        campaign::ProfileKind::named(name).unwrap();
+    }
+}
+
+/// The files that the manual takes for granted, or tells its reader to save.
+fn readers_files() -> Workdir {
+    let files = files_of("0.1.5");
+    let saved = repo_root().join("tests/manual-0.1.5/files");
+    files.shell(&format!(
+        "cp '{}'/* . && rm -r host-?.tar.gz failures small.scenario && for node in 1 2 3; do
+             cp simulations/upgrades/three-controllers/node-$node/server.properties $node.properties
+         done",
+        saved.display()
+    ));
+    files
+}
+
+/// Whether a command needs jars, a terminal or a socket, takes long, or writes a file that another line writes too.
+fn is_only_parsed(line: &str) -> bool {
+    let parts = "jars|step |live |drive |exhaust |matrix |bench |sweep |examples |-c server.properties|tests/workarounds";
+    !cfg!(feature = "full-tests") || parts.split('|').any(|part| line.contains(part))
+}
+
+/// Limits a command to two seeds, and to no shrinking.
+fn shortened(mut words: Vec<String>) -> Vec<String> {
+    if let Some(at) = words.iter().position(|word| word == "--for") {
+        "1ms".clone_into(&mut words[at + 1]);
+    }
+    if let Some(at) = words.iter().position(|word| word == "--seeds") {
+        if words[at + 1].contains("..") {
+            "1..3".clone_into(&mut words[at + 1]);
+        } else if words[1] != "explore" {
+            "2".clone_into(&mut words[at + 1]);
+        }
+    } else if words[1] == "explore" || words[1] == "rehearse" || words[1] == "diagnose" {
+        words.extend(["--seeds", "1"].map(String::from));
+    }
+    if ["explore", "shrink", "merge"].contains(&&*words[1]) && !words.contains(&"--shard".into()) {
+        words.extend(["--effort", "1"].map(String::from));
+    }
+    words
+}
+
+#[test]
+fn no_command_line_is_bad_input() {
+    use clap::error::ErrorKind::ValueValidation;
+    let files = readers_files();
+    for line in read("commands.txt").lines().filter(|line| !is_break(line)) {
+        let plain = line
+            .split(" < ")
+            .next()
+            .unwrap()
+            .replace("$release", "4.4.0");
+        let words = shlex::split(&plain.replace("-on-*", "-on-4.4.0")).unwrap();
+        if !is_only_parsed(line) {
+            let mut command = std::process::Command::new(crate::workdir::PROGRAM);
+            let result = command
+                .args(&shortened(words)[1..])
+                .current_dir(files.path())
+                .output()
+                .unwrap();
+            assert!(
+                matches!(result.status.code(), Some(0 | 1)),
+                "{line}: {result:?}"
+            );
+        } else if let Err(error) = <cli::cli::Cli as clap::Parser>::try_parse_from(words) {
+            // The values that name files or jars cannot be read here.
+            let names_file = ["jars", ".toml"].iter().any(|part| line.contains(part));
+            assert!(
+                error.kind() == ValueValidation && names_file,
+                "{line}: {error}"
+            );
+        }
+    }
+}
+
+/// Whether the document has this path of keys. An empty list has every path, because its items are unknown.
+fn has_path(value: &Value, path: &[&str]) -> bool {
+    match (path, value) {
+        ([], _) => true,
+        (["*", rest @ ..], Value::Array(items)) => {
+            items.is_empty() || items.iter().any(|item| has_path(item, rest))
+        }
+        (["*", rest @ ..], Value::Object(items)) => {
+            items.is_empty() || items.values().any(|item| has_path(item, rest))
+        }
+        ([key, rest @ ..], _) => value.get(key).is_some_and(|child| has_path(child, rest)),
+    }
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn each_command_prints_its_json_keys() {
+    let (files, text) = (files_of("0.1.5"), read("json-keys.txt"));
+    let (mut command, mut document, mut missing) = ("", Value::Null, Vec::new());
+    for line in text.lines() {
+        match line.strip_prefix("  ") {
+            None => (command, document) = (line, files.json(line)),
+            Some(path) if has_path(&document, &path.split('.').collect::<Vec<_>>()) => {}
+            Some(path) => missing.push(format!("{command}: {path}")),
+        }
+    }
+    assert!(missing.is_empty(), "{}", missing.join("\n"));
+    assert!(!has_path(&document, &["difference", "*", "no_such_key"]));
+}
+
+// Its tests need Java. In a block, they are only compiled.
+#[allow(unnameable_test_items, dead_code, reason = "they are not run")]
+const _: () = {
+    #[path = "../../../../tests/manual-0.1.5/programs/jars.rs"]
+    mod jars;
+};

@@ -1,0 +1,73 @@
+//! Path files and the archives of `collect` describe the same clusters.
+#![cfg(feature = "full-tests")]
+
+use serde_json::{Value, json};
+
+use super::{files_of, releases_since};
+use crate::workdir::list;
+
+fn column(rows: &Value, pointer: &str) -> Value {
+    list(rows)
+        .iter()
+        .map(|row| row.pointer(pointer).cloned())
+        .collect()
+}
+
+#[test]
+fn a_path_file_has_the_same_phases() {
+    let (old, next, new) = ("3.9.2", "4.0.2", "4.4.0");
+    let steps = json!([old, next, new, new, new, new, new, new, new]);
+    // No release between these two has changed a path file.
+    for (release, name, releases, levels) in [
+        (
+            "0.1.0",
+            "steps",
+            steps,
+            json!([21, 21, 21, 21, 21, 22, 21, 21, 21]),
+        ),
+        ("0.1.0", "restart", json!([old]), json!([21])),
+        (
+            "0.1.0",
+            "to-4.4",
+            json!([old, next, new, new]),
+            json!([21, 21, 21, 33]),
+        ),
+        (
+            "0.1.5",
+            "to-4.4",
+            json!([old, next, new, new]),
+            json!([21, 21, 21, 33]),
+        ),
+        ("0.1.5", "brokers", json!([old, old]), json!([21, 21])),
+    ] {
+        let line = format!("rehearse --seeds 1 --path simulations/upgrades/{name}.path");
+        let report = files_of(release).json(&line);
+        assert_eq!(
+            column(&report["phases"], "/nodes/1/release"),
+            releases,
+            "{release}: {name}"
+        );
+        let phases = &report["outcomes"][0]["phases"];
+        assert_eq!(
+            column(phases, "/quorum/metadata_version"),
+            levels,
+            "{release}: {name}"
+        );
+    }
+}
+
+#[test]
+fn collected_archives_give_a_cluster_that_starts_with_its_metadata() {
+    for release in releases_since("0.1.3") {
+        let files = files_of(release);
+        let input = "--seeds 1 --on 4.4.0 host-1.tar.gz host-2.tar.gz host-3.tar.gz";
+        let report = files.json(&format!("rehearse {input}"));
+        assert_eq!(
+            report["outcomes"][0]["phases"][0]["quorum"]["metadata_version"], 33,
+            "{release}"
+        );
+        for report in [report, files.json(&format!("diagnose {input}"))] {
+            assert_eq!(report["verdict"]["metadata"]["state"], "kept", "{release}");
+        }
+    }
+}
