@@ -4,7 +4,6 @@
 //! events), [`operator`] (rolls, requests and other operations), [`playback`] (executes a scenario and compares its output),
 //! [`judge`] (the verdict on a run), [`describe`] (records and files as text).
 
-mod compat;
 pub mod describe;
 pub mod judge;
 pub mod observer;
@@ -15,7 +14,6 @@ pub mod run;
 // These are internal. They are exported here because the facade crates re-export everything in `playback`.
 pub use playback::continued::{Continuation, PendingChecks, run_continued};
 pub use playback::convert::with_expected_violations;
-pub use playback::migration::{migrate_scenario, with_accepted_bugs};
 pub use playback::partial::{judge_until_error, run_partially};
 pub use playback::paused::PausedRun;
 pub use playback::stopwatch::Measurements;

@@ -48,6 +48,9 @@ pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
         let text = crate::text_file::read(&path, MAX_SCENARIO_BYTES)
             .map_err(|error| cannot_read(&path).found(error))?;
         let text = crate::rule_files::inline_rule_files(text, &path)?;
+        let mut loader = crate::loader::Loader::for_scenario(&path);
+        let text =
+            engine::playback::old::with_inferred_version(text, &mut |path| loader.load(path));
         sources.push(ScenarioText {
             name: path.display().to_string(),
             path,

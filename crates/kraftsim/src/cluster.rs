@@ -56,17 +56,16 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Creates controllers 1 to `voters` with empty disks, and checks every invariant, as a scenario of version 3 does. The seed decides
+    /// Creates controllers 1 to `voters` with empty disks, and checks every invariant. The seed decides
     /// delays and elections: the same seed gives the same run.
     ///
     /// # Errors
     /// If there is no voter.
     pub fn strict(seed: u64, voters: u8, quorum: QuorumKind) -> Result<Self, Problem> {
-        Self::strict_in(EnvironmentKind::Ideal, seed, voters, quorum)
+        Self::strict_in(EnvironmentKind::LAN, seed, voters, quorum)
     }
 
-    /// Like [`Self::strict`], with this network and these disks. Questions about time and about short outages need
-    /// [`EnvironmentKind::LAN`].
+    /// Like [`Self::strict`], with this network and these disks. [`Self::strict`] uses [`EnvironmentKind::LAN`].
     ///
     /// # Errors
     /// If there is no voter, or a range of times is not valid.
@@ -76,16 +75,7 @@ impl Cluster {
         voters: u8,
         quorum: QuorumKind,
     ) -> Result<Self, Problem> {
-        let declarations = declarations(environment, seed, voters, quorum);
-        Self::described(&format!("version 3\n{declarations}"))
-    }
-
-    /// Like [`Self::strict`], but as a scenario of version 1: the strict properties are not checked, and a process may exit.
-    ///
-    /// # Errors
-    /// If there is no voter.
-    pub fn new(seed: u64, voters: u8, quorum: QuorumKind) -> Result<Self, Problem> {
-        Self::described(&declarations(EnvironmentKind::Ideal, seed, voters, quorum))
+        Self::described(&declarations(environment, seed, voters, quorum))
     }
 
     /// Creates a cluster from scenario declarations, one per line, such as `controllers 1 2 3`, `observers 4` and `quorum dynamic`.
@@ -108,10 +98,7 @@ impl Cluster {
                 problem.with_suggestion("give it to `Cluster::execute`"),
             ));
         }
-        // For compatibility, `execute` returns the output of language version 1, unless version 3 or later is declared.
-        let version = scenario.version().filter(|version| *version >= 3);
-        let version = Declaration::Version(version.unwrap_or(1));
-        let header = scenario.with_declaration(&format!("{}\n", declarations.trim_end()), &version);
+        let header = format!("{}\n", declarations.trim_end());
         // The session needs a `'static` file loader. This closure is zero-sized, so `Box::leak` wastes no memory.
         let reject_load = |path: &str| -> Result<Files, String> {
             Err(format!("{path}: only a scenario file can load"))
@@ -341,8 +328,14 @@ impl Cluster {
 fn declarations(environment: EnvironmentKind, seed: u64, voters: u8, quorum: QuorumKind) -> String {
     let node_ids: Vec<String> = (1..=voters).map(|id| id.to_string()).collect();
     let (node_ids, name) = (node_ids.join(" "), quorum.name());
-    let timing = workload::timing_declaration(environment);
-    format!("seed {seed}\ncontrollers {node_ids}\nquorum {name}\n{timing}")
+    // Only random delays make a run in `ideal` depend on its seed.
+    let delays = if environment == EnvironmentKind::Ideal {
+        "random delays"
+    } else {
+        ""
+    };
+    let environment = Declaration::Environment(environment);
+    format!("seed {seed}\ncontrollers {node_ids}\nquorum {name}\n{environment}\n{delays}")
 }
 
 fn parse_condition(text: &str) -> Result<Condition, Problem> {

@@ -42,7 +42,7 @@ mod scenario;
 pub mod simulator;
 pub mod upgrade;
 
-pub use self::scenario::{judge, play, verify};
+pub use self::scenario::{judge, play};
 pub use self::upgrade::Path;
 pub use ::scenario::action::{EnvironmentKind, QuorumKind};
 pub use ::scenario::rule_file::parse_rule_set as rule_set;

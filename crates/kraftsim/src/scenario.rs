@@ -1,11 +1,11 @@
 //! Functions that run a scenario from its text.
 
-use engine::judge::{Judgement, Transcript};
-use engine::playback::{InputFiles, Options, ScenarioOutcome, run};
-use scenario::{Problem, parse};
+use engine::judge::Judgement;
+use engine::playback::{InputFiles, Options, ScenarioOutcome, old, run};
+use scenario::{Problem, Scenario, parse};
 use search::ScenarioInputs;
 
-use crate::{Error, Release};
+use crate::Release;
 
 /// Runs the text of a scenario. Failed expectations are part of the outcome; an error means that the text cannot be run.
 ///
@@ -15,7 +15,7 @@ use crate::{Error, Release};
 ///     release 4.4.0
 ///     format all
 ///     start all
-///     run until metadata-version 4.4-IV2 within 10s
+///     run until metadata-version 5.4-IV2 within 10s
 /// ")?;
 /// assert_eq!(outcome.failures, []);
 /// assert_eq!(outcome.violations, []);
@@ -26,15 +26,16 @@ use crate::{Error, Release};
 ///
 /// If the text is not a valid scenario, or loads files, which only `kraftsim run` supports.
 pub fn play(text: &str) -> Result<ScenarioOutcome, Problem> {
-    play_with_jars(text, &[])
+    Ok(play_with_jars(text, &[])?.1)
 }
 
 /// Like [`play`], but each release in `jar_releases` replaces the modelled release of the same name.
-pub(crate) fn play_with_jars(
+fn play_with_jars(
     text: &str,
     jar_releases: &[Release],
-) -> Result<ScenarioOutcome, Problem> {
+) -> Result<(Scenario, ScenarioOutcome), Problem> {
     let no_files = &mut |path: &str| Err(format!("{path}: only a scenario file can load"));
+    let text = &old::with_inferred_version(text.to_owned(), no_files);
     let locate = |problem: Problem| problem.with_line(text);
     let scenario = parse(text).map_err(locate)?.with_jars(jar_releases);
     let mut outcome = run(&scenario, &Options::default(), no_files).map_err(locate)?;
@@ -45,7 +46,7 @@ pub(crate) fn play_with_jars(
         *problem = locate(problem.clone());
     }
     outcome.judgement.add_line_numbers(text);
-    Ok(outcome)
+    Ok((scenario, outcome))
 }
 
 /// Runs the text of a scenario, and returns the verdict of `kraftsim run`, with the known causes of its failures.
@@ -69,30 +70,8 @@ pub fn judge(text: &str) -> Result<Judgement, Problem> {
 
 /// Like [`judge`], with the jars of [`play_with_jars`].
 pub(crate) fn judge_with_jars(text: &str, jar_releases: &[Release]) -> Result<Judgement, Problem> {
-    let mut outcome = play_with_jars(text, jar_releases)?;
-    ScenarioInputs::new(
-        &parse(text)?.with_jars(jar_releases),
-        &Options::default(),
-        &InputFiles::new(),
-    )
-    .attribute(&mut outcome.judgement, outcome.events);
+    let (scenario, mut outcome) = play_with_jars(text, jar_releases)?;
+    ScenarioInputs::new(&scenario, &Options::default(), &InputFiles::new())
+        .attribute(&mut outcome.judgement, outcome.events);
     Ok(outcome.judgement)
-}
-
-/// Like [`play`], but a failed expectation, an unexpected violation and output that differs from the expected `|` lines are errors.
-///
-/// # Errors
-///
-/// Returns the first such failure, or the error of [`play`].
-pub fn verify(text: &str) -> Result<(), Error> {
-    let mut judgement = judge(text)?;
-    judgement.policy.transcript = Transcript::ComparedIfPresent;
-    if let Some(failure) = judgement.failures().next() {
-        return Err(Error::Violated(Box::new(failure.violation.clone())));
-    }
-    let first_problem = judgement
-        .failed_lines()
-        .chain(judgement.output_mismatches())
-        .next();
-    first_problem.map_or(Ok(()), |problem| Err(problem.clone().into()))
 }

@@ -255,7 +255,7 @@ fn reparse_for_release(
         return Ok(config);
     }
     let config = config.reparse_with(rules);
-    let config = config.map_err(|error| StartRefusal::Config(error.frozen_text()))?;
+    let config = config.map_err(|error| StartRefusal::Config(error.to_string()))?;
     Ok(Arc::new(config))
 }
 

@@ -32,6 +32,8 @@ pub struct Rehearsal {
     pub violations: Vec<Violation>,
     /// The determinism hash of all phases.
     pub hash: u64,
+    /// A hash of the events and the resulting states alone.
+    pub events_hash: u64,
     /// How many records the metadata log has gained. The cost of a run grows with it.
     pub written_records: u64,
     /// What the invariant checks recorded: violations, process exits and skipped checks.

@@ -105,6 +105,7 @@ fn run_phases(
         violations: check_summary.violations().to_vec(),
         hash: runner.run().hash_with(&check_summary),
         check_summary,
+        events_hash: runner.cluster.run.world().hash(),
         written_records: (log_end(&runner) - initial_end).max(0).unsigned_abs(),
         script: runner.cluster.into_script().0,
     }

@@ -91,8 +91,6 @@ pub struct Checker {
     node_ids: Vec<NodeId>,
     has_controllers: bool,
     is_header_complete: bool,
-    /// The format version, once a part has declared it.
-    version: u32,
     saved_file_names: Vec<String>,
     backup_names: Vec<String>,
     requested_names: BTreeSet<String>,
@@ -108,7 +106,6 @@ fn reject(span: &Span, message: impl Into<String>, hint: &str) -> CheckResult {
 impl Checker {
     /// Checks `scenario` as a continuation of the parts checked so far.
     pub fn check_part(&mut self, scenario: &Scenario) -> CheckResult {
-        self.version = self.version.max(scenario.version().unwrap_or(1));
         self.note_requested_names(scenario);
         for statement in scenario.all_statements() {
             self.check_command(&statement.command.value, &statement.command.span)?;
@@ -326,12 +323,11 @@ impl Checker {
                 check_admin_request(request, span).and(self.check_client(request))
             }
             Timing::MakeLeader(node, _) => self.check_node(node),
-            Timing::RollUntil(nodes, _, until) => {
-                self.check_nodes(nodes).and(self.check_condition(until))
+            Timing::Roll(roll) => {
+                self.check_nodes(&roll.nodes)?;
+                (roll.until.iter()).try_for_each(|until| self.check_condition(until))
             }
-            Timing::Restart(nodes, _) | Timing::Upgrade(nodes, _) | Timing::Roll(nodes, _) => {
-                self.check_nodes(nodes)
-            }
+            Timing::Restart(nodes, _) | Timing::Upgrade(nodes, _) => self.check_nodes(nodes),
             Timing::At(_, command) | Timing::After(_, command) => {
                 self.check_deferred(command, span)
             }
@@ -343,9 +339,9 @@ impl Checker {
     }
 
     fn check_deferred(&mut self, command: &Command, span: &Span) -> CheckResult {
-        use Timing::{Restart, Roll, RollUntil, Upgrade};
+        use Timing::{Restart, Roll, Upgrade};
         match command {
-            Command::Timing(Restart(..) | Upgrade(..) | Roll(..) | RollUntil(..)) => reject(
+            Command::Timing(Restart(..) | Upgrade(..) | Roll(..)) => reject(
                 span,
                 "`restart`, `upgrade` and `roll` take time, so they cannot be scheduled",
                 "write `stop`, and later `start`",
@@ -385,7 +381,7 @@ impl Checker {
                 self.check_node(&link.from)?;
                 self.check_node(&link.to)
             }
-            NetworkAction::Resolve { name, to, on } => {
+            NetworkAction::Resolve { name, to, on, .. } => {
                 self.check_node(name)?;
                 to.iter().try_for_each(|to| self.check_node(to))?;
                 on.iter().try_for_each(|nodes| self.check_nodes(nodes))

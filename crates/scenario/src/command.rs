@@ -14,7 +14,7 @@ use super::verbs::inspection::{Inspection, inspection};
 use super::verbs::machine::machine;
 use super::verbs::network::network;
 use super::verbs::process::process;
-use super::verbs::time::{Timing, timing};
+use super::verbs::time::{Roll, Timing, timing};
 use crate::action::{ClientAction, Declaration, DiskAction, ProcessAction};
 pub use crate::verbs::syntax::Command;
 use crate::verbs::syntax::ExpectedOutcome;
@@ -54,9 +54,25 @@ impl Command {
             | Command::Timing(
                 Timing::RunUntil(condition, ..)
                 | Timing::RunWhile(condition, ..)
-                | Timing::RollUntil(.., condition)
+                | Timing::Roll(Roll {
+                    until: Some(condition),
+                    ..
+                })
                 | Timing::When(condition, _),
             ) => Some(condition),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn condition_mut(&mut self) -> Option<&mut Condition> {
+        match self {
+            Command::Judging(Assertion::Expect(condition, _) | Assertion::Never(condition))
+            | Command::Timing(
+                Timing::RunUntil(condition, ..)
+                | Timing::RunWhile(condition, ..)
+                | Timing::When(condition, _),
+            ) => Some(condition),
+            Command::Timing(Timing::Roll(roll)) => roll.until.as_mut(),
             _ => None,
         }
     }

@@ -1,11 +1,9 @@
-//! Prints conditions. `{:#}` uses the standard keywords, such as `ready`. `{}` uses their legacy aliases, such as `working`,
-//! because the scenario hashes stored in files are computed from that output.
+//! Prints conditions.
 
 use std::fmt;
 
 use crate::action::Nodes;
 use crate::condition::{Condition, Count, Fact, OnNode, Polarity, Quantifier};
-use crate::condition_table::standard_name;
 use crate::token::{quoted, word_or_quoted};
 
 impl fmt::Display for Condition {
@@ -50,8 +48,6 @@ impl fmt::Display for Fact {
             None => String::new(),
         };
         let on = |on| prefixed_node(" on ", on);
-        let use_standard = f.alternate();
-        let name = |word| standard_name(word).filter(|_| use_standard).unwrap_or(word);
         match self.unquantified() {
             Fact::Quantified(_, fact) => fact.fmt(f),
             Fact::Stable => f.write_str("stable"),
@@ -63,12 +59,12 @@ impl fmt::Display for Fact {
             Fact::Claimed(node) => write!(f, "claimed{}", prefixed_node(" ", node)),
             Fact::Leader(node) => write!(f, "leader{}", prefixed_node(" ", node)),
             Fact::Leads(id, epoch) => write!(f, "leads {id} epoch {epoch}"),
-            &Fact::READY => f.write_str(name("working")),
+            &Fact::READY => f.write_str("ready"),
             Fact::MovedOn(nodes, offset) => {
-                write!(f, "{} {nodes} beyond {offset}", name("moved-on"))
+                write!(f, "advanced {nodes} beyond {offset}")
             }
             Fact::CaughtUp(nodes) => write!(f, "caught-up {}", group(nodes)),
-            &Fact::CONVERGED => f.write_str(name("in-step")),
+            &Fact::CONVERGED => f.write_str("converged"),
             Fact::Voter(id) => write!(f, "voter {id}"),
             Fact::VoterAt(id, port) => write!(f, "voter {id} port {port}"),
             Fact::NonVoter(id) => write!(f, "non-voter {id}"),
@@ -84,8 +80,8 @@ impl fmt::Display for Fact {
             Fact::Unfenced(nodes) => write!(f, "unfenced {}", group(nodes)),
             Fact::Fenced(nodes) => write!(f, "fenced {}", group(nodes)),
             Fact::Partitions(state, count) => write!(f, "partitions {} {count}", state.name()),
-            &Fact::QUIESCENT => f.write_str(name("quiet")),
-            &Fact::REQUESTS_COMPLETED => f.write_str(name("answered")),
+            &Fact::QUIESCENT => f.write_str("quiescent"),
+            &Fact::REQUESTS_COMPLETED => f.write_str("requests-completed"),
             Fact::Epoch(count) => write!(f, "epoch {count}"),
             Fact::LogEnd(count, node) => write!(f, "log-end {count}{}", on(node)),
             Fact::Committed(count, node) => write!(f, "committed {count}{}", on(node)),

@@ -1,4 +1,4 @@
-//! A parsed [`Scenario`]. This module also prints scenarios and updates ("blesses") their expected output.
+//! A parsed [`Scenario`]. This module also prints scenarios.
 
 use std::fmt;
 
@@ -6,10 +6,10 @@ use determinism::Digest;
 use releases::Release;
 
 use super::command::Command;
-use super::token::word_or_quoted;
 use super::verbs::time::Timing;
 use crate::Spanned;
-use crate::action::{Action, Declaration, DiskAction, ProcessAction};
+use crate::action::{Action, Declaration, EnvironmentKind, ProcessAction};
+use crate::limits::VERSION;
 pub use crate::verbs::syntax::{ExpectedOutcome, ScenarioLine, Statement};
 
 /// A whole scenario, including comments and blank lines.
@@ -25,49 +25,48 @@ pub struct Scenario {
 impl Statement {
     /// Creates a statement without a source position. Its expected outcome (`demand`) is that the command takes effect.
     pub fn new(command: Command) -> Self {
+        Self::at(0, command)
+    }
+
+    /// A statement that is not in the source text, and would be written at this byte offset.
+    pub(crate) fn at(position: usize, command: Command) -> Self {
         Statement {
-            command: Spanned::unspanned(command),
+            command: Spanned::new(command, position..position),
             comment: None,
-            expected: Spanned::unspanned(Vec::new()),
-            demand: Spanned::unspanned(ExpectedOutcome::Effect),
+            expected: Spanned::new(Vec::new(), position..position),
+            demand: Spanned::new(ExpectedOutcome::Effect, position..position),
         }
     }
 }
 
 impl Scenario {
-    /// Creates a scenario from commands and a header comment. Uses format version 1, in which a command without effect is no error.
+    /// The scenario that repeats a generated run, with a header comment. Its commands may have no effect.
+    ///
+    /// A generated run is in `ideal` unless its commands declare an environment.
     pub fn from_commands(comment: &str, commands: &[Command]) -> Self {
-        let comment = comment
-            .split('\n')
-            .map(|line| ScenarioLine::Comment(format!(" {line}")));
-        let version = Command::Declaration(Declaration::Version(1));
-        let commands = [&version].into_iter().chain(commands).cloned();
-        Scenario {
-            lines: comment.chain(commands.map(statement_line)).collect(),
-        }
+        let comment = (comment.lines()).map(|line| ScenarioLine::Comment(format!(" {line}")));
+        let is_environment = |command: &Command| {
+            matches!(command, Command::Declaration(Declaration::Environment(_)))
+        };
+        let ideal = (!commands.iter().any(is_environment))
+            .then_some(Declaration::Environment(EnvironmentKind::Ideal));
+        let header = [Declaration::Version(VERSION)].into_iter().chain(ideal);
+        let commands = header
+            .map(Command::Declaration)
+            .chain(commands.iter().cloned());
+        let lines = comment.chain(commands.map(statement_line)).collect();
+        Scenario { lines }.with_outcomes_unchecked()
     }
 
-    /// Returns a copy in format version 2, with [unchecked outcomes](Self::with_outcomes_unchecked).
-    /// Unlike version 1, it also reports documented process exits as violations.
-    #[must_use]
-    pub fn reporting_all_exits(&self) -> Self {
-        self.in_version(2)
-    }
-
-    /// Returns a copy in another format version, with [unchecked outcomes](Self::with_outcomes_unchecked).
-    #[doc(hidden)]
-    #[must_use]
-    pub fn in_version(&self, new_version: u32) -> Self {
-        let mut scenario = self.with_outcomes_unchecked();
-        for line in &mut scenario.lines {
-            if let ScenarioLine::Statement(statement) = line
-                && let Command::Declaration(Declaration::Version(version)) =
-                    &mut statement.command.value
-            {
-                *version = new_version;
-            }
-        }
-        scenario
+    /// The declared environment, or else `lan`.
+    pub fn environment(&self) -> EnvironmentKind {
+        let declared = self
+            .statements()
+            .find_map(|statement| match statement.command.value {
+                Command::Declaration(Declaration::Environment(kind)) => Some(kind),
+                _ => None,
+            });
+        declared.unwrap_or(EnvironmentKind::LAN)
     }
 
     /// A copy of the scenario in which each of these real Kafka builds replaces the modelled release of the same name.
@@ -97,16 +96,29 @@ impl Scenario {
     /// Returns a copy with `try` before every command that allows it, so that commands may be rejected or have no effect.
     #[must_use]
     pub fn with_outcomes_unchecked(&self) -> Self {
-        let mut scenario = self.clone();
-        allow_any_outcome(&mut scenario.lines, |_| true);
-        scenario
+        self.with_outcomes(|statement| {
+            statement
+                .command
+                .value
+                .allows_try()
+                .then_some(ExpectedOutcome::Any)
+        })
     }
 
     /// Like [`Self::with_outcomes_unchecked`], but admin requests keep their expected outcome.
     #[must_use]
     pub fn with_only_requests_checked(&self) -> Self {
+        self.with_outcomes(|statement| {
+            let command = &statement.command.value;
+            (command.allows_try() && !command.is_request()).then_some(ExpectedOutcome::Any)
+        })
+    }
+
+    /// Returns a copy in which each statement for which `outcome` gives a value has that prefix.
+    #[must_use]
+    pub fn with_outcomes(&self, outcome: impl Fn(&Statement) -> Option<ExpectedOutcome>) -> Self {
         let mut scenario = self.clone();
-        allow_any_outcome(&mut scenario.lines, |command| !command.is_request());
+        set_outcomes(&mut scenario.lines, &outcome);
         scenario
     }
 
@@ -140,46 +152,6 @@ impl Scenario {
         let mut digest = Digest::new();
         digest_lines(&self.lines, false, &mut digest);
         digest.value()
-    }
-
-    /// Returns `text`, the scenario's source, with `map_path` applied to the path of each `load` command.
-    pub fn with_paths(&self, text: &str, map_path: impl Fn(&str) -> String) -> String {
-        let mut out = String::with_capacity(text.len());
-        let mut copied_up_to = 0;
-        for statement in self.all_statements() {
-            let command = &statement.command.value;
-            let Command::Action(Action::Disk(DiskAction::Load { path, .. })) =
-                command.deferred().unwrap_or(command)
-            else {
-                continue;
-            };
-            out.push_str(&text[copied_up_to..path.span.start]);
-            out.push_str(&word_or_quoted(&map_path(&path.value)));
-            copied_up_to = path.span.end;
-        }
-        out + &text[copied_up_to..]
-    }
-
-    /// Returns `text`, the scenario's source, with the actual output in place of the expected output.
-    ///
-    /// `printed` has the output lines of each statement, in the order of [`Scenario::statements`]. The rest of the text does not change.
-    pub fn bless(&self, text: &str, printed: &[Vec<String>]) -> String {
-        let mut out = String::with_capacity(text.len());
-        let mut copied_up_to = 0;
-        for (statement, lines) in self.statements().zip(printed) {
-            let span = &statement.expected.span;
-            out.push_str(&text[copied_up_to..span.start]);
-            if !out.is_empty() && !out.ends_with('\n') && !lines.is_empty() {
-                out.push('\n');
-            }
-            for line in lines {
-                out.push_str(&output_line(line));
-                out.push('\n');
-            }
-            copied_up_to = span.end;
-        }
-        out.push_str(&text[copied_up_to..]);
-        out
     }
 }
 
@@ -217,16 +189,16 @@ fn uses_jars(command: &Command) -> bool {
     }
 }
 
-fn allow_any_outcome(lines: &mut [ScenarioLine], is_selected: fn(&Command) -> bool) {
+fn set_outcomes(
+    lines: &mut [ScenarioLine],
+    outcome: &impl Fn(&Statement) -> Option<ExpectedOutcome>,
+) {
     for line in lines {
         if let ScenarioLine::Statement(statement) = line {
-            match &mut statement.command.value {
-                Command::Timing(Timing::Repeat(_, body)) => allow_any_outcome(body, is_selected),
-                command if command.allows_try() && is_selected(command) => {
-                    let expected_outcome = &mut statement.demand.value;
-                    *expected_outcome = ExpectedOutcome::Any;
-                }
-                _ => {}
+            if let Command::Timing(Timing::Repeat(_, body)) = &mut statement.command.value {
+                set_outcomes(body, outcome);
+            } else if let Some(outcome) = outcome(statement) {
+                statement.demand.value = outcome;
             }
         }
     }
@@ -242,7 +214,7 @@ fn collect_statements<'a>(lines: &'a [ScenarioLine], into: &mut Vec<&'a Statemen
 }
 
 /// Adds the `|` prefix that marks expected output in a scenario file.
-fn output_line(line: &str) -> String {
+pub(crate) fn output_line(line: &str) -> String {
     let line = line.trim_end();
     if line.is_empty() {
         "|".to_owned()
@@ -251,13 +223,24 @@ fn output_line(line: &str) -> String {
     }
 }
 
+/// Prints the scenario in the current version of the language. The expected output of another version is left out.
 impl fmt::Display for Scenario {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        print(f, &self.lines, 0)
+        print(
+            f,
+            &self.lines,
+            0,
+            crate::old::earlier_version(self).is_none(),
+        )
     }
 }
 
-fn print(f: &mut fmt::Formatter<'_>, lines: &[ScenarioLine], depth: usize) -> fmt::Result {
+fn print(
+    f: &mut fmt::Formatter<'_>,
+    lines: &[ScenarioLine],
+    depth: usize,
+    has_output: bool,
+) -> fmt::Result {
     let indent = "  ".repeat(depth);
     for line in lines {
         match line {
@@ -271,10 +254,10 @@ fn print(f: &mut fmt::Formatter<'_>, lines: &[ScenarioLine], depth: usize) -> fm
                     None => writeln!(f)?,
                 }
                 if let Command::Timing(Timing::Repeat(_, body)) = &statement.command.value {
-                    print(f, body, depth + 1)?;
+                    print(f, body, depth + 1, has_output)?;
                     writeln!(f, "{indent}end")?;
                 }
-                for line in &statement.expected.value {
+                for line in statement.expected.value.iter().filter(|_| has_output) {
                     writeln!(f, "{indent}{}", output_line(line))?;
                 }
             }
@@ -300,14 +283,5 @@ mod tests {
                 .full_digest()
         });
         assert_eq!(std::collections::BTreeSet::from(digests).len(), 5);
-    }
-
-    #[test]
-    fn the_path_of_a_scheduled_load_is_rewritten() {
-        let text = "controllers 1\nat 1s load 1 from old\n";
-        let rewritten = crate::parse(text)
-            .unwrap()
-            .with_paths(text, |_| "new".to_owned());
-        assert_eq!(rewritten, text.replace("old", "new"));
     }
 }

@@ -6,7 +6,7 @@
 //!
 //! Reading order: [`action`] and [`condition`] (the syntax tree types, which generated runs also use), [`document`] (a
 //! scenario), [`command`] (its commands; [`verbs`] parses and prints each group), `grammar`, [`parse`](mod@parse),
-//! [`check`](mod@check), [`limits`].
+//! [`check`](mod@check), [`limits`], [`old`] (files of earlier versions).
 //!
 //! ```
 //! use scenario::parse;
@@ -33,14 +33,15 @@ mod grammar;
 mod invariant_ids;
 pub mod limits;
 mod metadata_syntax;
-mod modernize;
 pub mod moment;
 mod names;
 mod nearest;
 mod nodes;
+pub mod old;
 pub mod parse;
 mod problem;
 pub mod quantifier;
+mod rewrite;
 pub mod rule_file;
 mod schedule;
 pub mod secrets;
@@ -48,7 +49,6 @@ mod span;
 mod token;
 mod url;
 pub mod verbs;
-mod version;
 
 #[cfg(test)]
 mod tests;
@@ -59,7 +59,6 @@ pub use command::Command;
 pub use condition::Condition;
 pub use document::{ExpectedOutcome, Scenario, ScenarioLine, Statement};
 pub use limits::VERSION;
-pub use modernize::modernize_syntax;
 pub use names::{check_feature, feature_level};
 pub use nearest::{nearest, nearest_key};
 pub use parse::{parse, parse_command};
@@ -67,4 +66,3 @@ pub use problem::Problem;
 pub use secrets::without_secrets;
 pub use span::{LineColumn, Span, Spanned};
 pub use url::{is_secret, mask_urls};
-pub use version::{GENERATED_VERSION, VersionDefault, with_version_line};

@@ -16,8 +16,14 @@ use super::token::tokenize;
 use super::verbs::time::{Timing, end};
 use crate::{Problem, Span, Spanned};
 
-/// Parses a scenario. It stops at the first error.
+/// Parses a scenario, and converts one of an [earlier version](crate::old). It stops at the first error.
 pub fn parse(text: &str) -> Result<Scenario, Problem> {
+    let mut scenario = parse_as_written(text)?;
+    crate::old::convert(&mut scenario);
+    Ok(scenario)
+}
+
+pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
     // Such a file would be one line, in which the first comment hides all later commands.
     if let Some(at) = text.trim_end().find('\r').filter(|_| !text.contains('\n')) {
         let problem = Problem::new(at..at + 1, "the lines of this file end with CR alone");

@@ -8,7 +8,7 @@ use crate::action::{Action, ClientAction, Declaration, EnvironmentKind, ProcessA
 use crate::condition::{Fact, Polarity};
 use crate::document::statements;
 use crate::verbs::time::Timing;
-use crate::{Command, Scenario, ScenarioLine, Spanned, Statement, VersionDefault};
+use crate::{Command, Scenario, ScenarioLine, Spanned, Statement};
 
 /// The period of an idle quorum: the defaults of `metadata.max.idle.interval.ms` and of the longest wait of a fetch.
 const PERIOD_MS: u64 = 500;
@@ -20,7 +20,7 @@ const PHASE_COMMENT: &str = " the phase of this seed";
 impl Scenario {
     /// Returns a copy that runs with `seed`. Source positions are preserved.
     ///
-    /// In the ideal environment, the copy has random message delays. In `lan`, from version 4 on, it [waits](Self::phase_wait) a little
+    /// In the ideal environment, the copy has random message delays. In `lan`, it [waits](Self::phase_wait) a little
     /// longer before its first fault.
     #[must_use]
     pub fn with_schedule(&self, seed: u64) -> Self {
@@ -41,7 +41,7 @@ impl Scenario {
             lines: header.map(ScenarioLine::Statement).chain(rest).collect(),
         };
         // Seed 1 is the default, and repeats the run of the file itself.
-        if !is_ideal && seed != 1 && self.has_default(VersionDefault::SeedsVaryPhase) {
+        if !is_ideal && seed != 1 {
             let millis = Rng::from_seed(seed).fork("phase").below(PERIOD_MS);
             copy.insert_phase_wait(Time::from_millis(millis));
         }
@@ -62,15 +62,8 @@ impl Scenario {
         let Some((index, position)) = self.place_of_phase_wait() else {
             return;
         };
-        let mut wait = Statement::new(Timing::RunFor(length).into());
+        let mut wait = Statement::at(position, Timing::RunFor(length).into());
         wait.comment = Some(PHASE_COMMENT.to_owned());
-        for span in [
-            &mut wait.command.span,
-            &mut wait.demand.span,
-            &mut wait.expected.span,
-        ] {
-            *span = position..position;
-        }
         self.lines.insert(index + 1, ScenarioLine::Statement(wait));
     }
 
@@ -134,7 +127,7 @@ fn phase_of(statement: &Statement) -> Option<Time> {
 
 /// Whether the command disturbs a running cluster, or ends such a disturbance.
 fn is_fault(command: &Command) -> bool {
-    use Timing::{MakeLeader, Repeat, Restart, Roll, RollUntil, Upgrade};
+    use Timing::{MakeLeader, Repeat, Restart, Roll, Upgrade};
     match command.deferred().unwrap_or(command) {
         Command::Action(Action::Process(action)) => !matches!(action, ProcessAction::Start(..)),
         Command::Action(Action::Client(action)) => matches!(
@@ -142,9 +135,7 @@ fn is_fault(command: &Command) -> bool {
             ClientAction::StopBroker(_) | ClientAction::INJECT_EXCEPTION
         ),
         Command::Action(Action::Network(_) | Action::Machine(_))
-        | Command::Timing(Restart(..) | Upgrade(..) | Roll(..) | RollUntil(..) | MakeLeader(..)) => {
-            true
-        }
+        | Command::Timing(Restart(..) | Upgrade(..) | Roll(..) | MakeLeader(..)) => true,
         Command::Timing(Repeat(_, body)) => {
             statements(body).any(|statement| is_fault(&statement.command.value))
         }
@@ -177,16 +168,16 @@ mod tests {
             "run 3s;isolate 1;at 4s heal",
             "run until stable;create-topic a",
         ] {
-            let text = format!("version 4;{};", lines.replace('*', ""));
+            let text = format!("version 5;{};", lines.replace('*', ""));
             let wait = parse(&text).with_schedule(7).phase_wait();
-            let position = wait.map(|wait| wait.span.start - "version 4;".len());
+            let position = wait.map(|wait| wait.span.start - "version 5;".len());
             assert_eq!(position, lines.find('*'), "{lines}");
         }
     }
 
     #[test]
     fn the_phase_depends_on_the_seed_alone() {
-        let scenario = parse("version 4;run 3s;crash 1");
+        let scenario = parse("version 5;run 3s;crash 1");
         let phase = |seed| Some(scenario.with_schedule(seed).phase_wait()?.value);
         assert_eq!(phase(1), None);
         let tenths = (2..100).map(|seed| phase(seed).unwrap().as_micros() / 100_000);
@@ -201,11 +192,9 @@ mod tests {
     #[test]
     fn only_the_ideal_environment_gets_random_delays() {
         for (header, expected) in [
-            ("version 3", (true, false)),
-            ("version 3;environment lan", (false, false)),
-            ("version 4;environment ideal", (true, false)),
-            ("version 4", (false, true)),
-            ("version 4;random delays", (true, true)),
+            ("version 5;environment ideal", (true, false)),
+            ("version 5", (false, true)),
+            ("version 5;random delays", (true, true)),
         ] {
             let copy = parse(&format!("{header};run 3s;crash 1")).with_schedule(7);
             let has_delays = copy.to_string().contains("random delays");

@@ -71,7 +71,7 @@ fn action_without(action: &Action, removed: NodeId) -> Option<Action> {
             | NetworkAction::Single {
                 link: Some(link), ..
             } => !touches_removed(link),
-            NetworkAction::Resolve { name, to, on } => {
+            NetworkAction::Resolve { name, to, on, .. } => {
                 let has_resolvers = on
                     .as_mut()
                     .is_none_or(|nodes| retain_others(nodes, removed));

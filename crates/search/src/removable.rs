@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use invariants::LIVENESS_PROPERTIES;
 use scenario::Command;
 use scenario::action::{
-    Action, ClockChange, Declaration, DiskAction, EnvironmentKind, MachineAction, NetworkAction,
-    NodeSelector, Nodes, ProcessAction,
+    Action, ClockChange, Declaration, DiskAction, MachineAction, NetworkAction, NodeSelector,
+    Nodes, ProcessAction,
 };
 use world::DiskState;
 
@@ -43,7 +43,7 @@ impl Removable {
                         | Declaration::With(_)
                         | Declaration::Without(_)
                         | Declaration::ConnectionErrors
-                        | Declaration::Environment(EnvironmentKind::Lan { .. })
+                        | Declaration::Environment(_)
                         | Declaration::Accept(_)
                 )
             ),

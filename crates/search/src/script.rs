@@ -45,23 +45,15 @@ impl Script {
         self.commands.len()
     }
 
+    /// A command that has no effect does not fail this scenario.
     pub(super) fn scenario(&self) -> Scenario {
-        let commands = self.commands.iter().cloned();
+        let version = Command::Declaration(Declaration::Version(scenario::VERSION));
+        let commands = [version].into_iter().chain(self.commands.iter().cloned());
         let lines = commands.map(|command| ScenarioLine::Statement(Statement::new(command)));
         Scenario {
             lines: lines.collect(),
         }
-    }
-
-    /// Like [`Self::scenario`], but in this version of the scenario language. A command that has no effect does not fail the run.
-    pub(super) fn scenario_in(&self, version: u32) -> Scenario {
-        let mut scenario = self.scenario();
-        if scenario::VersionDefault::Effects.applies_to(version) {
-            let version = Statement::new(Command::Declaration(Declaration::Version(version)));
-            scenario.lines.insert(0, ScenarioLine::Statement(version));
-            scenario = scenario.with_outcomes_unchecked();
-        }
-        scenario
+        .with_outcomes_unchecked()
     }
 
     pub(super) fn voters(&self) -> Vec<NodeId> {
@@ -404,11 +396,8 @@ fn release_of(command: &Command) -> Option<Release> {
     match command {
         Command::Declaration(Declaration::Release(release))
         | Command::Timing(Timing::Upgrade(_, release)) => Some(*release),
-        Command::Timing(
-            Timing::Restart(_, release)
-            | Timing::Roll(_, release)
-            | Timing::RollUntil(_, release, _),
-        ) => *release,
+        Command::Timing(Timing::Restart(_, release)) => *release,
+        Command::Timing(Timing::Roll(roll)) => roll.release,
         other => match action_of(other)? {
             Action::Process(ProcessAction::Start(_, release)) => *release,
             Action::Disk(DiskAction::Format(format)) => format.release,

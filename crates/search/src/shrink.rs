@@ -5,7 +5,7 @@ use engine::playback::{InputFiles, Options, Trial};
 use engine::run::Files;
 use engine::{ViolationFilter, run_partially};
 use invariants::Violation;
-use scenario::{Problem, Scenario, VersionDefault};
+use scenario::{Problem, Scenario};
 
 use super::failure::Failure;
 use super::removable::{Removable, majority_keeps_its_disks};
@@ -109,23 +109,8 @@ pub fn shrink_within_budget(
     event_budget: u64,
 ) -> Result<Option<(ShrunkScenario, bool)>, Problem> {
     let script = Script::of(scenario);
-    let run_original = |version| {
-        let trial = run(&script, (filter, u64::MAX, version), files)?;
-        Ok::<_, Problem>((FailingRun::of(&trial, filter), version))
-    };
-    // Prefer version 1 of the scenario language, which tolerates commands without effect, unless that would turn off the `strict`
-    // checks. If the violation does not occur there, use the declared version, which also reports unexpected process exits.
-    let declared = scenario.version().unwrap_or(1);
-    let preferred = if scenario.has_default(VersionDefault::Strict) {
-        declared
-    } else {
-        1
-    };
-    let (failing_run, version) = match run_original(preferred)? {
-        (None, _) if declared > preferred => run_original(declared)?,
-        failing_run => failing_run,
-    };
-    let Some(failing_run) = failing_run else {
+    let trial = run(&script, (filter, u64::MAX), files)?;
+    let Some(failing_run) = FailingRun::of(&trial, filter) else {
         return Ok(None);
     };
     // Measure the input scenario instead of the script, which is longer because its `repeat` blocks are unrolled.
@@ -138,7 +123,6 @@ pub fn shrink_within_budget(
         requires_intact_majority: majority_keeps_its_disks(&script),
         failure,
         filter,
-        version,
         script,
         failing_run,
         files,
@@ -154,7 +138,7 @@ pub fn shrink_within_budget(
         (scenario.clone(), violation_before, commands_before)
     } else {
         (
-            script.scenario_in(version),
+            script.scenario(),
             search.failing_run.violation,
             script.len(),
         )
@@ -200,10 +184,10 @@ impl FailingRun {
 
 fn run(
     script: &Script,
-    (filter, max_events, version): (ViolationFilter, u64, u32),
+    (filter, max_events): (ViolationFilter, u64),
     files: &InputFiles,
 ) -> Result<Trial, Problem> {
-    let (scenario, options) = (script.scenario_in(version), Options::default());
+    let (scenario, options) = (script.scenario(), Options::default());
     run_partially(
         &scenario,
         &options,
@@ -223,8 +207,6 @@ pub fn file_loader(files: &InputFiles) -> impl FnMut(&str) -> Result<Files, Stri
 struct Search<'a> {
     failure: Failure,
     filter: ViolationFilter,
-    /// The version of the language in which the candidates run.
-    version: u32,
     removable: Removable,
     requires_intact_majority: bool,
     /// The smallest script so far. `failing_run` describes its failure.
@@ -294,7 +276,7 @@ impl Search<'_> {
         if self.requires_intact_majority && !majority_keeps_its_disks(script) {
             return None;
         }
-        let trial = run(script, (self.filter, max_events, self.version), self.files).ok()?;
+        let trial = run(script, (self.filter, max_events), self.files).ok()?;
         let failing_run = FailingRun::of(&trial, self.filter)?;
         let is_same = Failure::of(&failing_run.violation) == self.failure
             && failing_run.has_real_node == self.failing_run.has_real_node;

@@ -26,7 +26,10 @@ pub enum ValidationError {
     )]
     StaticVoters { flag: &'static str },
     /// The node is a controller of a dynamic quorum, but no option specifies the initial voters.
-    #[error("{}", no_quorum_flag_message("know"))]
+    #[error(
+        "controller.quorum.voters is not set, so the quorum is dynamic and this controller must know its first \
+         voters: add --standalone, --initial-controllers or --no-initial-controllers"
+    )]
     NoQuorumFlag,
     #[error(
         "--standalone makes this node the only voter, but process.roles has no controller: leave it out"
@@ -166,16 +169,7 @@ pub enum FormatError {
     Disk(#[from] DiskError),
 }
 
-pub(crate) const DYNAMIC_QUORUM_HINT: &str =
-    "a dynamic quorum needs 1: leave --feature kraft.version out";
-pub(crate) const STATIC_QUORUM_HINT: &str = "static voters need 0: leave --feature kraft.version out, or make the \
+const DYNAMIC_QUORUM_HINT: &str = "a dynamic quorum needs 1: leave --feature kraft.version out";
+const STATIC_QUORUM_HINT: &str = "static voters need 0: leave --feature kraft.version out, or make the \
     quorum dynamic by removing controller.quorum.voters and adding --standalone, --initial-controllers or \
     --no-initial-controllers";
-
-/// Builds the message of [`ValidationError::NoQuorumFlag`], with `verb` inserted in "this controller must … its first voters".
-pub(crate) fn no_quorum_flag_message(verb: &str) -> String {
-    format!(
-        "controller.quorum.voters is not set, so the quorum is dynamic and this controller must {verb} its first \
-         voters: add --standalone, --initial-controllers or --no-initial-controllers"
-    )
-}

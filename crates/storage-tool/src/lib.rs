@@ -39,7 +39,6 @@
 //! ```
 
 mod bootstrap_records;
-mod compat;
 mod directory_scan;
 pub mod dynamic_voters;
 mod error;

@@ -103,8 +103,7 @@ impl<'a> Execution<'a> {
         violations: &[invariants::Violation],
     ) -> Vec<Vec<&'static str>> {
         let (script, _) = self.cluster.clone().into_script();
-        let scenario =
-            scenario::Scenario::from_commands("", &script).in_version(scenario::GENERATED_VERSION);
+        let scenario = scenario::Scenario::from_commands("", &script);
         search::RunOnJars::causes_in(&scenario, &self.summary, violations)
     }
 

@@ -239,7 +239,6 @@ impl Verdict {
     /// The run as a scenario for `kraftsim run` and `kraftsim step`, with the same hash. It does not check custom invariants.
     pub fn scenario(&self) -> Scenario {
         Scenario::from_commands(&self.path.to_string(), &self.script)
-            .in_version(scenario::GENERATED_VERSION)
     }
 
     /// What `Display` prints, in the wording that JSON and shards keep.

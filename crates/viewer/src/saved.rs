@@ -1,12 +1,13 @@
 //! Builds the scenario file that an HTML report offers for download. The file must reproduce its run without options or other files.
 
-use engine::playback::{Options, Refusals, ScenarioOutcome, convert_scenario, run};
+use engine::playback::{Options, ScenarioOutcome, run};
 use releases::Release;
 use scenario::action::{Declaration, ProcessAction};
-use scenario::verbs::time::Timing;
+use scenario::old::with_version_line;
+use scenario::verbs::time::{Roll, Timing};
 use scenario::{
-    Action, Command, ExpectedOutcome, GENERATED_VERSION, Scenario, ScenarioLine, Spanned,
-    Statement, VersionDefault, parse, without_secrets,
+    Action, Command, ExpectedOutcome, Scenario, ScenarioLine, Spanned, Statement, parse,
+    without_secrets,
 };
 use serde::Serialize;
 
@@ -48,12 +49,11 @@ impl Download {
         let keeps_expected_output =
             (original.has_transcript() || !passed) && !outcome.mismatches.is_empty();
         let to_download = |scenario: &Scenario, text: &str, outcome: &ScenarioOutcome| {
-            Download::Text(if keeps_expected_output {
+            Download::Text(with_version_line(&if keeps_expected_output {
                 text.to_owned()
             } else {
-                migrate_to_current_version(scenario, text, outcome)
-                    .unwrap_or_else(|| scenario.bless(text, &outcome.printed))
-            })
+                scenario.bless(text, &outcome.printed)
+            }))
         };
         let standalone = with_options(original, options);
         if options.variation.varied.is_empty()
@@ -74,22 +74,6 @@ impl Download {
             None => Download::Unavailable(DownloadError::Secrets),
         }
     }
-}
-
-/// Converts `text` to the version of generated scenarios. `None` if it has that or a later one, if its outcome would change,
-/// or if it runs Kafka jars, which are too slow for the extra runs.
-fn migrate_to_current_version(
-    scenario: &Scenario,
-    text: &str,
-    recorded: &ScenarioOutcome,
-) -> Option<String> {
-    if scenario.version() >= Some(GENERATED_VERSION) || scenario.has_jars() {
-        return None;
-    }
-    let mut no_files = |_: &str| Err(String::new());
-    let text =
-        convert_scenario(text, &Options::default(), Refusals::Allowed, &mut no_files).ok()?;
-    reproduce(&text, recorded).map(|_| text)
 }
 
 /// Runs the scenario `text` without options or files. `None` if it cannot run, or if its result differs from `recorded`.
@@ -125,12 +109,10 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
         }
     }
     lines.splice(insert_at..insert_at, declarations);
-    if scenario.has_default(VersionDefault::IgnoredSettingsFail)
-        && (options.release.is_some() || !options.bug_overrides().is_empty())
-    {
+    if options.release.is_some() || !options.bug_overrides().is_empty() {
         allow_redundant_bug_lines(&mut lines);
     }
-    if let Some(release) = options.release.filter(|_| scenario.is_version_2_or_later()) {
+    if let Some(release) = options.release {
         let command = Command::Declaration(Declaration::Release(release));
         lines.insert(0, ScenarioLine::Statement(Statement::new(command)));
     }
@@ -178,7 +160,10 @@ fn override_release(command: &mut Command, release: Release) {
     match command {
         Command::Action(Action::Process(ProcessAction::Start(_, target)))
         | Command::Timing(
-            Timing::Restart(_, target) | Timing::Roll(_, target) | Timing::RollUntil(_, target, _),
+            Timing::Restart(_, target)
+            | Timing::Roll(Roll {
+                release: target, ..
+            }),
         ) => *target = Some(release),
         Command::Timing(Timing::Upgrade(_, to)) => *to = release,
         Command::Timing(

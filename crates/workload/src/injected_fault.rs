@@ -239,6 +239,7 @@ impl FaultParams {
                         name: peer(),
                         to,
                         on: Some(Nodes::single(id)),
+                        spares_itself: false,
                     })
                 };
                 let wrong_node = rng.pick(&self.others).copied().map(selector);

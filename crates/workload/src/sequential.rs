@@ -12,7 +12,7 @@ use world::STOP_TIMEOUT;
 
 use crate::cluster::Cluster;
 
-/// Whether a process exit would fail a `version 3` scenario. Only a justified exit after a disk fault or at startup is tolerated.
+/// Whether a process exit would fail a scenario. Only a justified exit after a disk fault or at startup is tolerated.
 fn has_unexpected_exit(run: &Run) -> bool {
     let mut exits = run.observer().invariants().process_exits().iter();
     exits.any(|exit| {

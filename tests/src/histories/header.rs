@@ -32,7 +32,7 @@ pub(crate) fn header(recording: &Recording) -> String {
     let mut text = header_comment(recording);
     let _ = writeln!(
         text,
-        "title \"{}\"\nshows recorded cluster {}\n",
+        "version 5\nenvironment ideal\ntitle \"{}\"\nshows recorded cluster {}\n",
         recording.spec.title,
         recording.id()
     );

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::playback::{Files, Options, Session, run};
-use engine::{migrate_scenario, with_expected_violations};
+use engine::with_expected_violations;
 use files::recorded;
 use scenario::parse;
 
@@ -64,12 +64,35 @@ impl HistoryVerdict {
     }
 }
 
+/// Puts `refused` before each command that is refused every time, and `try` before the others that have no effect.
+fn with_prefixes(
+    text: &str,
+    load: &mut engine::playback::LoadFiles<'_>,
+) -> Result<String, scenario::Problem> {
+    use scenario::ExpectedOutcome::{Any, Refusal};
+    let plain = parse(text)?;
+    let outcome = run(&plain, &Options::default(), load)?;
+    let with_refusals = plain.with_outcomes(|statement| {
+        let mut commands = outcome.ineffective.iter();
+        let command = commands.find(|command| command.problem.span == statement.command.span)?;
+        Some(if command.is_refusal() { Refusal } else { Any })
+    });
+    let failures = run(&with_refusals, &Options::default(), load)?.failures;
+    let scenario = with_refusals.with_outcomes(|statement| {
+        let has_failed = failures
+            .iter()
+            .any(|failure| failure.span == statement.command.span);
+        (statement.expected_outcome() == Refusal && has_failed).then_some(Any)
+    });
+    Ok(scenario.rewrite(text, &outcome.printed))
+}
+
 /// Replays a recorded history, and compares the simulation with the recording.
 pub fn compare_history(recording: &Recording) -> HistoryVerdict {
     let mut verdict = compare_against(recording, recording);
     let mut load = |path: &str| load_batches(recording, path);
-    // Migrate the scenario to version 3, the last one with this environment. Its stricter checks expose known Kafka bugs, so mark those violations as expected.
-    let migrated = migrate_scenario(&verdict.scenario, 3, &mut load).and_then(|text| {
+    // The checks expose known Kafka bugs, so the scenario expects those violations.
+    let migrated = with_prefixes(&verdict.scenario, &mut load).and_then(|text| {
         let outcome = run(&parse(&text)?, &Options::default(), &mut load)?;
         let violated = outcome
             .unexpected_violations()

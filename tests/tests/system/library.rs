@@ -35,7 +35,10 @@ fn false_expectations_and_timeouts_are_errors() {
         let mut cluster = new_cluster();
         assert!(cluster.execute(command).is_err(), "{command}");
         assert!(cluster.check().is_err(), "{command}");
-        assert!(kraftsim::verify(cluster.scenario()).is_err(), "{command}");
+        assert!(
+            !kraftsim::judge(cluster.scenario()).is_ok_and(|judgement| judgement.passed()),
+            "{command}"
+        );
     }
     assert!(new_cluster().run_until("down all", TIMEOUT).is_err());
     assert_eq!(new_cluster().try_run_until("down all", TIMEOUT), Ok(false));
@@ -74,10 +77,8 @@ fn a_feature_can_be_upgraded_after_a_roll() {
             cluster
                 .request(Request::UpgradeMetadataVersion("4.4-IV2"))
                 .unwrap();
-            assert_eq!(
-                kraftsim::verify(cluster.scenario()).map_err(|error| error.to_string()),
-                Ok(())
-            );
+            let judgement = kraftsim::judge(cluster.scenario()).unwrap();
+            assert!(judgement.passed(), "{judgement}");
         }
     }
 }

@@ -71,26 +71,6 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
 }
 
 #[test]
-#[cfg(feature = "full-tests")]
-fn every_older_scenario_keeps_its_run_in_version_4() {
-    let check = |path: &PathBuf| {
-        let old = files::scenarios::find_one(path).unwrap().text;
-        let mut loader = files::loader::Loader::for_scenario(path);
-        let mut load = |path: &str| loader.load(path);
-        let new = engine::migrate_scenario(&old, 4, &mut load).unwrap();
-        let [old, new] = [old, new].map(|text| {
-            let scenario = scenario::parse(&text).unwrap();
-            let options = engine::playback::Options::default();
-            let outcome = engine::playback::run(&scenario, &options, &mut load).unwrap();
-            (outcome.hash, outcome.events, outcome.verdict())
-        });
-        assert_eq!(old, new, "{}", path.display());
-    };
-    let sample: Vec<PathBuf> = scenarios().into_iter().step_by(by_tier(4, 4, 1)).collect();
-    sample.par_iter().for_each(check);
-}
-
-#[test]
 fn every_scenario_has_a_description_a_source_and_a_title() {
     for path in scenarios() {
         let name = path.display();

@@ -10,7 +10,7 @@ use engine::playback::{Options, ScenarioOutcome};
 use engine::run::BugOverrides;
 use files::scenarios::ScenarioText;
 use releases::{Release, RuleChange};
-use scenario::{Command, Scenario};
+use scenario::Command;
 use serde::{Serialize, Serializer};
 use terminal::Console;
 
@@ -137,7 +137,7 @@ pub(crate) fn flags(options: &Options) -> String {
 
 /// The `kraftsim run --insert` command for these insertions. Each has the line number to insert before, or `None` to append.
 pub(crate) fn insert_command(
-    (source, scenario): (&ScenarioText, &Scenario),
+    source: &ScenarioText,
     options: &Options,
     insertions: &[(Option<usize>, &[Command])],
 ) -> String {
@@ -145,23 +145,21 @@ pub(crate) fn insert_command(
         "kraftsim run {}{} --transcript --insert {}",
         shell::path(&source.path),
         flags(options),
-        shell::path(insert_argument(scenario, insertions))
+        shell::path(insert_argument(insertions))
     )
 }
 
 /// The value of `--insert` in [`insert_command`].
-pub(crate) fn insert_argument(
-    scenario: &Scenario,
-    insertions: &[(Option<usize>, &[Command])],
-) -> String {
+pub(crate) fn insert_argument(insertions: &[(Option<usize>, &[Command])]) -> String {
     let insertions = insertions
         .iter()
         .filter(|(_, commands)| !commands.is_empty());
     let parts = insertions.map(|(line, commands)| {
         let lines = commands.iter().map(|command| {
-            let may_fail = scenario.is_version_2_or_later() && command.allows_try();
-            let line = format!("{}{command}", if may_fail { "try " } else { "" });
-            scenario::modernize_syntax(&line).unwrap_or(line)
+            format!(
+                "{}{command}",
+                if command.allows_try() { "try " } else { "" }
+            )
         });
         let line = line.map(|line| format!("{line}:")).unwrap_or_default();
         format!("{line}{}", lines.collect::<Vec<_>>().join("; "))

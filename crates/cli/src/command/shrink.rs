@@ -214,13 +214,7 @@ pub(crate) fn run_shrunk_scenario(
     causes: Vec<&'static str>,
 ) -> Result<RunReport, Diagnosis> {
     let source = &original.source;
-    let mut text = with_violation_comment(shrunk);
-    if shrunk
-        .scenario
-        .has_default(scenario::VersionDefault::Effects)
-    {
-        text = run_text(source, &original.jars, &text)?.file_text();
-    }
+    let text = run_text(source, &original.jars, &with_violation_comment(shrunk))?.file_text();
     let report = run::run_scenario_without_causes(
         with_text(source, &text),
         &original.jars,

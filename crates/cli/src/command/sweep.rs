@@ -296,8 +296,8 @@ fn file_text(heading: &str, scenario: &Scenario, sweep: &Sweep<'_>) -> String {
     // `reproducer` would rerun a scenario for real Kafka jars on the model, and record the model's output instead of Kafka's.
     if scenario.has_jars() {
         let commands = without_title_and_output(&scenario.with_only_requests_checked().to_string());
-        return scenario::with_version_line(&format!("{heading}{commands}"));
+        return scenario::old::with_version_line(&format!("{heading}{commands}"));
     }
     let text = format!("{heading}{scenario}");
-    reproducer(scenario, &text, &Options::default(), sweep.files())
+    reproducer(&text, &Options::default(), sweep.files())
 }

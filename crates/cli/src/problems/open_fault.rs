@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use disk::DiskState;
 use records::NodeId;
 use scenario::action::{MachineAction, NetworkAction, NodeSelector, ProcessAction};
-use scenario::verbs::time::Timing;
+use scenario::verbs::time::{Roll, Timing};
 use scenario::{Action, Command, Spanned};
 
 /// The kinds of faults, each named by the command that ends it, in the order in which they are suspected.
@@ -65,7 +65,7 @@ fn effect(command: &Command, all: &BTreeSet<NodeId>) -> Option<(&'static str, bo
         Command::Action(Action::Process(
             Resume(nodes) | Crash(nodes) | Stop(nodes, _) | LoseUnsynced(nodes, _),
         ))
-        | Command::Timing(Timing::Restart(nodes, _) | Timing::Roll(nodes, _)) => {
+        | Command::Timing(Timing::Restart(nodes, _) | Timing::Roll(Roll { nodes, .. })) => {
             (RESUME, false, each(&nodes.0))
         }
         Command::Action(Action::Machine(MachineAction::Disk(nodes, state))) => {

@@ -17,6 +17,11 @@ pub(crate) enum Origin {
     OtherExit,
 }
 
+/// Whether a process has exited in a way that fails a scenario unless it expects that.
+pub fn has_exit_to_expect(summary: &CheckSummary) -> bool {
+    candidates(summary).any(|(_, origin)| origin == Origin::OtherExit)
+}
+
 /// All violations and exits that can fail a run. An exit that EXIT-1 has reported appears again as [`Origin::OtherExit`].
 pub(super) fn candidates(summary: &CheckSummary) -> impl Iterator<Item = (&Violation, Origin)> {
     // Skip exits that an injected disk fault justifies, and justified startup failures, which the `start` command reports.

@@ -298,7 +298,7 @@ impl Judgement {
         failed.map(|(problem, _)| problem)
     }
 
-    /// Warnings about assertions that check less than they appear to and, in version 1 scenarios, about commands without effect.
+    /// Warnings about assertions that check less than they appear to.
     pub fn warnings(&self) -> &[Problem] {
         &self.warnings
     }

@@ -16,6 +16,7 @@ mod tests;
 pub use causes::{describe_causes, describe_causes_of, describe_stored_causes, explain_exit};
 pub use checks::{CheckResult, Checks, NotChecked};
 pub use evidence::UnacknowledgedRequest;
+pub use evidence::has_exit_to_expect;
 pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement};
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript, canonical_name};

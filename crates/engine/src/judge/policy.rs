@@ -8,11 +8,11 @@ use node::ExitReason;
 use records::NodeId;
 use releases::KnownBug;
 use scenario::action::Declaration;
-use scenario::{Command, Scenario, VersionDefault};
+use scenario::{Command, Scenario};
 
 use super::evidence::{ExpectedFailures, FailedLine, Origin, candidates, exit_of};
 
-/// Decides which results fail a run. The default is the policy of `kraftsim run` for a version 3 scenario.
+/// Decides which results fail a run. The default is the policy of `kraftsim run`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Policy {
@@ -31,9 +31,9 @@ pub struct Policy {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Exits {
-    /// The violations of EXIT-1, as in scenario versions 1 and 2 and in random runs.
+    /// The violations of EXIT-1, as in random runs.
     Violations,
-    /// Every exit that no scenario line injects or expects, as in scenario version 3.
+    /// Every exit that no scenario line injects or expects.
     Unexpected,
 }
 
@@ -159,13 +159,8 @@ impl Default for Policy {
 }
 
 impl Policy {
-    /// The policy of the scenario's version and of its `accept` lines.
+    /// The policy of a scenario with its `accept` lines.
     pub fn of(scenario: &Scenario) -> Self {
-        let exits = if scenario.has_default(VersionDefault::ExitsFail) {
-            Exits::Unexpected
-        } else {
-            Exits::Violations
-        };
         let declared =
             scenario
                 .statements()
@@ -174,12 +169,7 @@ impl Policy {
                     _ => None,
                 });
         let names: Vec<&str> = declared.flatten().map(|name| &*name.value).collect();
-        let policy = Policy {
-            exits,
-            requires_effects: scenario.is_version_2_or_later(),
-            ..Policy::default()
-        };
-        policy.accepting((!names.is_empty()).then(|| AcceptedBugs::named(names)))
+        Policy::default().accepting((!names.is_empty()).then(|| AcceptedBugs::named(names)))
     }
 
     /// Applies `--accept`, if it is given. Names add to those that the scenario accepts, while `all` and `none` replace them.

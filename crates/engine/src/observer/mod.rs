@@ -50,4 +50,3 @@ pub use log_batches::LogBatches;
 pub use log_reader::batches;
 pub use node::Callback;
 pub use observer::Observer;
-pub(crate) use wording::CurrentWording;

@@ -8,9 +8,8 @@ use world::TraceEvent;
 use super::{EventData, EventDetail, JournalEntry, JournalEvent, ResponseCode};
 
 impl JournalEntry {
-    /// The entry's line in a trace or in the debugger. It can be more precise than the transcript line, which must not change.
+    /// The entry's line in a trace or in the debugger. It can be more precise than its line in a transcript.
     pub fn description(&self) -> String {
-        let text = CurrentWording(self);
         match (self.node, &self.data, self.detail.as_deref()) {
             (Some(node), EventData::Format, _) => format!("node {node} is formatted"),
             (Some(node), EventData::AddedDirectory, _) => {
@@ -23,11 +22,11 @@ impl JournalEntry {
                     format!("node {node} restarts on {release}, after running {previous}")
                 }
             }
-            (.., Some(fencing @ EventDetail::Fencing(_))) => format!("{fencing} ({text})"),
-            (.., Some(version @ EventDetail::KRaftVersion(_))) => format!("{text}; {version}"),
+            (.., Some(fencing @ EventDetail::Fencing(_))) => format!("{fencing} ({self})"),
+            (.., Some(version @ EventDetail::KRaftVersion(_))) => format!("{self}; {version}"),
             _ => self
                 .detail_text()
-                .map_or_else(|| text.to_string(), |detail| format!("{text}: {detail}")),
+                .map_or_else(|| self.to_string(), |detail| format!("{self}: {detail}")),
         }
     }
 
@@ -45,7 +44,7 @@ impl JournalEntry {
         }
     }
 
-    /// Whether the entry is a restart or a change of fencing. Older transcripts omit these, but they matter as much as their lines.
+    /// Whether the entry is a restart or a change of fencing. These matter as much as the headlines.
     pub fn is_restart_or_fencing(&self) -> bool {
         matches!(
             self.detail.as_deref(),
@@ -53,55 +52,39 @@ impl JournalEntry {
         )
     }
 
-    /// The entry's transcript line in scenario version 2 and later, or in version 1 if `is_version_2` is false. `None`
-    /// if that version omits the entry.
-    pub fn transcript_line(&self, is_version_2: bool) -> Option<String> {
-        if is_version_2 {
-            return Some(CurrentWording(self).to_string());
-        }
-        (!matches!(self.what, JournalEvent::SnapshotLoaded(_))).then(|| self.to_string())
-    }
-}
-
-/// Displays an entry in the wording of scenario version 2 and later.
-pub(crate) struct CurrentWording<'a>(pub(crate) &'a JournalEntry);
-
-impl CurrentWording<'_> {
     fn is_disconnected(&self) -> bool {
         matches!(
-            self.0.data,
+            self.data,
             EventData::Response(_, ResponseCode::DISCONNECTED)
         )
     }
 
     /// The node or broker that the entry is about. `JournalEntry::node` is `None` for a broker without a simulated machine.
     fn node_id(&self) -> Option<NodeId> {
-        match self.0.what {
+        match self.what {
             JournalEvent::Broker(id, _) | JournalEvent::BrokerExited(id, _) => {
-                self.0.node.or(Some(id))
+                self.node.or(Some(id))
             }
-            _ => self.0.node,
+            _ => self.node,
         }
     }
 
     fn exception_suffix(&self) -> String {
-        self.0
-            .exception
+        self.exception
             .map_or(String::new(), |class| format!(" with {class}"))
     }
 }
 
-impl fmt::Display for CurrentWording<'_> {
+impl fmt::Display for JournalEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let entry = self.0;
         let Some(node) = self.node_id() else {
-            return match &entry.what {
+            return match &self.what {
                 JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
                 JournalEvent::Acted(command) => write!(f, "command: {command}"),
                 other => write!(f, "{other:?}"),
             };
         };
-        match &entry.what {
+        match &self.what {
             JournalEvent::Started(release) => write!(f, "node {node} starts on {release}"),
             JournalEvent::Refused(reason) => write!(
                 f,

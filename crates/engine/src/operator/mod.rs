@@ -15,7 +15,6 @@ mod processes;
 pub use admin_client::VoterChange;
 pub use host::{Host, Moment, Purpose};
 pub use pacing::{IsrWait, Pacing, Recovery, RollOrder};
-pub(crate) use processes::pending_isr_condition;
 
 /// Operates the cluster of a [`Host`].
 #[derive(Debug)]

@@ -179,7 +179,7 @@ fn broker_recovery_facts(run: &Run, id: NodeId) -> Vec<Fact> {
 
 /// The condition to await before stopping `next`: the other running brokers are in their ISRs. `None` if the condition already holds,
 /// or if no broker runs on `next`.
-pub(crate) fn pending_isr_condition(run: &Run, next: NodeId) -> Option<Condition> {
+fn pending_isr_condition(run: &Run, next: NodeId) -> Option<Condition> {
     let brokers = run.spec().brokers.iter().copied();
     let running: Vec<NodeId> = brokers.filter(|id| run.is_up(*id)).collect();
     let others = Nodes::from_ids(running.iter().copied().filter(|id| *id != next));

@@ -157,7 +157,7 @@ impl PendingChecks {
         }
         let mut warnings = std::mem::take(&mut agent.warnings);
         warnings.extend(coverage_warnings(scenario, &run));
-        warnings.extend(agent.process_warnings(&agent.judge(&run, &[])));
+        warnings.extend(super::finish::logged_faults(&agent.judge(&run, &[])));
         Ok((run, PendingChecks(agent), warnings))
     }
 

@@ -1,4 +1,4 @@
-//! Tests scenario version 2, in which commands must have an effect and conditions can be unknown.
+//! Tests that commands must have an effect and conditions can be unknown.
 
 use raft_log::SourceKind;
 use releases::Release;
@@ -8,9 +8,8 @@ use super::tests::{no_files, on_release, outcome, with_options};
 use super::{Options, Refusals, Verdict, convert_scenario};
 use crate::observer::JournalEvent;
 
-/// A five-line preamble that starts an idle quorum with node 1 as leader.
-const PREAMBLE: &str =
-    "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
+/// A six-line preamble that starts an idle quorum with node 1 as leader.
+const PREAMBLE: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
 
 fn line_numbers<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
     let mut lines: Vec<_> = problems
@@ -25,7 +24,7 @@ fn line_numbers<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>)
 fn assert_failures(commands: &str, expected: &[usize]) {
     let text = format!("{PREAMBLE}{}\n", commands.replace("; ", "\n"));
     let failed = line_numbers(&text, &outcome(&text).failures);
-    let actual: Vec<_> = failed.into_iter().map(|line| line - 5).collect();
+    let actual: Vec<_> = failed.into_iter().map(|line| line - 6).collect();
     assert_eq!(actual, expected, "{commands}");
 }
 
@@ -53,7 +52,7 @@ fn an_unknown_condition_does_not_pass() {
     let text = format!("{PREAMBLE}never {offline}\ncrash all\nrun 1s\n");
     let result = outcome(&text);
     assert_eq!(result.verdict(), Verdict::PASSED);
-    assert_eq!(line_numbers(&text, &result.warnings), [6]);
+    assert_eq!(line_numbers(&text, &result.warnings), [7]);
 }
 
 #[test]
@@ -65,17 +64,13 @@ fn the_working_condition_implies_an_active_controller() {
 }
 
 #[test]
-fn commands_without_effect_fail_and_in_version_1_warn() {
+fn commands_without_effect_fail() {
     let text = format!(
         "{PREAMBLE}drop fetch-snapshot-response\nflip 2 at read of *.log\nset metadata.max.idle.interval.ms 0\n\
          with KAFKA-20839\nwhen epoch at-least 7 crash leader\ncrash 2 at truncate of *.log\nrun 2s\n"
     );
-    let expected = [6, 7, 8, 9, 10, 11];
+    let expected = [7, 8, 9, 10, 11, 12];
     assert_eq!(line_numbers(&text, &outcome(&text).failures), expected);
-    let text = text.replace("version 2", "");
-    let old = outcome(&text);
-    assert_eq!(line_numbers(&text, &old.warnings), expected);
-    assert!(old.expectations_hold());
 }
 
 #[test]
@@ -271,10 +266,6 @@ fn a_roll_ends_at_a_node_that_does_not_come_back() {
 #[test]
 fn a_transcript_is_absent_or_complete() {
     assert_eq!(outcome(PREAMBLE).verdict(), Verdict::PASSED);
-    assert_eq!(
-        outcome(&PREAMBLE.replace("version 2", "")).verdict(),
-        Verdict::Failed
-    );
     let recorded = parse(PREAMBLE)
         .unwrap()
         .bless(PREAMBLE, &outcome(PREAMBLE).printed);
@@ -283,34 +274,23 @@ fn a_transcript_is_absent_or_complete() {
 }
 
 #[test]
-fn a_converted_scenario_has_the_same_run_and_passes() {
-    let old = "controllers 1 2\nstart 1\nformat 1\nstart all\nheal\nrun 1s\n";
-    for (refusals, first_start) in [
-        (Refusals::Expected, ExpectedOutcome::Refusal),
-        (Refusals::Allowed, ExpectedOutcome::Any),
-    ] {
+fn a_saved_scenario_has_the_same_run_and_only_the_prefixes_that_it_needs() {
+    let old = "controllers 1 2\ntry format all\nstart 1\nstart 1\nheal\nrun 1s\n";
+    let prefixes = |refusals| {
         let new = convert_scenario(old, &Options::default(), refusals, &mut no_files).unwrap();
+        assert_eq!(outcome(&new).hash, outcome(old).hash);
         let scenario = parse(&new).unwrap();
-        let expected_outcomes: Vec<_> = scenario
-            .statements()
-            .skip(2)
-            .map(scenario::Statement::expected_outcome)
-            .collect();
-        // `start all` is refused for only one of its nodes, so it gets `try`.
-        assert_eq!(
-            expected_outcomes,
-            [
-                first_start,
-                ExpectedOutcome::Effect,
-                ExpectedOutcome::Any,
-                ExpectedOutcome::Any,
-                ExpectedOutcome::Effect
-            ]
-        );
-        let result = outcome(&new);
-        assert_eq!(
-            (result.verdict(), result.hash),
-            (Verdict::PASSED, outcome(old).hash)
-        );
-    }
+        let commands = scenario.statements().skip(2);
+        let has_try =
+            commands.map(|statement| statement.expected_outcome() == ExpectedOutcome::Any);
+        (has_try.collect::<Vec<_>>(), outcome(&new).verdict())
+    };
+    assert_eq!(
+        prefixes(Refusals::Allowed),
+        (vec![false, false, true, true, false], Verdict::PASSED)
+    );
+    assert_eq!(
+        prefixes(Refusals::AsWritten),
+        (vec![true, false, false, false, false], Verdict::Failed)
+    );
 }

@@ -38,9 +38,9 @@ fn warning(run: &Run, exact: &Fact, relaxed: &Fact) -> String {
     let [exact, relaxed] = [exact, relaxed].map(|fact| Condition::from(fact.clone()));
     format!(
         "`{}` means exactly this number, and this line passes with a higher one ({}); write `{}`",
-        run.format_condition(&exact),
+        exact.without_secrets(),
         run.explain(&relaxed),
-        run.format_condition(&relaxed)
+        relaxed.without_secrets()
     )
 }
 

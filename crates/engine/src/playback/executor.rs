@@ -11,7 +11,7 @@ use scenario::document::{Scenario, ScenarioLine, Statement, statements};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::inspection::Inspection;
 use scenario::verbs::time::Timing;
-use scenario::{Problem, Span, VersionDefault};
+use scenario::{Problem, Span};
 use world::{TraceOptions, Wire};
 
 use super::broker_sessions::session_warning;
@@ -151,12 +151,9 @@ impl<'l, 's> Executor<'l, 's> {
                 || scenario.all_statements().iter().any(prints_log_progress),
             ..options.detail
         });
-        if scenario.has_default(VersionDefault::DetailedTranscript) {
-            run.observer_mut().keep_details();
-        }
+        run.observer_mut().keep_details();
         run.effects.is_tracked = true;
         let mut agent = ScenarioAgent::default();
-        agent.is_version_2_or_later = scenario.is_version_2_or_later();
         agent.policy = crate::judge::Policy::of(scenario);
         agent.recorder = (options.states == States::Recorded).then(Box::<Recorder>::default);
         Ok(Executor {
@@ -164,7 +161,7 @@ impl<'l, 's> Executor<'l, 's> {
             agent,
             load,
             in_preamble: true,
-            fails_at_once: !scenario.is_version_2_or_later(),
+            fails_at_once: false,
         })
     }
 
@@ -229,12 +226,7 @@ impl<'l, 's> Executor<'l, 's> {
         if let Some(Assertion::Expect(condition, _)) = command.as_assertion() {
             self.run.reject_model_only_exit_text(condition, span)?;
         }
-        if self
-            .run
-            .spec()
-            .has_default(VersionDefault::ConstantConditionsFail)
-            && let Some(why) = super::pitfalls::constant_condition(command, &self.run)
-        {
+        if let Some(why) = super::pitfalls::constant_condition(command, &self.run) {
             self.agent.fail(&self.run, span, &why);
         }
         match command {
@@ -299,7 +291,7 @@ impl<'l, 's> Executor<'l, 's> {
 fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
     let mut spec = ClusterSpec::default();
     spec.quorum = implied_quorum(scenario);
-    if let Some(release) = options.release.filter(|_| scenario.is_version_2_or_later()) {
+    if let Some(release) = options.release {
         spec.set_default_release(release);
     }
     for statement in scenario.statements() {
@@ -309,9 +301,11 @@ fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
         spec.apply(declaration, &statement.command.span);
     }
     spec.may_start_brokers = may_start_brokers(scenario);
-    spec.version = scenario.version().unwrap_or(1);
-    if scenario.has_default(VersionDefault::Strict) {
-        spec.apply(&Declaration::Strict, &(0..0));
+    for implied in [
+        Declaration::Strict,
+        Declaration::Environment(scenario.environment()),
+    ] {
+        spec.apply(&implied, &(0..0));
     }
     spec.wire = options.wire.unwrap_or(spec.wire);
     if let Some(release) = options.release {
@@ -356,34 +350,11 @@ fn implied_quorum(scenario: &Scenario) -> QuorumKind {
     }
 }
 
-/// Warns of the first `format` in a version 1 scenario that implicitly uses a different release than the processes.
-pub(super) fn format_release_warning(scenario: &Scenario, options: &Options) -> Option<Problem> {
-    let default = ClusterSpec::default().tool_release(None);
-    let release = options
-        .release
-        .filter(|release| *release != default && !scenario.is_version_2_or_later())?;
-    let declares_release =
-        |command: &Command| matches!(command, Command::Declaration(Declaration::Release(_)));
-    let uses_default_tool = |command: &Command| match command.deferred().unwrap_or(command) {
-        Command::Action(Action::Disk(DiskAction::Format(format))) => format.release.is_none(),
-        _ => false,
-    };
-    let statements = scenario.all_statements().into_iter();
-    let first = statements
-        .map(|statement| &statement.command)
-        .take_while(|command| !declares_release(&command.value))
-        .find(|command| uses_default_tool(&command.value))?;
-    let message = format!(
-        "{default} formats here, although the processes run {release}; add `with {release}`, or use version 2 or later"
-    );
-    Some(Problem::new(first.span.clone(), message))
-}
-
 pub(super) fn coverage_warnings(
     scenario: &Scenario,
     run: &Run,
 ) -> impl Iterator<Item = Problem> + use<> {
-    // A new warning would fail existing scenarios under `--deny-warnings`, so version 3 alone names the skip only in its summary.
+    // The summary names these requests anyway. A `strict` line asks for a warning too, which `--deny-warnings` turns into a failure.
     let strict = Command::Declaration(Declaration::Strict);
     let mut statements = scenario.statements();
     run.lin3_coverage_warning()
@@ -391,6 +362,5 @@ pub(super) fn coverage_warnings(
         .into_iter()
         .chain(session_warning(scenario, run))
         .chain(super::pitfalls::constant_condition_warnings(scenario, run))
-        .chain(super::pitfalls::missing_quantifier_warnings(scenario, run))
         .chain(super::pitfalls::ignored_setting_warnings(scenario, run))
 }

@@ -136,6 +136,7 @@ impl ExternalRun {
             journal,
             hash,
             hash_with_files: hash,
+            events_hash: hash,
             bootstrap,
             events,
             simulated,

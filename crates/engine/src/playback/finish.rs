@@ -1,19 +1,16 @@
 //! Finishes a scenario: resolves pending commands, compares the output with the transcript, and builds the outcome.
 
-use std::collections::BTreeSet;
-
-use invariants::Violation;
 use scenario::document::{Scenario, Statement};
 use scenario::secrets::output_without_secrets;
-use scenario::{Problem, Span, VersionDefault};
+use scenario::{Problem, Span};
 use world::Machine;
 
-use super::executor::{Executor, Options, coverage_warnings, format_release_warning};
+use super::executor::{Executor, Options, coverage_warnings};
 use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
 use super::real_output::{self, matches_line_by_line};
 use super::requirements::IneffectiveCommand;
 use super::scenario_agent::ScenarioAgent;
-use crate::judge::{Judgement, Status, stop_warnings};
+use crate::judge::{Judgement, stop_warnings};
 use crate::run::{Echo, Effect, Run};
 
 impl ScenarioAgent {
@@ -38,21 +35,7 @@ impl ScenarioAgent {
                     .record_effect(Effect::None, deferred.never_triggered_error(run)),
             );
         }
-        let unmet = self.requirements.take_unmet();
-        if !self.policy.requires_effects {
-            let warned_positions: BTreeSet<usize> = self
-                .warnings
-                .iter()
-                .map(|warning| warning.span.start)
-                .collect();
-            let problems = unmet.iter().map(|command| &command.problem);
-            self.warnings.extend(
-                problems
-                    .filter(|problem| !warned_positions.contains(&problem.span.start))
-                    .cloned(),
-            );
-        }
-        unmet
+        self.requirements.take_unmet()
     }
 
     /// Judges the run so far. `ineffective` lists the commands that were refused or had no effect.
@@ -70,22 +53,14 @@ impl ScenarioAgent {
         judgement.notes.clone_from(&self.notes);
         judgement
     }
+}
 
-    /// A warning for each exit that would fail the scenario if it declared `version 3`, and for each logged fault.
-    pub(super) fn process_warnings(&self, judgement: &Judgement) -> Vec<Problem> {
-        let warnings = judgement.with_status(Status::Warning).filter_map(|entry| {
-            let Violation { id, node, at, .. } = &entry.violation;
-            let mut exits = judgement.exits().iter().zip(&self.exit_spans);
-            let exit_and_span = exits.find(|(exit, _)| (exit.violation.node, exit.violation.at) == (*node, *at));
-            let (node, message) = ((*node)?, entry.violation.message());
-            let expectation = exit_and_span.map_or(format!("violation {id}"), |_| format!("exited {node}"));
-            let message = format!("node {node}, after {at}: {message}; in version 3 this fails without `expect {expectation}`");
-            Some(Problem::new(exit_and_span.map_or(0..0, |(_, span)| span.clone()), message))
-        });
-        let faults = judgement.logged_faults().iter();
-        let faults = faults.map(|fault| Problem::new(0..0, fault.to_string()));
-        warnings.chain(faults).collect()
-    }
+/// A warning for each fault that a real node has logged.
+pub(super) fn logged_faults(judgement: &Judgement) -> Vec<Problem> {
+    let faults = judgement.logged_faults().iter();
+    faults
+        .map(|fault| Problem::new(0..0, fault.to_string()))
+        .collect()
 }
 
 impl Executor<'_, '_> {
@@ -97,12 +72,10 @@ impl Executor<'_, '_> {
         printed: Vec<Vec<String>>,
     ) -> ScenarioOutcome {
         let ineffective = self.agent.finish_pending_commands(&mut self.run);
-        let checks_output = options.has_no_overrides()
-            && (scenario.has_transcript()
-                || !scenario.has_default(VersionDefault::OptionalTranscript));
+        let checks_output = options.has_no_overrides() && scenario.has_transcript();
         // An endless loop in Kafka's code fails the run, unless the output is checked against a transcript, which shows the loop.
         let looping_nodes = self.run.observer().unchecked_endless_loops();
-        if !(looping_nodes.is_empty() || checks_output && scenario.has_transcript()) {
+        if !(looping_nodes.is_empty() || checks_output) {
             let why = format!(
                 "Kafka's code is in an endless loop on {}",
                 crate::describe::nodes(&looping_nodes)
@@ -125,15 +98,13 @@ impl Executor<'_, '_> {
                 )
             })
             .collect();
-        let process_warnings = agent.process_warnings(&judgement);
         let mut warnings = agent.warnings;
-        warnings.extend(format_release_warning(scenario, options));
         warnings.extend(coverage_warnings(scenario, &run));
         warnings.extend(super::pitfalls::bootstrap_warning(scenario, &run));
         warnings
             .extend(stop_warnings(&judgement.checks()).map(|message| Problem::new(0..0, message)));
         judgement.warnings.clone_from(&warnings);
-        warnings.extend(process_warnings);
+        warnings.extend(logged_faults(&judgement));
         let recorded = agent.recorder.map(|recorder| recorder.finish());
         let (changes, mut steps) = recorded.unwrap_or_default();
         let summary = judgement.check_summary();
@@ -161,6 +132,7 @@ impl Executor<'_, '_> {
             activations: observer.activations().to_vec(),
             hash,
             hash_with_files,
+            events_hash: run.world().hash(),
             bootstrap: observer.bootstrap_outcome().clone(),
             events: run.world().events(),
             simulated: run.now(),
@@ -203,16 +175,17 @@ fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mi
             output_without_secrets(line)
         }
     };
-    let differs = |(statement, printed): (&Statement, &Vec<String>)| {
-        let expected = &statement.expected.value;
-        let is_same = matches_line_by_line(expected, printed)
-            || has_used_jars && real_output::matches_normalized(expected, printed);
+    let differs = |(statement, [expected, printed]): (&Statement, [Vec<String>; 2])| {
+        let is_same = matches_line_by_line(&expected, &printed)
+            || has_used_jars && real_output::matches_normalized(&expected, &printed);
         (!is_same).then(|| Mismatch {
             span: statement.command.span.clone(),
             expected: expected.iter().map(mask).collect(),
-            printed: printed.clone(),
+            printed,
         })
     };
-    let statements = scenario.statements().zip(printed);
+    let statements = scenario
+        .statements()
+        .zip(scenario::old::comparable_output(scenario, printed));
     statements.filter_map(differs).collect()
 }

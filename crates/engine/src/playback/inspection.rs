@@ -4,7 +4,6 @@ use invariants::one_line::joined;
 use node::{BrokerState, NodeView};
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
-use scenario::VersionDefault;
 use scenario::action::Nodes;
 use scenario::verbs::inspection::Inspection;
 use world::Machine;
@@ -17,14 +16,14 @@ use crate::run::{Run, is_active};
 
 /// Returns the output of an inspection command, with random ids replaced by placeholders.
 pub fn inspect(run: &Run, inspection: &Inspection) -> Vec<String> {
-    let lines = lines(run, inspection, false).into_iter();
+    let lines = lines(run, inspection).into_iter();
     lines
         .map(|line| run.placeholders().replace(&escape_unprintable(&line)))
         .collect()
 }
 
-/// The output of an inspection command. `uses_v2_wording` selects the wording of scenario version 2 and later.
-pub(super) fn lines(run: &Run, inspection: &Inspection, uses_v2_wording: bool) -> Vec<String> {
+/// The output of an inspection command.
+pub(super) fn lines(run: &Run, inspection: &Inspection) -> Vec<String> {
     match inspection {
         Inspection::Files(nodes) => per_machine(run, nodes, show::files),
         Inspection::Log(nodes, from) => {
@@ -46,7 +45,7 @@ pub(super) fn lines(run: &Run, inspection: &Inspection, uses_v2_wording: bool) -
             let lines = ids.iter().flat_map(|id| callbacks(run, *id, ids.len()));
             lines.collect()
         }
-        Inspection::Timeline => timeline(run, uses_v2_wording),
+        Inspection::Timeline => timeline(run),
         Inspection::Versions(nodes) => per_process(run, nodes, versions),
     }
 }
@@ -176,11 +175,8 @@ fn callbacks(run: &Run, id: NodeId, node_count: usize) -> Vec<String> {
     lines
 }
 
-/// The line of an entry that older transcripts omit or shorten, if the scenario's version prints it.
+/// The line of an entry whose detail a transcript shows.
 pub(super) fn detailed_line(run: &Run, entry: &JournalEntry) -> Option<String> {
-    if !run.spec().has_default(VersionDefault::DetailedTranscript) {
-        return None;
-    }
     match entry.detail.as_deref()? {
         EventDetail::Fencing(changes) => {
             let mut changes = changes.clone();
@@ -203,7 +199,7 @@ fn is_starting(run: &Run, broker: NodeId, at: &JournalEntry) -> bool {
     state.is_some_and(|state| state < BrokerState::Running)
 }
 
-fn timeline(run: &Run, uses_v2_wording: bool) -> Vec<String> {
+fn timeline(run: &Run) -> Vec<String> {
     let mut table = Table::with_first_column_right_aligned();
     // A run for an HTML report also records commands and trace events, but must print the same output.
     let is_report_only = |entry: &&JournalEntry| {
@@ -212,9 +208,10 @@ fn timeline(run: &Run, uses_v2_wording: bool) -> Vec<String> {
     let journal = run.observer().journal();
     for entry in journal.iter().filter(|entry| !is_report_only(entry)) {
         let detailed = detailed_line(run, entry).map(|_| entry.description());
-        if let Some(line) = detailed.or_else(|| entry.transcript_line(uses_v2_wording)) {
-            table.row([entry.at.to_string(), line]);
-        }
+        table.row([
+            entry.at.to_string(),
+            detailed.unwrap_or_else(|| entry.to_string()),
+        ]);
     }
     table.lines()
 }

@@ -22,14 +22,18 @@ mod inspection;
 #[cfg(test)]
 mod limit_tests;
 mod make_leader;
-pub(crate) mod migration;
 mod never;
+pub mod old;
+#[cfg(test)]
+mod operation_tests;
 mod operations;
 #[cfg(test)]
 mod oracle;
 mod outcome;
 pub(crate) mod partial;
 pub(crate) mod paused;
+#[cfg(test)]
+mod pitfall_tests;
 mod pitfalls;
 mod real_output;
 mod real_timing;
@@ -48,10 +52,6 @@ mod tests;
 pub(crate) mod timed_run;
 mod timing;
 pub mod trial;
-#[cfg(test)]
-mod version_4_tests;
-#[cfg(test)]
-mod version_tests;
 pub(crate) mod violation_filter;
 mod write;
 

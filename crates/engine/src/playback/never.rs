@@ -44,7 +44,7 @@ impl NeverAssertion {
     pub(super) fn check(&mut self, run: &Run) -> Option<String> {
         let (condition, now) = (&self.condition, run.now());
         if self.text.is_empty() {
-            self.text = run.format_condition(condition);
+            self.text = condition.without_secrets().to_string();
         }
         let truth = run.evaluate(condition);
         if let (since, Truth::Unknown(why)) =

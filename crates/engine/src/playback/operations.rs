@@ -4,22 +4,18 @@ use determinism::Time;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Action, ClientAction, Nodes};
-use scenario::verbs::time::Timing;
-use scenario::{Condition, Problem, Span, VersionDefault};
+use scenario::verbs::time::{Roll, Timing};
+use scenario::{Condition, Problem, Span};
 
 use super::executor::Executor;
 use super::saver::SavePoint;
-use crate::operator::{
-    Host, IsrWait, Moment, Operator, Pacing, Purpose, RollOrder, pending_isr_condition,
-};
+use crate::operator::{Host, IsrWait, Operator, Pacing, Purpose, RollOrder};
 use crate::run::{Outcome, Run};
 
 /// One line of a scenario, as the host of an operator.
 struct Line<'e, 'l, 's> {
     executor: &'e mut Executor<'l, 's>,
     span: &'e Span,
-    /// Whether a roll warns if it stops a broker while another one is out of sync.
-    warns_of_isrs: bool,
     /// The condition that a roll has waited for in vain, and the state at that time.
     timeout: Option<(Condition, String)>,
 }
@@ -29,7 +25,6 @@ impl<'l, 's> Executor<'l, 's> {
         Line {
             executor: self,
             span,
-            warns_of_isrs: false,
             timeout: None,
         }
     }
@@ -62,24 +57,16 @@ impl<'l, 's> Executor<'l, 's> {
     }
 
     /// Restarts the nodes one at a time. Stops at the first node that does not recover.
-    /// If `until` is given, the roll waits for it after each node, instead of waiting for the ISRs.
-    pub(super) fn roll(
-        &mut self,
-        nodes: &Nodes,
-        release: Option<Release>,
-        until: Option<&Condition>,
-        span: &Span,
-    ) -> Result<(), Problem> {
-        let ids = self.nodes_to_roll(nodes, span);
-        let waits_for_isrs = (self.run.spec()).has_default(VersionDefault::RollWaitsForIsrs);
+    pub(super) fn roll(&mut self, roll: &Roll, span: &Span) -> Result<(), Problem> {
+        let ids = self.nodes_to_roll(roll, span);
         let mut pacing = Pacing::SCENARIO;
         pacing.order = RollOrder::AsGiven;
-        if until.is_some() || !waits_for_isrs {
+        if roll.until.is_some() {
             pacing.isr_wait = IsrWait::Skipped;
         }
         let mut line = self.line(span);
-        line.warns_of_isrs = until.is_none() && !waits_for_isrs;
-        let stopped_at = Operator::new(&mut line, pacing).roll(ids, release, until)?;
+        let stopped_at =
+            Operator::new(&mut line, pacing).roll(ids, roll.release, roll.until.as_ref())?;
         if let Some((id, (condition, message))) = stopped_at.zip(line.timeout) {
             let message = format!("the roll stops at node {id}: {message}");
             self.finish_wait(Err(message), &condition, &None, span);
@@ -174,23 +161,5 @@ impl Host for Line<'_, '_, '_> {
         // The client may just have closed a connection.
         self.executor.end_step()?;
         self.executor.advance(length, None).map(drop)
-    }
-
-    fn reach(&mut self, moment: Moment<'_>) -> Result<(), Problem> {
-        let Executor { run, agent, .. } = &mut *self.executor;
-        if let Moment::BeforeRestart(id) = moment
-            && self.warns_of_isrs
-            && let Some(in_sync) = pending_isr_condition(run, id)
-            && agent.warnings.iter().all(|other| other.span != *self.span)
-        {
-            let message = format!(
-                "this roll stops broker {id} while another one is out of sync ({}); from version 3 on, it waits for the ISRs",
-                run.explain(&in_sync)
-            );
-            agent
-                .warnings
-                .push(Problem::new(self.span.clone(), message));
-        }
-        Ok(())
     }
 }

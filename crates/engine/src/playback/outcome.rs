@@ -27,9 +27,9 @@ pub struct ScenarioOutcome {
     pub failures: Vec<Problem>,
     /// For each failed wait whose node had an outstanding error: the position of the wait, the node and its error.
     pub stalled_nodes: Vec<(Span, crate::run::StalledNode)>,
-    /// Warnings about skipped or weak checks and, in scenario version 1, about commands without effect.
+    /// Warnings about skipped or weak checks.
     pub warnings: Vec<Problem>,
-    /// The commands that were refused or had no effect. Each is also in `failures`, or in scenario version 1 in `warnings`.
+    /// The commands that were refused or had no effect. Each is also in `failures`.
     pub ineffective: Vec<super::IneffectiveCommand>,
     /// All violated invariants, expected or not.
     pub violations: Vec<Violation>,
@@ -41,6 +41,8 @@ pub struct ScenarioOutcome {
     pub journal: Vec<JournalEntry>,
     /// The hash of the run. It covers the events, the resulting states and the violations.
     pub hash: u64,
+    /// A hash of the events and the resulting states alone.
+    pub events_hash: u64,
     /// A hash that also covers the names and sizes of the remaining files.
     pub hash_with_files: u64,
     /// How the committed bootstrap records compare with those that the storage tool wrote, and which nodes exited.

@@ -55,7 +55,7 @@ impl PausedRun {
 
     fn into_executor<'l, 's>(self, load: &'l mut LoadFiles<'s>) -> Executor<'l, 's> {
         Executor {
-            fails_at_once: !self.agent.is_version_2_or_later,
+            fails_at_once: false,
             run: self.run,
             agent: self.agent,
             load,

@@ -8,9 +8,7 @@ use releases::{Release, is_known_key};
 use scenario::action::{Action, DiskAction, NodeSelector, Nodes};
 use scenario::condition::{Entity, Fact, Polarity, Quantifier};
 use scenario::verbs::time::Timing;
-use scenario::{
-    Command, Condition, ExpectedOutcome, Problem, Scenario, Span, VersionDefault, quantifier,
-};
+use scenario::{Command, Condition, ExpectedOutcome, Problem, Scenario, Span, quantifier};
 
 use super::exact_counts::exceeded_count_warning;
 use crate::run::Run;
@@ -33,32 +31,14 @@ pub(super) fn ignored_setting_warnings(scenario: &Scenario, run: &Run) -> Vec<Pr
     run.tolerated_settings().filter(requires_effect).collect()
 }
 
-/// Warns of the lines that scenario version 3 rejects because they lack a quantifier (`any of` or `all of`).
-pub(super) fn missing_quantifier_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
-    let has_peers = run.spec().nodes().len() > 1;
-    let statements = scenario.all_statements().into_iter().filter(|_| has_peers);
-    let problems = statements.filter_map(|statement| {
-        let (command, span) = (&statement.command.value, &statement.command.span);
-        quantifier::missing_quantifier(command, span)
-            .or_else(|| quantifier::missing_quantifier(command.deferred()?, span))
-    });
-    // A warning prints only its message, so move the suggestion into the message.
-    problems
-        .map(|problem| Problem::new(problem.span.clone(), problem.to_string()))
-        .collect()
-}
-
-/// Warns of the lines whose result is the same in every run.
+/// Warns of the lines whose result is probably the same in every run.
 pub(super) fn constant_condition_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let constant_reason = |command: &Command| {
         if matches!(command, Command::Timing(Timing::Repeat(0, _))) {
             return Some("`repeat 0` runs and checks nothing".to_owned());
         }
-        let fails_instead = scenario.has_default(VersionDefault::ConstantConditionsFail);
         let mut clauses = conditions(command).flat_map(|condition| &condition.clauses);
-        constant_condition(command, run)
-            .filter(|_| !fails_instead)
-            .or_else(|| clauses.find_map(|clause| unknown_name_warning(&clause.fact, run)))
+        clauses.find_map(|clause| unknown_name_warning(&clause.fact, run))
     };
     let commands = scenario.all_statements().into_iter();
     commands
@@ -190,8 +170,8 @@ fn implicit_all_warning(run: &Run, fact: &Fact) -> Option<String> {
         .find(|id| ids.len() > 1 && holds(quantifier::with_nodes(fact, Nodes::single(**id))))?;
     (!holds(fact.clone())).then(|| format!(
         "`{}` is true for node {id}, and this line passes because it is not true for all of these nodes; to exclude it for each, write `{}`",
-        run.format_condition(&fact.clone().into()),
-        run.format_condition(&quantifier::with_quantifier(Quantifier::Any, fact).into())
+        Condition::from(fact.clone()).without_secrets(),
+        Condition::from(quantifier::with_quantifier(Quantifier::Any, fact)).without_secrets()
     ))
 }
 
@@ -209,7 +189,7 @@ fn no_quorum_warning(run: &Run, fact: &Fact) -> Option<String> {
     let condition = fact.clone().into();
     run.holds(&condition).then(|| format!(
         "`{}` is true, but node {} cannot commit a write, because {why}; ask for `writable`, or add `and no writable`",
-        run.format_condition(&condition),
+        condition.without_secrets(),
         controller.id()
     ))
 }
@@ -219,7 +199,7 @@ fn stray_voter_warning(run: &Run, fact: &Fact) -> Option<String> {
     let id = (*fact == Fact::QUIESCENT && run.holds(&condition)).then(|| run.stray_voter())??;
     Some(format!(
         "`{}` is true, but voter {id} can reach the leader and does not follow it, so an election may come; ask for `stable`",
-        run.format_condition(&condition)
+        condition.without_secrets()
     ))
 }
 

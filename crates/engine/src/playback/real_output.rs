@@ -7,21 +7,13 @@ use scenario::secrets::is_same_output;
 /// Marks a line that reports a fault from Kafka's own log. The model has no such line.
 const LOG_MARKER: &str = " warns: Kafka logs ";
 const EXIT_MARKER: &str = " exits with ";
-/// How scenario version 1 reports a fatal fault. It names the thread, but not the exception.
-const VERSION_1_EXIT_MARKER: &str = " ends: fatal fault in the ";
-/// How a response is reported: from scenario version 2 on, and in version 1.
-const RESPONSE_MARKERS: [&str; 2] = [" responds to `", " answers `"];
-/// The text between a node and the epoch that it renounces: from scenario version 2 on, and in version 1.
-const RENOUNCE_MARKERS: [&str; 2] = [
-    " renounces epoch ",
-    " is no longer active, which it was in epoch ",
-];
+const RESPONSE_MARKER: &str = " responds to `";
+const RENOUNCE_MARKER: &str = " renounces epoch ";
 const EXITS_AT_STARTUP: &str = " exits at startup";
 /// After each of these markers, the text that follows the next colon is an exception message.
-const EXCEPTION_MESSAGE_MARKERS: [&str; 7] = [
+const EXCEPTION_MESSAGE_MARKERS: [&str; 6] = [
     " thread:",
     EXITS_AT_STARTUP,
-    "does not start",
     "format refused:",
     "refuses to start",
     "the controller renounced epoch",
@@ -91,9 +83,7 @@ fn is_producer_snapshot(line: &str) -> bool {
 /// Whether two adjacent lines show a controller renouncing an epoch before its activation completed. This is a race: if raft
 /// resigns slightly earlier, the controller never claims the epoch.
 fn is_aborted_claim(line: &str, next: &str) -> bool {
-    let renounced = RENOUNCE_MARKERS
-        .iter()
-        .find_map(|marker| line.split_once(marker));
+    let renounced = line.split_once(RENOUNCE_MARKER);
     renounced.is_some_and(|(node, rest)| {
         let epoch = rest.split(',').next().unwrap_or_default();
         next.starts_with(&format!("{node} is active in epoch {epoch}:"))
@@ -119,15 +109,6 @@ fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
             .collect()
     };
     // The controller and the loader can both fail at the same record, and either can be first.
-    if let Some((node, _)) = model.split_once(VERSION_1_EXIT_MARKER) {
-        let is_in_replay = |line: &str| {
-            let mut threads = ["controller", "loader"].into_iter();
-            threads.any(|thread| {
-                line.starts_with(&format!("{node}{VERSION_1_EXIT_MARKER}{thread} thread"))
-            })
-        };
-        return is_in_replay(model) && is_in_replay(real) && faults_of(node).len() > 1;
-    }
     let Some((node, rest)) = model.split_once(EXIT_MARKER) else {
         return false;
     };
@@ -141,7 +122,7 @@ fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
 
 fn without_error_message(line: &str) -> &str {
     let up_to_colon = |from: usize| line[from..].find(':').map_or(line, |at| &line[..from + at]);
-    if RESPONSE_MARKERS.iter().any(|marker| line.contains(marker))
+    if line.contains(RESPONSE_MARKER)
         && let Some((_, outcome)) = line.split_once("`: ")
     {
         let code = outcome.split(':').next().unwrap_or_default();
@@ -172,11 +153,7 @@ pub(super) fn matches_line_by_line(expected: &[String], printed: &[String]) -> b
 
 #[cfg(test)]
 mod tests {
-    use determinism::Time;
-    use records::NodeId;
-
     use super::*;
-    use crate::observer::{EventData, JournalEntry, JournalEvent};
 
     fn agree(model: &str, real: &str) -> bool {
         let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
@@ -221,61 +198,14 @@ mod tests {
         ));
     }
 
-    /// Whether these events of node 1 agree, in the wording of scenario version 1 and in the current one.
-    fn agree_in_each_version(model: &[JournalEvent], real: &[JournalEvent]) -> [bool; 2] {
-        [false, true].map(|is_version_2| {
-            let line = |what: &JournalEvent| {
-                let entry = JournalEntry {
-                    at: Time::ZERO,
-                    node: Some(NodeId(1)),
-                    what: what.clone(),
-                    data: EventData::None,
-                    exception: None,
-                    detail: None,
-                };
-                entry.transcript_line(is_version_2)
-            };
-            let [model, real] =
-                [model, real].map(|events| events.iter().filter_map(line).collect::<Vec<_>>());
-            matches_normalized(&model, &real)
-        })
-    }
-
     #[test]
-    fn every_scenario_version_ignores_the_same_differences() {
-        let response = |outcome: &str| {
-            let (command, outcome) = ("x".to_owned(), outcome.to_owned());
-            [JournalEvent::Answered { command, outcome }]
-        };
-        let model = response("A_B: one");
-        assert_eq!(
-            agree_in_each_version(&model, &response("A_B: another")),
-            [true; 2]
-        );
-        assert_eq!(
-            agree_in_each_version(&model, &response("A_C: one")),
-            [false; 2]
-        );
-
+    fn a_claim_that_is_renounced_at_once_is_a_race() {
         let claim = |epoch| {
-            [
-                JournalEvent::Renounced(3),
-                JournalEvent::Active(epoch, "log empty".to_owned()),
-            ]
+            format!(
+                "node 1 renounces epoch 3, and is a standby\nnode 1 is active in epoch {epoch}: log empty"
+            )
         };
-        assert_eq!(agree_in_each_version(&[], &claim(3)), [true; 2]);
-        assert_eq!(agree_in_each_version(&[], &claim(4)), [false; 2]);
-    }
-
-    #[test]
-    fn version_1_accepts_either_thread_that_fails_at_a_record() {
-        let exit = |thread| format!("node 1{VERSION_1_EXIT_MARKER}{thread} thread: one");
-        let race = format!(
-            "node 1{LOG_MARKER}A in f\nnode 1{LOG_MARKER}B in g\n{}",
-            exit("loader")
-        );
-        assert!(agree(&exit("controller"), &race));
-        assert!(!agree(&exit("raft"), &race) && !agree(&exit("controller"), &exit("loader")));
+        assert!(agree("", &claim(3)) && !agree("", &claim(4)));
     }
 
     #[test]

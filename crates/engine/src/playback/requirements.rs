@@ -56,7 +56,7 @@ impl IneffectiveCommand {
             _ => "this command has no effect: ",
         };
         let advice = match self.effect {
-            // `try` is not suggested: in a `strict` scenario, the exit of the process would still be a failure.
+            // `try` is not suggested: the exit of the process would still be a failure.
             Effect::Refused(Refusal::Start(_)) => "write `refused` before it to expect this",
             Effect::Refused(_) => "write `refused` before it to expect this, or `try` to allow it",
             Effect::Undecided(Refusal::Request(_)) => {
@@ -83,8 +83,6 @@ pub(super) struct Requirements {
     pub(super) unacknowledged: Vec<UnacknowledgedRequest>,
     /// The clauses that were not true when a condition failed, by the index of that failure.
     pub(super) unmet_clauses: BTreeMap<usize, BTreeSet<usize>>,
-    /// The source position of the statement that is being executed.
-    pub(super) current: Span,
 }
 
 impl Requirements {
@@ -135,7 +133,6 @@ impl Requirements {
 
     pub(super) fn begin(&mut self, statement: &Statement) {
         let position = statement.command.span.start;
-        self.current = statement.command.span.clone();
         self.requests
             .extend(statement.command.value.is_request().then_some(position));
         let command = &statement.command.value;

@@ -1,10 +1,10 @@
 //! Decides which nodes a `roll` restarts, and in which order.
 
 use config::ProcessRole;
-use invariants::one_line::joined;
 use records::NodeId;
 use scenario::action::{NodeSelector, Nodes};
-use scenario::{Problem, Span, Spanned, VersionDefault};
+use scenario::verbs::time::Roll;
+use scenario::{Problem, Span};
 
 use super::executor::Executor;
 use crate::operator::Pacing;
@@ -12,10 +12,8 @@ use crate::run::Run;
 
 impl Executor<'_, '_> {
     /// The running nodes in the order of their restarts. Reports the others.
-    pub(super) fn nodes_to_roll(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
-        if !self.run.spec().has_default(VersionDefault::RollAsWritten) {
-            return self.nodes_in_fixed_order(nodes, span);
-        }
+    pub(super) fn nodes_to_roll(&mut self, roll: &Roll, span: &Span) -> Vec<NodeId> {
+        let nodes = &roll.nodes;
         let running = self.run.select_running(nodes, span);
         let named: Vec<_> = nodes.0.iter().map(|it| it.value).collect();
         let is_repeated = |(at, it): &(usize, &NodeSelector)| named[..*at].contains(it);
@@ -33,48 +31,11 @@ impl Executor<'_, '_> {
             self.agent.print(&self.run, &message);
             self.note(span, message);
         }
-        written_order(&self.run, nodes)
-    }
-
-    fn nodes_in_fixed_order(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
-        // Expand groups to ids, so that each node that is down gets reported. Otherwise it would silently keep its old release.
-        let selected = self.run.select_all(nodes);
-        let targets = if selected.is_empty() {
-            nodes.clone()
+        if roll.is_leader_last {
+            default_order(&self.run, running)
         } else {
-            Nodes::from_ids(selected)
-        };
-        let ids = self.run.select_running(&targets, span);
-        self.agent.print_output(&mut self.run);
-        let ids = default_order(&self.run, ids);
-        if ids != written_order(&self.run, nodes) {
-            let message = format!(
-                "this roll restarts {}, in that order; version 4 keeps the written one",
-                joined(&ids)
-            );
-            self.note(span, message);
+            written_order(&self.run, nodes)
         }
-        // A role comes before the ids, because it keeps its meaning if another seed has another leader.
-        let roles = [
-            NodeSelector::Controllers,
-            NodeSelector::Brokers,
-            NodeSelector::All,
-        ];
-        let roles = roles.map(|role| Nodes(vec![Spanned::unspanned(role)]));
-        let spellings = self
-            .agent
-            .roll_spellings
-            .entry(span.start)
-            .or_insert_with(|| {
-                let as_ids = Nodes::from_ids(ids.clone());
-                [nodes.clone()]
-                    .into_iter()
-                    .chain(roles)
-                    .chain([as_ids])
-                    .collect()
-            });
-        spellings.retain(|spelling| written_order(&self.run, spelling) == ids);
-        ids
     }
 
     /// A line in a `repeat` gets only its first note.

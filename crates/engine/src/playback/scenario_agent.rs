@@ -1,10 +1,10 @@
 //! [`ScenarioAgent`] runs a scenario's deferred commands, checks its `never` assertions, and collects its output.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use determinism::Time;
 use records::NodeId;
-use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, Nodes, RELEASE_VERSION};
+use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
 use scenario::command::Command;
 use scenario::condition::Polarity;
 use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
@@ -23,7 +23,7 @@ use super::violation_filter::ViolationFilter;
 use crate::describe::escape_unprintable;
 use crate::judge::{ExpectedFailures, Policy};
 use crate::observer::{CommandKind, Importance};
-use crate::run::{ActionOutput, Agent, Effect, Refusal, Run, StalledNode, Truth};
+use crate::run::{Agent, Effect, Refusal, Run, StalledNode, Truth};
 
 /// A command that waits for its time or its condition.
 #[derive(Clone, Debug)]
@@ -55,18 +55,13 @@ impl DeferredCommand {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ScenarioAgent {
     pub(super) title: Option<String>,
-    pub(super) is_version_2_or_later: bool,
     pub(super) requirements: Requirements,
     pub(super) deferred: Vec<DeferredCommand>,
     pub(super) failures: Vec<Problem>,
     pub(super) warnings: Vec<Problem>,
     pub(super) notes: Vec<Problem>,
-    /// Before version 4: the ways to write each `roll` so that it keeps its order in that version.
-    pub(super) roll_spellings: BTreeMap<usize, Vec<Nodes>>,
     pub(super) policy: Policy,
     pub(super) expected: ExpectedFailures,
-    /// For each exit of a process, the statement during which it happened.
-    pub(super) exit_spans: Vec<Span>,
     pub(super) never: Vec<NeverAssertion>,
     output: Vec<String>,
     /// Number of printed bytes, including output that was already taken.
@@ -216,7 +211,7 @@ impl ScenarioAgent {
                 self.print_output(run);
             }
             Command::Looking(inspection) => {
-                for line in super::inspection::lines(run, inspection, self.is_version_2_or_later) {
+                for line in super::inspection::lines(run, inspection) {
                     self.print(run, &line);
                 }
             }
@@ -374,9 +369,6 @@ impl ScenarioAgent {
     }
 
     pub(super) fn collect_effects(&mut self, run: &mut Run) {
-        let exits = run.observer().invariants().process_exits().len();
-        self.exit_spans
-            .resize(exits, self.requirements.current.clone());
         for (effect, mut problem) in run.effects.take() {
             if let Effect::Refused(Refusal::Start(id)) = effect
                 && self.requirements.expects_refusal(&problem.span)
@@ -458,17 +450,8 @@ impl ScenarioAgent {
     }
 
     pub(super) fn print_output(&mut self, run: &mut Run) {
-        for output in run.take_output() {
-            match output {
-                ActionOutput::Line(line) => self.print(run, &line),
-                ActionOutput::Warning(_) if self.is_version_2_or_later => {}
-                ActionOutput::Warning(problem) => {
-                    self.print(run, &format!("warning: {}", problem.message));
-                    if !self.warnings.contains(&problem) {
-                        self.warnings.push(problem);
-                    }
-                }
-            }
+        for line in run.take_output() {
+            self.print(run, &line);
         }
         self.collect_effects(run);
     }
@@ -478,10 +461,8 @@ impl ScenarioAgent {
         for entry in journal.iter().skip(self.printed_entries) {
             if let Some(line) = detailed_line(run, entry) {
                 self.print(run, &line);
-            } else if entry.what.importance() == Importance::Headline
-                && let Some(line) = entry.transcript_line(self.is_version_2_or_later)
-            {
-                self.print(run, &line);
+            } else if entry.what.importance() == Importance::Headline {
+                self.print(run, &entry.to_string());
             }
         }
         self.printed_entries = journal.len();

@@ -30,7 +30,9 @@ pub struct Session<'l, 's> {
 impl<'l, 's> Session<'l, 's> {
     /// Starts a session. `header` is scenario text that declares the cluster.
     pub fn begin(header: &str, load: &'l mut LoadFiles<'s>) -> Result<Self, Problem> {
-        let scenario = parse(header)?;
+        let header = scenario::old::with_version_line(header);
+        let text = parse(&header)?.rewrite(&header, &[]);
+        let scenario = parse(&text)?;
         let mut checker = Checker::default();
         checker.check_part(&scenario)?;
         let options = Options {
@@ -43,7 +45,6 @@ impl<'l, 's> Session<'l, 's> {
         let mut executor = Executor::new(&scenario, &options, load)?;
         executor.fails_at_once = true;
         executor.execute_lines(&scenario.lines)?;
-        let text = header.to_owned();
         Ok(Session {
             executor,
             checker,
@@ -130,7 +131,7 @@ impl<'l, 's> Session<'l, 's> {
         self.text.push_str(&Scenario { lines }.to_string());
     }
 
-    /// The warnings so far: assertions that check less than they seem to and, in scenario version 1, commands that had no effect.
+    /// The warnings so far: assertions that check less than they seem to.
     pub fn warnings(&self) -> &[Problem] {
         &self.executor.agent.warnings
     }

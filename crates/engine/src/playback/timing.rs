@@ -73,10 +73,7 @@ impl Executor<'_, '_> {
                 );
                 self.start(&Nodes::from_ids(selected), Some(*release), span)
             }
-            Timing::Roll(nodes, release) => self.roll(nodes, *release, None, span),
-            Timing::RollUntil(nodes, release, until) => {
-                self.roll(nodes, *release, Some(until), span)
-            }
+            Timing::Roll(roll) => self.roll(roll, span),
             Timing::Admin(request) => self.admin(request, span),
             Timing::MakeLeader(node, within) => self.make_leader(node, *within, span),
             Timing::MarkLeader => {

@@ -67,11 +67,9 @@ pub fn run_to_end_with_warnings(
         let message = "`never` is not checked beyond the end of the scenario";
         return Err(Problem::new(never.span.clone(), message).with_suggestion("remove this line"));
     }
-    if scenario.is_version_2_or_later() {
-        checks.close(&mut run, &[]);
-        if let Some(failure) = checks.judge(&run, AddedFaults::None).failed_lines().next() {
-            return Err(failure.clone());
-        }
+    checks.close(&mut run, &[]);
+    if let Some(failure) = checks.judge(&run, AddedFaults::None).failed_lines().next() {
+        return Err(failure.clone());
     }
     Ok((run, warnings))
 }

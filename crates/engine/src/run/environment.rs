@@ -1,7 +1,6 @@
 //! Gives a world the environment that a cluster declares.
 
 use determinism::Time;
-use scenario::VersionDefault;
 use scenario::action::EnvironmentKind;
 use world::{Environment, World};
 
@@ -11,7 +10,7 @@ use super::setting::{ClusterSpec, Delays};
 const MAX_JITTER: Time = Time::from_millis(5);
 
 impl ClusterSpec {
-    /// The declared environment, or else the default of the scenario's version.
+    /// The declared environment, or else `ideal`.
     pub fn environment(&self) -> Environment {
         match self.environment {
             Some(EnvironmentKind::Lan { link, sync }) => {
@@ -19,7 +18,6 @@ impl ClusterSpec {
                 let lan = link.map_or(lan, |(min, max)| lan.with_link(min, max));
                 sync.map_or(lan, |(min, max)| lan.with_sync(min, max))
             }
-            None if self.has_default(VersionDefault::Lan) => Environment::LAN,
             _ => Environment::IDEAL,
         }
     }
@@ -27,7 +25,7 @@ impl ClusterSpec {
     /// Sets the environment and the random delays of a world that has not run yet.
     pub(super) fn configure_times(&self, world: &mut World) {
         // A caller that brings its own world may have chosen an environment for it.
-        if self.environment.is_some() || !self.environment().is_ideal() {
+        if self.environment.is_some() {
             world.set_environment(self.environment());
         }
         if self.delays == Delays::Random {

@@ -12,7 +12,7 @@ use scenario::condition::{Clause, Condition, Fact, Polarity};
 use scenario::{Problem, duration};
 use world::Machine;
 
-use super::{Agent, Phrase, Run, Wording};
+use super::{Agent, Run};
 use crate::observer::EventData;
 
 /// On the slowest links of random runs, about one split vote in 100 lasts for three minutes.
@@ -52,8 +52,8 @@ impl Run {
         if is_met {
             return Ok(());
         }
-        let text = self.condition_text(condition, invariant);
-        let actual = self.explain_with(condition, self.failure_wording(invariant));
+        let text = condition.without_secrets();
+        let actual = self.explain(condition);
         let message = format!(
             "`{text}` did not hold within {}: {actual}",
             duration::print(within)
@@ -79,12 +79,10 @@ impl Run {
         if !self.advance(deadline, agent, |run| !run.holds(condition))? {
             return Ok(Ok(()));
         }
-        let wording = self.failure_wording(invariant);
         let unmet = format!(
-            "`{}` {}: {}",
-            self.condition_text(condition, invariant),
-            Phrase::StoppedHolding.text(wording),
-            self.explain_with(condition, wording)
+            "`{}` stopped holding: {}",
+            condition.without_secrets(),
+            self.explain(condition)
         );
         let is_about_leader =
             |clause: &Clause| matches!(clause.fact, Fact::Leads(..) | Fact::LeaderUnchanged);
@@ -107,29 +105,13 @@ impl Run {
         if self.holds(condition) {
             return Ok(());
         }
-        let text = self.condition_text(condition, invariant);
+        let text = condition.without_secrets();
         let (actual, hint) = (self.explain(condition), self.exited_hint(condition));
         Err(self.report_violation(
             invariant,
             condition,
             format!("expected {text}; {actual}{hint}"),
         ))
-    }
-
-    /// The wording for a failed wait. Scenario versions 1 and 2 have their own, except in violations.
-    fn failure_wording(&self, invariant: Option<&str>) -> Wording {
-        match (invariant, self.spec.version) {
-            (None, ..3) => Wording::Frozen,
-            _ => Wording::Standard,
-        }
-    }
-
-    /// Formats a condition. A violation has the same text in every scenario version.
-    fn condition_text(&self, condition: &Condition, invariant: Option<&str>) -> String {
-        match invariant {
-            Some(_) => format!("{:#}", condition.without_secrets()),
-            None => self.format_condition(condition),
-        }
     }
 
     /// A hint for a failed `exited` condition that probably should be `down`; otherwise empty.

@@ -6,7 +6,6 @@
 //! Reading order: [`ClusterSpec`] (the cluster configuration), [`Run`] and [`Agent`] (the loop), `perform` (the effect of each
 //! action), `facts` and `select` (the meaning of conditions and roles), [`IdPlaceholders`] (placeholders for ids).
 
-mod action_output;
 mod admin_changes;
 mod admin_model;
 mod agent;
@@ -30,7 +29,6 @@ mod outputs;
 mod partitions;
 mod pending_effects;
 mod perform;
-mod phrase;
 mod placeholders;
 mod properties;
 mod real_nodes;
@@ -51,7 +49,6 @@ mod snapshot_readers;
 mod stalled;
 mod stopping;
 
-pub use action_output::ActionOutput;
 pub use agent::Agent;
 pub use awaited_request::Outcome;
 pub use bug_overrides::BugOverrides;
@@ -59,7 +56,6 @@ pub use crash_overlaps::{CrashOverlaps, DownAfterStatement, Edit, EditKind};
 pub(crate) use effects::{Effect, Refusal};
 pub use facts::{Truth, fetch_hold_ms};
 pub use partitions::PartitionStates;
-pub(crate) use phrase::{Phrase, Wording};
 pub use placeholders::IdPlaceholders;
 pub(crate) use real_nodes::model_only_error;
 pub(crate) use refused_items::{ItemKey, RefusedItem};

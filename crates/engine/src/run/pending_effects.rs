@@ -2,7 +2,7 @@
 
 use records::NodeId;
 use scenario::action::{Declaration, NodeSelector, Nodes};
-use scenario::{Problem, Span, VersionDefault};
+use scenario::{Problem, Span};
 use world::{DiskFault, DiskState, Machine, SimDisk};
 
 use super::Run;
@@ -192,8 +192,7 @@ impl Run {
     /// Whether an ignored declaration fails the scenario. `with` and `without` are exempt if `--kafka` overrides the release.
     fn must_have_effect(&self, declaration: &Declaration) -> bool {
         let is_bug_override = matches!(declaration, Declaration::With(_) | Declaration::Without(_));
-        self.spec.has_default(VersionDefault::IgnoredSettingsFail)
-            && !(is_bug_override && self.spec.forced_release.is_some())
+        !(is_bug_override && self.spec.forced_release.is_some())
     }
 
     /// The settings that made no difference, and that do not fail the scenario.

@@ -9,11 +9,9 @@ use scenario::action::{Action, ClientAction, Declaration, ProcessAction};
 use scenario::{Problem, Span};
 use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
 
-use super::action_output::ActionOutput;
 use super::effects::{Effect, Effects};
 use super::event_stats::EventStats;
 use super::output_log::OutputLog;
-use super::phrase::{Phrase, Wording};
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{LastRequest, describe, kraft_version_detail, response_code};
@@ -66,7 +64,7 @@ pub struct Run {
     responses: Vec<(String, AdminResponse)>,
     pub(super) output_log: OutputLog,
     unrecorded_responses: Vec<AdminResponse>,
-    output: Vec<ActionOutput>,
+    output: Vec<String>,
     trace_events: u64,
     pub(super) iterations: u64,
     /// The time that an interrupted run reports, although its world no longer advances.
@@ -442,7 +440,7 @@ impl Run {
     }
 
     /// The output of the actions since the last call.
-    pub fn take_output(&mut self) -> Vec<ActionOutput> {
+    pub fn take_output(&mut self) -> Vec<String> {
         std::mem::take(&mut self.output)
     }
 
@@ -457,27 +455,12 @@ impl Run {
     }
 
     pub(super) fn print_line(&mut self, line: impl Into<String>) {
-        self.output.push(ActionOutput::Line(line.into()));
+        self.output.push(line.into());
     }
 
-    /// Records that an action has no effect, and warns about it.
+    /// Records that an action has no effect.
     pub(crate) fn warn(&mut self, span: &Span, why: String) {
         self.effects.span = span.clone();
-        self.effects.record(Effect::None, || why.clone());
-        self.push_warning(span, why);
-    }
-
-    /// Like [`Self::warn`], for a reason whose wording in version 1 transcripts is frozen.
-    pub(super) fn warn_phrase(&mut self, span: &Span, why: Phrase<'_>) {
-        self.effects.span = span.clone();
-        self.effects
-            .record(Effect::None, || why.text(Wording::Standard));
-        self.push_warning(span, why.text(Wording::Frozen));
-    }
-
-    /// Warns without marking the action as ineffective. Only version 1 scenarios print these warnings.
-    pub(super) fn push_warning(&mut self, span: &Span, why: String) {
-        self.output
-            .push(ActionOutput::Warning(Problem::new(span.clone(), why)));
+        self.effects.record(Effect::None, || why);
     }
 }

@@ -9,7 +9,7 @@ use node::NodeConfig;
 use records::NodeId;
 use releases::{Release, Rules, Variation};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
-use scenario::{Problem, Span, Spanned, VersionDefault};
+use scenario::{Problem, Span, Spanned};
 use world::{EPOCH_MS, Wire};
 
 use super::bug_overrides::{BugOverrides, remove_bug};
@@ -43,8 +43,6 @@ pub struct ClusterSpec {
     /// The behaviour switches in [`Rules`] that are given another value, to test whether they affect the run.
     pub variation: Variation,
     pub(crate) echo: Echo,
-    /// The language version of the scenario; 1 for a run without a scenario.
-    pub(crate) version: u32,
     /// Whether the run may use `start-broker`, which simulates a broker without a machine.
     pub(crate) may_start_brokers: bool,
     pub(super) connection_errors: bool,
@@ -116,7 +114,6 @@ impl Default for ClusterSpec {
             wire: Wire::Off,
             variation: Variation::default(),
             echo: Echo::Masked,
-            version: 1,
             may_start_brokers: true,
             connection_errors: false,
             environment: None,
@@ -149,11 +146,6 @@ impl ClusterSpec {
 
     pub(crate) fn set_default_release(&mut self, release: Release) {
         self.release = release;
-    }
-
-    /// Whether this default behaviour applies in the scenario's language version.
-    pub(crate) fn has_default(&self, default: VersionDefault) -> bool {
-        self.version >= default.since()
     }
 
     /// Formats a command for the journal, the transcript and errors. Secrets are masked unless `echo` is `Verbatim`.

@@ -184,8 +184,7 @@ impl Cluster {
         self.response_to(&request.to_string(), journal_start, output)
     }
 
-    /// Fails if an invariant was violated or an expectation failed, at any time of the run. Unless the cluster is [strict](Self::strict)
-    /// or was declared with `version 3`, a process that has exited does not fail this check; [`Self::judge`] reports it.
+    /// Fails if an invariant was violated or an expectation failed, at any time of the run.
     pub fn check(&self) -> Result<(), Error> {
         self.session.run().check_drivers()?;
         self.check_violations()?;

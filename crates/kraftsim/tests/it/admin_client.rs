@@ -167,7 +167,7 @@ fn an_error_fails_in_every_version_and_in_the_library() {
             "{header}refused admin delete-topic missing"
         ))));
     }
-    let mut cluster = Cluster::new(1, 3, QuorumKind::Static).unwrap();
+    let mut cluster = Cluster::strict(1, 3, QuorumKind::Static).unwrap();
     cluster.format("all", Release::V4_4_0).unwrap();
     cluster.start("all", Release::V4_4_0).unwrap();
     cluster

@@ -4,7 +4,7 @@
 use std::fs;
 
 use invariants::SourceKind;
-use kraftsim::{NodeId, Release, play, rule_set, verify};
+use kraftsim::{NodeId, Release, judge, play, rule_set};
 
 const LOG: &str = "__cluster_metadata-0";
 const ZERO_CHECKPOINT: &str = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
@@ -188,7 +188,7 @@ fn refusal_rules_do_not_affect_new_clusters_restarts_or_brokers() {
                 "version 2\ncontrollers 1 2 3\nbrokers 11\nformat all with {format_release}\nstart all on {release}
                 run until quiet within 20s\nroll\nstop 11\nremove 11:{LOG}\nstart 11\nrun until unfenced 11 within 30s"
             );
-            assert_eq!(verify(&text).err(), None, "{text}");
+            assert!(judge(&text).unwrap().passed(), "{text}");
         }
     }
 }
@@ -202,5 +202,5 @@ fn a_log_without_bootstrap_records_is_refused_at_the_activation() {
         at_start = load_rule_set("refuse-at-start"),
         at_activation = load_rule_set("refuse-at-activation"),
     );
-    assert_eq!(verify(&text).err(), None);
+    assert!(judge(&text).unwrap().passed());
 }

@@ -1,4 +1,4 @@
-//! Tests `kraftsim migrate` to later scenario format versions, and what depends on the version in the program and the library.
+//! Tests how the program and the library read scenarios of earlier versions, and `kraftsim migrate`.
 
 use kraftsim::{Cluster, Release};
 
@@ -7,53 +7,106 @@ use crate::workdir::Workdir;
 const START_WITH_TOPIC: &str = "format all\nstart all\nrun until unfenced brokers within 30s\n\
                      create-topic t partitions 6 replication-factor 2\nrun 2s\nnever partitions offline at-least 1\n";
 
-/// Migrates a scenario, and returns the exit status and the resulting text. Asserts that the scenario passes after a successful
-/// migration, and is unchanged after a failed one.
-fn migrate(text: &str, options: &str) -> (i32, String) {
+/// The exit status of `run`, and what it prints.
+fn run(dir: &Workdir, options: &str) -> (i32, String) {
+    let output = dir.run(&format!("run a.scenario {options}"));
+    let text = String::from_utf8(output.stdout).unwrap();
+    (
+        output.status.code().unwrap(),
+        text.split_whitespace().collect::<Vec<_>>().join(" "),
+    )
+}
+
+fn with_file(text: &str) -> Workdir {
     let dir = Workdir::new();
     dir.write("a.scenario", text);
-    let status = dir.run(&format!("migrate {options} a.scenario")).status;
-    let new_text = dir.read("a.scenario");
-    if status.success() {
-        dir.run_ok("run a.scenario");
-    } else {
-        assert_eq!(new_text, text);
-    }
-    (status.code().unwrap(), new_text)
+    dir
+}
+
+/// Migrates a scenario. Returns the status of `run` before and after that, and the new text.
+fn migrate(text: &str, options: &str) -> ([i32; 2], String) {
+    let dir = with_file(text);
+    let before = run(&dir, "").0;
+    dir.run_ok(&format!("migrate {options} a.scenario"));
+    ([before, run(&dir, "").0], dir.read("a.scenario"))
 }
 
 #[test]
 fn migration_preserves_the_meaning_of_each_line() {
-    let old = "controllers 1 2\nset broker.rack a\nformat all\nstart all\nnever down 1 2\nrun until quiet within 60s # quiet\n";
-    let new = "version 3\ncontrollers 1 2\ntry set broker.rack a\nformat all\nstart all\nnever down all of 1 2\n\
-               run until quiescent within 60s # quiet\n";
-    assert_eq!(
-        migrate(&format!("version 2\n{old}"), "--to 3"),
-        (0, new.to_owned())
-    );
-    assert!(migrate(old, "--to 3").1.starts_with("version 3\n"));
-    assert!(migrate(old, "--to 2").1.starts_with("version 2\n"));
+    let old = "version 2\ncontrollers 1 2\nset broker.rack a\nset metadata.max.idle.interval.ms 0\nformat all\nstart all\n\
+               never down 1 2\nrun until quiet within 60s # quiet\n";
+    let new = "version 5\nenvironment ideal\ncontrollers 1 2\ntry set broker.rack a\nset metadata.max.idle.interval.ms 0\nformat all\n\
+               start all\nnever down all of 1 2\nrun until quiescent within 60s # quiet\n";
+    assert_eq!(migrate(old, ""), ([0, 0], new.to_owned()));
+    assert_eq!(migrate(new, ""), ([0, 0], new.to_owned()));
 }
 
 #[test]
-fn migration_does_not_hide_a_failure() {
-    for failing_command in ["heal", "expect down 1", "kill 1\n| something else"] {
+fn a_failing_file_is_converted_and_still_fails() {
+    for failing_command in ["heal", "expect down 1"] {
         let text = format!("version 2\ncontrollers 1\nformat 1\nstart 1\n{failing_command}\n");
-        assert_eq!(migrate(&text, "--to 3 --expect-violations").0, 1);
+        let (statuses, new) = migrate(&text, "--expect-violations");
+        assert_eq!((statuses, new.lines().next()), ([1, 1], Some("version 5")));
     }
-    let exit_scenario =
-        "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 2s\nupgrade 1 to 4.0.2\nrun 5s\n";
-    assert_eq!(migrate(exit_scenario, "--to 3").0, 1);
-    assert_eq!(migrate(exit_scenario, "--to 3 --expect-violations").0, 0);
 }
 
 #[test]
-#[cfg(feature = "full-tests")]
-fn a_migrated_roll_waits_for_the_isrs() {
-    let text =
-        format!("version 2\ncontrollers 1\nbrokers 11 12 13\n{START_WITH_TOPIC}roll brokers\n");
-    assert_eq!(migrate(&text, "--to 2").0, 1);
-    assert_eq!(migrate(&text, "--to 3").0, 0);
+fn a_dead_controller_fails_with_any_version_line_or_none() {
+    let lines = "controllers 1\nformat 1\nstart 1\nrun 2s\nupgrade 1 to 4.0.2\nrun 5s\n";
+    for version in [
+        "",
+        "version 1\n",
+        "version 2\n",
+        "version 3\n",
+        "version 4\n",
+    ] {
+        let text = format!("{version}{lines}");
+        assert_eq!(migrate(&text, "").0, [1, 1], "{version}");
+        assert_eq!(migrate(&text, "--expect-violations").0, [1, 0], "{version}");
+        let names_migrate = run(&with_file(&text), "")
+            .1
+            .contains("migrate --expect-violations");
+        assert_eq!(names_migrate, !version.is_empty());
+        assert!(!kraftsim::judge(&text).unwrap().passed());
+    }
+}
+
+const ISOLATED: &str = "controllers 1 2 3\nformat all\nstart all\nrun until stable\nisolate leader\nrun until stable\nheal\nrun until stable\n";
+
+#[test]
+fn a_file_without_a_version_is_current_and_bless_adds_the_line() {
+    let dir = with_file(ISOLATED);
+    let hash = |dir: &Workdir| dir.json("run a.scenario")["scenarios"][0]["hash"].clone();
+    assert_eq!(
+        hash(&dir),
+        hash(&with_file(&format!("version 5\n{ISOLATED}")))
+    );
+    assert_eq!(run(&dir, "--deny-warnings --bless").0, 0);
+    let blessed = dir.read("a.scenario");
+    let without_line = with_file(blessed.strip_prefix("version 5\n").unwrap());
+    assert_eq!(hash(&without_line), hash(&dir));
+}
+
+#[test]
+fn a_transcript_that_matches_only_as_version_1_keeps_its_run() {
+    let declared = with_file(&format!("version 1\n{ISOLATED}"));
+    declared.run_ok("run a.scenario --bless");
+    let old = declared
+        .read("a.scenario")
+        .replace("version 1\n", "")
+        .replace("truncates", "cuts");
+    let dir = with_file(&old);
+    let hash = |dir: &Workdir| dir.json("run a.scenario")["scenarios"][0]["hash"].clone();
+    assert_eq!(hash(&dir), hash(&declared));
+    assert!(run(&dir, "").1.contains("matches only as version 1"));
+    assert!(kraftsim::judge(&old).unwrap().passed());
+    assert_eq!(run(&with_file(&old.replace("epoch 2", "epoch 9")), "").0, 1);
+    dir.run_ok("migrate a.scenario");
+    assert!(
+        dir.read("a.scenario")
+            .starts_with("version 5\nenvironment ideal\n")
+    );
+    assert_eq!(hash(&dir), hash(&declared));
 }
 
 #[test]
@@ -64,8 +117,7 @@ fn cluster_roll_keeps_partitions_online() {
         "controllers 1 2 3\nbrokers 1 2 3",
     ] {
         for seed in 1..=5 {
-            let mut cluster =
-                Cluster::described(&format!("seed {seed}\nrandom delays\n{nodes}")).unwrap();
+            let mut cluster = Cluster::described(&format!("seed {seed}\n{nodes}")).unwrap();
             cluster.execute(START_WITH_TOPIC).unwrap();
             cluster
                 .execute(&format!("restart {}", cluster.nodes()[2]))
@@ -73,25 +125,6 @@ fn cluster_roll_keeps_partitions_online() {
             assert_eq!(cluster.roll(Release::V4_4_0), Ok(true), "{nodes} {seed}");
         }
     }
-}
-
-#[test]
-fn migration_to_version_4_declares_what_the_file_relied_on() {
-    let lines = "controllers 1\nformat all with 4.4.0 metadata-version 4.0-IV3 scram alice\nstart all on 4.3.1\nrun until stable\n";
-    let header = "version 4\naccept formatted-by-4.4-for-an-older-server\nenvironment ideal\n";
-    assert_eq!(
-        migrate(&format!("version 2\n{lines}"), "--to 4"),
-        (0, format!("{header}{lines}"))
-    );
-    // In version 3 that bug fails the file, and a migration must not hide it.
-    assert_eq!(migrate(&format!("version 3\n{lines}"), "--to 4").0, 1);
-}
-
-#[test]
-fn a_file_whose_run_would_change_is_not_migrated() {
-    let text = "version 3\ncontrollers 1 2\nbrokers 1 2\nformat all\nstart all\nrun until stable\nresolve leader to nothing\nrun 3s\n";
-    assert_eq!(migrate(text, "--to 3").0, 0);
-    assert_eq!(migrate(text, "--to 4").0, 1);
 }
 
 #[test]
@@ -120,8 +153,13 @@ fn the_note_of_a_seed_says_how_to_keep_its_run() {
 }
 
 #[test]
-fn a_cluster_keeps_a_declared_version_3() {
+fn a_cluster_is_in_the_current_language_and_keeps_the_environment_of_its_version() {
     let mut cluster = Cluster::described("version 3\ncontrollers 1 2").unwrap();
+    assert!(
+        cluster
+            .scenario()
+            .starts_with("version 5\nenvironment ideal\n")
+    );
     assert!(cluster.execute("never running 1 2").is_err());
     assert!(cluster.execute("never running any of 1 2").is_ok());
 }

@@ -6,7 +6,7 @@ use scenario::action::{
     ClientAction, DiskAction, Format, FormatVoters, MetadataRequest, NodeSelector, Nodes,
     ProcessAction, ReformatPolicy, UpgradeType,
 };
-use scenario::verbs::time::Timing;
+use scenario::verbs::time::{Roll, Timing};
 use scenario::{Action, Command, Spanned, parse_command};
 
 use super::step_arg::{Group, StepArg};
@@ -38,9 +38,12 @@ pub fn parse(line: &str) -> Result<Vec<StepArg>, String> {
         None => problem.message,
     })?;
     let steps = match command {
-        Command::Timing(Timing::Roll(nodes, release)) => {
-            Ok(vec![StepArg::RollGroup(group(&nodes)?, release)])
-        }
+        Command::Timing(Timing::Roll(Roll {
+            nodes,
+            release,
+            is_leader_last: false,
+            until: None,
+        })) => Ok(vec![StepArg::RollGroup(group(&nodes)?, release)]),
         Command::Timing(Timing::Restart(nodes, release)) => {
             Ok(vec![StepArg::RestartGroup(group(&nodes)?, release)])
         }

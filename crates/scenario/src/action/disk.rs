@@ -48,6 +48,8 @@ pub enum DiskAction {
     BackUp {
         node: Spanned<NodeId>,
         name: Spanned<String>,
+        /// `synced-only`: that also holds for a node that was killed, or has exited with an error.
+        is_synced_only: bool,
     },
     /// `restore old to 2`: replaces the node's disk with the backup.
     Restore {

@@ -32,6 +32,8 @@ pub enum NetworkAction {
         /// The node to which the name resolves; `None` if the lookup fails.
         to: Option<Spanned<NodeSelector>>,
         on: Option<Nodes>,
+        /// `except-itself`: a combined node still finds its own name.
+        spares_itself: bool,
     },
     /// `limit 1 to 3 to 20000 bytes per second`: limits the bandwidth, so that messages queue up.
     Limit(LinkEnds, u64),

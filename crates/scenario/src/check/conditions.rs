@@ -5,9 +5,9 @@ use crate::condition::{Condition, Fact};
 use crate::{Command, Span, names, quantifier};
 
 impl Checker {
-    /// Rejects an ambiguous condition on a group of nodes, if the scenario version requires quantifiers.
+    /// Rejects an ambiguous condition on a group of nodes.
     pub(super) fn check_quantifiers(&self, command: &Command, span: &Span) -> CheckResult {
-        if crate::VersionDefault::Quantifiers.applies_to(self.version) && self.node_ids.len() > 1 {
+        if self.node_ids.len() > 1 {
             return quantifier::missing_quantifier(command, span).map_or(Ok(()), Err);
         }
         Ok(())

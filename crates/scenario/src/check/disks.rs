@@ -2,7 +2,7 @@
 
 use super::{CheckResult, Checker, reject};
 use crate::action::{DiskAction, FileRef};
-use crate::{Problem, Span, Spanned, VersionDefault};
+use crate::{Problem, Span, Spanned};
 
 impl Checker {
     pub(super) fn check_file(&self, file: &Spanned<FileRef>) -> CheckResult {
@@ -12,8 +12,7 @@ impl Checker {
     pub(super) fn check_disk(&mut self, disk: &DiskAction, span: &Span) -> CheckResult {
         match disk {
             DiskAction::Format(format)
-                if VersionDefault::QuotedScram.applies_to(self.version)
-                    && format.with_unquoted_scram().has_doubtful_scram_user() =>
+                if format.with_unquoted_scram().has_doubtful_scram_user() =>
             {
                 let is_open =
                     |value: &String| value.starts_with('\'') && !value[1..].ends_with('\'');
@@ -36,7 +35,7 @@ impl Checker {
                 check_saved(name, &self.saved_file_names, "copy 1:FILE")?;
                 self.check_file(file)
             }
-            DiskAction::BackUp { node, name } => {
+            DiskAction::BackUp { node, name, .. } => {
                 self.backup_names.push(name.value.clone());
                 self.check_node_id(node)
             }

@@ -42,7 +42,7 @@ fn examples(syntax: &str) -> [String; 2] {
 fn every_documented_condition_round_trips() {
     for text in CONDITIONS.iter().flat_map(|(syntax, _)| examples(syntax)) {
         let command = parse_command(&format!("expect {text}")).expect(&text);
-        assert_eq!(format!("{:#}", command.condition().unwrap()), text);
+        assert_eq!(command.condition().unwrap().to_string(), text);
         assert_eq!(parse_command(&command.to_string()), Ok(command));
     }
 }

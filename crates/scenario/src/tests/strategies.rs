@@ -106,7 +106,11 @@ fn disk() -> Gen<DiskAction> {
         nodes().prop_map(DiskAction::Wipe),
         (id(), id()).prop_map(|(a, b)| DiskAction::Swap(a, b)),
         (id(), id()).prop_map(|(from, to)| DiskAction::Clone { from, to }),
-        (id(), name()).prop_map(|(node, name)| DiskAction::BackUp { node, name }),
+        (id(), name(), any::<bool>()).prop_map(|(node, name, is_synced_only)| DiskAction::BackUp {
+            node,
+            name,
+            is_synced_only
+        }),
         (id(), name()).prop_map(|(node, name)| DiskAction::Restore { node, name }),
     ]
     .boxed()
@@ -170,8 +174,14 @@ fn network() -> Gen<NetworkAction> {
         Just(NetworkAction::Heal),
         (link(), time()).prop_map(|(link, by)| NetworkAction::Delay(link, by)),
         (link(), any::<u64>()).prop_map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
-        (node(), option::of(node()), option::of(nodes()))
-            .prop_map(|(name, to, on)| NetworkAction::Resolve { name, to, on }),
+        (node(), option::of(node()), option::of(nodes())).prop_map(|(name, to, on)| {
+            NetworkAction::Resolve {
+                name,
+                spares_itself: to.is_some() == on.is_some(),
+                to,
+                on,
+            }
+        }),
         (fault, kind, option::of(link()), range).prop_map(|(fault, kind, link, range)| {
             NetworkAction::Single {
                 fate: fault,
@@ -325,9 +335,20 @@ fn timing() -> Gen<Timing> {
         }),
         (nodes(), option::of(release())).prop_map(|(nodes, on)| Timing::Restart(nodes, on)),
         (nodes(), release()).prop_map(|(nodes, release)| Timing::Upgrade(nodes, release)),
-        (nodes(), option::of(release())).prop_map(|(nodes, to)| Timing::Roll(nodes, to)),
-        (nodes(), option::of(release()), condition())
-            .prop_map(|(nodes, to, until)| Timing::RollUntil(nodes, to, until)),
+        (
+            nodes(),
+            any::<bool>(),
+            option::of(release()),
+            option::of(condition())
+        )
+            .prop_map(|(nodes, is_leader_last, release, until)| Timing::Roll(
+                crate::verbs::time::Roll {
+                    nodes,
+                    is_leader_last,
+                    release,
+                    until
+                }
+            )),
         Just(Timing::MarkLeader),
         (node(), time()).prop_map(|(node, within)| Timing::MakeLeader(node, within)),
         client().prop_map(Timing::Admin),

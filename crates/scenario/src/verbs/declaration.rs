@@ -166,7 +166,8 @@ impl fmt::Display for Declaration {
                     .iter()
                     .try_for_each(|name| write!(f, " {}", word_or_quoted(&name.value)))
             }
-            Declaration::Version(version) => write!(f, "version {version}"),
+            // A syntax tree is always in the current language.
+            Declaration::Version(_) => write!(f, "version {}", crate::VERSION),
             Declaration::ConnectionErrors => f.write_str("connection errors"),
             Declaration::Environment(kind) => write!(f, "environment {kind}"),
             Declaration::Strict => f.write_str("strict"),

@@ -33,8 +33,19 @@ fn whole_disks(input: &mut Input<'_>) -> ParseResult<DiskAction> {
         after("load", load),
         after("wipe", nodes).map(DiskAction::Wipe),
         after("swap", (node_number, node_number)).map(|(a, b)| DiskAction::Swap(a, b)),
-        after("back-up", (node_number, after("as", text("a name"))))
-            .map(|(node, name)| DiskAction::BackUp { node, name }),
+        after(
+            "back-up",
+            (
+                node_number,
+                after("as", text("a name")),
+                opt(keyword("synced-only")),
+            ),
+        )
+        .map(|(node, name, flag)| DiskAction::BackUp {
+            node,
+            name,
+            is_synced_only: flag.is_some(),
+        }),
         after("restore", (text("a name"), after("to", node_number)))
             .map(|(name, node)| DiskAction::Restore { name, node }),
         after("clone", (node_number, after("to", node_number)))
@@ -204,8 +215,13 @@ impl fmt::Display for DiskAction {
             DiskAction::Corrupt { file, byte } => write!(f, "corrupt {file} at byte {byte}"),
             DiskAction::Wipe(nodes) => write!(f, "wipe {nodes}"),
             DiskAction::Swap(a, b) => write!(f, "swap {a} {b}"),
-            DiskAction::BackUp { node, name } => {
-                write!(f, "back-up {node} as {}", word_or_quoted(&name.value))
+            DiskAction::BackUp {
+                node,
+                name,
+                is_synced_only,
+            } => {
+                let flag = if *is_synced_only { " synced-only" } else { "" };
+                write!(f, "back-up {node} as {}{flag}", word_or_quoted(&name.value))
             }
             DiskAction::Restore { name, node } => {
                 write!(f, "restore {} to {node}", word_or_quoted(&name.value))

@@ -161,8 +161,18 @@ fn message_rule<'i>(
 /// Parses a DNS override: `name` is the node whose host name changes, and `on` the nodes that see the change.
 fn resolve(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     let target = alt((keyword("nothing").value(None), node.map(Some)));
-    (node, after("to", target), opt(after("on", nodes)))
-        .map(|(name, to, on)| NetworkAction::Resolve { name, to, on })
+    (
+        node,
+        after("to", target),
+        opt(after("on", nodes)),
+        opt(keyword("except-itself")),
+    )
+        .map(|(name, to, on, flag)| NetworkAction::Resolve {
+            name,
+            to,
+            on,
+            spares_itself: flag.is_some(),
+        })
         .parse_next(input)
 }
 
@@ -213,13 +223,19 @@ impl fmt::Display for NetworkAction {
             NetworkAction::Delay(link, delay) => {
                 write!(f, "delay {link} by {}", duration::print(*delay))
             }
-            NetworkAction::Resolve { name, to, on } => {
+            NetworkAction::Resolve {
+                name,
+                to,
+                on,
+                spares_itself,
+            } => {
                 write!(f, "resolve {name} to ")?;
                 match to {
                     Some(to) => to.fmt(f)?,
                     None => f.write_str("nothing")?,
                 }
-                on.as_ref().map_or(Ok(()), |nodes| write!(f, " on {nodes}"))
+                let flag = if *spares_itself { " except-itself" } else { "" };
+                write!(f, "{}{flag}", crate::token::optional("on", on.as_ref()))
             }
             NetworkAction::Limit(link, bytes) => {
                 write!(f, "limit {link} to {bytes} bytes per second")

@@ -49,16 +49,24 @@ pub enum Timing {
         path: Spanned<String>,
         until: WriteUntil,
     },
-    /// `roll [NODES] [to RELEASE]`: restarts one node after the other, and waits until each has caught up.
-    Roll(Nodes, Option<Release>),
-    /// `roll [NODES] [to RELEASE] until CONDITION`: a rolling restart that waits for the condition after each node.
-    RollUntil(Nodes, Option<Release>, Condition),
+    Roll(Roll),
     /// `mark-leader`: records the leader and the epoch that the condition `leader-unchanged` compares with.
     MarkLeader,
     /// `admin REQUEST`: sends the request as Kafka's admin client does, with retries, and waits for its result.
     Admin(ClientAction),
     /// `make-leader NODE [within TIME]`: holds the other voters back until this one has won an election.
     MakeLeader(Spanned<NodeSelector>, Time),
+}
+
+/// `roll [NODES] [leader-last] [to RELEASE] [until CONDITION]`: restarts one node after the other.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Roll {
+    pub nodes: Nodes,
+    /// Whether the order is followers, leader, brokers, instead of the written one.
+    pub is_leader_last: bool,
+    pub release: Option<Release>,
+    /// What to wait for after each node, instead of the ISRs.
+    pub until: Option<Condition>,
 }
 
 /// The state that each batch must reach before `write` appends the next.

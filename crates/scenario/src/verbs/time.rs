@@ -19,7 +19,7 @@ use crate::grammar::{
 use crate::nodes::{node, nodes};
 use crate::token::{optional, word_or_quoted};
 use crate::verbs::syntax::Command;
-pub use crate::verbs::syntax::{Timing, WriteUntil};
+pub use crate::verbs::syntax::{Roll, Timing, WriteUntil};
 use crate::{Problem, duration};
 
 /// The default limit of `make-leader`. Before 4.0, the chosen voter can lose many rounds to rivals that have voted for themselves.
@@ -99,16 +99,19 @@ fn within(input: &mut Input<'_>) -> ParseResult<Time> {
 
 fn roll(input: &mut Input<'_>) -> ParseResult<Timing> {
     let targets = opt(nodes).parse_next(input)?.unwrap_or_else(Nodes::all);
+    let is_leader_last = opt(keyword("leader-last")).parse_next(input)?.is_some();
     let has_condition = opt(peek(keyword("until"))).parse_next(input)?.is_some();
     let to = if input.is_empty() || has_condition {
         None
     } else {
         Some(alt((after_either(["to", "on"], release), release)).parse_next(input)?)
     };
-    Ok(match opt(after("until", condition)).parse_next(input)? {
-        Some(until) => Timing::RollUntil(targets, to, until),
-        None => Timing::Roll(targets, to),
-    })
+    Ok(Timing::Roll(Roll {
+        nodes: targets,
+        is_leader_last,
+        release: to,
+        until: opt(after("until", condition)).parse_next(input)?,
+    }))
 }
 
 pub(crate) fn end(input: &mut Input<'_>) -> ParseResult<()> {
@@ -137,10 +140,17 @@ impl fmt::Display for Timing {
                 write!(f, "restart {nodes}{}", optional("on", *release))
             }
             Timing::Upgrade(nodes, release) => write!(f, "upgrade {nodes} to {release}"),
-            Timing::Roll(nodes, None) => write!(f, "roll {nodes}"),
-            Timing::Roll(nodes, Some(release)) => write!(f, "roll {nodes} to {release}"),
-            Timing::RollUntil(nodes, release, until) => {
-                write!(f, "{} until {until}", Timing::Roll(nodes.clone(), *release))
+            Timing::Roll(roll) => {
+                let order = if roll.is_leader_last {
+                    " leader-last"
+                } else {
+                    ""
+                };
+                let (to, until) = (
+                    optional("to", roll.release),
+                    optional("until", roll.until.as_ref()),
+                );
+                write!(f, "roll {}{order}{to}{until}", roll.nodes)
             }
             Timing::Admin(request) => write!(f, "admin {request}"),
             Timing::MakeLeader(node, within) => {

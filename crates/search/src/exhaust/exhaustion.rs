@@ -104,35 +104,7 @@ impl ExhaustiveSearch {
         search
             .warnings
             .extend(finished_request_warning(&search.inputs.scenario));
-        if !scenario.is_version_2_or_later() && !search.expectations.is_empty() {
-            search.drop_preconditions();
-        }
         Ok(search)
-    }
-
-    /// In version 1 scenarios, an expectation that holds before the search but not after the fault-free path is a
-    /// precondition. Removes the expectations up to the last precondition, with a warning for each.
-    fn drop_preconditions(&mut self) {
-        let Paths::Walked(walks) = &self.paths else {
-            return;
-        };
-        let fault_free = self.search(0, walks.task_count - 1, &|| false).outcomes;
-        let unmet = fault_free.keys().flat_map(|end| end.unmet.iter().copied());
-        let start = &walks.stored_states[0].cluster.run;
-        let true_at_start = self
-            .expectations
-            .iter()
-            .take_while(|expectation| start.holds(&expectation.value))
-            .count();
-        let Some(last) = unmet.filter(|index| *index < true_at_start).max() else {
-            return;
-        };
-        let message = "this is checked only before the search; in version 2, it is checked at the end of every path";
-        self.warnings.extend(
-            self.expectations
-                .drain(..=last)
-                .map(|expectation| Problem::new(expectation.span, message)),
-        );
     }
 
     fn from_end_of(

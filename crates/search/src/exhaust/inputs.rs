@@ -30,7 +30,7 @@ impl Inputs {
     /// A line that the search adds to the scenario. Its command need not have an effect.
     pub(super) fn added_line(&self, command: Command) -> Statement {
         let mut statement = Statement::new(command);
-        if self.scenario.is_version_2_or_later() && statement.command.value.allows_try() {
+        if statement.command.value.allows_try() {
             statement.demand.value = ExpectedOutcome::Any;
         }
         statement

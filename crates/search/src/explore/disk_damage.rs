@@ -168,6 +168,7 @@ pub(super) fn back_up(node: NodeId) -> DiskAction {
     DiskAction::BackUp {
         node: Spanned::unspanned(node),
         name: Spanned::unspanned(BACKUP_NAME.to_owned()),
+        is_synced_only: true,
     }
 }
 

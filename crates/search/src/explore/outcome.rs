@@ -2,11 +2,14 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use invariants::{CheckSummary, Skip, Violation};
-use scenario::Command;
 use scenario::document::Scenario;
+use scenario::verbs::assertion::Assertion;
+use scenario::{Command, Spanned};
 
 use super::coverage::{self, CoverageEvent};
 use workload::Cluster;
+
+const EXIT: &str = "EXIT-1";
 
 /// The result of one seed: its violations, random parameters, counters and hash.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,7 +80,21 @@ impl SeedOutcome {
 
     /// The run as a scenario with the same events and hash. It has the seed's description as a comment, and no expected output.
     pub fn scenario(&self) -> Scenario {
-        Scenario::from_commands(&self.drawn, &self.script)
+        let expectation = self
+            .has_only_justified_exits()
+            .then(|| Assertion::Violation(Spanned::unspanned(EXIT.to_owned())).into());
+        let commands: Vec<Command> = self.script.iter().cloned().chain(expectation).collect();
+        Scenario::from_commands(&self.drawn, &commands)
+    }
+
+    /// Whether the run has exits that a random run permits and a scenario must expect, and none that is a failure.
+    fn has_only_justified_exits(&self) -> bool {
+        let summary = self.check_summary();
+        engine::judge::has_exit_to_expect(summary)
+            && summary
+                .violations()
+                .iter()
+                .all(|violation| violation.id != EXIT)
     }
 
     /// Every violation of the run.
@@ -88,6 +105,6 @@ impl SeedOutcome {
     /// A scenario that reports [`Self::all_violations`]. It can run for longer than [`Self::scenario`].
     pub fn scenario_with_all_violations(&self) -> Scenario {
         let script = [&self.script[..], &self.tail].concat();
-        Scenario::from_commands(&self.drawn, &script).reporting_all_exits()
+        Scenario::from_commands(&self.drawn, &script)
     }
 }

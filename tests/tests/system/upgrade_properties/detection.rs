@@ -207,8 +207,11 @@ fn the_initial_cluster_has_the_requested_history() {
                 .build()
                 .unwrap();
             let scenario = Checker::strict().check(&path).unwrap().scenario();
-            let holds =
-                |condition| kraftsim::verify(&format!("{scenario}expect {condition}\n")).is_ok();
+            let holds = |condition| {
+                kraftsim::judge(&format!("{scenario}expect {condition}\n"))
+                    .unwrap()
+                    .passed()
+            };
             assert_eq!(holds(ENTITIES), history >= History::Metadata);
             assert_eq!(
                 holds("file 2:__cluster_metadata-0/00000000000000000000.log"),

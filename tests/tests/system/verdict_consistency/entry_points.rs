@@ -124,7 +124,6 @@ impl ScenarioFile {
             cluster_judgement.passed(),
             results(&cluster_judgement.checks()),
         );
-        assert_eq!(kraftsim::verify(text).is_ok(), judgement.passed(), "{text}");
         if judgement.first_failure().is_some() {
             let (status, shrunk) = self.run_json("shrink --effort 0");
             assert_eq!(status, 0, "{text}");

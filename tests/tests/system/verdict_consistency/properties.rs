@@ -338,7 +338,7 @@ fn sweep_and_exhaust_detect_a_stalled_broker() {
                 "{}run 40s\nexpect unfenced 11\n",
                 sweep.scenario_with_fault(point).with_outcomes_unchecked()
             );
-            let is_stalled = kraftsim::verify(&extended_text).is_err();
+            let is_stalled = !kraftsim::judge(&extended_text).unwrap().passed();
             assert_eq!(
                 sweep.run(point).outcome().is_failure(),
                 is_stalled,

@@ -74,7 +74,7 @@ impl Reproducer<'_> {
             let mut source = with_text(self.source, &self.source.text);
             insertion::insert(
                 &mut source,
-                &outcomes::insert_argument(self.scenario, &by_line(insertions)),
+                &outcomes::insert_argument(&by_line(insertions)),
             )
             .ok()?;
             let outcome = run_scenario_without_causes(source, &[], self.options)
@@ -137,11 +137,7 @@ impl Reproducer<'_> {
         let Some(insertions) = insertions else {
             return "# --insert cannot add to one round of a `repeat`; --write saves a path that fails".to_owned();
         };
-        outcomes::insert_command(
-            (self.source, self.scenario),
-            self.options,
-            &by_line(insertions),
-        ) + &self.flags
+        outcomes::insert_command(self.source, self.options, &by_line(insertions)) + &self.flags
     }
 
     /// The scenario of the counterexample, or else of a path on which a line fails; `None` if there is neither.
@@ -227,10 +223,9 @@ impl Reproducer<'_> {
         let text = match scenario::parse(text) {
             Ok(parsed) if has_changed_rules => {
                 let changed = viewer::with_options(&parsed, options);
-                reproducer(&changed, &changed.to_string(), &Options::default(), inputs)
+                reproducer(&changed.to_string(), &Options::default(), inputs)
             }
-            Ok(parsed) => reproducer(&parsed, text, options, inputs),
-            Err(_) => scenario::with_version_line(text),
+            _ => reproducer(text, options, inputs),
         };
         let text = scenarios::rebase_paths(&text, &self.source.path, file)?;
         scenarios::write_new(file, &text, "--write")?;

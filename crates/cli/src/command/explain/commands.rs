@@ -22,7 +22,7 @@ const IN_PROSE: [[&str; 3]; 6] = [
         commit, or only for their append"],
     ["Effects", "`try COMMAND`", "allows the command to succeed, to be refused or to have no effect"],
     ["Effects", "`refused COMMAND`", "requires that the command is refused. A timeout or a lost leadership is not a refusal"],
-    ["Declarations", "`version 4`", "selects the version of the language. Without this first line, a file gets weaker checks and an idealised network"],
+    ["Declarations", "`version 5`", "says in which version of the language the file is written, so that it keeps its run in later releases"],
     ["Time", "`end`", "ends the commands of a `repeat`"],
 ];
 

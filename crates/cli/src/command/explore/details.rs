@@ -78,10 +78,10 @@ fn failed_seed(args: &ExploreArgs, result: &SeedResult) -> Block {
 
 /// The run of a single seed. The few steps of an upgrade path are shown at once, unless a failure has shown its own.
 pub(super) fn single_run(args: &ExploreArgs, replay: &Replay) -> Block {
-    let lines = replay.description.lines().map(|line| {
-        let updated = scenario::modernize_syntax(line);
-        Block::text(updated.as_deref().unwrap_or(line).trim())
-    });
+    let lines = replay
+        .description
+        .lines()
+        .map(|line| Block::text(line.trim()));
     if args.runs_upgrade_paths() {
         let heading = format!("Seed {}, hash {:016x}", replay.seed, replay.hash);
         summary::Summary::section(heading).with_all(lines).into()

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use engine::judge::{Judgement, Status};
+use engine::judge::Judgement;
 use files::scenarios::ScenarioText;
 use releases::Severity;
 use search::Failure;
@@ -41,16 +41,6 @@ impl Finding {
         if first.is_none() {
             let line = judgement.failed_lines().next();
             findings.extend(line.map(|line| Finding::line(line, source, origin)));
-            for entry in judgement.with_status(Status::Warning) {
-                let mut exit = Problem::of(judgement, entry);
-                exit.is_accepted = true;
-                let advice = "Begin the scenario with `version 4`; versions 1 and 2 only warn.";
-                exit.blocks.push(Block::step("to fail", advice));
-                let exit = Finding::Violation(exit, None);
-                if !findings.iter().any(|old| old.covers(&exit)) {
-                    findings.push(exit);
-                }
-            }
         }
         findings
     }

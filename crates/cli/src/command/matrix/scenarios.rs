@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use engine::playback::Options;
 use files::scenarios::ScenarioText;
 use releases::Release;
+use scenario::VERSION;
 use scenario::action::QuorumKind;
 use terminal::{Diagnosis, Style};
 use upgrade::matrix::{Cell, DirectoryState, metadata_versions};
@@ -61,7 +62,7 @@ impl CellScenario {
         let name = format!("{}, {quorum} quorum, started on {server}", cell.row.label());
         let commands = cell.row.commands(cell.quorum, server);
         let text = format!(
-            "version 3\ntitle \"{name}\"\ncontrollers 1\nquorum {quorum}\n{commands}files 1\ntry start 1 on {server}\nrun 1s\nlog 1\n"
+            "version {VERSION}\nenvironment ideal\ntitle \"{name}\"\ncontrollers 1\nquorum {quorum}\n{commands}files 1\ntry start 1 on {server}\nrun 1s\nlog 1\n"
         );
         CellScenario { name, text }
     }

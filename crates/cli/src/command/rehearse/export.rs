@@ -14,7 +14,7 @@ use records::NodeId;
 use rehearse::Runs;
 use rehearse::{Plan, PlannedNode, Rehearsal, RunGroup};
 use scenario::action::DiskAction;
-use scenario::{Command, Scenario, ScenarioLine, Spanned, Statement};
+use scenario::{Command, Scenario, Spanned};
 use summary::{Block, Summary};
 use terminal::{Console, Diagnosis};
 
@@ -199,16 +199,40 @@ fn replay_outcomes<'a>(
     let (mut reports, mut summary) = (Vec::new(), html.summary.clone());
     for (number, plan, group) in numbered_outcomes(plans, runs) {
         let name = format!("ending-{number}.scenario");
-        let source = ScenarioText {
-            path: name.clone().into(),
-            name,
-            text: as_scenario(plan, &group.example, &loads),
+        let replay = |text| {
+            let source = ScenarioText {
+                path: name.clone().into(),
+                name: name.clone(),
+                text,
+            };
+            let mut loader = Loader::with_files(&source.path, input_files.clone());
+            loader.shared = shared.clone();
+            run::run_with_loader(source, html.jar_releases, &viewer::options(), loader)
         };
-        let mut loader = Loader::with_files(&source.path, input_files.clone());
-        loader.shared = shared.clone();
-        let reason =
-            match run::run_with_loader(source, html.jar_releases, &viewer::options(), loader) {
-                Ok(report) if report.outcome.hash == group.example.hash => {
+        let report = replay(as_scenario(plan, &group.example, &loads)).and_then(|report| {
+            // A scenario fails for more than a rehearsal, such as an exit by design. It expects that, so that both have one verdict.
+            let ids = report
+                .outcome
+                .unexpected_violations()
+                .map(|violation| violation.id);
+            let is_added = |id: &&str| {
+                group
+                    .example
+                    .violations
+                    .iter()
+                    .all(|violation| violation.id != *id)
+            };
+            let added: std::collections::BTreeSet<&str> = ids.filter(is_added).collect();
+            if added.is_empty() {
+                return Ok(report);
+            }
+            replay(engine::with_expected_violations(
+                &report.source.text,
+                &added,
+            ))
+        });
+        let reason = match report {
+                Ok(report) if report.outcome.events_hash == group.example.events_hash => {
                     reports.push(report);
                     continue;
                 }
@@ -243,11 +267,13 @@ fn as_scenario(plan: &Plan, run: &Rehearsal, loads: &[Command]) -> String {
     let is_declaration = |command: &&Command| matches!(command, Command::Declaration(_));
     let declaration_count = run.script.iter().take_while(is_declaration).count();
     let (declarations, actions) = run.script.split_at(declaration_count);
-    let commands = declarations.iter().chain(loads).chain(actions).cloned();
-    let lines = commands.map(|command| ScenarioLine::Statement(Statement::new(command)));
-    let scenario = Scenario {
-        lines: lines.collect(),
-    };
+    let commands: Vec<Command> = declarations
+        .iter()
+        .chain(loads)
+        .chain(actions)
+        .cloned()
+        .collect();
+    let scenario = Scenario::from_commands("", &commands);
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
     let steps: Vec<String> = steps.map(|step| descriptions::phase(plan, step)).collect();
     let title = scenario::action::Declaration::Title(format!("A rehearsal: {}", steps.join("; ")));

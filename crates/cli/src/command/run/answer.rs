@@ -292,13 +292,11 @@ fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
         Change::Shared => "shared: the baseline fails too",
     }));
     let is_model = !report.jar_releases().is_empty() && !report.has_real_node();
-    let is_excused = (report.status(), report.result()) == (RunStatus::Passed, RunResult::Failed);
     let conditions = [
         (
             report.has_denied_warnings(),
             "it fails because of --deny-warnings",
         ),
-        (is_excused, "from version 3 on, its warnings are failures"),
         (is_model, "only the model has run"),
     ];
     parts.extend(

@@ -116,7 +116,6 @@ struct ScenarioResult<'a> {
     warnings: Vec<ProblemDocument>,
     ineffective: Vec<ProblemDocument>,
     violations: Vec<Violation>,
-    exit_warnings: Vec<Violation>,
     checks: checks::Document,
     mismatches: Vec<Mismatch<'a>>,
     #[serde(flatten)]
@@ -243,10 +242,6 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         warnings: problems(&outcome.warnings),
         ineffective: ineffective.collect(),
         violations: judgement.violations().map(violation).collect(),
-        exit_warnings: judgement
-            .with_status(Status::Warning)
-            .map(violation)
-            .collect(),
         checks: checks::document(&judgement.checks()),
         mismatches: mismatches.collect(),
         jars: has_jars.then(|| RealNodeResult::of(report)),

@@ -12,7 +12,8 @@ use files::json::Secrets;
 use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::action::{Action, ProcessAction};
-use scenario::{Command, Problem, Scenario, with_version_line};
+use scenario::old::with_version_line;
+use scenario::{Command, Problem, Scenario};
 
 use super::insertion::FileLines;
 use super::seed_measurements::SeedMeasurements;
@@ -157,21 +158,25 @@ impl Change {
 
 /// The release on which a command starts nodes, if it names one.
 fn target_release(command: &Command) -> Option<Release> {
-    use scenario::verbs::time::Timing::{After, At, Restart, Roll, RollUntil, Upgrade, When};
+    use scenario::verbs::time::Timing::{After, At, Restart, Roll, Upgrade, When};
     match command {
         Command::Timing(At(_, inner) | After(_, inner) | When(_, inner)) => target_release(inner),
         Command::Timing(Upgrade(_, target)) => Some(*target),
-        Command::Timing(Restart(_, target) | Roll(_, target) | RollUntil(_, target, _))
+        Command::Timing(Roll(roll)) => roll.release,
+        Command::Timing(Restart(_, target))
         | Command::Action(Action::Process(ProcessAction::Start(_, target))) => *target,
         _ => None,
     }
 }
 
 impl RunReport {
-    /// The scenario text with its expected output replaced by the actual output.
+    /// The scenario text with its expected output replaced by the actual output, and with a `version` line.
     pub(crate) fn blessed(&self) -> String {
-        self.scenario
-            .bless(&self.source.text, &self.outcome.printed)
+        with_version_line(
+            &self
+                .scenario
+                .bless(&self.source.text, &self.outcome.printed),
+        )
     }
 
     /// Like [`Self::blessed`], but for printing: secrets are masked as in [`Self::display_text`], and control characters are escaped.
@@ -184,15 +189,14 @@ impl RunReport {
             .collect()
     }
 
-    /// The scenario text to save as a new file, converted to the current version of the scenario language.
+    /// The scenario text to save as a new file, with `try` where the run needs it.
     pub(crate) fn file_text(&self) -> String {
         self.file_text_with(Refusals::Allowed)
     }
 
     pub(crate) fn file_text_with(&self, refusals: Refusals) -> String {
         let text = &self.source.text;
-        to_current_version(text, &self.options, &self.loaded, refusals)
-            .unwrap_or_else(|| with_version_line(&self.blessed()))
+        as_file(text, &self.options, &self.loaded, refusals).unwrap_or_else(|| self.blessed())
     }
 
     /// The command that repeats this run, or that with one seed of `--seeds`.
@@ -249,7 +253,9 @@ impl RunReport {
             scenario::Problem::new(wait.span, message)
         });
         let of_run = self.outcome.judgement.notes().iter().cloned();
-        phase.into_iter().chain(of_run).collect()
+        let has_violation = self.outcome.unexpected_violations().next().is_some();
+        let of_version = scenario::old::notes(&self.scenario, has_violation);
+        phase.into_iter().chain(of_run).chain(of_version).collect()
     }
 
     /// The number of warnings in this run and in those of `--seeds`.
@@ -259,13 +265,6 @@ impl RunReport {
                 .seed_runs
                 .as_ref()
                 .map_or(0, |seeds| seeds.warning_count)
-    }
-
-    /// Formats a journal entry as the scenario's language version prints it.
-    pub(crate) fn describe(&self, entry: &JournalEntry) -> String {
-        entry
-            .transcript_line(self.scenario.is_version_2_or_later())
-            .unwrap_or_else(|| entry.to_string())
     }
 
     /// The scenario text, with secrets masked unless they are shown. Masking preserves byte positions.
@@ -282,7 +281,7 @@ impl RunReport {
         let line = |entry: &JournalEntry| {
             let text = match entry.data {
                 engine::observer::EventData::Format => entry.description(),
-                _ => self.describe(entry),
+                _ => entry.to_string(),
             };
             format!("{:>12}  {text}", entry.at.to_string())
         };
@@ -363,8 +362,8 @@ impl RunReport {
     }
 }
 
-/// Converts a scenario to the current language version; `None` if a command cannot be executed.
-fn to_current_version(
+/// The text with the prefixes and the output of its run; `None` if a command cannot be executed.
+fn as_file(
     text: &str,
     options: &Options,
     loaded: &BTreeMap<String, Files>,
@@ -387,20 +386,14 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
     hash.value()
 }
 
-/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. If `original` uses language version 2 or later, a
-/// rejected admin request fails the new scenario as it does the original, because that rejection may be the failure being reproduced.
+/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. A rejected admin request fails it, because that may be the failure.
 pub(crate) fn reproducer(
-    original: &Scenario,
     text: &str,
     options: &Options,
     loaded: &BTreeMap<String, Files>,
 ) -> String {
-    let refusals = if original.is_version_2_or_later() {
-        Refusals::OfRequestsFail
-    } else {
-        Refusals::Allowed
-    };
-    to_current_version(text, options, loaded, refusals).unwrap_or_else(|| with_version_line(text))
+    as_file(text, options, loaded, Refusals::OfRequestsFail)
+        .unwrap_or_else(|| with_version_line(text))
 }
 
 pub(crate) fn with_text(source: &ScenarioText, text: &str) -> ScenarioText {

@@ -1,7 +1,7 @@
 //! The answer of `shrink`, as a summary or as JSON.
 
 use engine::describe::counted;
-use engine::judge::{JudgedViolation, Judgement, RunResult, Status};
+use engine::judge::{JudgedViolation, Judgement, RunResult};
 use engine::playback::{self, Options};
 use serde::Serialize;
 use serde_json::Value;
@@ -90,19 +90,14 @@ fn problem(judgement: &Judgement, entry: &JudgedViolation, text: &str) -> Proble
 /// Says why a scenario with this verdict cannot be shrunk.
 pub(super) fn nothing_to_shrink(file: &str, judgement: &Judgement) -> Summary {
     let line = judgement.failed_lines().next();
-    let is_tolerated = judgement.with_status(Status::Warning).next().is_some();
     let (reason, next) = match judgement.result() {
         _ if line.is_some() => (
             "fails, but only a violation or a false expectation can be shrunk",
             "`kraftsim run` shows the line, and how to correct it.",
         ),
-        RunResult::KnownBug if !is_tolerated => (
+        RunResult::KnownBug => (
             "hits only accepted known bugs",
             "`--accept none` shrinks them.",
-        ),
-        _ if is_tolerated => (
-            "has an exit of which its version only warns",
-            "With `version 4`, that fails and can be shrunk.",
         ),
         _ => (
             "violates no invariant, and no expectation fails",

@@ -135,7 +135,6 @@ struct GroupDocument<'a> {
     failed: bool,
     recovery: Vec<String>,
     known_bugs: &'a [&'static str],
-    exit_warning: bool,
     unacknowledged_lines: &'a BTreeSet<usize>,
     unjudged_lines: &'a BTreeMap<usize, usize>,
     #[serde(rename = "again")]
@@ -196,7 +195,6 @@ pub(super) fn document(
         failed: group.has_failed(),
         recovery: strings(&group.trial.recovery),
         known_bugs: &group.causes,
-        exit_warning: group.has_exit_warning,
         unacknowledged_lines: &group.lost_requests,
         unjudged_lines: &group.unjudged_lines,
         repeat_command: results.repeat_command(&group.trial),

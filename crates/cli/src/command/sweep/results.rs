@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use campaign::ResultCounts;
 use campaign::jobs::Jobs;
 use engine::describe::shell;
-use engine::judge::{KnownBugsHit, RunResult, Status};
+use engine::judge::{KnownBugsHit, RunResult};
 use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::{LineColumn, Problem, Scenario, Span};
@@ -32,8 +32,6 @@ pub(super) struct Group<'a> {
     /// The first run of the group. Its `outcome` field is cleared to save memory.
     pub(super) trial: SweepTrial,
     pub(super) causes: Vec<&'static str>,
-    /// Whether a process exits unexpectedly, which is only a warning before version 3 of the scenario language.
-    pub(super) has_exit_warning: bool,
     /// The line numbers of the requests that lost their responses in any of the runs.
     pub(super) lost_requests: BTreeSet<usize>,
     /// For each line that depends on such a request, the number of runs in which its failure was excused.
@@ -75,12 +73,12 @@ impl Group<'_> {
 }
 
 /// Groups of runs with the same outcome, the same known causes, and the same `Detail`.
-struct Groups<'a, Detail>(BTreeMap<(SweepOutcome, Vec<&'static str>, bool, Detail), Group<'a>>);
+struct Groups<'a, Detail>(BTreeMap<(SweepOutcome, Vec<&'static str>, Detail), Group<'a>>);
 
 impl<'a, Detail: Ord> Groups<'a, Detail> {
     fn add(&mut self, detail: Detail, run: &Group<'a>) {
         let outcome = run.trial.run.outcome().clone();
-        let key = (outcome, run.causes.clone(), run.has_exit_warning, detail);
+        let key = (outcome, run.causes.clone(), detail);
         let merge = |group: &mut Group<'a>| {
             group.results.merge(run.results);
             group.known_bugs.merge(&run.known_bugs);
@@ -202,7 +200,7 @@ impl<'a> Results<'a> {
 
     /// Records a run's outcome and warnings. Returns a group that has only this run.
     fn record_trial(&mut self, point: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
-        let (mut causes, mut has_exit_warning) = (Vec::new(), false);
+        let mut causes = Vec::new();
         let (mut result, mut known_bugs, mut violation) =
             (RunResult::Failed, KnownBugsHit::default(), None);
         let found = match &trial.outcome {
@@ -228,12 +226,8 @@ impl<'a> Results<'a> {
                     .or_insert_with(|| warning.clone());
             }
             causes.extend(judgement.causes());
-            has_exit_warning =
-                judgement.passed() && judgement.with_status(Status::Warning).next().is_some();
             (result, known_bugs) = (judgement.result(), judgement.known_bugs());
-            let mut entries = judgement
-                .violations()
-                .chain(judgement.with_status(Status::Warning));
+            let mut entries = judgement.violations();
             violation = entries
                 .find(|entry| result != RunResult::Passed && judgement.result_of(entry) == result)
                 .map(|entry| entry.violation.to_string());
@@ -248,7 +242,6 @@ impl<'a> Results<'a> {
             first_fault: point,
             trial,
             causes,
-            has_exit_warning,
             lost_requests,
             unjudged_lines: unjudged.into_iter().map(|line| (line, 1)).collect(),
         }
@@ -298,11 +291,7 @@ impl<'a> Results<'a> {
             insertions.push((Some(line_before(*position)), std::slice::from_ref(command)));
         }
         insertions.push((Some(line_before(trial.recovery_position)), &trial.recovery));
-        outcomes::insert_command(
-            (self.source, self.scenario),
-            self.sweep.options(),
-            &insertions,
-        ) + &self.flags()
+        outcomes::insert_command(self.source, self.sweep.options(), &insertions) + &self.flags()
     }
 
     /// Why the first failed line of a run fails.

@@ -8,7 +8,7 @@ use records::metadata::MetadataRecord;
 use world::Machine;
 
 use super::{Reason, is_running};
-use crate::run::{Phrase, Run};
+use crate::run::Run;
 
 impl Run {
     pub(super) fn is_caught_up(&self, machine: &Machine, reason: &mut Reason<'_>) -> bool {
@@ -17,7 +17,7 @@ impl Run {
             return false;
         };
         let Some(leader) = self.leading_process() else {
-            reason.phrase(Phrase::NoLeader);
+            reason.set(super::NO_LEADER);
             return false;
         };
         let why = self.why_behind(node, leader);

@@ -20,13 +20,15 @@ use world::Machine;
 pub use self::stable::fetch_hold_ms;
 pub use self::truth::Truth;
 use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
+use super::Run;
 use super::select::is_active;
-use super::{Phrase, Run, Wording};
+
+const NO_LEADER: &str = "there is no leader";
 
 /// An optional sink for a description of the actual state. `Discard` avoids formatting text after every event.
 enum Reason<'t> {
     Discard,
-    Collect(&'t mut String, Wording),
+    Collect(&'t mut String),
     /// Collects only the node that the description would be about.
     Subject(&'t mut Option<NodeId>),
 }
@@ -34,7 +36,7 @@ enum Reason<'t> {
 impl Reason<'_> {
     fn describe(&mut self, describe: impl FnOnce() -> String) {
         match self {
-            Reason::Collect(text, _) => **text = describe(),
+            Reason::Collect(text) => **text = describe(),
             Reason::Subject(subject) => **subject = None,
             Reason::Discard => {}
         }
@@ -51,24 +53,9 @@ impl Reason<'_> {
         self.describe(|| text.to_owned());
     }
 
-    fn wording(&self) -> Wording {
-        match self {
-            Reason::Collect(_, wording) => *wording,
-            Reason::Discard | Reason::Subject(_) => Wording::Standard,
-        }
-    }
-
-    fn phrase(&mut self, phrase: Phrase<'_>) {
-        let wording = self.wording();
-        self.describe(|| phrase.text(wording));
-        if let Phrase::LeaderUnknown(id) | Phrase::NotConverged(id) = phrase {
-            self.blame(Some(id));
-        }
-    }
-
     fn prefix_node(&mut self, id: NodeId) {
         self.blame(Some(id));
-        if let Reason::Collect(text, _) = self {
+        if let Reason::Collect(text) = self {
             **text = format!("node {id}: {text}");
         }
     }
@@ -89,17 +76,9 @@ impl Run {
 
     /// Describes the actual state for the first clause that is not true, or else for the last clause.
     pub fn explain(&self, condition: &Condition) -> String {
-        self.explain_with(condition, Wording::Standard)
-    }
-
-    pub(super) fn explain_with(&self, condition: &Condition, wording: Wording) -> String {
         let mut text = String::new();
         let check = |clause, reason: &mut Reason<'_>| self.evaluate_clause(clause, reason);
-        all(
-            &condition.clauses,
-            &mut Reason::Collect(&mut text, wording),
-            check,
-        );
+        all(&condition.clauses, &mut Reason::Collect(&mut text), check);
         text
     }
 
@@ -160,7 +139,7 @@ impl Run {
                 is_running(machine, reason).into()
             }),
             Fact::Down(nodes) => self.check_each(nodes, reason, |machine, reason| {
-                reason.phrase(Phrase::Running);
+                reason.set("it is running");
                 machine.down_reason().is_some().into()
             }),
             Fact::Exited(nodes, text) => self.check_each(nodes, reason, |machine, reason| {
@@ -223,19 +202,6 @@ impl Run {
         !none_holds
     }
 
-    /// Formats a condition for a failure or a warning. Scenario versions 1 and 2 use the older keywords.
-    pub(crate) fn format_condition(&self, condition: &Condition) -> String {
-        let shown = condition.without_secrets();
-        if self
-            .spec
-            .has_default(scenario::VersionDefault::StandardNames)
-        {
-            format!("{shown:#}")
-        } else {
-            shown.to_string()
-        }
-    }
-
     fn check_epoch(&self, count: Count, reason: &mut Reason<'_>) -> Truth {
         let nodes = self.processes();
         let epoch = nodes.map(|node| i64::from(node.epoch())).max();
@@ -254,7 +220,10 @@ impl Run {
 
     fn all_requests_completed(&self, reason: &mut Reason<'_>) -> bool {
         let unanswered = self.world.pending_admin_requests();
-        reason.phrase(Phrase::OpenRequests(unanswered));
+        reason.describe(|| match unanswered {
+            0 => "every request has a response".to_owned(),
+            count => format!("requests without a response: {count}"),
+        });
         unanswered == 0
     }
 
@@ -270,11 +239,10 @@ impl Run {
             let nodes = self.processes();
             nodes.filter(|node| has_role(*node)).map(NodeView::id)
         };
-        let wording = reason.wording();
         reason.describe(|| {
             let names: Vec<String> = holders().map(|id| format!("node {id}")).collect();
             match names.as_slice() {
-                [] => Phrase::NoneInRole(label).text(wording),
+                [] => format!("no node is {label}"),
                 some => format!("{label}: {}", some.join(", ")),
             }
         });
@@ -318,9 +286,11 @@ impl Run {
             return truth;
         }
         let truth = self.all_selectors_match(nodes);
-        let wording = reason.wording();
         reason.describe(|| match truth {
-            Truth::True => Phrase::TrueFor(&self.select_all(nodes)).text(wording),
+            Truth::True => format!(
+                "it is true for {}",
+                crate::describe::nodes(&self.select_all(nodes))
+            ),
             _ => "there is no such node".to_owned(),
         });
         truth
@@ -353,13 +323,12 @@ impl Run {
         if let Some(((first, expected), rest)) = values.split_first()
             && let Some((id, _)) = rest.iter().find(|(_, other)| other != expected)
         {
-            let wording = reason.wording();
             let detail = || detail_of(self.machine(*first)?, self.machine(*id)?);
-            reason.describe(|| match (wording, detail()) {
-                (Wording::Standard, Some(detail)) => {
+            reason.describe(|| match detail() {
+                Some(detail) => {
                     format!("nodes {first} and {id} differ in their {label}: {detail}")
                 }
-                _ => format!("nodes {first} and {id} differ in their {label}"),
+                None => format!("nodes {first} and {id} differ in their {label}"),
             });
             return Truth::False;
         }
@@ -432,11 +401,11 @@ fn is_running(machine: &Machine, reason: &mut Reason<'_>) -> bool {
 
 fn has_exited(machine: &Machine, text: Option<&str>, reason: &mut Reason<'_>) -> bool {
     let Some(down) = machine.down_reason() else {
-        reason.phrase(Phrase::Running);
+        reason.set("it is running");
         return false;
     };
     if !down.is_error_exit() {
-        reason.phrase(Phrase::StoppedExternally(down));
+        reason.describe(|| format!("it did not exit on its own: {down}"));
         return false;
     }
     reason.describe(|| down.to_string());

@@ -7,16 +7,15 @@ use records::NodeId;
 use scenario::Spanned;
 use scenario::action::{NodeSelector, Nodes};
 
-use super::{Reason, Truth};
-use crate::run::{Phrase, Run, Wording, is_active};
+use super::{NO_LEADER, Reason, Truth};
+use crate::run::{Run, is_active};
 
 impl Run {
     pub(super) fn leads(&self, id: NodeId, epoch: i32, reason: &mut Reason<'_>) -> bool {
         let node = self.leading_process();
-        let wording = reason.wording();
         reason.describe(|| match node {
             Some(node) => format!("node {} leads epoch {}", node.id(), node.epoch()),
-            None => Phrase::NoLeader.text(wording),
+            None => NO_LEADER.to_owned(),
         });
         node.is_some_and(|node| (node.id(), node.epoch()) == (id, epoch))
     }
@@ -39,15 +38,11 @@ impl Run {
             .leading_process()
             .filter(|node| node.role() == raft::Role::Leader);
         let current = leader.map(|node| (node.id(), node.epoch()));
-        let wording = reason.wording();
         reason.describe(|| match current {
             Some((current_id, current_epoch)) => {
                 format!("node {id} led epoch {epoch}, and now node {current_id} leads epoch {current_epoch}")
             }
-            None => format!(
-                "node {id} led epoch {epoch}, and now {}",
-                Phrase::NoLeader.text(wording)
-            ),
+            None => format!("node {id} led epoch {epoch}, and now {NO_LEADER}"),
         });
         (current == Some((id, epoch))).into()
     }
@@ -67,18 +62,17 @@ impl Run {
             is_active(node)
                 && committed().is_some_and(|image| image.features().metadata_version().is_some())
         });
-        let wording = reason.wording();
         reason.describe(|| {
             if is_ready {
                 "a controller is active, and a metadata.version is committed".to_owned()
             } else {
-                self.why_not_ready(wording)
+                self.why_not_ready()
             }
         });
         is_ready
     }
 
-    fn why_not_ready(&self, wording: Wording) -> String {
+    fn why_not_ready(&self) -> String {
         let machines = || self.machines();
         if let Some(machine) = machines().find(|machine| machine.process().is_some_and(is_active)) {
             let id = machine.id();
@@ -90,7 +84,7 @@ impl Run {
         });
         let down: Vec<String> = down.collect();
         if down.is_empty() {
-            Phrase::NoneActive.text(wording)
+            "all nodes are running, but no controller is active".to_owned()
         } else {
             format!("no controller is active; {}", down.join("; "))
         }
@@ -124,36 +118,39 @@ impl Run {
                 Some((node.leader()?, node.epoch(), end))
             });
             let Some(state) = state else {
-                reason.phrase(Phrase::LeaderUnknown(id));
+                reason.describe(|| format!("node {id} is down or knows no leader"));
+                reason.blame(Some(id));
                 return false;
             };
             if *first.get_or_insert(state) != state {
-                reason.phrase(Phrase::NotConverged(id));
+                reason.describe(|| {
+                    format!("node {id} differs from the first node in leader, epoch or log end")
+                });
+                reason.blame(Some(id));
                 return false;
             }
         }
         // Use the highest known high watermark, because followers of older releases learn it only with new records.
         let committed = self.high_watermark();
-        reason.phrase(Phrase::SameLogEnd(committed));
+        reason.describe(|| {
+            format!("all logs end at the same offset; the high watermark is {committed}")
+        });
         first.is_some_and(|(.., end)| end.offset == committed)
     }
 
     /// Whether the committed voter set of the leader contains a node.
     pub(super) fn is_voter(&self, id: NodeId, reason: &mut Reason<'_>) -> Truth {
         let Some(node) = self.leading_process() else {
-            reason.phrase(Phrase::NoLeader);
-            return Truth::Unknown("there is no leader");
+            reason.set(NO_LEADER);
+            return Truth::Unknown(NO_LEADER);
         };
         if node.voters_offset() >= node.high_watermark() {
             reason.set("the voter set of the leader is not committed");
             return Truth::Unknown("the voter set of the leader is not committed");
         }
         let is_voter = node.voters().voter(id).is_some();
-        reason.phrase(if is_voter {
-            Phrase::Voter(id)
-        } else {
-            Phrase::NonVoter(id)
-        });
+        let negation = if is_voter { "" } else { "not " };
+        reason.describe(|| format!("node {id} is {negation}a voter"));
         is_voter.into()
     }
 
@@ -184,7 +181,7 @@ impl Run {
 
     pub(super) fn is_quiescent(&self, reason: &mut Reason<'_>) -> bool {
         let Some(active) = self.active() else {
-            reason.phrase(Phrase::NoneInRole("active"));
+            reason.set("no node is active");
             return false;
         };
         let is_joining = |node: &NodeView<'_>| {
@@ -218,10 +215,9 @@ impl Run {
                 || node.model().is_none() && node.is_active() && node.leader() != Some(node.id())
         };
         let behind = self.processes().find(is_behind);
-        let wording = reason.wording();
         reason.describe(|| match behind {
             Some(node) => format!("node {} is behind", node.id()),
-            None => Phrase::Quiescent.text(wording),
+            None => "the cluster is quiescent".to_owned(),
         });
         behind.is_none()
     }

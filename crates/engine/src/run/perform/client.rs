@@ -23,7 +23,6 @@ use super::metadata::broker_endpoints;
 use crate::observer::CommandKind;
 use crate::run::Run;
 use crate::run::effects::{Effect, Expectation, Refusal};
-use crate::run::phrase::Phrase;
 use crate::run::responses::LastRequest;
 
 /// The timeout of requests, which is `request.timeout.ms` in Kafka's tools.
@@ -81,7 +80,7 @@ impl Run {
             return Ok(());
         }
         let Some(leader) = self.leader() else {
-            self.warn_phrase(span, Phrase::NoLeaderForRequest);
+            self.warn(span, "there is no leader to send the request to".to_owned());
             return Ok(());
         };
         if let Some(admin_request) = self.admin_request(leader, action, span)? {

@@ -105,8 +105,12 @@ impl Run {
                 self.replace_disk(a.value, disk_b, span)?;
                 self.replace_disk(b.value, disk_a, span)
             }
-            DiskAction::BackUp { node, name } => {
-                let disk = self.back_up(node.value);
+            DiskAction::BackUp {
+                node,
+                name,
+                is_synced_only,
+            } => {
+                let disk = self.back_up(node.value, *is_synced_only);
                 self.backups.insert(name.value.clone(), disk);
                 Ok(())
             }
@@ -121,13 +125,10 @@ impl Run {
         }
     }
 
-    fn back_up(&self, id: NodeId) -> SimDisk {
+    fn back_up(&self, id: NodeId, is_synced_only: bool) -> SimDisk {
         let mut disk = self.disk_of(id);
-        // The seeds of random runs, and their scenarios in versions 1 and 2, depend on what a killed process loses here.
         let down = self.machine(id).and_then(Machine::down_reason);
-        let was_killed = !self
-            .spec
-            .has_default(scenario::VersionDefault::BackupKeepsUnsynced)
+        let was_killed = is_synced_only
             && down.is_some_and(|down| {
                 *down == DownReason::Killed || down.crashed_at_disk() || down.is_error_exit()
             });

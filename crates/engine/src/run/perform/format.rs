@@ -9,7 +9,7 @@ use node::NodeConfig;
 use records::{NodeId, Uuid};
 use releases::Release;
 use scenario::action::{Format, FormatVoters, ReformatPolicy, VoterListFlaw};
-use scenario::{Problem, Span, VersionDefault};
+use scenario::{Problem, Span};
 use storage_tool::{AlreadyFormatted, FormatRequest, QuorumFlag};
 use world::{Machine, SimDisk};
 
@@ -38,9 +38,7 @@ impl Run {
     }
 
     pub(super) fn format(&mut self, format: &Format, span: &Span) -> Result<(), Problem> {
-        let reads_quotes = self.spec.has_default(VersionDefault::QuotedScram);
-        let unquoted = reads_quotes.then(|| format.with_unquoted_scram());
-        let format = unquoted.as_ref().unwrap_or(format);
+        let format = &format.with_unquoted_scram();
         let release = self.spec.tool_release(format.release);
         self.spec.check_rules(release, span)?;
         let mut had_effect = false;

@@ -4,7 +4,6 @@ use records::NodeId;
 use scenario::Span;
 use scenario::action::{ClockChange, MachineAction, Nodes};
 
-use super::process::PrintWarning;
 use crate::run::Run;
 use crate::run::effects::Expectation;
 
@@ -42,7 +41,7 @@ impl Run {
                 if *state == world::DiskState::Slow(determinism::Time::ZERO) {
                     self.effects.no_effect("a delay of 0s slows nothing down");
                 }
-                let reason = ("already has this disk state", PrintWarning::No);
+                let reason = "already has this disk state";
                 for id in self.select_except(nodes, span, has_state, reason) {
                     self.check_pending_disk_state(id);
                     self.expect_disk_state(nodes, id, *state);

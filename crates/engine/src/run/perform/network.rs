@@ -9,12 +9,11 @@ use records::NodeId;
 use scenario::action::{
     LinkEnds, MessageFault, MessageKind, MessageRange, NetworkAction, NodeSelector, Nodes,
 };
-use scenario::{Span, Spanned, VersionDefault};
+use scenario::{Span, Spanned};
 use world::{Direction, DnsResult, LinkState, Machine, MessageRule};
 
 use crate::run::Run;
 use crate::run::effects::{Expectation, Impairment};
-use crate::run::phrase::Phrase;
 
 fn links_between(sources: &[NodeId], targets: &[NodeId]) -> Vec<Direction> {
     let links_from = |from| targets.iter().map(move |&to| Direction { from, to });
@@ -133,21 +132,24 @@ impl Run {
                     self.world.network_mut().set_delay(direction, delay);
                 }
             }
-            NetworkAction::Resolve { name, to, on } => {
+            NetworkAction::Resolve {
+                name,
+                to,
+                on,
+                spares_itself,
+            } => {
                 let to = to.as_ref().map(|to| self.select_side(to, span));
                 let clients = match on {
                     Some(nodes) => self.select_or_warn(nodes, span),
                     None => self.all_nodes(),
                 };
                 for name in self.select_side(name, span) {
+                    let mut clients = clients.clone();
+                    clients.retain(|id| !(*spares_itself && *id == name));
                     self.override_dns(name, to.as_deref(), &clients);
                 }
             }
             NetworkAction::Limit(link, bytes_per_second) => {
-                if *bytes_per_second == 0 {
-                    let message = "0 bytes per second count as 1; `cut` stops all messages";
-                    self.push_warning(span, message.to_owned());
-                }
                 let directions = self.directions(link, span);
                 self.expect_impairment(&directions, Impairment::Bandwidth(*bytes_per_second));
                 for direction in directions {
@@ -194,7 +196,7 @@ impl Run {
             .collect();
         let mut seen = BTreeSet::new();
         for id in sides.iter().flatten().filter(|id| !seen.insert(**id)) {
-            self.warn_phrase(span, Phrase::OnBothSides(*id));
+            self.warn(span, format!("node {id} is on both sides of the split"));
         }
         for (i, side) in sides.iter().enumerate() {
             for other in &sides[i + 1..] {
@@ -217,10 +219,7 @@ impl Run {
         let is_combined = [ProcessRole::Broker, ProcessRole::Controller]
             .into_iter()
             .all(|role| self.has_role(name, role));
-        if is_combined
-            && clients.contains(&name)
-            && self.spec.has_default(VersionDefault::OwnNameResolution)
-        {
+        if is_combined && clients.contains(&name) {
             directions.push(Direction {
                 from: name,
                 to: name,
@@ -232,7 +231,9 @@ impl Run {
         };
         match resolved {
             Some(_) if directions.is_empty() && clients.contains(&name) => {
-                self.effects.no_effect("a node's lookup of its own name is simulated only for a combined node, and from version 4 on");
+                self.effects.no_effect(
+                    "a node's lookup of its own name is simulated only for a combined node",
+                );
             }
             _ if directions.iter().all(is_unchanged) => {
                 self.effects.no_effect("the name already resolves this way");
@@ -269,22 +270,7 @@ impl Run {
                 format!("there is no link from {} to {}", link.from, link.to),
             );
         }
-        for id in from.into_iter().chain(to) {
-            self.warn_if_down(id, span);
-        }
         directions
-    }
-
-    fn warn_if_down(&mut self, id: NodeId, span: &Span) {
-        let machine = self.machine(id);
-        // A node that never ran may be started later, so there is no warning.
-        let has_started = machine.is_some_and(|machine| machine.starts() > 0);
-        if has_started && !self.is_up(id) {
-            self.push_warning(
-                span,
-                format!("node {id} is down, so this has no effect now"),
-            );
-        }
     }
 
     fn repair(&mut self, link: &LinkEnds, span: &Span) {
@@ -316,7 +302,7 @@ impl Run {
         let network = self.world.network();
         let is_cut = |direction: &Direction| network.state(*direction) == LinkState::Cut;
         if !directions.is_empty() && directions.iter().all(is_cut) {
-            self.warn_phrase(span, Phrase::AlreadyCut);
+            self.warn(span, "these links are already cut".to_owned());
         }
         self.expect_impairment(&directions, Impairment::Cut);
         for direction in directions {

@@ -11,18 +11,11 @@ use world::{DiskFault, DownReason, FaultEffect, Machine, NamePattern, STOP_TIMEO
 use crate::run::Run;
 use crate::run::effects::{Effect, Expectation, Refusal};
 
-/// Whether to print a warning for a node on which a command has no effect. Only scenarios of language version 1 print such warnings.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum PrintWarning {
-    No,
-    InVersion1,
-}
-
 impl Run {
     pub(in crate::run) fn perform_process(&mut self, action: &ProcessAction, span: &Span) {
         match action {
             ProcessAction::Start(nodes, release) => {
-                let reason = ("runs already", PrintWarning::InVersion1);
+                let reason = "runs already";
                 for id in self.select_except(nodes, span, Run::is_up, reason) {
                     self.start(id, *release);
                 }
@@ -95,7 +88,7 @@ impl Run {
                 machine.is_paused() || machine.threads_paused_until() > run.now()
             })
         };
-        let reason = ("is not paused", PrintWarning::InVersion1);
+        let reason = "is not paused";
         for id in self.select_except(nodes, span, is_unpaused, reason) {
             self.world.resume(id);
             self.observe(id);
@@ -129,12 +122,7 @@ impl Run {
             run.machine(id)
                 .is_some_and(|machine| machine.disk().armed_faults().is_empty())
         };
-        for id in self.select_except(
-            nodes,
-            span,
-            is_disarmed,
-            ("has no armed fault", PrintWarning::No),
-        ) {
+        for id in self.select_except(nodes, span, is_disarmed, "has no armed fault") {
             self.check_pending_disk_faults(id);
             if let Some(disk) = self.world.disk_mut(id) {
                 disk.disarm();
@@ -149,9 +137,7 @@ impl Run {
         let running = self.select_running(nodes, span);
         self.report_unaffected(nodes, &running, Run::is_paused, "is already paused");
         for id in running {
-            if self.is_paused(id) {
-                self.push_warning(span, format!("node {id} is paused already"));
-            } else {
+            if !self.is_paused(id) {
                 self.expect_effect_on(nodes, id, Expectation::Pause(id, self.now()));
             }
             self.world.pause(id);
@@ -182,7 +168,7 @@ impl Run {
         {
             self.effects.overlaps.on_command(machine, self.world.now());
         }
-        let reason = ("is down", PrintWarning::InVersion1);
+        let reason = "is down";
         self.select_except(nodes, span, |run, id| !run.is_up(id), reason)
     }
 
@@ -192,20 +178,13 @@ impl Run {
         nodes: &Nodes,
         span: &Span,
         is_unaffected: impl Fn(&Run, NodeId) -> bool,
-        (why, print_warning): (&str, PrintWarning),
+        why: &str,
     ) -> Vec<NodeId> {
-        let selected = self.select_or_warn(nodes, span);
+        let mut selected = self.select_or_warn(nodes, span);
         self.effects.span = span.clone();
         self.report_unaffected(nodes, &selected, &is_unaffected, why);
-        let (unaffected, affected): (Vec<_>, Vec<_>) = selected
-            .into_iter()
-            .partition(|id| is_unaffected(self, *id));
-        for id in unaffected {
-            if print_warning == PrintWarning::InVersion1 {
-                self.push_warning(span, format!("node {id} {why}"));
-            }
-        }
-        affected
+        selected.retain(|id| !is_unaffected(self, *id));
+        selected
     }
 
     /// Records "no effect" for each unaffected node that the command names individually, or for all selected nodes if none is affected.

@@ -75,7 +75,7 @@ impl Tool<'_> {
                 Ok(()) => ToolResult::Formatted(plan.version),
                 Err(error) => ToolResult::Failed(error.to_string()),
             },
-            Err(error) => ToolResult::Refused(error.frozen_text()),
+            Err(error) => ToolResult::Refused(error.to_string()),
         }
     }
 

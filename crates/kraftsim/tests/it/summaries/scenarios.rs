@@ -205,23 +205,18 @@ fn a_release_line_selects_the_tool_despite_the_option() {
 }
 
 #[test]
-fn migrate_says_why_it_rewrites_a_quoted_user() {
+fn migrate_shows_that_it_rewrites_a_quoted_user() {
     let dir = with_scenario(
         "version 3\ncontrollers 1\nformat 1 scram 'alice'\nstart 1\nrun until stable\n",
     );
-    snapshot(&dir, "migrate-quoted-user", "migrate a.scenario --to 4", 0);
+    snapshot(&dir, "migrate-quoted-user", "migrate a.scenario", 0);
 }
 
 #[test]
 fn migrate() {
     let old = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun until active within 10s\n";
     let dir = with_scenario(old);
-    snapshot(&dir, "migrate-done", "migrate a.scenario --to 3", 0);
+    snapshot(&dir, "migrate-done", "migrate a.scenario", 0);
     dir.write("b.scenario", format!("{old}expect down 1\n"));
-    snapshot(
-        &dir,
-        "migrate-failed",
-        "migrate a.scenario b.scenario --to 3",
-        1,
-    );
+    snapshot(&dir, "migrate-failed", "migrate a.scenario b.scenario", 0);
 }

@@ -1,12 +1,10 @@
-//! Tests the defaults of scenario version 4, the migration to it, and the commands that came with it.
+//! Tests `roll`, `resolve`, `format` and `make-leader`, and that a converted file of an earlier version keeps its run.
 
 use records::NodeId;
 use scenario::{check, parse, parse_command};
 
-use super::migration::migrate_scenario;
 use super::tests::{no_files, outcome};
-use super::{ScenarioOutcome, Verdict};
-use crate::judge::{AcceptedBugs, Policy};
+use super::{Options, Refusals, ScenarioOutcome, Verdict, convert_scenario};
 use crate::observer::EventDetail;
 
 const VOTERS: &str = "controllers 1 2 3;format all;start all;run until stable";
@@ -49,20 +47,38 @@ fn a_roll_keeps_the_written_order() {
         ("all", [1, 3, 2]),
         ("3 controllers", [3, 1, 2]),
     ] {
-        let outcome = passing(4, &format!("{VOTERS};make-leader 2;roll {nodes}"));
+        let outcome = passing(5, &format!("{VOTERS};make-leader 2;roll {nodes}"));
         assert_eq!(restarts(&outcome), order, "{nodes}");
     }
 }
 
 #[test]
-fn an_older_roll_notes_that_it_changes_the_order() {
-    let [mut changed, kept] = ["leader followers", "followers leader"]
-        .map(|nodes| passing(3, &format!("{VOTERS};roll {nodes}")));
-    assert_eq!((changed.hash, &changed.printed), (kept.hash, &kept.printed));
-    let note_counts = [&changed, &kept].map(|outcome| outcome.judgement.notes().len());
-    assert_eq!(note_counts, [1, 0]);
-    changed.judgement.policy.denies_warnings = true;
-    assert!(changed.judgement.passed());
+fn leader_last_and_an_older_roll_ignore_the_written_order() {
+    for (version, roll) in [(5, "roll 2 3 1 leader-last"), (3, "roll 2 3 1")] {
+        let outcome = passing(version, &format!("{VOTERS};make-leader 2;{roll}"));
+        assert_eq!(restarts(&outcome), [3, 1, 2], "{roll}");
+    }
+}
+
+#[test]
+fn only_synced_only_drops_what_a_killed_node_has_not_synced() {
+    let size = |version, option| {
+        let lines = format!(
+            "environment ideal;controllers 1;format 1;start 1;run until stable;ignore 1 at sync of *.log;run 600ms;crash 1;\
+             back-up 1 as a{option};restore a to 1;files 1"
+        );
+        outcome(&text(version, &lines)).printed.pop().unwrap()
+    };
+    assert_ne!(size(5, ""), size(5, " synced-only"));
+    assert_eq!(size(2, ""), size(5, " synced-only"));
+}
+
+#[test]
+fn an_unexpected_exit_fails_in_every_version() {
+    for version in 1..=scenario::VERSION {
+        let lines = "controllers 1;format 1;start 1;run 2s;upgrade 1 to 4.0.2;run 5s";
+        assert_eq!(outcome(&text(version, lines)).verdict(), Verdict::Failed);
+    }
 }
 
 #[test]
@@ -73,13 +89,12 @@ fn a_roll_skips_the_stopped_nodes_of_a_group() {
     let lines = format!(
         "{start};roll all to 4.4.0;run until stable;refused {upgrade};admin unregister-broker 13;{upgrade}"
     );
-    let outcome = passing(4, &lines);
+    let outcome = passing(5, &lines);
     assert_eq!(restarts(&outcome), [1, 12]);
     let note = &outcome.judgement.notes()[0].message;
     assert_eq!(note, "the roll skips node 13, which is down");
     assert!(outcome.printed.concat().contains(note));
-    assert!(failure(3, &lines).ends_with("node 13 is down"));
-    assert!(failure(4, &format!("{start};roll 12 13")).ends_with("node 13 is down"));
+    assert!(failure(5, &format!("{start};roll 12 13")).ends_with("node 13 is down"));
 }
 
 #[test]
@@ -90,42 +105,36 @@ fn a_scram_value_in_quotes_is_no_user_name() {
         )
     };
     let quoted = "'SCRAM-SHA-512=[name=alice,password=example]'";
-    let _ = passing(4, &format!("{} SCRAM-SHA-512", lines(quoted)));
-    let _ = passing(4, &lines("'alice'"));
+    let _ = passing(5, &format!("{} SCRAM-SHA-512", lines(quoted)));
+    let _ = passing(5, &lines("'alice'"));
     let spaced = lines(r#"'SCRAM-SHA-512=[name="alice",password="an example"]'"#);
-    let _ = passing(4, &spaced);
-    let masked = scenario::without_secrets(&text(4, &spaced));
+    let _ = passing(5, &spaced);
+    let masked = scenario::without_secrets(&text(5, &spaced));
     assert!(!masked.contains("example") && parse(&masked).is_ok());
-    assert!(!outcome(&text(3, &lines(quoted))).expectations_hold());
+    assert!(!outcome(&text(3, &lines("'alice'"))).expectations_hold());
     for value in [
         &quoted[..quoted.len() - 1],
         "“alice”",
         "scram-sha-256=[name=alice]",
     ] {
-        let is_valid = |version| check(&parse(&text(version, &lines(value))).unwrap()).is_ok();
-        assert_eq!([3, 4].map(is_valid), [true, false], "{value}");
+        let checked = parse(&text(5, &lines(value))).and_then(|scenario| check(&scenario));
+        assert!(checked.is_err(), "{value}");
     }
-    let unclosed = check(&parse(&text(4, &lines("'alice"))).unwrap());
+    let unclosed = check(&parse(&text(5, &lines("'alice"))).unwrap());
     assert!(unclosed.unwrap_err().message.ends_with("is not closed"));
 }
 
 #[test]
 fn a_combined_node_needs_its_own_name() {
     let lines = "release 3.9.2;controllers 1;brokers 1;format all;resolve 1 to nothing;start all;run 50s;expect running 1;run 40s";
-    let _ = passing(4, &format!("{lines};expect exited 1"));
+    let _ = passing(5, &format!("{lines};expect exited 1"));
     let _ = passing(
-        4,
+        5,
         &lines.replace("run 40s", "resolve 1 to 1;run 40s;expect unfenced 1"),
     );
-    assert!(failure(3, lines).contains("from version 4 on"));
-}
-
-#[test]
-fn nothing_is_accepted_by_default() {
-    let accepted = |version, lines| Policy::of(&parse(&text(version, lines)).unwrap()).accepted;
-    assert_eq!(accepted(4, VOTERS), AcceptedBugs::NONE);
-    assert_eq!(accepted(3, VOTERS), Policy::default().accepted);
-    assert_eq!(accepted(4, "accept all"), AcceptedBugs::All);
+    let spared = lines.replace("nothing", "nothing except-itself");
+    assert!(failure(5, &spared).contains("has no effect"));
+    assert!(failure(3, lines).contains("has no effect"));
 }
 
 #[test]
@@ -133,24 +142,16 @@ fn transcripts_show_fencing_restarts_and_the_kraft_version() {
     let lines = "environment ideal;release 4.3.1;controllers 1;brokers 11;format all standalone;start all;run until stable;\
                  crash 11;run until stable;start 11 on 4.4.0;run until stable;\
                  pause 11 for 20s;run until stable;admin describe-features 1";
-    let [old, new] = [3, 4].map(|version| passing(version, lines));
-    assert_eq!(old.hash, new.hash);
-    for (words, counts) in [
-        ("broker 11 is fenced", [0, 2]),
-        ("node 11 restarts on 4.4.0, after running 4.3.1", [0, 1]),
-        ("broker 11 is unfenced", [2, 2]),
-        ("broker 11 is no longer fenced", [0, 1]),
-        ("; kraft.version 1", [0, 1]),
+    let printed = passing(5, lines).printed.concat();
+    for (words, count) in [
+        ("broker 11 is fenced", 2),
+        ("node 11 restarts on 4.4.0, after running 4.3.1", 1),
+        ("broker 11 is unfenced", 2),
+        ("broker 11 is no longer fenced", 1),
+        ("; kraft.version 1", 1),
     ] {
-        let count = |outcome: &ScenarioOutcome| {
-            outcome
-                .printed
-                .iter()
-                .flatten()
-                .filter(|line| line.ends_with(words))
-                .count()
-        };
-        assert_eq!([&old, &new].map(count), counts, "{words}");
+        let lines = printed.iter().filter(|line| line.ends_with(words));
+        assert_eq!(lines.count(), count, "{words}");
     }
 }
 
@@ -168,7 +169,7 @@ fn a_migrated_file_keeps_its_run() {
         (3, format!("{combined};resolve 1 to nothing;run 3s")),
         (
             3,
-            "controllers 1;format 1 scram 'a';start 1;run 1s;expect scram-user 'a'".to_owned(),
+            "controllers 1;format 1 scram 'a';start 1;run 1s;expect scram-user \"'a'\"".to_owned(),
         ),
         (
             2,
@@ -177,8 +178,14 @@ fn a_migrated_file_keeps_its_run() {
         (1, format!("{VOTERS};crash 3;roll 2 3;start 2")),
     ] {
         let old = text(version, &lines);
-        let new = migrate_scenario(&old, 4, &mut no_files).unwrap();
-        assert_eq!(parse(&new).unwrap().version(), Some(4));
+        let new = convert_scenario(
+            &old,
+            &Options::default(),
+            Refusals::AsWritten,
+            &mut no_files,
+        )
+        .unwrap();
+        assert!(new.starts_with("version 5\n"), "{new}");
         let [before, after] = [&old, &new].map(|text| outcome(text));
         assert_eq!(
             (after.hash, after.verdict()),
@@ -226,14 +233,18 @@ fn format_takes_its_options_in_any_order() {
 fn add_voter_takes_a_directory() {
     let start = "controllers 1;observers 2;format 1 standalone;format 2 no-initial-controllers;start all;run until stable;files 2";
     let _ = passing(
-        3,
-        &format!("{start};admin add-voter 2 directory \"<dir 2>\";expect voter 2"),
+        5,
+        &format!(
+            "environment ideal;{start};admin add-voter 2 directory \"<dir 2>\";expect voter 2"
+        ),
     );
     let wrong =
         "add-voter 2 directory b3RoZXItZGlyZWN0b3J5MQ;run until requests-completed within 60s";
     let _ = passing(
-        3,
-        &format!("{start};{wrong};expect response REQUEST_TIMED_OUT;expect non-voter 2"),
+        5,
+        &format!(
+            "environment ideal;{start};{wrong};expect response REQUEST_TIMED_OUT;expect non-voter 2"
+        ),
     );
 }
 
@@ -260,7 +271,7 @@ fn the_chosen_voter_is_the_next_leader() {
                     "seed {seed};release {release};environment {environment};{lines};make-leader 3;expect active 3;\
                      mark-leader;run 5s;expect leader-unchanged"
                 );
-                let activations = passing(4, &lines).activations;
+                let activations = passing(5, &lines).activations;
                 let mut leaders: Vec<NodeId> = activations.iter().map(|row| row.node).collect();
                 leaders.dedup();
                 leaders.pop();
@@ -286,7 +297,7 @@ fn a_node_that_cannot_win_is_reported() {
             "its log is behind that of node 2",
         ),
     ] {
-        let message = failure(4, &format!("{start};{lines}"));
+        let message = failure(5, &format!("{start};{lines}"));
         assert!(message.ends_with(reason), "{message}");
     }
 }

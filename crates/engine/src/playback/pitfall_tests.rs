@@ -1,20 +1,19 @@
-//! Tests the defaults of scenario version 3, and the warnings that version 2 gives instead.
+//! Tests the lines that fail or get a warning because they check less than they seem to.
 
 use scenario::Problem;
 
-use super::tests::{no_files, outcome};
-use super::{Options, Refusals, convert_scenario};
+use super::tests::outcome;
 
 const VOTERS: &str = "controllers 1 2 3;format all;start all;run until quiescent within 10s";
 const NO_PROBLEMS: [[&str; 0]; 2] = [[], []];
 
-fn text(version: u32, commands: &str) -> String {
-    format!("version {version};{commands};").replace(';', "\n")
+fn text(commands: &str) -> String {
+    format!("version 5;environment ideal;{commands};").replace(';', "\n")
 }
 
 /// The commands that fail, and those that get a warning. `;` ends a line.
-fn problems(version: u32, commands: &str) -> [Vec<String>; 2] {
-    let text = text(version, commands);
+fn problems(commands: &str) -> [Vec<String>; 2] {
+    let text = text(commands);
     let outcome = outcome(&text);
     assert_eq!(outcome.unexpected_violations().count(), 0, "{text}");
     let command = |problem: &Problem| text[problem.span.clone()].to_owned();
@@ -40,7 +39,7 @@ fn with_topic(nodes: &str, replicas: u32) -> String {
 fn voter_and_non_voter_take_a_role() {
     let removal = "controllers 1 2 3;format all initial-controllers;start all;run until stable;\
                    admin remove-voter leader;run until stable and voter leader";
-    let check = |line| problems(3, &format!("{removal};{line}"));
+    let check = |line| problems(&format!("{removal};{line}"));
     assert_eq!(check("expect non-voter old-leader"), NO_PROBLEMS);
     for line in ["expect voter old-leader", "expect non-voter leader"] {
         assert_eq!(check(line), failure(line));
@@ -64,14 +63,9 @@ fn a_setting_without_effect_is_reported() {
         "with KAFKA-20839",
         "without KAFKA-15489",
     ] {
-        assert_eq!(problems(3, &script(ignored)), failure(ignored));
-        assert_eq!(problems(2, &script(ignored)), warning(ignored));
-        for version in [2, 3] {
-            assert_eq!(
-                problems(version, &script(&format!("try {ignored}"))),
-                NO_PROBLEMS
-            );
-        }
+        assert_eq!(problems(&script(ignored)), failure(ignored));
+
+        assert_eq!(problems(&script(&format!("try {ignored}"))), NO_PROBLEMS);
     }
     for setting in [
         "set controller.quorum.fetch.timeout.ms 2000",
@@ -84,26 +78,21 @@ fn a_setting_without_effect_is_reported() {
         "without KAFKA-20839",
         "with KAFKA-15489",
     ] {
-        assert_eq!(problems(3, &script(setting)), NO_PROBLEMS);
+        assert_eq!(problems(&script(setting)), NO_PROBLEMS);
     }
     assert_eq!(
-        problems(
-            3,
-            &(script("with KAFKA-20839") + ";run 5s;upgrade 1 to 4.4.0")
-        ),
+        problems(&(script("with KAFKA-20839") + ";run 5s;upgrade 1 to 4.4.0")),
         NO_PROBLEMS
     );
 }
 
 #[test]
 fn any_of_matches_a_single_node() {
-    let crash = |version, line| problems(version, &format!("{VOTERS};{line};crash 2"));
-    let (any, unquantified) = ("never down any of controllers", "never down controllers");
-    assert_eq!(crash(2, any), failure(any));
-    assert_eq!(crash(2, unquantified), warning(unquantified));
-    assert_eq!(crash(2, "never down 1 3"), warning("never down 1 3"));
-    assert_eq!(crash(3, "never down all"), warning("never down all"));
-    assert_eq!(crash(3, "never down all of controllers"), NO_PROBLEMS);
+    let crash = |line| problems(&format!("{VOTERS};{line};crash 2"));
+    let any = "never down any of controllers";
+    assert_eq!(crash(any), failure(any));
+    assert_eq!(crash("never down all"), warning("never down all"));
+    assert_eq!(crash("never down all of controllers"), NO_PROBLEMS);
 }
 
 #[test]
@@ -114,13 +103,12 @@ fn a_roll_waits_for_the_isrs() {
     let just_restarted = format!("{separate};restart 13");
     for start in [&separate, &combined, &just_restarted] {
         let commands = format!("{start};{never};roll brokers;expect partitions under-replicated 0");
-        assert_eq!(problems(3, &commands)[0], NO_PROBLEMS[0]);
+        assert_eq!(problems(&commands)[0], NO_PROBLEMS[0]);
     }
     let roll = format!("{separate};{never};roll brokers");
-    assert_eq!(problems(2, &roll), [[never], ["roll brokers"]]);
-    assert_eq!(problems(3, &format!("{roll} until ready")), failure(never));
+    assert_eq!(problems(&format!("{roll} until ready")), failure(never));
     assert_eq!(
-        problems(2, &format!("{roll} until partitions under-replicated 0")),
+        problems(&format!("{roll} until partitions under-replicated 0")),
         NO_PROBLEMS
     );
 }
@@ -129,10 +117,9 @@ fn a_roll_waits_for_the_isrs() {
 fn a_broker_that_stays_down_does_not_block_a_roll() {
     let start = with_topic("controllers 1;brokers 11 12 13", 3);
     assert_eq!(
-        problems(
-            3,
-            &format!("{start};stop 13;never partitions offline at-least 1;roll 11 12")
-        ),
+        problems(&format!(
+            "{start};stop 13;never partitions offline at-least 1;roll 11 12"
+        )),
         NO_PROBLEMS
     );
 }
@@ -143,9 +130,9 @@ fn a_leader_that_cannot_commit_gives_a_warning() {
         "pause leader;kill followers;run 60s",
         "kill follower;isolate leader;run 1s",
     ] {
-        let after = |line| problems(2, &format!("{VOTERS};{fault};{line}"));
+        let after = |line| problems(&format!("{VOTERS};{fault};{line}"));
         for line in [
-            "expect working",
+            "expect ready",
             "expect active leader",
             "run until ready within 1s",
             "never no active",
@@ -167,7 +154,7 @@ fn a_healthy_cluster_is_writable_after_every_event() {
         let commands = format!(
             "random delays;{VOTERS};never no writable;{fault};set-credential a SCRAM-SHA-256;run 10s"
         );
-        assert_eq!(problems(3, &commands), NO_PROBLEMS, "{fault}");
+        assert_eq!(problems(&commands), NO_PROBLEMS, "{fault}");
     }
 }
 
@@ -177,7 +164,7 @@ fn the_leader_is_compared_with_the_marked_one() {
         "{VOTERS};restart follower;expect leader-unchanged;restart leader;run until writable within 20s;\
          expect no leader-unchanged;mark-leader;run while leader-unchanged for 5s;kill all;mark-leader"
     );
-    assert_eq!(problems(3, &commands), failure("mark-leader"));
+    assert_eq!(problems(&commands), failure("mark-leader"));
 }
 
 #[test]
@@ -188,76 +175,42 @@ fn the_records_condition_warns_if_retention_may_affect_the_count() {
          set metadata.max.retention.ms 20000;format all scram alice;start all;run 3min;{line};\
          expect scram-user alice and records NoOpRecord at-least 1"
     );
-    assert_eq!(problems(2, &commands), warning(line));
+    assert_eq!(problems(&commands), warning(line));
 }
 
 #[test]
 fn the_disk_of_a_stopped_node_bounds_its_committed_records() {
     let undecidable = "expect records FeatureLevelRecord at-least 1 on 3";
     assert_eq!(
-        problems(
-            2,
-            &format!("{VOTERS};kill 3;expect records TopicRecord 0 on 3;{undecidable}")
-        ),
+        problems(&format!(
+            "{VOTERS};kill 3;expect records TopicRecord 0 on 3;{undecidable}"
+        )),
         failure(undecidable)
     );
 }
 
 #[test]
 fn a_failed_exited_condition_suggests_using_down_after_an_injected_crash() {
-    let failures = outcome(&text(2, &format!("{VOTERS};kill 1;expect exited 1"))).failures;
+    let failures = outcome(&text(&format!("{VOTERS};kill 1;expect exited 1"))).failures;
     assert!(failures[0].message.contains("`down`"), "{failures:?}");
-}
-
-#[test]
-fn violation_hashes_ignore_keyword_aliases_and_versions() {
-    let [old, new] = [(2, "working"), (3, "ready")].map(|(version, name)| {
-        outcome(&text(
-            version,
-            &format!("{VOTERS};kill all;expect {name} else LIVE-1"),
-        ))
-    });
-    assert_eq!((old.hash, old.violations.len()), (new.hash, 1));
-}
-
-#[test]
-fn a_converted_file_keeps_its_run_and_its_verdict() {
-    let brokers = with_topic("controllers 1;brokers 11 12 13;set broker.rack a", 2);
-    for commands in [
-        format!("{brokers};never fenced brokers;roll brokers"),
-        format!("{brokers};never partitions offline at-least 1;roll brokers"),
-        format!("{VOTERS};upgrade 3 to 4.0.2;run 5s"),
-        format!("{VOTERS};refused describe-quorum;run 1s"),
-    ] {
-        let old = text(2, &commands);
-        let new =
-            convert_scenario(&old, &Options::default(), Refusals::Allowed, &mut no_files).unwrap();
-        assert!(new.starts_with("version 3"), "{new}");
-        let [old, new] = [old, new].map(|text| outcome(&text));
-        assert_eq!((old.hash, old.verdict()), (new.hash, new.verdict()));
-    }
 }
 
 #[test]
 fn a_line_that_cannot_fail_is_reported() {
     let start = with_topic("controllers 1 2;brokers 11 12", 2);
-    let after = |version, line| problems(version, &format!("{start};{line}"));
+    let after = |line| problems(&format!("{start};{line}"));
     for constant in ["never down any of followers", "never in-isr 1"] {
-        assert_eq!(after(2, constant), warning(constant));
-        assert_eq!(after(3, constant), failure(constant));
+        assert_eq!(after(constant), failure(constant));
     }
     for misspelt in [
         "never partition t 0 leader 99",
         "never config topic t retention.mss",
         "never config broker 77 log.retention.ms",
     ] {
-        assert_eq!(after(3, misspelt), warning(misspelt));
+        assert_eq!(after(misspelt), warning(misspelt));
     }
     assert_eq!(
-        after(
-            3,
-            "never config topic t retention.ms;crash brokers;expect no in-isr any of brokers"
-        ),
+        after("never config topic t retention.ms;crash brokers;expect no in-isr any of brokers"),
         NO_PROBLEMS
     );
 }
@@ -276,30 +229,7 @@ fn failures_explain_the_state_in_standard_terms() {
         (BROKERS, "never fenced 11;run 5s", "11; a starting broker"),
         (BROKERS, "cut 11 12;run 1s", "brokers is not simulated"),
     ] {
-        let failures = outcome(&text(2, &format!("{cluster};{commands}"))).failures;
+        let failures = outcome(&text(&format!("{cluster};{commands}"))).failures;
         assert!(failures[0].message.contains(expected), "{failures:?}");
     }
-}
-
-#[test]
-fn old_transcripts_keep_their_wording() {
-    let after = |version, command| outcome(&text(version, &format!("{VOTERS};{command}")));
-    let printed = |version| {
-        after(version, "run while down 1 for 1s")
-            .printed
-            .concat()
-            .concat()
-    };
-    assert!(printed(2).ends_with("did not go on holding: node 1: it runs"));
-    assert!(printed(3).ends_with("stopped holding: node 1: it is running"));
-    let violated = after(3, "expect down 1 else LIVE-1");
-    assert!(violated.violations[0].message().ends_with("it is running"));
-    let format = &violated.journal[0];
-    assert_eq!(format.description(), "node 1 is formatted");
-    assert!(
-        format
-            .transcript_line(true)
-            .unwrap()
-            .ends_with("from outside")
-    );
 }

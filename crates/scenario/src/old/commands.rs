@@ -1,0 +1,154 @@
+//! Gives each command of an earlier version the form that has the same effect in the current one.
+
+use releases::Release;
+
+use super::version_of;
+use crate::action::{Action, Declaration, DiskAction, EnvironmentKind, NetworkAction};
+use crate::condition::{Fact, Quantifier};
+use crate::quantifier::{is_ambiguous, with_quantifier};
+use crate::verbs::assertion::Assertion;
+use crate::verbs::time::Timing;
+use crate::{Command, ExpectedOutcome, Scenario, ScenarioLine, Statement};
+
+/// The release with which version 1 formats, even if `--kafka` selects another one.
+const TOOL_OF_VERSION_1: Release = Release::V4_4_0;
+
+/// What the conversion of one command must know about the whole file.
+struct File {
+    version: u32,
+    has_brokers: bool,
+    may_have_combined_node: bool,
+}
+
+pub(super) fn convert(scenario: &mut Scenario, version: u32) {
+    let statements = scenario.all_statements();
+    let declarations = || {
+        (statements.iter()).filter_map(|statement| match &statement.command.value {
+            Command::Declaration(declaration) => Some(declaration),
+            _ => None,
+        })
+    };
+    let is_controller = |id| {
+        declarations().any(|declaration| {
+            matches!(declaration, Declaration::Controllers(ids) | Declaration::Observers(ids) if ids.contains(id))
+        })
+    };
+    let file = File {
+        version,
+        has_brokers: declarations().any(|line| matches!(line, Declaration::Brokers(_))),
+        may_have_combined_node: declarations().any(|line| match line {
+            Declaration::Brokers(ids) => ids.iter().any(is_controller),
+            Declaration::Set { key, .. } => key.value == "process.roles",
+            _ => false,
+        }),
+    };
+    let mut defaults = Vec::new();
+    if version < 4 && !declarations().any(|line| matches!(line, Declaration::Environment(_))) {
+        defaults.push(Declaration::Environment(EnvironmentKind::Ideal));
+    }
+    if version < 2 && formats_with_default_tool(&statements) {
+        defaults.push(Declaration::Release(TOOL_OF_VERSION_1));
+    }
+    file.convert_lines(&mut scenario.lines);
+    declare(scenario, defaults);
+}
+
+fn formats_with_default_tool(statements: &[&Statement]) -> bool {
+    let commands = statements.iter().map(|statement| &statement.command.value);
+    commands
+        .take_while(|command| !matches!(command, Command::Declaration(Declaration::Release(_))))
+        .any(|command| {
+            matches!(command.deferred().unwrap_or(command),
+                Command::Action(Action::Disk(DiskAction::Format(format))) if format.release.is_none())
+        })
+}
+
+/// Adds lines below the `version` line.
+fn declare(scenario: &mut Scenario, declarations: Vec<Declaration>) {
+    let mut lines = scenario.lines.iter().enumerate();
+    let version = lines.find_map(|(index, line)| match line {
+        ScenarioLine::Statement(statement) => {
+            version_of(statement).map(|_| (index, statement.expected.span.end))
+        }
+        _ => None,
+    });
+    let Some((index, position)) = version else {
+        return;
+    };
+    let added = declarations.into_iter().map(|declaration| {
+        ScenarioLine::Statement(Statement::at(position, Command::Declaration(declaration)))
+    });
+    let below = index + 1;
+    scenario.lines.splice(below..below, added);
+}
+
+impl File {
+    fn convert_lines(&self, lines: &mut [ScenarioLine]) {
+        for line in lines {
+            let ScenarioLine::Statement(statement) = line else {
+                continue;
+            };
+            if statement.expected_outcome() == ExpectedOutcome::Effect
+                && self.may_lack_effect(&statement.command.value)
+            {
+                statement.demand.value = ExpectedOutcome::Any;
+            }
+            self.convert_command(&mut statement.command.value);
+        }
+    }
+
+    fn may_lack_effect(&self, command: &Command) -> bool {
+        use Declaration::{Set, Unset, With, Without};
+        match command {
+            Command::Declaration(Set { .. } | Unset { .. } | With(_) | Without(_)) => {
+                self.version < 3
+            }
+            // Its error has failed the run in every version.
+            Command::Timing(Timing::Admin(_)) => false,
+            other => self.version < 2 && other.allows_try(),
+        }
+    }
+
+    fn convert_command(&self, command: &mut Command) {
+        if self.version < 3 {
+            add_quantifiers(command);
+        }
+        match command {
+            Command::Timing(Timing::Repeat(_, body)) => self.convert_lines(body),
+            Command::Timing(
+                Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
+            ) => self.convert_command(inner),
+            Command::Timing(Timing::Roll(roll)) => {
+                // The nodes of a single role have this order anyway.
+                roll.is_leader_last |= self.version < 4 && roll.nodes.0.len() > 1;
+                if self.version < 3 && self.has_brokers {
+                    roll.until.get_or_insert_with(|| Fact::READY.into());
+                }
+            }
+            Command::Action(Action::Disk(DiskAction::BackUp { is_synced_only, .. })) => {
+                *is_synced_only |= self.version < 3;
+            }
+            // The quotes were a part of the user's name.
+            Command::Action(Action::Disk(DiskAction::Format(format)))
+                if self.version < 4 && format.has_doubtful_scram_user() =>
+            {
+                format.scram = format.scram_arguments().collect();
+            }
+            Command::Action(Action::Network(NetworkAction::Resolve { spares_itself, .. })) => {
+                *spares_itself |= self.version < 4 && self.may_have_combined_node;
+            }
+            _ => {}
+        }
+    }
+}
+
+/// A negated group of nodes meant all of them.
+fn add_quantifiers(command: &mut Command) {
+    let in_never = matches!(command.as_assertion(), Some(Assertion::Never(_)));
+    let conditions = command.condition_mut().into_iter();
+    for clause in conditions.flat_map(|condition| &mut condition.clauses) {
+        if is_ambiguous(clause, in_never) {
+            clause.fact = with_quantifier(Quantifier::All, &clause.fact);
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! Reads scenarios that were written in an earlier version of the language. No other code knows these versions.
+//!
+//! [`parse`](crate::parse()) converts the syntax tree of such a file, so that it keeps its run. The positions stay, so messages name the
+//! user's lines. No check depends on the version. Only the expected output cannot be converted, because old lines say less than new
+//! ones: [`comparable_output`] reduces both to what they have in common.
+
+mod commands;
+#[cfg(test)]
+mod tests;
+mod transcript;
+
+pub use transcript::{comparable_line, comparable_output};
+
+use crate::action::Declaration;
+use crate::limits::VERSION;
+use crate::{Command, ExpectedOutcome, Problem, Scenario, ScenarioLine, Statement, parse};
+
+/// Marks the line that [`as_version_1`] appends.
+const INFERRED: &str = " inferred from the transcript";
+
+/// Converts a freshly parsed tree to the current language.
+pub(crate) fn convert(scenario: &mut Scenario) {
+    let is_inferred = |line: &ScenarioLine| {
+        matches!(line, ScenarioLine::Statement(statement)
+            if version_of(statement) == Some(1) && statement.comment.as_deref() == Some(INFERRED))
+    };
+    if let Some(at) = scenario.lines.iter().position(is_inferred) {
+        scenario.lines.remove(at);
+        let version = Statement::new(Command::Declaration(Declaration::Version(1)));
+        scenario.lines.insert(0, ScenarioLine::Statement(version));
+    }
+    if let Some(version) = earlier_version(scenario) {
+        commands::convert(scenario, version);
+    }
+}
+
+fn version_of(statement: &Statement) -> Option<u32> {
+    match statement.command.value {
+        Command::Declaration(Declaration::Version(version)) => Some(version),
+        _ => None,
+    }
+}
+
+fn version_line(scenario: &Scenario) -> Option<&Statement> {
+    (scenario.statements()).find(|statement| version_of(statement).is_some())
+}
+
+/// The version in which the scenario was written; `None` if that is the current one.
+pub fn earlier_version(scenario: &Scenario) -> Option<u32> {
+    version_of(version_line(scenario)?).filter(|version| *version < VERSION)
+}
+
+/// Whether the scenario has no `version` line. It is then current, but version 1 did not need that line either.
+pub fn lacks_version(scenario: &Scenario) -> bool {
+    version_line(scenario).is_none()
+}
+
+/// A text without a `version` line, marked so that it is read as version 1. The mark comes last, so that no line moves.
+pub fn as_version_1(text: &str) -> String {
+    let separator = if text.ends_with('\n') { "" } else { "\n" };
+    format!("{text}{separator}{}", inferred_line())
+}
+
+fn inferred_line() -> String {
+    format!("version 1  #{INFERRED}\n")
+}
+
+/// The text with a `version` line above its first command, for the version in which it is read. Invalid text is returned unchanged.
+pub fn with_version_line(text: &str) -> String {
+    let (text, version) = match text.strip_suffix(&inferred_line()) {
+        Some(written) => (written, 1),
+        None => (text, VERSION),
+    };
+    match parse(text) {
+        Ok(scenario) if lacks_version(&scenario) => {
+            scenario.with_first_line(text, &format!("version {version}"))
+        }
+        _ => text.to_owned(),
+    }
+}
+
+/// Whether the conversion has put `try` before this command of a parsed scenario, because its version did not require an effect.
+pub fn has_implied_try(statement: &Statement) -> bool {
+    statement.expected_outcome() == ExpectedOutcome::Any && statement.demand.span.is_empty()
+}
+
+/// What the reader of a result should know about the version of a file. `has_violation`: it has a violation that it does not expect.
+pub fn notes(scenario: &Scenario, has_violation: bool) -> Vec<Problem> {
+    let Some(line) = version_line(scenario) else {
+        let message = format!(
+            "there is no `version` line, so this is read as version {VERSION}; a file from kraftsim 0.1 keeps its run with `version 1`"
+        );
+        return vec![Problem::new(0..0, message)];
+    };
+    let is_inferred = line.command.span.is_empty();
+    let inferred = "there is no `version` line, and the transcript matches only as version 1; `kraftsim migrate` converts the file";
+    let stricter = "a `version` line turns no check off, so an older file can fail a check that it did not have; \
+        to expect such a violation, use `kraftsim migrate --expect-violations`";
+    let is_old = earlier_version(scenario).is_some();
+    [
+        (is_old && is_inferred, inferred),
+        (is_old && has_violation, stricter),
+    ]
+    .into_iter()
+    .filter(|(applies, _)| *applies)
+    .map(|(_, message)| Problem::new(line.command.span.clone(), message))
+    .collect()
+}
