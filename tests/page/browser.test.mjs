@@ -60,7 +60,7 @@ test("the first screen says what went wrong, why, and how to run it again", asyn
   assert.ok(y + height / 2 - (result.y + result.height) < 900, `the lanes begin at ${y}`);
 });
 
-const START = "version 3\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\nformat all\nstart all\nrun until quiescent within 10s\n";
+const START = "version 5\nenvironment ideal\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\nformat all\nstart all\nrun until quiescent within 10s\n";
 
 test("a single run has its own heading, and a change of a disk is among its causes", async (t) => {
   const wipe = "isolate 3\nset-credential alice SCRAM-SHA-256\nrun until response NONE within 10s\ncrash 2\nformat 2 again\ncrash 1\nheal\nstart 2\n";

@@ -121,7 +121,7 @@ test("the time axis repeats no label", async (t) => {
   }
 });
 
-const BROKERS = "version 3\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart all\nrun until stable\n";
+const BROKERS = "version 5\nenvironment ideal\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart all\nrun until stable\n";
 
 test("a dense timeline hides routine arrows until one zooms in, and says so", async (t) => {
   const page = await opened(t, reportOf(`${BROKERS}run 3min\n`));

@@ -18,7 +18,10 @@ const WITH_BROKER: &str = "strict; controllers 1; brokers 11; set 11 initial.bro
                            format 1 standalone; format 11; start 1; run 1s";
 
 fn parse_semicolon_separated(commands: &str) -> Scenario {
-    let text = format!("version 2\n{}\n", commands.replace("; ", "\n"));
+    let text = format!(
+        "version 5\nenvironment ideal\n{}\n",
+        commands.replace("; ", "\n")
+    );
     scenario::parse(&text).expect(commands)
 }
 
@@ -98,7 +101,11 @@ fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
             finding!("new-controller-killed-early").1,
         ),
     ] {
-        let scenario = scenario::parse(&text.replace("version 3\n", "version 2\n")).expect(name);
+        let scenario = scenario::parse(&text.replace(
+            "version 5\nenvironment ideal\n",
+            "version 5\nenvironment ideal\n",
+        ))
+        .expect(name);
         let run = run_of(&scenario);
         assert!(!run.check_summary().is_strict);
         let exit = [run.check_summary().process_exits.remove(0).violation];

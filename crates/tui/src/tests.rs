@@ -318,7 +318,7 @@ fn a_failed_save_is_explained_in_full() {
 
 #[test]
 fn a_passed_run_shows_fencing_restarts_and_its_result() {
-    let text = "version 3\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until stable\ncrash 11\n\
+    let text = "version 5\nenvironment ideal\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until stable\ncrash 11\n\
                 run until stable\nrestart 12\nrun until stable\n";
     let mut stepper = stepper(text);
     submit(&mut stepper, 'u', "down 11 and fenced 11");
@@ -333,7 +333,7 @@ fn a_passed_run_shows_fencing_restarts_and_its_result() {
 
 #[test]
 fn a_failed_run_shows_error_codes_and_its_result() {
-    let text = "version 3\ncontrollers 1 2 3\nformat 1 2\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart all\n\
+    let text = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat 1 2\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart all\n\
                 run until stable within 5s\n";
     let mut stepper = stepper(text);
     press(&mut stepper, KeyCode::Char('m'));

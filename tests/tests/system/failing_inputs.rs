@@ -75,7 +75,8 @@ fn assert_a_changed_formatted_directory_violates_tool_3() {
 }
 
 /// Broker 11 leads t-0, and 12 is in its ISR too. Replica 13 has left the ISR, and 14 is fenced. Broker 15 has no replica.
-const CLUSTER: &str = "version 3
+const CLUSTER: &str = "version 5
+environment ideal
 controllers 1
 format all
 start all

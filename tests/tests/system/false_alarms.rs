@@ -23,7 +23,7 @@ fn run_text(text: &str) -> CliOutput {
 
 fn run_strict(commands: &str) -> CliOutput {
     run_text(&format!(
-        "version 3\nrelease 4.4.0\ncontrollers 1\nstrict\n{commands}\n"
+        "version 5\nenvironment ideal\nrelease 4.4.0\ncontrollers 1\nstrict\n{commands}\n"
     ))
 }
 
@@ -178,7 +178,8 @@ fn an_unclean_election_of_an_elr_member_may_clear_the_elr() {
 #[test]
 fn one_request_may_elect_a_leader_twice() {
     // Kafka 4.4.0's own classes write both records too.
-    let text = "version 3
+    let text = "version 5
+environment ideal
 controllers 1 2 3
 pedantic
 without KAFKA-21657
@@ -202,7 +203,7 @@ expect records PartitionChangeRecord at-least 8
 fn a_record_for_kraft_version_binds_brokers_only_if_the_controller_stores_it() {
     for (fix, code) in [("", "UNSUPPORTED_VERSION"), ("without KAFKA-18979", "NONE")] {
         let outcome = outcome_of(&format!(
-            "version 3\ncontrollers 1\nrelease 3.9.2\n{fix}\nformat all\nstart all\nrun until stable
+            "version 5\nenvironment ideal\ncontrollers 1\nrelease 3.9.2\n{fix}\nformat all\nstart all\nrun until stable
 try admin upgrade-feature kraft.version 1\ntry admin register-broker 101 with missing-features\nexpect response {code}\n"
         ));
         assert!(
@@ -217,7 +218,8 @@ try admin upgrade-feature kraft.version 1\ntry admin register-broker 101 with mi
 
 #[test]
 fn a_replica_that_comes_online_in_the_batch_of_an_election_is_no_candidate() {
-    let text = "version 3
+    let text = "version 5
+environment ideal
 controllers 1
 format all
 start all
@@ -237,7 +239,8 @@ expect records PartitionChangeRecord at-least 2
 
 #[test]
 fn a_recovering_partition_can_have_another_unclean_election() {
-    let text = "version 3
+    let text = "version 5
+environment ideal
 controllers 1
 format all
 start all
@@ -318,7 +321,8 @@ fn only_the_real_cause_is_blamed_if_an_invariant_has_several_symptoms() {
 
 #[test]
 fn a_config_without_a_definite_response_may_share_the_batch_that_enables_elr() {
-    let text = "version 3
+    let text = "version 5
+environment ideal
 seed 3
 controllers 1
 release 4.4.0
@@ -347,7 +351,8 @@ run 15s
 
 #[test]
 fn an_uncommitted_registration_makes_another_one_a_duplicate() {
-    let text = "version 3
+    let text = "version 5
+environment ideal
 controllers 1 2 3
 release 4.4.0
 strict
@@ -365,7 +370,8 @@ run 3s
 
 #[test]
 fn an_unclean_election_of_a_recovering_partition_can_end_a_reassignment() {
-    let text = "version 3
+    let text = "version 5
+environment ideal
 controllers 1
 release 4.4.0
 strict
@@ -395,7 +401,8 @@ run 4s
 #[test]
 fn an_elr_that_was_not_maintained_for_a_while_is_the_cause_of_a_later_wrong_one() {
     // Kafka 4.4.0's own classes write the same records.
-    let text = "version 3
+    let text = "version 5
+environment ideal
 controllers 1 2 3
 release 4.4.0
 strict
@@ -446,7 +453,7 @@ fn a_leader_can_come_and_go_within_operations_whose_batches_are_full() {
 fn only_the_users_of_an_observer_count_as_lost_bootstrap_records() {
     let differences = |options: &str| {
         let text = format!(
-            "version 3\ncontrollers 1\nobservers 2\nformat 1 initial-controllers metadata-version 4.0-IV3\n\
+            "version 5\nenvironment ideal\ncontrollers 1\nobservers 2\nformat 1 initial-controllers metadata-version 4.0-IV3\n\
              format 2 no-initial-controllers {options}\nstart all\nrun until stable\n"
         );
         outcome_of(&text).bootstrap.differences.len()
@@ -457,7 +464,7 @@ fn only_the_users_of_an_observer_count_as_lost_bootstrap_records() {
 #[test]
 fn an_added_directory_is_no_new_disk() {
     let outcome = outcome_of(
-        "version 3\ncontrollers 1\nstrict\nset 1 metadata.log.dir /data\nset 1 log.dirs /data\nformat 1\nstart 1\nrun until stable\n\
+        "version 5\nenvironment ideal\ncontrollers 1\nstrict\nset 1 metadata.log.dir /data\nset 1 log.dirs /data\nformat 1\nstart 1\nrun until stable\n\
          stop 1\nset 1 log.dirs /data,/added\nformat 1 ignore-formatted\nstart 1\nrun until stable\n",
     );
     let count = |data| outcome.journal.iter().filter(|it| it.data == data).count();

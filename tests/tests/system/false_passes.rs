@@ -7,7 +7,9 @@ use crate::support::outcome_of;
 #[track_caller]
 fn assert_found_only_with(mutant: &str, symptom: Symptom, commands: &str) {
     let symptoms = |header: &str| -> Vec<Symptom> {
-        let outcome = outcome_of(&format!("version 3\n{header}{commands}\n"));
+        let outcome = outcome_of(&format!(
+            "version 5\nenvironment ideal\n{header}{commands}\n"
+        ));
         let violations = outcome.unexpected_violations();
         violations
             .map(|violation| violation.breach.symptom())
@@ -65,7 +67,7 @@ run 10s",
 fn a_crash_of_the_storage_tool_is_no_refusal() {
     let holds = |prefix: &str| {
         outcome_of(&format!(
-            "version 3\ncontrollers 1\ncrash 1 at operation 3\n{prefix} format 1\n"
+            "version 5\nenvironment ideal\ncontrollers 1\ncrash 1 at operation 3\n{prefix} format 1\n"
         ))
         .expectations_hold()
     };
@@ -78,7 +80,7 @@ fn a_crash_of_the_storage_tool_is_no_refusal() {
 fn a_quota_that_is_refused_as_a_duplicate_must_not_be_written() {
     let symptoms = |last_user: &str| -> Vec<Symptom> {
         let outcome = outcome_of(&format!(
-            "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable
+            "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrun until stable
 try admin set-quota producer_byte_rate 5 for user a and set-quota producer_byte_rate 5 for user b \
     and set-quota consumer_byte_rate 7 for user {last_user}\n"
         ));

@@ -15,7 +15,7 @@ fn last_waits(header: &str, lines: &str) -> Vec<Time> {
 
 fn last_waits_after_format(header: &str, lines: &str) -> Vec<Time> {
     let text =
-        format!("version 4\ncontrollers 1 2 3\n{header}\nstart all\nrun until stable\n{lines}\n");
+        format!("version 5\ncontrollers 1 2 3\n{header}\nstart all\nrun until stable\n{lines}\n");
     let scenario = scenario::parse(&text).unwrap();
     let waits = (1..=by_tier(20_u64, 100, 400)).into_par_iter().map(|seed| {
         let scenario = scenario.with_schedule(seed);

@@ -114,7 +114,9 @@ const COMPOUND_REQUESTS: &str = "\
 
 /// A scenario with three brokers that sends each request of the table, and expects its error code.
 fn scenario_of(table: &str) -> String {
-    let mut text = "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable\n".to_owned();
+    let mut text =
+        "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrun until stable\n"
+            .to_owned();
     for id in 11..=13 {
         writeln!(
             text,
@@ -209,7 +211,7 @@ fn the_sum_of_partition_counts_overflows_before_4_4() {
         ("4.4.0", "POLICY_VIOLATION"),
     ] {
         let text = format!(
-            "version 3\nrelease {release}\ncontrollers 1\nformat all\nstart all\nrefused admin {request}\nexpect response {expected}\n"
+            "version 5\nenvironment ideal\nrelease {release}\ncontrollers 1\nformat all\nstart all\nrefused admin {request}\nexpect response {expected}\n"
         );
         let output = run_scenario(&text, &["--deny-warnings"]);
         assert_eq!(output.code, 0, "{output:?}");

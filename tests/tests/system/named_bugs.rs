@@ -68,7 +68,8 @@ fn the_scenario_of_a_bug_fails_without_its_expectations_and_names_the_bug() {
     }
 }
 
-const UNFENCED_AND_OFFLINE: &str = "version 3
+const UNFENCED_AND_OFFLINE: &str = "version 5
+environment ideal
 release 4.4.0
 controllers 1
 format all
@@ -120,7 +121,7 @@ fn exhaust_names_a_lost_bootstrap_record_and_goes_on_to_the_outcome() {
 
 #[test]
 fn an_acl_that_an_older_release_cannot_read_is_named() {
-    let text = "version 3\nrelease 4.4.0\ncontrollers 1\nstrict\nformat all with 4.0.2\nstart all\n\
+    let text = "version 5\nenvironment ideal\nrelease 4.4.0\ncontrollers 1\nstrict\nformat all with 4.0.2\nstart all\n\
         admin create-acl allow User:a two-phase-commit topic b\ncrash all\nstart 1 on 4.0.2\nrun until stable\nadmin delete-acls allow\n";
     run_text(text, &[]).assert_out(1, "acl-operation-unknown");
     run_text(&text.replace("two-phase-commit", "read"), &[]).assert_code(0);
@@ -135,7 +136,7 @@ fn a_split_vote_is_named_only_if_it_ends() {
             [(Symptom::NoActiveController, vec!["long-split-vote"])]
         );
     }
-    let lasting = "version 3\nrelease 3.9.2\ncontrollers 1 2\nformat all\ncut 1 2\nstart all\nrun until ready within 1min else LIVE-1\n";
+    let lasting = "version 5\nenvironment ideal\nrelease 3.9.2\ncontrollers 1 2\nformat all\ncut 1 2\nstart all\nrun until ready within 1min else LIVE-1\n";
     let failed = run_text(lasting, &[]);
     failed.assert_out(1, "LIVE-1");
     assert!(!failed.out.contains("long-split-vote"), "{}", failed.out);
@@ -143,7 +144,7 @@ fn a_split_vote_is_named_only_if_it_ends() {
 
 #[test]
 fn a_refused_update_must_not_raise_kraft_version() {
-    let text = "version 3\nrelease 4.4.0\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nrun 5s\n\
+    let text = "version 5\nenvironment ideal\nrelease 4.4.0\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nrun 5s\n\
         refused admin upgrade-feature kraft.version 1 and upgrade-feature metadata.version 99\nrun 5s\n";
     run_text(text, &[]).assert_out(1, "kraftsim explain REFUSED-UPGRADE");
     run_text(text, &["--without", "REFUSED-UPGRADE"]).assert_code(0);

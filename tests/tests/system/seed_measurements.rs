@@ -5,8 +5,7 @@ use serde_json::{Value, json};
 
 use crate::support::{Workdir, assert_contains, elements, run_scenario};
 
-const START: &str =
-    "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until writable within 20s\n";
+const START: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until writable within 20s\n";
 
 fn measurements(text: &str, options: &[&str]) -> Value {
     let output = run_scenario(text, &[options, &["--json"]].concat());

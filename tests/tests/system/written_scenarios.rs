@@ -115,7 +115,7 @@ fn a_recording_of_another_scenario_is_refused() {
 #[test]
 fn a_recording_of_a_repeat_is_recognized_by_its_present_and_its_earlier_digest() {
     let root = Workdir::new();
-    let text = "version 3\ncontrollers 1\nformat all\nstart all\nrepeat 2\nrun 1s\nend\n";
+    let text = "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrepeat 2\nrun 1s\nend\n";
     root.write("one.scenario", text);
     root.write("other.scenario", text.replace("1s", "2s"));
     let recording = run_in(&root, &["run", "--trace", "--json", "one.scenario"]).out;

@@ -134,7 +134,7 @@ fn an_assertion_permits_only_the_matching_rejection() {
 
 #[test]
 fn a_request_that_another_release_refuses_fails() {
-    let text = "version 2\ncontrollers 1\nformat 1 metadata-version 4.0-IV3\nstart 1\nrun until quiet within 10s\n\
+    let text = "version 5\nenvironment ideal\ncontrollers 1\nformat 1 metadata-version 4.0-IV3\nstart 1\nrun until quiet within 10s\n\
                 upgrade-feature metadata.version 4.3-IV0\nrun until answered within 10s\n";
     assert_eq!(outcome(text).verdict(), Verdict::PASSED);
     let older = with_options(text, &on_release(Release::V4_1_2));
@@ -154,7 +154,7 @@ fn a_forced_release_selects_the_storage_tool_from_version_2_on() {
     };
     assert_eq!(source_and_warnings(old), (SourceKind::Default, vec![2]));
     assert_eq!(
-        source_and_warnings(&format!("version 2\n{old}")),
+        source_and_warnings(&format!("version 5\nenvironment ideal\n{old}")),
         (SourceKind::LegacyFile, vec![])
     );
 }

@@ -107,7 +107,7 @@ mod tests {
     fn warnings(line: &str, is_before: bool) -> Vec<String> {
         let (before, after) = if is_before { (line, "") } else { ("", line) };
         let outcome = outcome(&format!(
-            "version 3\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
+            "version 5\nenvironment ideal\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
              create-topic orders partitions 3 replication-factor 2\nrun 1s\n{before}\nkill 11\nrun 12s\n{after}\n"
         ));
         assert_eq!(outcome.failures, [], "{line}");

@@ -205,7 +205,7 @@ fn an_injected_bug_is_a_violation_that_fails_unless_it_is_expected() {
 fn only_the_backup_of_a_running_node_lacks_unsynced_files() {
     let has_file = |lines: &str| {
         let text = format!(
-            "version 3\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
+            "version 5\nenvironment ideal\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
              create-topic orders partitions 1\nrun 3s\n{lines}\ntry restore b to 11\n\
              expect file 11:orders-0/partition.metadata\n"
         );
@@ -218,8 +218,7 @@ fn only_the_backup_of_a_running_node_lacks_unsynced_files() {
 
 #[test]
 fn properties_that_depend_on_each_other_are_validated_by_the_next_start() {
-    let start =
-        "version 3\ncontrollers 1\nformat 1 standalone\nstart 1\nrun until writable within 10s\n";
+    let start = "version 5\nenvironment ideal\ncontrollers 1\nformat 1 standalone\nstart 1\nrun until writable within 10s\n";
     let lines = [
         "set listener.security.protocol.map CONTROLLER:PLAINTEXT,SECURE:PLAINTEXT\n",
         "set 1 controller.listener.names CONTROLLER,SECURE\n",

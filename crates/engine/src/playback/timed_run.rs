@@ -77,7 +77,7 @@ mod tests {
     use super::*;
     use crate::playback::run;
 
-    const START: &str = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until writable within 20s\nrun 1s\n";
+    const START: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until writable within 20s\nrun 1s\n";
 
     /// The measurements, and each wait as its line and its time. Measuring must not change the run.
     fn measure(lines: &str) -> (Measurements, Vec<(String, Option<Time>)>, ScenarioOutcome) {

@@ -4,9 +4,8 @@ use engine::playback::{History, Options, run};
 use kraftsim::{Cluster, EventData, QuorumKind, Release, ScenarioOutcome};
 use scenario::{check, parse};
 
-const STATIC: &str =
-    "version 3\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart all\nrun until stable\n";
-const DYNAMIC: &str = "version 3\ncontrollers 1 2 3\nobservers 4\nformat 1 2 3 initial-controllers\n\
+const STATIC: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart all\nrun until stable\n";
+const DYNAMIC: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nobservers 4\nformat 1 2 3 initial-controllers\n\
                        format 4 no-initial-controllers\nstart all\nrun until stable\n";
 
 fn play(text: &str) -> ScenarioOutcome {
@@ -42,7 +41,7 @@ fn responses(text: &str) -> Vec<&'static str> {
 fn the_standard_upgrade_needs_no_sleep() {
     for seed in 1..=5 {
         let roll = format!(
-            "version 3\nseed {seed}\nrandom delays\ncontrollers 1 2 3\nformat all with 3.9.2\nstart all on 3.9.2\n\
+            "version 5\nenvironment ideal\nseed {seed}\nrandom delays\ncontrollers 1 2 3\nformat all with 3.9.2\nstart all on 3.9.2\n\
              admin create-acl allow User:alice read topic orders\nroll to 4.4.0\n"
         );
         let finalize = "admin upgrade-feature release-version 4.4\nrun until stable\nexpect metadata-version 4.4-IV2";
@@ -59,7 +58,7 @@ fn the_standard_upgrade_needs_no_sleep() {
 #[test]
 fn a_request_follows_the_leader() {
     for fault in ["crash leader", "isolate leader", "pause leader"] {
-        let header = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+        let header = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
         let request =
             "admin set-credential alice SCRAM-SHA-256\nexpect requests-completed and response NONE";
         let codes = responses(&format!(
@@ -142,8 +141,7 @@ fn a_retry_means_the_same_node() {
 
 #[test]
 fn the_client_gives_up_after_a_minute() {
-    let lost =
-        "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\ncrash followers\n";
+    let lost = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\ncrash followers\n";
     let before = play(lost).simulated;
     for (prefix, should_pass) in [("", false), ("refused ", false), ("try ", true)] {
         let outcome = play(&format!(
@@ -184,7 +182,10 @@ fn admin_takes_one_request_and_cannot_be_scheduled() {
         "at 1s admin describe-quorum",
         "admin add-voter 9",
     ] {
-        let scenario = parse(&format!("version 3\ncontrollers 1\n{line}\n")).unwrap();
+        let scenario = parse(&format!(
+            "version 5\nenvironment ideal\ncontrollers 1\n{line}\n"
+        ))
+        .unwrap();
         assert!(check(&scenario).is_err(), "{line}");
     }
 }
@@ -193,7 +194,7 @@ fn admin_takes_one_request_and_cannot_be_scheduled() {
 fn stable_waits_for_a_returning_voter_and_quiescent_warns() {
     let healed = |release| {
         format!(
-            "version 3\nrelease {release}\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nmark-leader\n\
+            "version 5\nenvironment ideal\nrelease {release}\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nmark-leader\n\
              isolate follower\nrun 30s\nheal\n"
         )
     };
@@ -209,7 +210,7 @@ fn stable_waits_for_a_returning_voter_and_quiescent_warns() {
 fn a_leader_that_cannot_last_is_never_stable() {
     for (timeout_ms, lasts) in [(400, false), (700, true)] {
         let text = format!(
-            "version 3\ncontrollers 1 2 3\nrelease 3.9.2\nset controller.quorum.fetch.timeout.ms {timeout_ms}\n\
+            "version 5\nenvironment ideal\ncontrollers 1 2 3\nrelease 3.9.2\nset controller.quorum.fetch.timeout.ms {timeout_ms}\n\
              format all\nstart all\nrun until stable within 20s"
         );
         assert_eq!(passes(&play(&text)), lasts);
@@ -218,7 +219,7 @@ fn a_leader_that_cannot_last_is_never_stable() {
 
 #[test]
 fn the_debugger_replays_a_request_that_timed_out() {
-    let text = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\npause leader\n\
+    let text = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\npause leader\n\
                 admin set-credential alice SCRAM-SHA-256\nexpect response NONE\n";
     let history = History::of(&parse(text).unwrap(), &mut |_| Err(String::new())).unwrap();
     let outcome = history.outcome();
@@ -262,7 +263,7 @@ fn a_request_that_passes_has_made_its_own_change_despite_a_rival() {
             for seed in 1..=4 {
                 let header = STATIC.replace(
                     "version 3",
-                    &format!("version 3\nrandom delays\nseed {seed}"),
+                    &format!("version 5\nenvironment ideal\nrandom delays\nseed {seed}"),
                 );
                 let text = format!("{header}{preparation}{fault}\ntry {rival}\nadmin {request}");
                 let outcome = play(&text);

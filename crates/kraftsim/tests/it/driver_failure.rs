@@ -54,9 +54,11 @@ fn a_driver_failure_is_not_mistaken_for_an_expected_refusal() {
         ("refused start 1 on 4.4.0+jars", true),
         ("refused format 1 with 4.4.0+jars", true),
     ] {
-        let scenario = parse(&format!("version 3\ncontrollers 1\n{command}\n"))
-            .unwrap()
-            .with_jars(&[release_with_failing_driver()]);
+        let scenario = parse(&format!(
+            "version 5\nenvironment ideal\ncontrollers 1\n{command}\n"
+        ))
+        .unwrap()
+        .with_jars(&[release_with_failing_driver()]);
         let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
         assert_eq!(outcome.is_err(), is_error, "{command}");
     }

@@ -74,7 +74,8 @@ fn simulate_loss(
     });
     let losses = losses.collect::<Vec<_>>().join("\n");
     let text = format!(
-        "version 2
+        "version 5
+        environment ideal
         seed {seed}
         random delays
         controllers 1 2 3
@@ -185,7 +186,7 @@ fn refusal_rules_do_not_affect_new_clusters_restarts_or_brokers() {
     for release in ["refuse-at-activation", "refuse-at-start"].map(load_rule_set) {
         for format_release in ["4.3.1", "4.4.0"] {
             let text = format!(
-                "version 2\ncontrollers 1 2 3\nbrokers 11\nformat all with {format_release}\nstart all on {release}
+                "version 5\nenvironment ideal\ncontrollers 1 2 3\nbrokers 11\nformat all with {format_release}\nstart all on {release}
                 run until quiet within 20s\nroll\nstop 11\nremove 11:{LOG}\nstart 11\nrun until unfenced 11 within 30s"
             );
             assert!(judge(&text).unwrap().passed(), "{text}");
@@ -196,7 +197,7 @@ fn refusal_rules_do_not_affect_new_clusters_restarts_or_brokers() {
 #[test]
 fn a_log_without_bootstrap_records_is_refused_at_the_activation() {
     let text = format!(
-        "version 2\ncontrollers 1\nformat 1 with 4.3.1\nremove 1:bootstrap.checkpoint\nrefused start 1 on {at_start}
+        "version 5\nenvironment ideal\ncontrollers 1\nformat 1 with 4.3.1\nremove 1:bootstrap.checkpoint\nrefused start 1 on {at_start}
         start 1 on {at_activation}\nrun until exited 1 within 5s\nexpect log-end 1 on 1
         start 1 on {at_start}\nrun until exited 1 within 5s\nexpect log-end 2 on 1",
         at_start = load_rule_set("refuse-at-start"),

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::workdir::Workdir;
 
-const FOREIGN_NODE: &str = "version 3\ncontrollers 1 2 3\nformat 1 2\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart all\n";
+const FOREIGN_NODE: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat 1 2\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart all\n";
 
 fn with_scenario(text: &str) -> Workdir {
     let dir = Workdir::new();
@@ -55,7 +55,7 @@ fn a_failed_wait_names_the_last_error_but_its_transcript_does_not() {
 
 #[test]
 fn an_error_that_is_obsolete_or_unrelated_is_not_named() {
-    let healthy = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+    let healthy = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
     for text in [
         format!("{healthy}run until down 1 within 1s\n"),
         format!("{healthy}run until down 2 within 1s\n"),
@@ -70,7 +70,7 @@ fn an_error_that_is_obsolete_or_unrelated_is_not_named() {
 #[test]
 fn a_trace_shows_each_fencing_and_restart_once() {
     let dir = with_scenario(
-        "version 3\ncontrollers 1 2 3\nbrokers 11 12\nformat all with 4.3.1\nstart all on 4.3.1\nrun until stable\n\
+        "version 5\nenvironment ideal\ncontrollers 1 2 3\nbrokers 11 12\nformat all with 4.3.1\nstart all on 4.3.1\nrun until stable\n\
          crash 11\nrun until stable\nrestart 2\nstart 11 on 4.4.0\nrun until stable\n",
     );
     let (trace, transcript) = (printed(&dir, "--trace"), printed(&dir, "--transcript"));
@@ -88,7 +88,7 @@ fn a_trace_shows_each_fencing_and_restart_once() {
 #[test]
 fn a_trace_shows_the_kraft_version_of_describe_features() {
     let dir = with_scenario(
-        "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable\nadmin describe-features 1\n\
+        "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrun until stable\nadmin describe-features 1\n\
          admin upgrade-feature kraft.version 1\nrun until stable\nadmin describe-features 1\n",
     );
     let result = result(&dir, "--trace");
@@ -102,7 +102,7 @@ fn a_trace_shows_the_kraft_version_of_describe_features() {
 fn a_callback_is_listed_once_although_a_sync_or_a_command_follows_it() {
     for environment in ["lan", "ideal"] {
         let dir = with_scenario(&format!(
-            "version 4\ncontrollers 1 2 3\nenvironment {environment}\nformat all\nstart all\n\
+            "version 5\ncontrollers 1 2 3\nenvironment {environment}\nformat all\nstart all\n\
              run until committed at-least 1 on 3 within 10s\npause 3\nrun 1ms\nresume 3\nrun until stable\ncallbacks 3\n"
         ));
         let result = result(&dir, "--transcript");

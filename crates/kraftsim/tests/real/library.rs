@@ -16,7 +16,7 @@ fn a_directory_without_jars_is_an_error() {
 fn jars_are_usable_until_dropped() {
     let open = || Jars::open(std::env::var_os("JARS_4_4_0").unwrap()).unwrap();
     let jars = open();
-    let scenario = "version 3\ncontrollers 1\nformat 1\nstart 1\nrun until working within 10s\n";
+    let scenario = "version 5\nenvironment ideal\ncontrollers 1\nformat 1\nstart 1\nrun until working within 10s\n";
     assert!(jars.judge(scenario).unwrap().passed());
     let failing_scenario = format!("{scenario}expect down 1\n");
     assert!(!jars.judge(&failing_scenario).unwrap().passed());

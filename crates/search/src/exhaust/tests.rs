@@ -141,7 +141,7 @@ fn a_fault_without_effect_is_a_warning() {
 fn a_request_that_finishes_before_the_faults_is_a_warning() {
     let warnings = |prefix| {
         let text = format!(
-            "version 3\n{ONE_NODE}start 1\nrun until stable\n{prefix}alter-config cluster set log.retention.ms 9\nexpect active\n"
+            "version 5\nenvironment ideal\n{ONE_NODE}start 1\nrun until stable\n{prefix}alter-config cluster set log.retention.ms 9\nexpect active\n"
         );
         let bounds = drops_within(1, determinism::Time::from_millis(10));
         search(&text, bounds).warnings.len()

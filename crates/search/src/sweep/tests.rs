@@ -27,7 +27,8 @@ fn failures(trials: &[(SweepPoint, SweepTrial)]) -> Vec<String> {
         .collect()
 }
 
-const SOLE_VOTER: &str = "version 3\ncontrollers 1\nformat 1\nstart 1\nrun 1200ms\n";
+const SOLE_VOTER: &str =
+    "version 5\nenvironment ideal\ncontrollers 1\nformat 1\nstart 1\nrun 1200ms\n";
 
 #[test]
 fn a_lost_response_excuses_only_the_lines_that_depend_on_the_request() {
@@ -95,7 +96,7 @@ fn an_acknowledged_change_that_is_missing_fails() {
     let lines = "format 1\nstart 1\nrun 1200ms\nset-credential a SCRAM-SHA-256\nrun until response NONE within 5s\nrun 3s\n\
                  set-credential b SCRAM-SHA-256\nrun 3s\nexpect scram-user a and scram-user b\n";
     let sweep = |mutant: &str| {
-        let text = format!("version 2\ncontrollers 1\n{mutant}\n{lines}");
+        let text = format!("version 5\nenvironment ideal\ncontrollers 1\n{mutant}\n{lines}");
         let trials = trials(&text, |point| point.at() >= Time::from_millis(1_200));
         let outcomes = trials.into_iter().map(|(_, trial)| trial.run.ending);
         outcomes
@@ -124,7 +125,7 @@ fn the_restart_does_not_undo_a_later_stop_of_the_scenario() {
 
 #[test]
 fn a_crash_that_ends_a_wait_does_not_make_a_roll_skip_the_node() {
-    let text = "version 2\nseed 25\nrandom delays\ncontrollers 1\nbrokers 11\nrelease 4.3.1\nformat all\nstart all\n\
+    let text = "version 5\nenvironment ideal\nseed 25\nrandom delays\ncontrollers 1\nbrokers 11\nrelease 4.3.1\nformat all\nstart all\n\
                 run until quiet within 20s\nroll all\n";
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
@@ -183,7 +184,7 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
 
 #[test]
 fn a_loss_hits_its_message_after_attempts_that_met_a_cut() {
-    let text = "version 3\nenvironment lan\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n\
+    let text = "version 5\nenvironment lan\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n\
                 isolate leader\nrun 800ms\nheal\nrun 1s\nisolate leader\nrun 800ms\nmend 1 2\nmend 1 3\nmend 2 3\nrun 1s\n";
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();

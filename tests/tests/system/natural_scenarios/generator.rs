@@ -35,7 +35,7 @@ pub(super) fn scenario(seed: u64) -> String {
         has_spare_controller: is_dynamic && rng.below(2) == 0,
         rng,
         lines: vec![format!(
-            "version 3\nseed {seed}\nrelease {release}\ncontrollers 1 2 3"
+            "version 5\nenvironment ideal\nseed {seed}\nrelease {release}\ncontrollers 1 2 3"
         )],
         facts: Vec::new(),
         request_count: 0,

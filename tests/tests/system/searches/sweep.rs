@@ -72,7 +72,7 @@ fn every_point_injects_its_fault() {
 
 #[test]
 fn the_lines_after_stable_and_admin_find_the_crashed_process_running() {
-    let start = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+    let start = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
     let (request, expect) = (
         "admin set-credential a SCRAM-SHA-256",
         "expect running all and scram-user a",
@@ -96,7 +96,7 @@ fn the_lines_after_stable_and_admin_find_the_crashed_process_running() {
 
 #[test]
 fn a_request_that_a_new_leader_refuses_at_first_is_repeated_once_the_cluster_is_stable() {
-    let start = "version 3\ncontrollers 1 2 3\nformat all with 3.9.2\nstart all on 3.9.2\nadmin create-acl allow User:alice read topic orders\n\
+    let start = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all with 3.9.2\nstart all on 3.9.2\nadmin create-acl allow User:alice read topic orders\n\
                  roll to 4.4.0\nrun until stable\n";
     let text = format!(
         "{start}admin upgrade-feature release-version 4.4\nrun until stable\nexpect feature kraft.version=1\n"
@@ -112,7 +112,7 @@ fn a_request_that_a_new_leader_refuses_at_first_is_repeated_once_the_cluster_is_
 
 #[test]
 fn a_further_election_does_not_make_start_old_leader_miss_its_node() {
-    let text = "version 3\nseed 2\ncontrollers 1 2 3 4 5\nformat all\nstart all\nrun until stable\ncrash leader\nrun until stable\nrun 6s\n\
+    let text = "version 5\nenvironment ideal\nseed 2\ncontrollers 1 2 3 4 5\nformat all\nstart all\nrun until stable\ncrash leader\nrun until stable\nrun 6s\n\
                 start old-leader\nrun until stable\nexpect running all\n";
     let trials = trials(text, |point| {
         matches!(point, SweepPoint::Crash { operation, at, .. }
@@ -159,7 +159,7 @@ fn assert_struck(point: &SweepPoint, trial: &SweepTrial, text: &str) {
 fn an_interrupted_format_is_repeated_and_the_server_keeps_its_crash_points() {
     let operations = |lines: &str| {
         let text = format!(
-            "version 3\ncontrollers 1 2 3\n{lines}\nstart 3\nrun until converged within 30s\n"
+            "version 5\nenvironment ideal\ncontrollers 1 2 3\n{lines}\nstart 3\nrun until converged within 30s\n"
         );
         let trials = trials(&text, |point| {
             matches!(
@@ -193,7 +193,7 @@ fn an_interrupted_format_is_repeated_and_the_server_keeps_its_crash_points() {
 
 #[test]
 fn no_command_of_the_scenario_cancels_the_fault() {
-    let start = "version 3\ncontrollers 1\nobservers 2\nformat 1 standalone\nformat 2 no-initial-controllers\nstart all\nrun 1s\n";
+    let start = "version 5\nenvironment ideal\ncontrollers 1\nobservers 2\nformat 1 standalone\nformat 2 no-initial-controllers\nstart all\nrun 1s\n";
     for lines in [
         "isolate 2\nrun 600ms\nheal",
         "try disarm all",

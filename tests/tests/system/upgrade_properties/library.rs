@@ -162,7 +162,7 @@ fn the_upgrade_profile_detects_an_injected_bug() {
 
 #[test]
 fn a_config_request_may_share_the_batch_that_enables_elr() {
-    let text = "version 3\ncontrollers 1\nformat 1 metadata-version 4.0-IV3\nstart 1\nrun 2s\nalter-config cluster set log.retention.ms 1000\n\
+    let text = "version 5\nenvironment ideal\ncontrollers 1\nformat 1 metadata-version 4.0-IV3\nstart 1\nrun 2s\nalter-config cluster set log.retention.ms 1000\n\
                 upgrade-feature eligible.leader.replicas.version 1\nrun 1s\n";
     assert!(kraftsim::judge(text).unwrap().passed());
     assert!(

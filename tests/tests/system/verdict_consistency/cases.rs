@@ -24,7 +24,9 @@ fn run_counts(sweep: &Value) -> [u64; 2] {
 
 #[test]
 fn an_unexpected_exit_is_a_warning_in_version_2_and_fails_in_version_3() {
-    let file = ScenarioFile::new(&format!("version 2\n{THREE_VOTERS}{ROLLBACK}"));
+    let file = ScenarioFile::new(&format!(
+        "version 5\nenvironment ideal\n{THREE_VOTERS}{ROLLBACK}"
+    ));
     assert_eq!(
         file.cross_checked_verdict()
             .with_status(Status::Warning)
@@ -36,16 +38,18 @@ fn an_unexpected_exit_is_a_warning_in_version_2_and_fails_in_version_3() {
         [0, 1]
     );
     assert!(
-        !ScenarioFile::new(&format!("version 3\n{THREE_VOTERS}{ROLLBACK}"))
-            .cross_checked_verdict()
-            .passed()
+        !ScenarioFile::new(&format!(
+            "version 5\nenvironment ideal\n{THREE_VOTERS}{ROLLBACK}"
+        ))
+        .cross_checked_verdict()
+        .passed()
     );
 }
 
 #[test]
 fn an_exit_that_exit_1_permits_fails_with_its_reason_and_violates_nothing() {
     let file = ScenarioFile::new(&format!(
-        "version 3\nrelease 3.9.2\n{THREE_VOTERS}roll to 4.0.1\nadmin upgrade-feature metadata.version 4.0-IV3\nrestart 2 on 3.9.2\nrun 5s\n"
+        "version 5\nenvironment ideal\nrelease 3.9.2\n{THREE_VOTERS}roll to 4.0.1\nadmin upgrade-feature metadata.version 4.0-IV3\nrestart 2 on 3.9.2\nrun 5s\n"
     ));
     let judgement = file.cross_checked_verdict();
     let exit = &judgement.first_failure().unwrap().violation;
@@ -84,7 +88,9 @@ fn a_refusal_that_kafka_documents_fails_with_its_reason() {
         migration,
         small_segments,
     ] {
-        let text = format!("version 3\nrelease 3.9.2\ncontrollers 1\n{lines}\nrun 5s\n");
+        let text = format!(
+            "version 5\nenvironment ideal\nrelease 3.9.2\ncontrollers 1\n{lines}\nrun 5s\n"
+        );
         let file = ScenarioFile::new(&text);
         let path = file.folder.path().join("input.scenario");
         for (command, code) in [(&["run"][..], 1), (&["shrink", "--effort", "0"], 0)] {
@@ -106,7 +112,7 @@ fn a_refusal_that_kafka_documents_fails_with_its_reason() {
 #[test]
 fn an_expected_exit_does_not_allow_further_exits() {
     for line in ["expect exited 3", "expect violation EXIT-1"] {
-        let expected = format!("version 3\n{THREE_VOTERS}{ROLLBACK}{line}\n");
+        let expected = format!("version 5\nenvironment ideal\n{THREE_VOTERS}{ROLLBACK}{line}\n");
         for (extra_lines, passes) in [
             ("", true),
             ("start 3\nrun 5s\n", false),
@@ -128,8 +134,10 @@ fn an_injected_exit_and_an_expected_refusal_pass() {
         "fail 3 at append 1 of *.log\nrun 5s\nexpect down 3\n",
         "stop 3\nwipe 3\nrefused start 3\n",
     ] {
-        let judgement =
-            ScenarioFile::new(&format!("version 3\n{THREE_VOTERS}{lines}")).cross_checked_verdict();
+        let judgement = ScenarioFile::new(&format!(
+            "version 5\nenvironment ideal\n{THREE_VOTERS}{lines}"
+        ))
+        .cross_checked_verdict();
         assert!(
             judgement.passed() && judgement.exits().len() == 1,
             "{judgement}"
@@ -139,7 +147,7 @@ fn an_injected_exit_and_an_expected_refusal_pass() {
 
 #[test]
 fn an_invariant_with_nothing_to_check_is_reported_as_not_checked() {
-    let checks = kraftsim::judge(&format!("version 2\n{THREE_VOTERS}"))
+    let checks = kraftsim::judge(&format!("version 5\nenvironment ideal\n{THREE_VOTERS}"))
         .unwrap()
         .checks();
     assert!(matches!(checks.result("LOG-1"), CheckResult::Passed { .. }));
@@ -204,8 +212,10 @@ fn a_sweep_requires_liveness_only_if_the_fault_free_run_is_live() {
         ("run 2s\nkill 1 2\n", "not-checked"),
     ];
     for (last_lines, liveness) in cases {
-        let (status, sweep) = ScenarioFile::new(&format!("version 3\n{THREE_VOTERS}{last_lines}"))
-            .run_json("sweep --only crashes");
+        let (status, sweep) = ScenarioFile::new(&format!(
+            "version 5\nenvironment ideal\n{THREE_VOTERS}{last_lines}"
+        ))
+        .run_json("sweep --only crashes");
         assert_eq!(
             (status, &sweep["checks"]["LIVE-1"]["result"]),
             (0, &json!(liveness)),
@@ -219,7 +229,7 @@ fn a_sweep_requires_liveness_only_if_the_fault_free_run_is_live() {
 fn a_dropped_request_has_its_own_row_in_a_sweep() {
     for prefix in ["try ", ""] {
         let file = ScenarioFile::new(&format!(
-            "version 3\n{SOLE_VOTER}{prefix}set-credential a SCRAM-SHA-256\nrun 1s\nexpect scram-user a\n"
+            "version 5\nenvironment ideal\n{SOLE_VOTER}{prefix}set-credential a SCRAM-SHA-256\nrun 1s\nexpect scram-user a\n"
         ));
         let (status, sweep) = file.run_json("sweep --only losses");
         let row = sweep["endings"].as_array().unwrap().last().unwrap();
@@ -240,7 +250,9 @@ fn a_dropped_request_has_its_own_row_in_a_sweep() {
 
 #[test]
 fn the_loss_of_every_disk_leaves_log_1_partly_checked() {
-    let text = format!("version 3\n{THREE_VOTERS}crash all\nformat all again\nstart all\nrun 5s\n");
+    let text = format!(
+        "version 5\nenvironment ideal\n{THREE_VOTERS}crash all\nformat all again\nstart all\nrun 5s\n"
+    );
     let skipped = vec![kraftsim::judge::Skip::NewCluster];
     assert_eq!(
         kraftsim::judge(&text).unwrap().checks().result("LOG-1"),
@@ -257,8 +269,9 @@ fn a_broker_config_fails_a_scenario_without_brokers() {
             true,
         ),
     ] {
-        let text =
-            format!("version 3\nset broker.heartbeat.interval.ms 100\n{THREE_VOTERS}{last_lines}");
+        let text = format!(
+            "version 5\nenvironment ideal\nset broker.heartbeat.interval.ms 100\n{THREE_VOTERS}{last_lines}"
+        );
         assert_eq!(kraftsim::judge(&text).unwrap().passed(), passes, "{text}");
     }
 }
@@ -266,7 +279,7 @@ fn a_broker_config_fails_a_scenario_without_brokers() {
 #[test]
 fn exhaust_says_which_nodes_it_starts_and_which_lines_it_moves() {
     let file = ScenarioFile::new(&format!(
-        "version 3\n{THREE_VOTERS}crash 2 3\nrun 10s\nexpect writable\n"
+        "version 5\nenvironment ideal\n{THREE_VOTERS}crash 2 3\nrun 10s\nexpect writable\n"
     ));
     let (status, report) = file.run_json("exhaust --crashes 0 --drops 0");
     assert_eq!((file.run_json("run").0, status), (1, 0));
@@ -288,7 +301,7 @@ fn shrinking_keeps_the_admin_lines_that_a_failure_depends_on() {
         (format!("{set}\n{delete}\n{delete}"), set),
     ] {
         let file = ScenarioFile::new(&format!(
-            "version 3\n{THREE_VOTERS}roll\nrun until stable\n{last_lines}\n"
+            "version 5\nenvironment ideal\n{THREE_VOTERS}roll\nrun until stable\n{last_lines}\n"
         ));
         let (status, shrunk) = file.run_json("shrink");
         let text = shrunk["scenario"].as_str().unwrap();
@@ -318,7 +331,7 @@ fn exhaust_explores_pending_requests_and_checks_never_assertions() {
     ];
     for (last_lines, statuses) in cases {
         let file = ScenarioFile::new(&format!(
-            "version 3\ncontrollers 1\nformat 1\nstart 1\n{last_lines}"
+            "version 5\nenvironment ideal\ncontrollers 1\nformat 1\nstart 1\n{last_lines}"
         ));
         let status = |crashes| {
             file.run_json(&format!("exhaust --drops 0 --crashes {crashes}"))

@@ -44,7 +44,10 @@ const EQUIVALENT_SYNTAX: &[(&str, &str)] = &[
         "set controller.quorum.fetch.timeout.ms 2000\nformat all",
     ),
     ("format all", "clock 2025-01-01T00:00:00Z\nformat all"),
-    ("version 3\n", "version 3\nstrict\n"),
+    (
+        "version 5\nenvironment ideal\n",
+        "version 5\nenvironment ideal\nstrict\n",
+    ),
     ("restart 1\n", "stop 1\nstart 1\n"),
     ("crash 1\n", "kill 1\n"),
     ("run 1s", "run 1000ms"),
@@ -69,7 +72,14 @@ pub(super) fn scenarios(
     node_lists: &'static [&'static str],
     max_steps: usize,
 ) -> Vec<GeneratedScenario> {
-    let versions = select(&["version 3", "version 3", "version 2\nstrict", "version 2"][..]);
+    let versions = select(
+        &[
+            "version 3",
+            "version 3",
+            "version 5\nenvironment ideal\nstrict",
+            "version 2",
+        ][..],
+    );
     let releases = select(
         &[
             ("3.9.2", "3.3-IV0"),

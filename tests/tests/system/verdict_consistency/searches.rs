@@ -4,14 +4,15 @@ use serde_json::{Value, json};
 
 use super::entry_points::{ScenarioFile, run_json_command};
 
-const ONE_VOTER: &str = "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable\n";
+const ONE_VOTER: &str =
+    "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrun until stable\n";
 #[cfg(feature = "full-tests")]
 const THREE_VOTERS: &str =
-    "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+    "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
 const ADD_USER: &str = "set-credential alice SCRAM-SHA-256";
 const CHECK_USER: &str = "run until stable\nexpect scram-user alice\n";
 /// 4.3.1 ignores the records that 4.4.0 has formatted.
-const LOSES_USER: &str = "version 3\ncontrollers 1\nformat all with 4.4.0 metadata-version 4.0-IV3 scram alice\nstart all on 4.3.1\n";
+const LOSES_USER: &str = "version 5\nenvironment ideal\ncontrollers 1\nformat all with 4.4.0 metadata-version 4.0-IV3 scram alice\nstart all on 4.3.1\n";
 const BUG: &str = "formatted-by-4.4-for-an-older-server";
 
 fn exhaust(text: &str, options: &str) -> (u8, Value) {
@@ -110,7 +111,7 @@ fn a_scenario_that_expects_a_violation_is_searched_from_its_last_change() {
 
 #[test]
 fn a_permitted_exit_violates_no_invariant() {
-    let text = "version 3\nrelease 3.9.2\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nroll to 4.0.1\n\
+    let text = "version 5\nenvironment ideal\nrelease 3.9.2\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nroll to 4.0.1\n\
         admin upgrade-feature metadata.version 4.0-IV3\nrestart 2 on 3.9.2\n";
     let (status, report) = exhaust(text, "--crashes 0");
     assert_eq!(

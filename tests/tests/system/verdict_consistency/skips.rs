@@ -4,7 +4,8 @@ use kraftsim::judge::{CheckResult, Judgement, Skip, Status};
 
 use super::entry_points::ScenarioFile;
 
-const RUNNING: &str = "version 3\ncontrollers 1\nformat all\nstart all\nrun 5s\n";
+const RUNNING: &str =
+    "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrun 5s\n";
 
 fn skips(judgement: &Judgement) -> Vec<Skip> {
     judgement.checks().skipped().collect()
@@ -12,7 +13,7 @@ fn skips(judgement: &Judgement) -> Vec<Skip> {
 
 #[test]
 fn records_from_the_zero_checkpoint_violate_boot_2() {
-    let text = "version 3\ncontrollers 1 2 3\nformat 1 with 4.4.0 metadata-version 4.0-IV3 scram alice\n\
+    let text = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat 1 with 4.4.0 metadata-version 4.0-IV3 scram alice\n\
                 format 2 with 4.4.0 metadata-version 4.0-IV3 scram bob\nformat 3 with 4.4.0 metadata-version 3.9-IV0\n\
                 start all on 4.1.2\nrun until quiescent within 10s\n";
     let judgement = kraftsim::judge(text).unwrap();
@@ -57,7 +58,7 @@ fn only_a_check_that_stopped_is_a_warning() {
 
 #[test]
 fn a_resigned_leader_of_3_8_violates_the_listener_contract() {
-    let text = "version 3\ncontrollers 1 2 3\nrelease 3.8.1\nformat all\nstart all\nrun 5s\ncrash all\nstart all\nrun 5s\n";
+    let text = "version 5\nenvironment ideal\ncontrollers 1 2 3\nrelease 3.8.1\nformat all\nstart all\nrun 5s\ncrash all\nstart all\nrun 5s\n";
     let judgement = kraftsim::judge(text).unwrap();
     assert_eq!(judgement.causes(), ["KAFKA-17333"].into());
 }

@@ -5,7 +5,8 @@ use super::env::{TestEnv, assert_output, list, strings_at};
 
 /// Only node 3 has the SCRAM user bob. Nodes 1 and 2 were restored from older backups, and then ran until their logs started
 /// after the end of node 3's log. The logs therefore share no offset that could be compared.
-const DIVERGED_LOGS_WITH_GAP: &str = "version 2
+const DIVERGED_LOGS_WITH_GAP: &str = "version 5
+    environment ideal
     seed 2
     controllers 1 2 3
     set metadata.log.max.record.bytes.between.snapshots 1000
@@ -53,7 +54,7 @@ fn a_gap_between_logs_is_not_reported_as_lossless() {
 #[test]
 fn a_lossless_verdict_requires_the_logs_of_all_voters() {
     let env = TestEnv::from_scenario(
-        "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun 5s\nkill all",
+        "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun 5s\nkill all",
     );
     for command in ["rehearse --require no-loss", "diagnose"] {
         let line = format!("{command} --on 4.4.0 --seeds 2");

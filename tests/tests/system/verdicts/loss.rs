@@ -394,7 +394,7 @@ fn the_procedure_for_diverged_logs_repairs_them() {
 }
 
 /// A scenario that leaves node 1 with a different ACL record than nodes 2 and 3, at the same offset and epoch.
-const DIVERGED_LOGS: &str = "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 30s\nstop all\nback-up 1 as b1\nback-up 2 as \
+const DIVERGED_LOGS: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 30s\nstop all\nback-up 1 as b1\nback-up 2 as \
     b2\nback-up 3 as b3\nstart all\nrun until quiet within 30s\ncreate-acl allow User:alice read topic orders\nrun 2s\nstop \
     all\nback-up 1 as a1\nrestore b1 to 1\nrestore b2 to 2\nrestore b3 to 3\nstart all\nrun until quiet within 30s\ncreate-acl \
     allow User:evely read topic orders\nrun 2s\nstop all\nrestore a1 to 1\n";
@@ -419,7 +419,7 @@ fn divergence_visible_only_in_snapshots_is_a_loss() {
 #[test]
 fn an_old_diverged_log_is_a_loss_and_is_not_copied() {
     let env = TestEnv::from_scenario(
-        "version 2\ncontrollers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 1000\nset metadata.max.retention.bytes 1000
+        "version 5\nenvironment ideal\ncontrollers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 1000\nset metadata.max.retention.bytes 1000
         set metadata.log.segment.ms 10000\nformat all\nstart all\nrun 5s\ncreate-acl allow User:a read topic t\nrun 1s\nstop all
         back-up 1 as b1\nback-up 2 as b2\nback-up 3 as b3\nstart all\nrun 5s\ndelete-acls principal User:a\nrun 1s\nkill all
         back-up 3 as old\nrestore b1 to 1\nrestore b2 to 2\nrestore b3 to 3\nstart all\nrun 205s\nkill all\nrestore old to 3\n",

@@ -55,7 +55,7 @@ fn a_partition_is_offline_while_no_quorum_can_replace_its_leader() {
         ("4.1.0", "initial-controllers", "reformat"),
     ] {
         let env = TestEnv::from_scenario(&format!(
-            "version 3\nseed 1000\nrelease {release}\ncontrollers 1 2 3\nbrokers 1 2 3\nformat all {format}\nstart all\n\
+            "version 5\nenvironment ideal\nseed 1000\nrelease {release}\ncontrollers 1 2 3\nbrokers 1 2 3\nformat all {format}\nstart all\n\
              run until stable\nadmin create-topic orders on 1 2 3\nrun until stable\n"
         ));
         let is_available =

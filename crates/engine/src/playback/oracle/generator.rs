@@ -165,7 +165,7 @@ pub(super) const ROUND_ROBIN_COUNT: usize = if COMMANDS.len() > FAULTS.len() {
 pub(super) fn scenario(rng: &mut Rng, entry_count: usize) -> (String, Vec<String>) {
     let (is_dynamic, has_brokers) = (rng.chance(1, 2), rng.chance(1, 2));
     let header = [
-        (true, &*format!("version 2;seed {};controllers 1 2 3", rng.below(1000))),
+        (true, &*format!("version 5;environment ideal;seed {};controllers 1 2 3", rng.below(1000))),
         (is_dynamic, "quorum dynamic"),
         (has_brokers, BROKERS),
         (rng.chance(1, 2), "small appends 2"),

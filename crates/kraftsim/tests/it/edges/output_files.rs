@@ -41,8 +41,7 @@ fn an_exported_scenario_escapes_a_line_break_in_a_config_value() {
 #[test]
 fn a_refused_format_is_printed_without_its_consequences() {
     let dir = Workdir::new();
-    let text =
-        "version 3\ncontrollers 1\nobservers 4\nformat all\nstart all\nrun 1s\nexpect running 4\n";
+    let text = "version 5\nenvironment ideal\ncontrollers 1\nobservers 4\nformat all\nstart all\nrun 1s\nexpect running 4\n";
     dir.write("a.scenario", text);
     let printed = String::from_utf8(dir.run("run a.scenario").stdout).unwrap();
     assert_eq!(printed.matches(" a.scenario:4: ").count(), 1, "{printed}");

@@ -73,7 +73,7 @@ impl History {
         // Avoid the seeds that `kraftsim rehearse` uses later, which would generate the same incarnation ids again.
         let seed = 1_000 + seed;
         history.add(format!(
-            "version 2\nseed {seed}\ncontrollers 1 2 3\n{settings}\n{format_commands}"
+            "version 5\nenvironment ideal\nseed {seed}\ncontrollers 1 2 3\n{settings}\n{format_commands}"
         ));
         history.start();
         history

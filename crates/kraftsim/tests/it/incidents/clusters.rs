@@ -232,7 +232,7 @@ fn a_running_quorum_keeps_its_leader_although_its_authorizer_would_block_a_full_
     let dir = Workdir::new();
     dir.write(
         "a.scenario",
-        "version 4\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nrun 3s\n",
+        "version 5\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nrun 3s\n",
     );
     dir.run_ok("run a.scenario --keep kept");
     dir.shell(
@@ -264,7 +264,7 @@ fn a_removed_voter_in_the_static_list_is_a_warning_and_no_missing_voter() {
     let dir = Workdir::new();
     dir.write(
         "a.scenario",
-        "version 3\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\nquorum static\n\
+        "version 5\nenvironment ideal\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\nquorum static\n\
          format all metadata-version 4.4-IV2\nstart all\nrun until stable\nadmin upgrade-feature kraft.version 1\nrun until stable\n\
          admin remove-voter 3\nstop 3\nadmin unregister-controller 3\nrun until stable\n",
     );
@@ -291,7 +291,7 @@ fn a_wrong_port_in_one_file_stops_only_that_node() {
     let dir = Workdir::new();
     dir.write(
         "a.scenario",
-        "version 4\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun until stable\n",
+        "version 5\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun until stable\n",
     );
     dir.run_ok("run a.scenario --keep kept");
     dir.shell(
@@ -310,7 +310,7 @@ fn a_wrong_port_in_one_file_stops_only_that_node() {
 fn diagnose_running_after(change: &str) -> Value {
     let dir = Workdir::new();
     let scenario =
-        "version 4\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun until stable\n";
+        "version 5\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun until stable\n";
     dir.write("a.scenario", scenario);
     dir.run_ok("run a.scenario --keep kept");
     dir.shell(&format!("cd kept/a/node-2/data && {change}"));
@@ -350,7 +350,7 @@ fn the_exit_of_a_running_node_is_told_as_one_of_its_next_start() {
 #[test]
 fn a_broker_exits_on_a_truncated_topic_id_even_if_its_folder_has_no_other_file() {
     let dir = Workdir::new();
-    let scenario = "version 4\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until stable\nadmin create-topic t\nrun until stable\n";
+    let scenario = "version 5\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until stable\nadmin create-topic t\nrun until stable\n";
     dir.write("a.scenario", scenario);
     dir.run_ok("run a.scenario --keep kept");
     let after_start = || {

@@ -19,7 +19,7 @@ struct Cluster(Workdir);
 impl Cluster {
     fn after(last_lines: &str) -> Self {
         let dir = Workdir::new();
-        let start = "version 3\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until unfenced brokers within 30s";
+        let start = "version 5\nenvironment ideal\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until unfenced brokers within 30s";
         dir.write(
             "c.scenario",
             format!("{start}\ncreate-topic orders on 11 12\nrun 3s\n{last_lines}\n"),

@@ -25,7 +25,10 @@ const BOTH_NODES: &str = "-c kept/a/node-1/server.properties -c kept/a/node-11/s
 
 fn cluster_after(commands: &str) -> Workdir {
     let dir = Workdir::new();
-    dir.write("a.scenario", format!("version 3\nseed 1000\n{commands}"));
+    dir.write(
+        "a.scenario",
+        format!("version 5\nenvironment ideal\nseed 1000\n{commands}"),
+    );
     dir.run_ok("run a.scenario --bless --keep kept");
     dir
 }
@@ -130,7 +133,7 @@ fn a_cluster_that_does_not_start_has_failed() {
 /// 3.9.2 lets a restarted broker keep its leaderships (KAFKA-18106).
 #[cfg(feature = "full-tests")]
 const RESTARTED_BROKERS: &str = "\
-    version 3\nseed 1000\nrelease 3.9.2\ncontrollers 1\nbrokers 11 12 13\nformat all\nstart all\nrun until stable\n\
+    version 5\nenvironment ideal\nseed 1000\nrelease 3.9.2\ncontrollers 1\nbrokers 11 12 13\nformat all\nstart all\nrun until stable\n\
     admin create-topic t partitions 3 replication-factor 3\nrun until stable\ncrash 1 11 12 13\nstart 1\nrun 12s\n\
     start 11\nrun 20s\nstart 12 13\nrun until stable\n";
 

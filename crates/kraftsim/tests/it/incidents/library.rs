@@ -60,7 +60,7 @@ fn the_library_verdict_is_that_of_the_command() {
 #[test]
 fn a_step_without_an_active_controller_fails_without_a_requirement() {
     let dir = Workdir::new();
-    let scenario = "version 4\nrelease 4.3.1\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nstop all\n";
+    let scenario = "version 5\nrelease 4.3.1\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nstop all\n";
     dir.write("a.scenario", scenario);
     dir.run_ok("run a.scenario --keep kept");
     for (nodes, steps, status) in [
@@ -163,7 +163,7 @@ fn an_unloaded_copy_on_a_callers_disk_is_not_reported_as_kept() {
 fn a_step_that_recreates_a_deleted_topic_makes_the_restart_unsafe() {
     let incident = Incident(Workdir::new());
     // The seed differs from the rehearsal's, because otherwise the recreated topic would get the id of the deleted one.
-    let scenario = "version 3\nseed 77\nrelease 4.4.0\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
+    let scenario = "version 5\nenvironment ideal\nseed 77\nrelease 4.4.0\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
                     create-topic orders config retention.ms 1000\nrun 1s\ndelete-topic orders\nrun 1s\nstop 1\n";
     incident.0.write("a.scenario", scenario);
     incident.0.run_ok("run a.scenario --keep kept");

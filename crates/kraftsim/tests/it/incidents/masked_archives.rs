@@ -11,7 +11,7 @@ use crate::workdir::{PROGRAM, Workdir};
 const DIAGNOSE: &str = "diagnose --on 4.4.0 --seeds 1 --jobs 1 --now 2026-12-26";
 const SEGMENT: &str = "data/__cluster_metadata-0/00000000000000000000.log";
 /// Has secrets in the zero checkpoint, in snapshots and in the log.
-const CLUSTER: &str = r#"version 4
+const CLUSTER: &str = r#"version 5
 controllers 1 2 3
 set metadata.log.max.record.bytes.between.snapshots 1000
 format all scram "SCRAM-SHA-256=[name=admin,password=a,salt=RkFLRXNhbHQ=]"

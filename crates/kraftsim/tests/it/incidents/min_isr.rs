@@ -64,7 +64,7 @@ impl Cluster {
     fn collected_with(settings: &str, release: &str, commands: &str) -> Self {
         let dir = Workdir::new();
         let scenario = format!(
-            "version 3\nseed 1000\ncontrollers 1\nbrokers 11\n{settings}set 11 min.insync.replicas 2\nrelease {release}\nformat all\nstart all\nrun 10s\n{commands}\nrun 2s\nstop 11\nrun 2s\nstop 1\nrun 2s\n"
+            "version 5\nenvironment ideal\nseed 1000\ncontrollers 1\nbrokers 11\n{settings}set 11 min.insync.replicas 2\nrelease {release}\nformat all\nstart all\nrun 10s\n{commands}\nrun 2s\nstop 11\nrun 2s\nstop 1\nrun 2s\n"
         );
         dir.write("a.scenario", scenario);
         dir.run_ok("run a.scenario --bless --keep kept");

@@ -11,7 +11,7 @@ const ENABLE_ELR: &str = "admin upgrade-feature release-version 4.4\nrun until s
 
 fn cluster(commands: &str) -> Workdir {
     let dir = Workdir::new();
-    let start = "version 4\ncontrollers 1\nbrokers 11 12\nformat all metadata-version 3.9-IV0\nstart all\nrun until stable";
+    let start = "version 5\ncontrollers 1\nbrokers 11 12\nformat all metadata-version 3.9-IV0\nstart all\nrun until stable";
     dir.write("a.scenario", format!("{start}\n{commands}\n"));
     dir.run_ok("run a.scenario --keep kept");
     dir

@@ -13,7 +13,7 @@ const ENABLE: &str = "admin upgrade-feature release-version 4.4\nrun 2s";
 fn cluster(commands: &str) -> Workdir {
     let dir = Workdir::new();
     let scenario = format!(
-        "version 4\ncontrollers 1\nbrokers 11 12\nformat all metadata-version 3.9-IV0\nstart all\nrun until stable\n\
+        "version 5\ncontrollers 1\nbrokers 11 12\nformat all metadata-version 3.9-IV0\nstart all\nrun until stable\n\
          admin create-topic orders on 11\nrun until stable\n{commands}\n"
     );
     dir.write("a.scenario", scenario);

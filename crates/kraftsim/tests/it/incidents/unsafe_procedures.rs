@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{Incident, causes, strings_at};
 use crate::workdir::{Workdir, assert_contains, list};
 
-const FIVE_VOTERS: &str = "version 4\nrelease 4.3.1\ncontrollers 1 2 3 4 5\nformat all initial-controllers\nstart all\n\
+const FIVE_VOTERS: &str = "version 5\nrelease 4.3.1\ncontrollers 1 2 3 4 5\nformat all initial-controllers\nstart all\n\
     make-leader 1\nrun until stable\n";
 
 /// Keeps the five voters in `old`, and in `new` after all but the first `remaining` were removed.

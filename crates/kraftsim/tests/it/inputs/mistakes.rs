@@ -206,7 +206,7 @@ fn the_advice_for_a_broker_among_the_voters_works() {
 fn diagnose_reports_the_resignation_loop_at_10_000_records() {
     for (topic_count, has_loop) in [(10, true), (9, false)] {
         let case = Case::empty();
-        let mut scenario = "version 2\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n".to_owned();
+        let mut scenario = "version 5\nenvironment ideal\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n".to_owned();
         for topic in 0..topic_count {
             writeln!(
                 scenario,

@@ -39,7 +39,7 @@ fn stopped_node(release: &str, commands: &str) -> Case {
         "controllers 1\nbrokers 1\nformat all\nstart all\nrun until unfenced brokers within 30s";
     case.write(
         "s.scenario",
-        format!("version 3\n{start}\n{commands}\nrun 5s\nstop 1\n"),
+        format!("version 5\nenvironment ideal\n{start}\n{commands}\nrun 5s\nstop 1\n"),
     );
     case.sh(&format!(
         "kraftsim run s.scenario --kafka {release} --keep k"

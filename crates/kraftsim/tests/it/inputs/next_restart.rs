@@ -21,7 +21,7 @@ const DELETE: &str = "delete-topic orders";
 fn cluster(release: &str, snapshot_bytes: u32, requests: &[&str]) -> Case {
     let (case, requests) = (Case::empty(), requests.join("\nrun 200ms\ntry "));
     let scenario = format!(
-        "version 3\nrelease {release}\ncontrollers 1\nbrokers 11\nset metadata.log.max.record.bytes.between.snapshots {snapshot_bytes}\n\
+        "version 5\nenvironment ideal\nrelease {release}\ncontrollers 1\nbrokers 11\nset metadata.log.max.record.bytes.between.snapshots {snapshot_bytes}\n\
          format all\nstart all\nrun until unfenced brokers within 30s\ntry {requests}\nrun 1s\ntry stop 11\nstop 1\n"
     );
     case.write("before.scenario", &scenario);

@@ -17,7 +17,7 @@ fn cluster(name: &str) -> Workdir {
 /// The archives `1.tar.gz` to `3.tar.gz` of three stopped controllers.
 fn collected() -> Workdir {
     let dir = Workdir::new();
-    let text = "version 3\nseed 1000\ncontrollers 1 2 3\nformat all\nstart all\nrun 5s\nstop all\n";
+    let text = "version 5\nenvironment ideal\nseed 1000\ncontrollers 1 2 3\nformat all\nstart all\nrun 5s\nstop all\n";
     dir.write("a.scenario", text);
     dir.run_ok("run a.scenario --bless --keep kept");
     for id in 1..=3 {
@@ -69,7 +69,7 @@ fn a_collection_says_what_is_missing() {
 #[test]
 fn a_rehearsal_blames_the_step_that_does_the_harm() {
     let dir = Workdir::new();
-    let text = "version 3\nrelease 3.9.1\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\n\
+    let text = "version 5\nenvironment ideal\nrelease 3.9.1\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\n\
         run until unfenced brokers within 30s\ncreate-topic orders partitions 1 replication-factor 2\nrun 5s\nstop all\n";
     dir.write("a.scenario", text);
     dir.run_ok("run a.scenario --bless --keep k");

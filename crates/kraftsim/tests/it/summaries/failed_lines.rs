@@ -2,7 +2,8 @@
 
 use crate::workdir::{Workdir, assert_contains};
 
-const START: &str = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+const START: &str =
+    "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
 
 /// Both outputs of `command` for a scenario that continues with `lines`, which are separated by semicolons.
 fn output(command: &str, lines: &str, options: &[&str]) -> String {

@@ -3,12 +3,13 @@
 use super::{folder, snapshot};
 use crate::workdir::{Workdir, assert_contains};
 
-const START: &str = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+const START: &str =
+    "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
 const FAILOVER: &str = "crash leader\nrun until writable within 20s\n";
 /// Only node 1 has the user, so the result depends on which node leads first.
-const ONE_USER: &str = "version 3\ncontrollers 1 2 3\nformat 1 scram admin\nformat 2 3\nstart all\n\
+const ONE_USER: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat 1 scram admin\nformat 2 3\nstart all\n\
                         run until stable\nexpect scram-user admin\n";
-const OLDER_SERVER: &str = "version 3\ncontrollers 1\nformat 1 with 4.4.0 metadata-version 4.0-IV3 scram alice\n\
+const OLDER_SERVER: &str = "version 5\nenvironment ideal\ncontrollers 1\nformat 1 with 4.4.0 metadata-version 4.0-IV3 scram alice\n\
                             start 1 on 4.3.1\nrun until stable\n";
 
 fn with_scenario(text: &str) -> Workdir {
@@ -33,7 +34,7 @@ fn one_scenario() {
     }
     dir.write(
         "a.scenario",
-        "version 3\ncontrollers 1\nformat 1\n| other\n",
+        "version 5\nenvironment ideal\ncontrollers 1\nformat 1\n| other\n",
     );
     snapshot(&dir, "run-other-output", "run a.scenario", 1);
 }
@@ -194,7 +195,7 @@ fn an_expected_violation_names_its_bug_and_its_release() {
 #[test]
 fn a_release_line_selects_the_tool_despite_the_option() {
     let dir = with_scenario(
-        "version 4\ncontrollers 1\nrelease 4.3.1\nformat 1\nstart 1\nrun until stable\n",
+        "version 5\ncontrollers 1\nrelease 4.3.1\nformat 1\nstart 1\nrun until stable\n",
     );
     snapshot(&dir, "run-other-tool", "run a.scenario --kafka 4.4.0", 0);
     let output = dir

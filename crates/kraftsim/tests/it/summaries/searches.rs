@@ -3,9 +3,9 @@
 use super::{folder, snapshot, snapshot_masked};
 use crate::workdir::{Workdir, assert_contains};
 
-const ADDS_USER: &str = "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable\nadmin set-credential alice SCRAM-SHA-256\n";
+const ADDS_USER: &str = "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrun until stable\nadmin set-credential alice SCRAM-SHA-256\n";
 /// 4.3.1 ignores the records that 4.4.0 has formatted.
-const LOSES_USER: &str = "version 3\ncontrollers 1\nformat all with 4.4.0 scram alice\nstart all on 4.3.1\nrun until stable\n";
+const LOSES_USER: &str = "version 5\nenvironment ideal\ncontrollers 1\nformat all with 4.4.0 scram alice\nstart all on 4.3.1\nrun until stable\n";
 
 fn scenarios() -> Workdir {
     let dir = folder();
