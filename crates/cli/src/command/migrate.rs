@@ -46,7 +46,9 @@ pub struct MigrateArgs {
 
 /// A converted scenario, and what to tell about it.
 struct Migration {
-    run: RunReport,
+    text: String,
+    /// `None` for a scenario that needs jars.
+    run: Option<RunReport>,
     changes: Vec<Block>,
 }
 
@@ -57,9 +59,9 @@ pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandErr
     let result = sources.iter().try_for_each(|source| {
         match migrate(source, args) {
             Ok(Some(migration)) => {
-                overwrite(source, &migration.run.source.text, "migrate")?;
-                failing_count += usize::from(!migration.run.outcome.expectations_hold());
-                written.push(migration.summary(args));
+                overwrite(source, &migration.text, "migrate")?;
+                failing_count += usize::from(migration.failing_run().is_some());
+                written.push(migration.summary(&source.name, args));
             }
             Ok(None) => current_count += 1,
             Err(problem) => _ = reject(console, &problem)?,
@@ -99,6 +101,16 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
     let is_current = !old::lacks_version(&written) && old::earlier_version(&written).is_none();
     if is_current && !args.reseed && !args.expect_violations {
         return Ok(None);
+    }
+    if written.has_jars() && !written.has_transcript() {
+        let text = old::with_version_line(&source.text);
+        let text = scenario::parse(&text).map_or(text.clone(), |new| new.rewrite(&text, &[]));
+        let changes = vec![Block::text("It needs jars, so it has not run.")];
+        return Ok((text != source.text).then_some(Migration {
+            text,
+            run: None,
+            changes,
+        }));
     }
     let run_text = |text: &str| run_scenario(with_text(source, text), &Options::default());
     let mut loader = Loader::for_scenario(&source.path);
@@ -145,7 +157,11 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
     }
     let run = run_text(&text)?;
     changes.extend(lines_to_review(&before, &run));
-    Ok(Some(Migration { run, changes }))
+    Ok(Some(Migration {
+        text,
+        run: Some(run),
+        changes,
+    }))
 }
 
 /// Another seed would only hide a violation.
@@ -154,27 +170,34 @@ fn may_depend_on_seed(run: &RunReport) -> bool {
 }
 
 impl Migration {
-    fn summary(self, args: &MigrateArgs) -> Summary {
-        let Migration { run, changes } = self;
-        let name = whole(&run.source.name);
-        let Some(mut worst) = findings::of(&run, |_| None)
+    fn failing_run(&self) -> Option<&RunReport> {
+        self.run
+            .as_ref()
+            .filter(|run| !run.outcome.expectations_hold())
+    }
+
+    fn summary(&self, name: &str, args: &MigrateArgs) -> Summary {
+        let Some(run) = self.failing_run() else {
+            return Summary::new(Tone::Good, "migrated", whole(name))
+                .with_all(self.changes.clone());
+        };
+        let worst = findings::of(run, |_| None)
             .into_iter()
             .next()
-            .filter(|_| !run.outcome.expectations_hold())
-        else {
-            return Summary::new(Tone::Good, "migrated", name).with_all(changes);
-        };
-        (worst.summary.blocks).retain(|block| !matches!(block, Block::Details(_)));
-        let advice = match (may_depend_on_seed(&run), args.reseed) {
+            .map(|mut finding| {
+                (finding.summary.blocks).retain(|block| !matches!(block, Block::Details(_)));
+                finding.summary
+            });
+        let advice = match (may_depend_on_seed(run), args.reseed) {
             (true, false) => Some("If it depended on its seed, try --reseed."),
             (true, true) => None,
             (false, _) => {
                 Some("If the violation is what the file shall show, use --expect-violations.")
             }
         };
-        Summary::new(Tone::Warning, "migrated, and fails", name)
-            .with_all(changes)
-            .with(worst.summary)
+        Summary::new(Tone::Warning, "migrated, and fails", whole(name))
+            .with_all(self.changes.clone())
+            .with_all(worst)
             .with_all(advice.map(Block::text))
             .with(Block::command("all problems", run.repeat_command(None)))
     }
@@ -191,7 +214,7 @@ fn lines_to_review(before: &RunReport, after: &RunReport) -> Vec<Block> {
     let is_changed = |(old, new): &(&Statement, &Statement)| {
         let as_written = scenario::parse_command(&before.source.text[old.command.span.clone()]);
         old::has_implied_try(old) && new.expected_outcome() == old.expected_outcome()
-            || as_written.is_ok_and(|command| command != old.command.value)
+            || as_written.is_ok_and(|command| command.to_string() != old.command.to_string())
     };
     let describe = |(_, new): (_, &Statement)| {
         let span = new.demand.span.start..new.command.span.end;
