@@ -35,7 +35,7 @@ spec:
             # Kubernetes counts from 0, and turns $$ into $.
             - >-
               shard=$$((JOB_COMPLETION_INDEX + 1));
-              exec kraftsim explore --profile all --kafka 4.4.0 --new-only --seeds 1..100001
+              exec kraftsim explore --kafka 4.4.0 --new-only --seeds 1..100001
               --jobs 2 --shard "$shard/$SHARDS" --out "/shards/shard-$shard.json"
           resources:
             requests: {cpu: "2", memory: 1Gi}

@@ -4,7 +4,7 @@
 #SBATCH --open-mode=append
 # One shard of `kraftsim explore` for each task of a job array. See docs/random-testing.md#campaigns.
 #
-#     job=$(sbatch --parsable --array=1-8 --cpus-per-task=2 campaigns/slurm.sh shards --profile latest --new-only --seeds 1..100001)
+#     job=$(sbatch --parsable --array=1-8 --cpus-per-task=2 campaigns/slurm.sh shards --new-only --seeds 1..100001)
 #     sbatch --dependency="afterany:$job" --wrap 'kraftsim merge shards/*.json --report campaign.html'
 #
 # The directory must be on a shared file system. A requeued task continues its shard. To submit only some shards again, give their

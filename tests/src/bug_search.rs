@@ -12,12 +12,14 @@ use engine::run::BugOverrides;
 use invariants::Invariants;
 use rayon::prelude::*;
 use releases::mutant::MutantCategory;
-use releases::{KNOWN_BUGS, KnownBug, Mutant, Release};
+use releases::{Mutant, Release};
 use scenario::{Scenario, parse};
 use search::Failure;
 use search::explore::{Exploration, Profile, SeedOutcome};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
+use crate::cli::run_line;
 use crate::repository::root;
 
 /// The workload and fault profiles of `kraftsim explore` that are searched.
@@ -110,22 +112,13 @@ impl Bug {
     /// Configures random runs of `profile` with the bug `injected` enabled, and most other known bugs disabled.
     pub fn exploration(self, profile: &str, injected: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
-        // Bugs that come with their rule or are outside the fault model are never disabled.
-        // Minor (`is_pedantic`) bugs are disabled only in the `limits` profile.
-        let other_bugs = KNOWN_BUGS
-            .iter()
-            .filter(|bug| !bug.has(releases::BugProperty::ComesWithRule))
-            .filter(|bug| {
-                !bug.is_outside_fault_model() && (profile == "limits" || !bug.is_pedantic())
-            })
-            .filter(|bug| {
-                releases.iter().any(|release| bug.affects.contains(release))
-                    && Some(bug.id) != injected
-            });
-        let overrides = BugOverrides {
-            with: injected.into_iter().map(str::to_owned).collect(),
-            without: other_bugs.map(|bug| bug.id.to_owned()).collect(),
-        };
+        let with = injected.into_iter().map(str::to_owned).collect();
+        let without = Vec::new();
+        let mut overrides = BugOverrides { with, without }.without_known_bugs(&releases);
+        // Other profiles are never pedantic, or fix these bugs by themselves.
+        if profile == "limits" {
+            overrides = overrides.without_pedantic_bugs(&releases);
+        }
         let exploration = match profile.parse::<Profile>() {
             Ok(profile) => Exploration::new(profile, &releases, overrides).map_err(Into::into),
             Err(_) => Exploration::from_recipe(bundled_recipe(profile), &releases, overrides),
@@ -140,8 +133,9 @@ impl Bug {
 
     fn violated_invariants(self, outcome: &SeedOutcome) -> Vec<String> {
         let ids = outcome.violations.iter().map(|violation| violation.id);
+        let mut seen = BTreeSet::new();
         let is_mutant = Mutant::named(self.id).is_some();
-        ids.filter(|id| !is_mutant || is_tested_by_mutants(id))
+        ids.filter(|id| (!is_mutant || is_tested_by_mutants(id)) && seen.insert(*id))
             .map(str::to_owned)
             .collect()
     }
@@ -154,14 +148,8 @@ impl Bug {
     pub fn triage(self, hit: &Hit) -> Vec<(Failure, Vec<&'static str>)> {
         let exploration = self.exploration(&hit.profile, Some(self.id));
         let outcome = exploration.run_seed(hit.seed);
-        let ids = |bugs: Vec<&KnownBug>| bugs.iter().map(|bug| bug.id).collect();
-        let causes = exploration.known_causes(&outcome).into_iter().map(ids);
-        outcome
-            .violations
-            .iter()
-            .map(Failure::of)
-            .zip(causes)
-            .collect()
+        let failures = outcome.violations.iter().map(Failure::of);
+        failures.zip(exploration.causes(&outcome)).collect()
     }
 
     /// The profiles to search. Only the brokers profile can detect a broker mutant.
@@ -208,7 +196,8 @@ impl Bug {
         }
         hits.sort_by_key(|hit| (hit.seed_count(), hit.seed));
         let mut common_commands = None;
-        for hit in &hits {
+        // Only the page of the mutants shows these commands.
+        for hit in hits.iter().filter(|_| Mutant::named(self.id).is_some()) {
             common_commands = Some(required_commands(
                 &self.scenario_of(hit),
                 common_commands.as_ref(),
@@ -227,9 +216,20 @@ impl Bug {
         }
     }
 
-    /// Returns the first run that violates `invariant` and no other, or `None` if there is none within `max_runs`.
-    pub fn find_single_violation(self, invariant: &str, max_runs: u64) -> Option<Hit> {
-        self.hits(self.profiles(), 0, max_runs)
+    /// Whether the seed of `hit` still has the run that was recorded.
+    pub fn fails_as_recorded(self, hit: &Hit) -> bool {
+        self.violated_by(hit) == hit.invariants
+    }
+
+    /// Returns the first run that violates `invariant` and no other, within `max_runs` of `profile`, or else of all profiles.
+    pub fn find_single_violation(
+        self,
+        invariant: &str,
+        profile: &str,
+        max_runs: u64,
+    ) -> Option<Hit> {
+        self.hits(&[profile], 0, max_runs)
+            .chain(self.hits(self.profiles(), 0, max_runs))
             .find(|hit| hit.invariants == [invariant])
     }
 }
@@ -302,6 +302,39 @@ pub fn search_all(file: &str, bugs: &[Bug], ranges: usize, max_runs: u64) -> Res
         searches.insert(bug.id.to_owned(), search);
         write_searches(file, &searches)
     })
+}
+
+/// Searches again for each of `bugs` whose recorded seed has another run, and writes the file after each. Returns the bugs that it
+/// does not find in `max_runs` runs. Their rows stay as they are, so that the tests of the seeds fail.
+pub fn renew(file: &str, bugs: &[Bug], max_runs: u64) -> Result<Vec<&'static str>, String> {
+    let (mut searches, mut missed) = (read_searches(file)?, Vec::new());
+    for bug in bugs {
+        let Some(old) = searches.get_mut(bug.id) else {
+            continue;
+        };
+        let Some(hit) = old.median.clone() else {
+            continue;
+        };
+        (old.single_violations).retain(|_, hit| bug.fails_as_recorded(hit));
+        if !bug.fails_as_recorded(&hit) {
+            let search = bug.search(Some(&hit.profile), 1, max_runs);
+            eprintln!("{}: {:?}", bug.id, search.median);
+            match search.median {
+                Some(_) => *old = search,
+                None => missed.push(bug.id),
+            }
+        }
+        write_searches(file, &searches)?;
+    }
+    Ok(missed)
+}
+
+/// The first seed for which `explore` with these options prints a JSON document that `is_wanted`, and that document.
+pub fn first_seed(options: &str, is_wanted: impl Fn(&Value) -> bool) -> (u64, Value) {
+    let line = format!("explore --no-failures --jobs 1 --json {options} --seeds");
+    let mut reports = (1..=500).map(|seed| (seed, run_line(&format!("{line} {seed}")).json()));
+    let found = reports.find(|(_, report)| is_wanted(report));
+    found.unwrap_or_else(|| panic!("no seed of `{options}` has the wanted result"))
 }
 
 /// Formats the number of seeds until the bug was found, and the profile, for a table.

@@ -54,9 +54,14 @@ pub fn search_single_violations(searches: &mut Searches, mutants: &[Mutant], max
         for mutant in mutants {
             if caught_only_by(id, searches).is_none()
                 && let Some(search) = searches.get_mut(mutant.name())
-                && let Some(Hit { invariants, .. }) = &search.median
+                && let Some(Hit {
+                    invariants,
+                    profile,
+                    ..
+                }) = &search.median
                 && invariants.iter().any(|invariant| invariant == id)
-                && let Some(hit) = mutant_target(*mutant).find_single_violation(id, max_runs)
+                && let Some(hit) =
+                    mutant_target(*mutant).find_single_violation(id, profile, max_runs)
             {
                 search.single_violations.insert(id.to_owned(), hit);
             }
@@ -74,11 +79,12 @@ No release has a mutant; `--with` [adds one](../random-testing.md#injecting-bugs
 
 `cargo xtask mutants` generates this page from `tests/mutant-seeds.jsonl`. `--search N` first renews that file, with up to N runs per
 mutant and seed range. The runs use 4.4.0, and with brokers also 4.3.1, without their known bugs. A seed counts if it fails with the mutant and passes without it. The
-first profile that detects a mutant is searched in five seed ranges.
+first profile that detects a mutant is searched in `--ranges` seed ranges.
 
 *Invariant*, *seeds* and *seconds* describe the range with the median number of seeds; the time is on one core of a shared virtual
 machine. *Ranges* counts the ranges with a detection. *Requires* lists the faults and requests without which none of the detecting runs
-fails. The tests repeat the run of each row, so they fail if a change hides a mutant.
+fails. The long tests repeat the run of each row, so they fail if a change hides a mutant. After a change of the random runs,
+`cargo xtask seeds` searches again for the mutants whose seeds have other runs.
 ";
 
 const SINGLE_VIOLATIONS_INTRO: &str = "

@@ -3,15 +3,13 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use engine::judge::{AcceptedBugs, Judgement, Policy, Status};
-use engine::playback::{Options, attempt};
 use engine::run::BugOverrides;
 use releases::{ActiveRule, Release};
 use search::Failure;
-use search::explore::{CoverageEvent, Exploration, SeedOutcome, keeps_frozen_run};
+use search::explore::{CoverageEvent, Exploration, SeedOutcome};
 use upgrade::profile::Scope;
 use upgrade::{Checker, Generator};
 
-use crate::compat;
 use crate::profile_paths::ProfilePaths;
 use crate::replay::Replay;
 use crate::result::{CoveragePoint, SeedResult, ViolationRecord, to_strings};
@@ -23,8 +21,6 @@ use crate::upgrades::GeneratedPaths;
 pub struct Campaign {
     kind: Kind,
     accepted: AcceptedBugs,
-    /// Whether every known cause is accepted in the runs that only the profile `latest` has.
-    accepts_latest_causes: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -44,17 +40,11 @@ struct Slot {
 
 /// A round-robin of profiles. The seed selects one slot.
 #[derive(Clone, Debug)]
-struct Slots {
-    slots: Vec<Slot>,
-    /// Under the profile `latest`, the slots of `all`, for the seeds that keep their run. Otherwise it is empty.
-    frozen: Vec<Slot>,
-}
+struct Slots(Vec<Slot>);
 
 impl Slots {
     fn of(&self, seed: u64) -> &Slot {
-        let is_frozen = !self.frozen.is_empty() && keeps_frozen_run(seed);
-        let slots = if is_frozen { &self.frozen } else { &self.slots };
-        &slots[(seed % slots.len() as u64) as usize]
+        &self.0[(seed % self.0.len() as u64) as usize]
     }
 }
 
@@ -76,11 +66,7 @@ fn round_robin(profiles: Vec<(&str, Exploration, usize)>) -> Vec<Slot> {
 
 impl Campaign {
     fn new(kind: Kind, accepted: AcceptedBugs) -> Self {
-        Campaign {
-            kind,
-            accepted,
-            accepts_latest_causes: false,
-        }
+        Campaign { kind, accepted }
     }
 
     /// A campaign that injects faults into clusters. With `new_only`, violations that a known bug causes are omitted.
@@ -89,7 +75,7 @@ impl Campaign {
             label: String::new(),
             exploration: Arc::new(exploration),
         };
-        Campaign::from_slots(vec![slot], Vec::new(), new_only)
+        Campaign::from_slots(vec![slot], new_only)
     }
 
     /// A campaign over several profiles, each with its name and its number of slots in the round-robin. A seed produces
@@ -99,52 +85,22 @@ impl Campaign {
     ///
     /// Panics if no profile has a slot.
     pub fn from_profiles(profiles: Vec<(&str, Exploration, usize)>, new_only: bool) -> Self {
-        Campaign::from_slots(round_robin(profiles), Vec::new(), new_only)
+        Campaign::from_slots(round_robin(profiles), new_only)
     }
 
-    /// The campaign of the profile `latest`. Some seeds keep the run that they have with the profiles `frozen`.
-    ///
-    /// # Panics
-    ///
-    /// Panics if one of the lists has no slot.
-    pub fn from_latest_profiles(
-        latest: Vec<(&str, Exploration, usize)>,
-        frozen: Vec<(&str, Exploration, usize)>,
-        new_only: bool,
-    ) -> Self {
-        Campaign::from_slots(round_robin(latest), round_robin(frozen), new_only)
-    }
-
-    fn from_slots(slots: Vec<Slot>, frozen: Vec<Slot>, new_only: bool) -> Self {
+    fn from_slots(slots: Vec<Slot>, new_only: bool) -> Self {
         let accepted = if new_only {
             AcceptedBugs::All
         } else {
             AcceptedBugs::DocumentedExits
         };
-        Campaign::new(Kind::Faults(Slots { slots, frozen }), accepted)
+        Campaign::new(Kind::Faults(Slots(slots)), accepted)
     }
 
     /// Sets the known causes whose failures do not fail the campaign.
     #[must_use]
     pub fn accepting(self, accepted: AcceptedBugs) -> Self {
         Campaign::new(self.kind, accepted)
-    }
-
-    /// Also accepts every known cause in the runs that only the profile `latest` has. This must follow [`Self::accepting`].
-    #[must_use]
-    pub fn accepting_latest_causes(self) -> Self {
-        Campaign {
-            accepts_latest_causes: true,
-            ..self
-        }
-    }
-
-    fn accepted_in(&self, seed: u64) -> AcceptedBugs {
-        if self.accepts_latest_causes {
-            compat::accepted_with_latest_as_default(&self.accepted, seed)
-        } else {
-            self.accepted.clone()
-        }
     }
 
     /// The generator of the seed's fault-injection run; `None` if the campaign runs upgrade paths.
@@ -225,7 +181,7 @@ impl Campaign {
     pub fn coverage_targets(&self) -> BTreeSet<CoveragePoint> {
         match &self.kind {
             Kind::Faults(slots) => {
-                let targets = slots.slots[0].exploration.coverage_goals();
+                let targets = slots.of(0).exploration.coverage_goals();
                 targets.into_iter().map(CoveragePoint::from).collect()
             }
             Kind::ProfilePaths(_) | Kind::Upgrades(_) => BTreeSet::new(),
@@ -235,7 +191,7 @@ impl Campaign {
     /// The release-specific behaviors (rules) that [`Self::run_seed`] can vary to test whether they affect a run.
     pub fn rules(&self) -> Vec<ActiveRule> {
         match &self.kind {
-            Kind::Faults(slots) => slots.slots[0].exploration.active_rules(),
+            Kind::Faults(slots) => slots.of(0).exploration.active_rules(),
             Kind::ProfilePaths(_) | Kind::Upgrades(_) => Vec::new(),
         }
     }
@@ -244,19 +200,20 @@ impl Campaign {
     pub fn run_seed(&self, seed: u64, rules: &[ActiveRule]) -> SeedResult {
         match &self.kind {
             Kind::Faults(slots) => self.fault_result(slots.of(seed), seed, rules),
-            Kind::ProfilePaths(paths) => paths.result(seed, &self.accepted_in(seed)),
-            Kind::Upgrades(paths) => paths.result(seed, &self.accepted_in(seed)),
+            Kind::ProfilePaths(paths) => paths.result(seed, &self.accepted),
+            Kind::Upgrades(paths) => paths.result(seed, &self.accepted),
         }
     }
 
     fn judge(&self, exploration: &Exploration, outcome: &SeedOutcome) -> Judgement {
         let mut judgement = Judgement::new(
             outcome.check_summary().clone(),
-            Policy::for_random_runs(self.accepted_in(outcome.seed)),
+            Policy::for_random_runs(self.accepted.clone()),
         );
         let injected = &exploration.bug_overrides().with;
         judgement.attribute(Status::Failed, injected, |violations| {
-            let all: Vec<_> = (outcome.all_violations().zip(exploration.causes(outcome))).collect();
+            let all: Vec<_> =
+                (outcome.violations.iter().zip(exploration.causes(outcome))).collect();
             let causes_of = |violation| {
                 let entry = all.iter().find(|(other, _)| *other == violation);
                 entry.map(|(_, causes)| causes.clone()).unwrap_or_default()
@@ -293,6 +250,7 @@ impl Campaign {
             description: format!("{label}{}", outcome.drawn), // `drawn` describes the generated cluster.
             has_hidden: judgement.with_status(Status::Accepted).next().is_some(),
             excused: to_strings(excused),
+            switched_off: to_strings(outcome.switched_off.iter().copied()),
             skipped: to_strings(skipped.iter().map(|skip| skip.name())),
             checks: StoredChecks::of(&judgement.checks()),
             reached: outcome
@@ -310,7 +268,7 @@ impl Campaign {
         result.mark_injected(&exploration.bug_overrides().with);
         if exploration.releases().any(Release::runs_on_jars) {
             let releases: Vec<_> = exploration.releases().collect();
-            result.record_jar_violations(&judgement, &releases, &self.accepted_in(seed));
+            result.record_jar_violations(&judgement, &releases, &self.accepted);
         }
         result
     }
@@ -320,7 +278,7 @@ impl Campaign {
         match &self.kind {
             Kind::Faults(slots) => slots.of(seed).exploration.run_seed(seed).hash,
             Kind::ProfilePaths(paths) => paths.run_and_hash(seed),
-            Kind::Upgrades(paths) => paths.verdict(seed, &self.accepted_in(seed)).hash,
+            Kind::Upgrades(paths) => paths.verdict(seed, &self.accepted).hash,
         }
     }
 
@@ -336,12 +294,9 @@ impl Campaign {
         match &self.kind {
             Kind::Faults(_) => self.replay(seed),
             Kind::ProfilePaths(paths) => paths.shrink(seed, event_budget, should_stop),
-            Kind::Upgrades(paths) => paths.shrink(
-                (seed, signature),
-                &self.accepted_in(seed),
-                event_budget,
-                should_stop,
-            ),
+            Kind::Upgrades(paths) => {
+                paths.shrink((seed, signature), &self.accepted, event_budget, should_stop)
+            }
         }
     }
 
@@ -352,8 +307,7 @@ impl Campaign {
         };
         let Slot { label, exploration } = slots.of(seed);
         let outcome = exploration.run_seed(seed);
-        let summary = crate::standard_description(&outcome.drawn);
-        let mut description = format!("seed {seed}: {label}{summary}\n");
+        let mut description = format!("seed {seed}: {label}{}\n", outcome.drawn);
         let recovery = outcome
             .recovered_in
             .map(|took| format!("recovered {took} after the last fault"));
@@ -361,20 +315,11 @@ impl Campaign {
         for line in steps.chain(recovery) {
             writeln!(description, "  {line}").expect("writing to a string cannot fail");
         }
-        let has_fault = !outcome.check_summary().logged_faults.is_empty();
-        let (hash, scenario, violations) = if has_fault {
-            let scenario = outcome.scenario_with_all_violations();
-            let run = attempt(&scenario, &Options::default(), &mut |_| Err(String::new()));
-            let hash = run.map_or(outcome.hash, |(run, _)| run.hash());
-            (hash, scenario, outcome.all_violations().cloned().collect())
-        } else {
-            (outcome.hash, outcome.scenario(), outcome.violations.clone())
-        };
         Replay {
             seed,
-            hash,
-            scenario,
-            violations,
+            hash: outcome.hash,
+            scenario: outcome.scenario(),
+            violations: outcome.violations,
             description,
             steps: Vec::new(),
             decisive: None,

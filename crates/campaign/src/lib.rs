@@ -21,7 +21,6 @@ mod build_run;
 mod campaign;
 mod changed_lines;
 mod compared_failure;
-mod compat;
 mod consequences;
 mod control;
 mod counts;
@@ -29,7 +28,6 @@ pub mod coverage;
 mod differences;
 mod gate;
 pub mod jobs;
-mod latest;
 mod ledger;
 mod old;
 mod profile;
@@ -51,15 +49,12 @@ mod upgrades;
 
 pub use changed_lines::{ChangedLine, ChangedLines, Executed};
 pub use compared_failure::{Attempts, Change, ComparedFailure};
-#[doc(hidden)]
-pub use compat::standard_description;
 pub use consequences::FailureGroup;
 pub use control::Control;
 pub use counts::{Count, Counts};
 pub use differences::{DifferenceGroup, Differences};
 pub use engine::judge::AcceptedBugs;
 pub use gate::{Gate, Replacement};
-pub use latest::LATEST_REVISION;
 pub use ledger::{Ledger, LedgerFiles};
 pub use old::REVISION;
 pub use profile::{ProfileKind, bundled_recipe};
@@ -69,7 +64,7 @@ pub use result::{
     ViolationRecord,
 };
 pub use result_counts::ResultCounts;
-pub use resume::{ForeignSearch, has_resumable_seeds};
+pub use resume::ForeignSearch;
 pub use runner::{Runner, StopReason};
 pub use seeds::{ParseSeedsError, Seeds, UNBOUNDED};
 pub use summary::{DistinctFailure, Overlap, Summary};

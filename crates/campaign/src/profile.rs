@@ -19,18 +19,20 @@ const BUNDLED_FILES: [(&str, &str); 6] = [
     ("calm", include_str!("../profiles/calm.toml")),
 ];
 
-/// The profiles of `all`, with their round-robin slots. Profiles with cheap seeds get more slots, for a fair share of the time.
-const MIX: [(&str, usize); 16] = [
+/// The profiles of `latest`, with their round-robin slots. Those with cheap seeds or many inputs get more.
+const MIX: [(&str, usize); 18] = [
     ("setup", 24),
-    ("admin", 24),
-    ("bootstrap", 24),
-    ("metadata", 12),
+    ("metadata", 20),
+    ("admin", 16),
+    ("directories", 12),
+    ("limits", 12),
     ("voters", 12),
+    ("bootstrap", 10),
     ("storage", 10),
-    ("quorum", 6),
+    ("quorum", 5),
     ("membership", 5),
-    ("chaos3", 4),
-    ("tiny", 4),
+    ("chaos3", 3),
+    ("tiny", 3),
     ("disk", 3),
     ("brokers", 2),
     ("combined", 2),
@@ -48,11 +50,7 @@ pub enum ProfileKind {
     Recipe { name: String, recipe: Recipe },
     /// The `upgrade` profile: one random upgrade path per seed.
     UpgradePath,
-    /// A round-robin of the fault profiles except `directories` and `limits`. The mix is frozen, so that recorded seeds reproduce.
-    All,
-    /// The `All` mix plus the `directories` profile.
-    Full,
-    /// Every fault profile with every input, or with `--from` and `--to` every kind of path. See [`crate::LATEST_REVISION`].
+    /// A round-robin of all fault profiles, or with `--from` and `--to` every kind of path.
     Latest,
 }
 
@@ -63,8 +61,6 @@ impl ProfileKind {
             ProfileKind::Faults(profile) => profile.name(),
             ProfileKind::Recipe { name, .. } => name,
             ProfileKind::UpgradePath => "upgrade",
-            ProfileKind::All => "all",
-            ProfileKind::Full => "full",
             ProfileKind::Latest => "latest",
         }
     }
@@ -83,18 +79,16 @@ impl ProfileKind {
     pub fn names() -> impl Iterator<Item = &'static str> {
         let built_in = Profile::all().map(Profile::name);
         let files = BUNDLED_FILES.iter().map(|(name, _)| *name);
-        built_in
-            .chain(["upgrade"])
-            .chain(files)
-            .chain(["all", "full", "latest"])
+        built_in.chain(["upgrade"]).chain(files).chain(["latest"])
     }
 
     /// Looks up a profile by name, or reads it from a file if `name` ends in `.toml`.
     pub fn named(name: &str) -> Result<Self, String> {
         match name {
             "upgrade" => return Ok(ProfileKind::UpgradePath),
-            "all" => return Ok(ProfileKind::All),
-            "full" => return Ok(ProfileKind::Full),
+            "all" | "full" => {
+                return Err("use the profile `latest`, which mixes all others".to_owned());
+            }
             "latest" => return Ok(ProfileKind::Latest),
             _ => {}
         }
@@ -139,23 +133,10 @@ impl ProfileKind {
         })
     }
 
-    /// The profiles of [`ProfileKind::All`], each with its number of slots in the round-robin.
+    /// The profiles of [`ProfileKind::Latest`], each with its number of slots in the round-robin.
     pub fn mix() -> Vec<(ProfileKind, usize)> {
-        Self::named_mix(&MIX)
-    }
-
-    pub(crate) fn named_mix(mix: &[(&str, usize)]) -> Vec<(ProfileKind, usize)> {
         let profile = |name| ProfileKind::named(name).expect("the profile comes with the program");
-        mix.iter()
-            .map(|(name, slots)| (profile(name), *slots))
-            .collect()
-    }
-
-    /// The profiles of [`ProfileKind::Full`].
-    pub fn full_mix() -> Vec<(ProfileKind, usize)> {
-        let mut mix = Self::mix();
-        mix.push((ProfileKind::Faults(Profile::Directories), 24));
-        mix
+        MIX.map(|(name, slots)| (profile(name), slots)).into()
     }
 }
 
@@ -196,15 +177,19 @@ mod tests {
         }
         let outcome = explore("tiny").run_seed(1);
         assert!(outcome.faults > 0);
-        assert_eq!(outcome.all_violations().next(), None);
+        assert_eq!(outcome.violations, []);
     }
 
-    /// Resume files identify a profile by `stored_identity`, which must not change. If `Debug` output changes, hard-code the old text.
     #[test]
-    fn the_stored_identity_matches_earlier_resume_files() {
-        for name in ProfileKind::names() {
-            let profile = ProfileKind::named(name).unwrap();
-            assert_eq!(profile.stored_identity(), format!("{profile:?}"));
+    fn latest_mixes_every_other_profile() {
+        let mix = ProfileKind::mix();
+        for profile in ProfileKind::names().map(|name| ProfileKind::named(name).unwrap()) {
+            let is_area = matches!(profile, ProfileKind::Faults(_) | ProfileKind::Recipe { .. });
+            assert_eq!(
+                mix.iter().any(|(other, _)| *other == profile),
+                is_area,
+                "{profile}"
+            );
         }
     }
 
@@ -212,5 +197,8 @@ mod tests {
     fn an_unknown_name_gets_a_suggestion() {
         let error = ProfileKind::named("chaos").unwrap_err();
         assert!(error.contains("`chaos3`"), "{error}");
+        for name in ["all", "full"] {
+            assert!(ProfileKind::named(name).unwrap_err().contains("`latest`"));
+        }
     }
 }

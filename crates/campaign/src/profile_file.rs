@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 
 use engine::describe::escape_unprintable;
 use scenario::{duration, nearest};
-use search::explore::{
-    FAULT_ALIASES, FaultContract, QuorumKind, Recipe, RecipeError, stored_fault,
-};
+use search::explore::{FaultContract, QuorumKind, Recipe, RecipeError};
 use serde::Deserialize;
 use toml::{Spanned, Value};
 
@@ -36,10 +34,12 @@ const ALIASES: [(&str, &str); 4] = [
     ("disk-mishaps", "disk-faults"),
 ];
 
-fn canonical_key(key: &str) -> &str {
-    let alias = ALIASES.iter().find(|(old, _)| *old == key);
-    alias.map_or(key, |(_, new)| new)
-}
+/// The legacy fault names, as `(legacy name, current name)`.
+const FAULT_ALIASES: [(&str, &str); 3] = [
+    ("wrong-clocks", "clock-skew"),
+    ("wrong-names", "dns-errors"),
+    ("hasty-stops", "early-stops"),
+];
 
 const MAX_VALUE_EXCERPT_CHARS: usize = 40;
 
@@ -79,10 +79,10 @@ pub(super) fn parse_recipe(text: &str) -> Result<Recipe, String> {
         }
     }
     for (old, new) in FAULT_ALIASES {
-        if let Some(value) = file.faults.get(new)
-            && file.faults.contains_key(old)
+        if let Some(value) = file.faults.remove(old)
+            && let Some(other) = file.faults.insert(new.to_owned(), value)
         {
-            return Err(file.duplicate_error(value, old, new));
+            return Err(file.duplicate_error(&other, old, new));
         }
     }
     file.check_keys()?;
@@ -144,11 +144,9 @@ fn duration_range_ms(value: &Value) -> Option<(u64, u64)> {
 
 impl ProfileFile<'_> {
     fn check_keys(&self) -> Result<(), String> {
-        if let Some((key, value)) = self
-            .faults
-            .iter()
-            .find(|(key, _)| KEYS.contains(&canonical_key(key)))
-        {
+        if let Some((key, value)) = self.faults.iter().find(|(key, _)| {
+            KEYS.contains(&key.as_str()) || ALIASES.iter().any(|(old, _)| old == key)
+        }) {
             return Err(self.error_at(
                 value,
                 &format!("`{key}` is not a fault; move it above the line [faults]"),
@@ -205,7 +203,7 @@ impl ProfileFile<'_> {
             let weight = number(value.get_ref()).and_then(|weight| weight.try_into().ok());
             let expected = "a whole number, such as 3";
             let weight = weight.ok_or_else(|| self.value_error(fault, value, expected))?;
-            Ok((stored_fault(fault).to_owned(), weight))
+            Ok((fault.clone(), weight))
         });
         weights.collect()
     }
@@ -233,7 +231,7 @@ impl ProfileFile<'_> {
     /// The error for a value that parses but does not describe a valid cluster.
     fn recipe_error(&self, error: &RecipeError) -> String {
         let value = match error {
-            RecipeError::Number { key, .. } => self.entries.get(canonical_key(key)),
+            RecipeError::Number { key, .. } => self.entries.get(*key),
             RecipeError::Fault(fault) => self.faults.get(&fault.0),
             RecipeError::Quirk(_) => None, // An unknown bug name, which no key of the file sets.
         };
@@ -265,9 +263,6 @@ mod tests {
             assert_eq!(parse_recipe(&text.replace(new, old)).unwrap(), current);
             let both = parse_recipe(&text.replace(new, &format!("{old} = 1\n{new}")));
             assert!(both.unwrap_err().contains("remove one of them"), "{new}");
-        }
-        for (old, _) in FAULT_ALIASES {
-            assert!(current.faults.contains_key(old), "{old}");
         }
         let error = parse_recipe(&text.replace("disk-faults = 20", "disk-faults = 101"));
         assert!(error.unwrap_err().starts_with("line 6: "));

@@ -35,6 +35,9 @@ pub struct SeedResult {
     /// The accepted known causes of the seed's failures. They do not fail the campaign.
     #[serde(default)]
     pub excused: Vec<String>,
+    /// The known bugs that the profile has fixed in this run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub switched_off: Vec<String>,
     /// The checks that did not apply to the run, or to a part of it.
     #[serde(default)]
     pub skipped: Vec<String>,

@@ -42,7 +42,7 @@ impl ResumeFile {
     pub(super) fn read(failures_dir: &Path, key: String) -> Result<Self, Diagnosis> {
         let path = failures_dir.join(FILE_NAME);
         let ranges = read_ranges(&path)?;
-        let key = with_revision(&key);
+        let key = format!("{key} revision {REVISION}");
         Ok(ResumeFile { path, key, ranges })
     }
 
@@ -126,19 +126,6 @@ impl ResumeFile {
                 )
         })
     }
-}
-
-/// Whether an earlier search with `--resume` has run seeds under this key. A file that cannot be read has none.
-pub fn has_resumable_seeds(failures_dir: &Path, key: &str) -> bool {
-    read_ranges(&failures_dir.join(FILE_NAME)).is_ok_and(|ranges| {
-        ranges
-            .get(&with_revision(key))
-            .is_some_and(|seeds| !seeds.is_empty())
-    })
-}
-
-fn with_revision(key: &str) -> String {
-    format!("{key} revision {REVISION}")
 }
 
 fn failed_key(key: &str) -> String {

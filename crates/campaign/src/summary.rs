@@ -69,6 +69,9 @@ pub struct Summary {
     /// The number of seeds with each accepted known cause.
     #[serde(default)]
     pub excused: Counts<String>,
+    /// The number of seeds in which the profile has fixed each known bug.
+    #[serde(default, skip_serializing_if = "Counts::is_empty")]
+    pub switched_off: Counts<String>,
     /// The number of seeds that skipped each check.
     #[serde(default)]
     pub skipped: Counts<String>,
@@ -251,6 +254,7 @@ impl Summary {
             path_events: Counts::of(seed, path.iter().flat_map(|path| path.events.clone())),
             failed_for: Counts::of(seed, known_causes.into_iter().cloned()),
             excused: Counts::of(seed, result.excused.iter().cloned()),
+            switched_off: Counts::of(seed, result.switched_off.iter().cloned()),
             skipped: Counts::of(seed, result.skipped.iter().cloned()),
             checks: result.checks.clone(),
             shared: Counts::of(seed, result.shared.iter().cloned()),
@@ -315,6 +319,7 @@ impl Summary {
         self.path_events.merge(other.path_events);
         self.failed_for.merge(other.failed_for);
         self.excused.merge(other.excused);
+        self.switched_off.merge(other.switched_off);
         self.checks.merge(other.checks);
         self.diverged += other.diverged;
         self.add_diverged_seeds(other.diverged_seeds);

@@ -34,7 +34,6 @@ mod failure;
 mod fewer_nodes;
 mod judge;
 mod known_bugs;
-mod metadata_delta_bugs;
 mod real_nodes;
 mod removable;
 mod rerunnable;
@@ -54,7 +53,6 @@ pub use failure::Failure;
 pub use known_bugs::{
     causes_of_violation, evidence, known_bugs, known_causes, named_causes, triage,
 };
-pub use metadata_delta_bugs::METADATA_DELTA_BUGS;
 pub use real_nodes::RunOnJars;
 pub use rerunnable::{Evidence, Rerun, Rerunnable};
 pub use shrink::{

@@ -16,7 +16,6 @@ use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario, Spanned};
 
 use super::fewer_nodes::without_node;
-use super::metadata_delta_bugs;
 
 const DEFAULT_SEED: u64 = 1;
 
@@ -274,13 +273,6 @@ impl Script {
         ];
         scripts.retain(|script| script != self);
         scripts
-    }
-
-    /// Removes the lines that disable the known `MetadataDelta` bugs; `None` if there are none, or if a command could trigger such a bug.
-    pub(super) fn without_delta_bug_fixes(&self) -> Option<Self> {
-        let is_safe = !self.commands.iter().any(metadata_delta_bugs::is_deletion);
-        (is_safe && self.commands.iter().any(metadata_delta_bugs::is_removal))
-            .then(|| self.without(0..self.len(), metadata_delta_bugs::is_removal))
     }
 
     // ── Simpler values ──────────────────────────────────────────────────────────────────────────────────────────────

@@ -238,9 +238,6 @@ impl Search<'_> {
         }
         self.round_times();
         self.remove_ranges();
-        if let Some(script) = self.script.without_delta_bug_fixes() {
-            self.try_candidates(1, &|_, _| Some(script.clone()));
-        }
         self.try_candidates(1, &|script, _| Some(script.abbreviated()));
     }
 

@@ -1,20 +1,16 @@
-use releases::Release;
 use scenario::{Scenario, parse};
 
 use super::{
     DEFAULT_EVENT_BUDGET, Failure, InputFiles, ShrunkScenario, causes_of_violation,
     find_sequentially, shrink,
 };
-use crate::explore::{BugOverrides, Exploration, Profile};
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
 fn failing_scenario() -> Scenario {
-    let releases = [Release::V4_0_2];
-    let exploration = Exploration::new(Profile::Bootstrap, &releases, BugOverrides::default());
-    exploration
-        .expect("no known bug is named")
-        .run_seed(1677)
-        .scenario()
+    parse(include_str!(
+        "../../../tests/regressions/rare/leader-without-bootstrap-records.scenario"
+    ))
+    .unwrap()
 }
 
 fn run_shrink(scenario: &Scenario, event_budget: u64) -> ShrunkScenario {

@@ -15,7 +15,7 @@ use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::{Fault, Step};
 use crate::stored_config::{Scope, differing_configs, differing_properties};
-use workload::{keeps_frozen_run, random_environment, supports};
+use workload::{random_environment, supports};
 
 /// Generates an upgrade path from a seed. Each parameter is sampled from a list, in which repeating a value raises its weight.
 ///
@@ -171,7 +171,7 @@ impl Generator {
                 ..(**path).clone()
             });
         }
-        let is_latest = self.is_latest && !keeps_frozen_run(seed);
+        let is_latest = self.is_latest;
         let mut rng = Rng::from_seed(seed).fork("operator");
         let (from, to) = pick(&mut rng, &self.pairs()?);
         let mut intermediates = self.to.clone();

@@ -7,7 +7,7 @@ use records::NodeId;
 use scenario::Spanned;
 use scenario::action::ClientAction;
 
-use crate::requests::{any_request, any_request_in_any_form};
+use crate::requests::any_request;
 use crate::selector;
 
 /// Brokers without a simulated process. They only register and send heartbeats.
@@ -23,8 +23,8 @@ pub struct Clients {
     /// Number of `CreateTopic` requests so far. It makes each topic name unique.
     topic_count: u64,
     injects_exceptions: bool,
-    /// The generator of arbitrary requests, valid or not, if the clients send such.
-    any_request: Option<fn(&mut Rng, &Run) -> Option<ClientAction>>,
+    /// Whether the clients send arbitrary requests, valid or not.
+    is_unrestricted: bool,
 }
 
 impl Clients {
@@ -35,7 +35,7 @@ impl Clients {
             max_interval_ms,
             topic_count: 0,
             injects_exceptions: rng.chance(1, 4),
-            any_request: None,
+            is_unrestricted: false,
             rng,
         }
     }
@@ -45,16 +45,8 @@ impl Clients {
         let max_interval_ms = *rng.pick(&[60, 400, 2_000]).expect("the list is not empty");
         Clients {
             max_interval_ms,
-            any_request: Some(any_request),
+            is_unrestricted: true,
             ..Clients::random(rng)
-        }
-    }
-
-    /// Like [`Self::unrestricted`], with the requests of [`any_request_in_any_form`].
-    pub fn in_any_form(rng: Rng) -> Self {
-        Clients {
-            any_request: Some(any_request_in_any_form),
-            ..Clients::unrestricted(rng)
         }
     }
 
@@ -71,8 +63,8 @@ impl Clients {
     /// The request to send now (`None` if none is possible), and the time until the next one.
     pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<ClientAction>, Time) {
         let delay = Time::from_millis(self.rng.range(20, self.max_interval_ms));
-        if let Some(generate) = self.any_request {
-            return (generate(&mut self.rng, run), delay);
+        if self.is_unrestricted {
+            return (any_request(&mut self.rng, run), delay);
         }
         let fenced_broker = BROKERS.into_iter().find(|id| !is_unfenced(run, *id));
         let request = match self.rng.below(12) {

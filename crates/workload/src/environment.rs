@@ -1,10 +1,7 @@
-//! The network and disks of the runs of the profile `latest`.
+//! The network and disks of random runs.
 
 use determinism::{Rng, Time};
-use releases::KnownBug;
 use scenario::action::{Declaration, EnvironmentKind};
-
-use crate::shape::ClusterShape;
 
 const fn micros(least: u64, most: u64) -> (Time, Time) {
     (Time::from_micros(least), Time::from_micros(most))
@@ -19,14 +16,10 @@ const SYNC_TIMES: [(Time, Time); 3] = [
     micros(5_000, 25_000),
 ];
 
-/// After this time, the kernel has written back all that the storage tool left unsynced.
-const WRITEBACK_TIME: Time = Time::from_secs(40);
-
-/// The environment of a seed of `latest`. One seed in six [keeps its frozen run](crate::keeps_frozen_run), so that three quarters of all
-/// seeds get `lan`.
+/// The environment of a seed: `ideal` for one seed in four, and otherwise `lan`, often with other times.
 pub fn random_environment(seed: u64) -> EnvironmentKind {
     let mut rng = Rng::from_seed(seed).fork("environment");
-    if rng.chance(1, 10) {
+    if rng.chance(1, 4) {
         return EnvironmentKind::Ideal;
     }
     let mut range =
@@ -45,36 +38,13 @@ pub fn timing_declaration(environment: EnvironmentKind) -> Declaration {
     }
 }
 
-impl ClusterShape {
-    pub(crate) fn environment(&self) -> EnvironmentKind {
-        if self.has_all_inputs {
-            random_environment(self.seed)
-        } else {
-            EnvironmentKind::Ideal
-        }
-    }
-
-    /// The time between `format` and the first start. After an older tool, nearly every power loss of a short run would end in
-    /// UNSYNCED-BOOTSTRAP and hide other bugs, so most seeds wait for the kernel. That costs no event, and works on Kafka's jars too.
-    pub(crate) fn time_after_format(&self) -> Option<Time> {
-        let tool = self.tool.or(self.initial_release())?;
-        let is_at_risk = self.environment() != EnvironmentKind::Ideal
-            && KnownBug::UNSYNCED_BOOTSTRAP.is_in(tool);
-        let waits = Rng::from_seed(self.seed).fork("writeback").chance(5, 6);
-        (is_at_risk && waits).then_some(WRITEBACK_TIME)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::keeps_frozen_run;
 
     #[test]
     fn three_quarters_of_the_seeds_get_lan_and_half_of_those_other_times() {
-        let drawn = (0..1_000)
-            .filter(|seed| !keeps_frozen_run(*seed))
-            .map(random_environment);
+        let drawn = (0..1_000).map(random_environment);
         let lan: Vec<_> = drawn
             .filter(|kind| *kind != EnvironmentKind::Ideal)
             .collect();

@@ -42,75 +42,40 @@ pub(crate) enum FaultKind {
     ThreadPause,
 }
 
-/// Each kind with its description. The descriptions appear in generated scenarios, so they must not change.
+/// Each kind with its name in profiles.
 pub(crate) const KINDS: [(FaultKind, &str); 22] = [
     (FaultKind::Crash, "crash"),
-    (FaultKind::CrashAtDisk, "crash at a disk operation"),
-    (FaultKind::PowerLoss, "power loss"),
+    (FaultKind::CrashAtDisk, "crash-at-a-disk-operation"),
+    (FaultKind::PowerLoss, "power-loss"),
     (FaultKind::Stop, "stop"),
     (FaultKind::Partition, "cut"),
     (FaultKind::Isolate, "isolation"),
     (FaultKind::Pause, "pause"),
-    (FaultKind::Drop, "lost messages"),
-    (FaultKind::SlowLink, "slow links"),
-    (FaultKind::DiskError, "disk errors"),
-    (FaultKind::BrokenConnections, "broken connections"),
-    (FaultKind::LongPause, "long pauses"),
-    (FaultKind::ReadError, "read errors"),
-    (FaultKind::ClockSkew, "wrong clocks"),
-    (FaultKind::LowBandwidth, "narrow links"),
-    (FaultKind::TargetedMessages, "messages of one kind"),
-    (FaultKind::OvertakenRequests, "overtaken requests"),
-    (FaultKind::DnsError, "wrong names"),
-    (FaultKind::EarlyStop, "hasty stops"),
-    (FaultKind::FullDisk, "full disks"),
-    (FaultKind::SlowDisk, "slow disks"),
-    (FaultKind::ThreadPause, "thread pauses"),
+    (FaultKind::Drop, "lost-messages"),
+    (FaultKind::SlowLink, "slow-links"),
+    (FaultKind::DiskError, "disk-errors"),
+    (FaultKind::BrokenConnections, "broken-connections"),
+    (FaultKind::LongPause, "long-pauses"),
+    (FaultKind::ReadError, "read-errors"),
+    (FaultKind::ClockSkew, "clock-skew"),
+    (FaultKind::LowBandwidth, "narrow-links"),
+    (FaultKind::TargetedMessages, "messages-of-one-kind"),
+    (FaultKind::OvertakenRequests, "overtaken-requests"),
+    (FaultKind::DnsError, "dns-errors"),
+    (FaultKind::EarlyStop, "early-stops"),
+    (FaultKind::FullDisk, "full-disks"),
+    (FaultKind::SlowDisk, "slow-disks"),
+    (FaultKind::ThreadPause, "thread-pauses"),
 ];
-
-/// The frozen profiles draw a random number for this many leading entries of [`KINDS`]. Later ones need a stream of their own.
-pub(crate) const FROZEN_KIND_COUNT: usize = 21;
-
-/// The built-in profiles sample from this many leading entries of [`KINDS`]. A larger number would change the run of every seed.
-pub(crate) const DEFAULT_KIND_COUNT: usize = 9;
 
 /// A profile lists a fault kind that does not exist.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("unknown fault `{0}`: there are {known}", known = fault_names().collect::<Vec<_>>().join(", "))]
+#[error("unknown fault `{0}`: there are {known}", known = KINDS.map(|(_, name)| name).join(", "))]
 pub struct UnknownFault(pub String);
 
-/// The legacy fault names, as `(legacy name, documented name)`. Profiles can use either.
-#[doc(hidden)]
-pub const FAULT_ALIASES: [(&str, &str); 3] = [
-    ("wrong-clocks", "clock-skew"),
-    ("wrong-names", "dns-errors"),
-    ("hasty-stops", "early-stops"),
-];
-
-/// The name under which a resumable search saves a fault: its legacy name, if it has one.
-#[doc(hidden)]
-pub fn stored_fault(fault: &str) -> &str {
-    let alias = FAULT_ALIASES.iter().find(|(_, name)| *name == fault);
-    alias.map_or(fault, |(legacy, _)| legacy)
-}
-
-/// Converts a description in [`KINDS`] to a fault name, such as `power-loss`.
-pub(crate) fn fault_name(description: &str) -> String {
-    description.replace(' ', "-")
-}
-
-/// The documented names of all faults, in the order of [`KINDS`].
-fn fault_names() -> impl Iterator<Item = String> {
-    KINDS.iter().map(|(_, description)| {
-        let name = fault_name(description);
-        let alias = FAULT_ALIASES.iter().find(|(legacy, _)| *legacy == name);
-        alias.map_or(name, |(_, documented)| (*documented).to_owned())
-    })
-}
-
-/// Looks up a row of [`KINDS`] by its legacy or its documented name.
+/// Looks up a row of [`KINDS`] by its name.
 pub(crate) fn parse_kind(name: &str) -> Result<(FaultKind, &'static str), UnknownFault> {
     let mut rows = KINDS.into_iter();
-    rows.find(|(_, description)| fault_name(description) == stored_fault(name))
+    rows.find(|(_, known)| *known == name)
         .ok_or_else(|| UnknownFault(name.to_owned()))
 }

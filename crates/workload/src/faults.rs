@@ -4,10 +4,7 @@ use std::fmt;
 use determinism::{Rng, Time};
 use records::NodeId;
 
-use crate::fault_kind::{
-    DEFAULT_KIND_COUNT, FROZEN_KIND_COUNT, FaultKind, KINDS, UnknownFault, fault_name, parse_kind,
-};
-use crate::shape::ClusterShape;
+use crate::fault_kind::{FaultKind, KINDS, UnknownFault, parse_kind};
 
 /// When faults happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,8 +73,6 @@ impl FaultPlan {
         for (name, weight) in weights {
             kinds.extend(std::iter::repeat_n(parse_kind(name)?, *weight as usize));
         }
-        // The order determines a seed's random choices, so it must not depend on which alias of a fault the profile uses.
-        kinds.sort_by_cached_key(|(_, description)| fault_name(description));
         Ok(FaultPlan {
             kinds,
             max_interval_ms,
@@ -88,10 +83,19 @@ impl FaultPlan {
 }
 
 impl Faults {
-    /// Enables a random subset of the default fault kinds. A run with only a few kinds tests each of them more thoroughly.
-    pub fn random(mut rng: Rng, mut ids: Vec<NodeId>, timing: FaultTiming) -> Self {
-        let mut kinds = KINDS[..DEFAULT_KIND_COUNT].to_vec();
-        kinds.retain(|_| rng.chance(1, 2));
+    /// Enables a random subset of these fault kinds: one of weight `n` in `n` of eight runs. A run with only a few kinds tests each of
+    /// them more thoroughly.
+    pub fn random(
+        mut rng: Rng,
+        mut ids: Vec<NodeId>,
+        weights: &[(&str, u32)],
+        timing: FaultTiming,
+    ) -> Self {
+        let kinds: Vec<_> = weights
+            .iter()
+            .filter(|(_, weight)| rng.chance((*weight).into(), 8))
+            .map(|(name, _)| parse_kind(name).expect("a built-in profile names known faults"))
+            .collect();
         rng.shuffle(&mut ids);
         let can_lose_data = kinds.iter().any(|(kind, _)| *kind == FaultKind::PowerLoss);
         let minority = ids.len().saturating_sub(1) / 2;
@@ -113,9 +117,7 @@ impl Faults {
 
     /// Enables a random subset of the plan's fault kinds for one run.
     pub fn from_plan(mut rng: Rng, mut ids: Vec<NodeId>, plan: &FaultPlan) -> Self {
-        let (frozen, later) = KINDS.split_at(FROZEN_KIND_COUNT);
-        let mut is_disabled: Vec<bool> = frozen.iter().map(|_| rng.chance(1, 3)).collect();
-        is_disabled.extend(later.iter().map(|(_, name)| rng.fork(name).chance(1, 3)));
+        let is_disabled = KINDS.map(|_| rng.chance(1, 3));
         let mut kinds = plan.kinds.clone();
         kinds.retain(|(kind, _)| !is_disabled[*kind as usize]);
         rng.shuffle(&mut ids);
@@ -190,16 +192,6 @@ impl Faults {
         !self.lossy_nodes.is_empty()
     }
 
-    /// In a run of the profile `latest`, adds a random subset of the kinds that no frozen profile has.
-    #[must_use]
-    pub fn with_inputs_of(mut self, shape: &ClusterShape) -> Self {
-        let later = KINDS[FROZEN_KIND_COUNT..].iter();
-        let added =
-            later.filter(|(_, name)| shape.has_all_inputs && self.rng.fork(name).chance(1, 2));
-        self.kinds.extend(added);
-        self
-    }
-
     /// Allows `brokers` to lose unsynced data, which is safe because they are not voters.
     #[must_use]
     pub fn allow_data_loss_on(mut self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
@@ -249,40 +241,8 @@ impl fmt::Display for Faults {
             f.write_str("; some come just after an election or an activation")?;
         }
         if self.contract == FaultContract::OUTSIDE {
-            f.write_str("; outside of the fault contract, so only safety is judged")?;
+            f.write_str("; outside of the fault contract, so only safety is checked")?;
         }
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn plan(fault: &str) -> Result<FaultPlan, UnknownFault> {
-        let weights = [("crash", 1), ("full-disks", 2), (fault, 3)];
-        let weights = weights.map(|(name, weight)| (name.to_owned(), weight));
-        FaultPlan::new(
-            &weights.into(),
-            1_000,
-            FaultTiming::AFTER_ELECTIONS,
-            FaultContract::WITHIN,
-        )
-    }
-
-    #[test]
-    fn both_names_of_a_fault_give_the_same_plan_and_only_one_is_listed() {
-        let message = plan("none").unwrap_err().to_string();
-        for (documented, legacy) in [
-            ("clock-skew", "wrong-clocks"),
-            ("dns-errors", "wrong-names"),
-            ("early-stops", "hasty-stops"),
-        ] {
-            assert_eq!(plan(documented).unwrap(), plan(legacy).unwrap());
-            assert!(
-                message.contains(documented) && !message.contains(legacy),
-                "{message}"
-            );
-        }
     }
 }

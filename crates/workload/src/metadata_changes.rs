@@ -17,7 +17,6 @@ impl Cluster {
         for broker in BROKERS {
             let image = self.run.leading_process()?.image();
             if image.cluster().broker(broker).is_none() {
-                rng.next_u64(); // Advances the generator, so that stored seeds reproduce.
                 self.request(ClientAction::Metadata(MetadataRequest::RegisterBroker {
                     broker,
                     directories: 1,

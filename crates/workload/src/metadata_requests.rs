@@ -253,7 +253,6 @@ impl<'a> MetadataRequests<'a> {
             assignments: if is_auto_assigned {
                 Vec::new()
             } else {
-                self.rng.next_u64(); // Advances the generator, so that stored seeds reproduce.
                 vec![self.brokers(factor)]
             },
             configs: (0..self.pick(&[0, 0, 1, 2]))

@@ -4,12 +4,14 @@ use std::convert::Infallible;
 use std::rc::Rc;
 
 use config::AutoJoin;
-use determinism::RecentResults;
+use determinism::{RecentResults, Rng, Time};
 use engine::run::setting::{DIRECTORY, address};
 use engine::run::{ClusterSpec, Run};
 use records::NodeId;
-use releases::Release;
-use scenario::action::{Declaration, DiskAction, Format, FormatVoters, QuorumKind};
+use releases::{KnownBug, Release};
+use scenario::action::{
+    Declaration, DiskAction, EnvironmentKind, Format, FormatVoters, QuorumKind,
+};
 use scenario::{Action, Command, Spanned};
 
 use crate::cluster::Cluster;
@@ -17,6 +19,9 @@ use crate::commands::set_config;
 use crate::director::Supervision;
 use crate::environment::timing_declaration;
 use crate::shape::ClusterShape;
+
+/// After this time, the kernel has written back all that the storage tool left unsynced.
+const WRITEBACK_TIME: Time = Time::from_secs(40);
 
 impl ClusterShape {
     /// Creates the cluster with formatted nodes, and starts none of them.
@@ -54,6 +59,16 @@ impl ClusterShape {
         cluster
     }
 
+    /// The time between `format` and the first start. After an older tool, nearly every power loss of a short run would end in
+    /// UNSYNCED-BOOTSTRAP and hide other bugs, so most seeds wait for the kernel. That costs no event, and works on Kafka's jars too.
+    fn time_after_format(&self) -> Option<Time> {
+        let tool = self.tool.or(self.initial_release())?;
+        let is_at_risk =
+            self.environment != EnvironmentKind::Ideal && KnownBug::UNSYNCED_BOOTSTRAP.is_in(tool);
+        let waits = Rng::from_seed(self.seed).fork("writeback").chance(5, 6);
+        (is_at_risk && waits).then_some(WRITEBACK_TIME)
+    }
+
     pub(crate) fn preamble(&self) -> Vec<Command> {
         let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
         let (voters, observers) = self.voters_and_observers();
@@ -71,7 +86,7 @@ impl ClusterShape {
             declarations.push(Declaration::Brokers(spanned(&brokers)));
         }
         declarations.push(Declaration::Quorum(self.quorum));
-        declarations.push(timing_declaration(self.environment()));
+        declarations.push(timing_declaration(self.environment));
         declarations.extend(self.is_strict.then_some(Declaration::Strict));
         declarations.extend(self.is_pedantic.then_some(Declaration::Pedantic));
         declarations.extend(self.bootstrap_batch_size.map(Declaration::SmallAppends));

@@ -1,4 +1,4 @@
-//! Turns generated requests into the forms that only the profile `latest` sends: with several items, older, or with a flaw.
+//! Turns generated requests into other forms: with several items, older, or with a flaw.
 
 use std::collections::BTreeSet;
 

@@ -30,8 +30,8 @@ fn one_of(rng: &mut Rng, choices: &[&str]) -> Spanned<String> {
     )
 }
 
-/// Generates an arbitrary request; `None` while there is no leader.
-pub fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
+/// Generates an arbitrary request with one item; `None` while there is no leader.
+fn single_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     let id = *rng.pick(&run.spec().nodes())?;
     let node = selector(id);
     let voters = run.leading_process()?.voters().voter_keys().count();
@@ -62,14 +62,14 @@ pub fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     })
 }
 
-/// Like [`any_request`], but the request can have several items, or be any request about topics, configs or security.
-pub fn any_request_in_any_form(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
+/// Generates an arbitrary request, which can have several items; `None` while there is no leader.
+pub fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     if rng.chance(1, 4) {
         let image = run.leading_process()?.image();
         let kind = *rng.pick(&MetadataRequests::KINDS_WITH_BROKER_PROCESSES)?;
         return Some(MetadataRequests { rng, image }.generate_in_any_form(kind));
     }
-    let first = any_request(rng, run)?;
+    let first = single_request(rng, run)?;
     let Ok(mut request) = CompoundRequest::new(first.clone()) else {
         return Some(first);
     };
@@ -78,7 +78,7 @@ pub fn any_request_in_any_form(rng: &mut Rng, run: &Run) -> Option<ClientAction>
         let draw = if is_update {
             feature_update
         } else {
-            any_request
+            single_request
         };
         add_items(&mut request, rng, |rng| draw(rng, run));
     }

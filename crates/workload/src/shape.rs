@@ -8,6 +8,8 @@ use releases::raft::VoterRecords;
 use releases::{BugProperty, Definitions, KnownBug, Release, Rules};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
+use crate::environment::random_environment;
+
 /// The topology and configuration of a generated cluster: its quorum, its nodes and their releases.
 #[derive(Clone, Debug)]
 #[expect(
@@ -26,7 +28,7 @@ pub struct ClusterShape {
     pub(crate) is_combined: bool,
     /// Lines for the `server.properties` of every node.
     pub(crate) settings: Vec<(&'static str, &'static str)>,
-    /// Whether the nodes that run real Kafka jars have several log directories.
+    /// Whether the controllers have several log directories.
     has_several_directories: bool,
     /// Whether controllers outside the voter set add themselves, in releases that support this.
     pub(crate) auto_join: AutoJoin,
@@ -48,8 +50,7 @@ pub struct ClusterShape {
     pub world_seed: u64,
     /// The time limit: the run is cut short soon after it.
     pub horizon: Time,
-    /// Whether the generators use the inputs that only the profile `latest` has.
-    pub has_all_inputs: bool,
+    pub(crate) environment: EnvironmentKind,
 }
 
 /// Settings for small and frequent snapshots with a short retention. With them, snapshots and log deletion occur within seconds.
@@ -119,24 +120,16 @@ impl ClusterShape {
         shape.ensure_mixed_releases(rules, &mut rng);
         shape.bugs = bugs.clone();
         shape.is_strict = true;
-        shape.with_random_directories()
-    }
-
-    /// For some seeds, gives nodes that run Kafka jars several log directories. Modelled nodes keep one, so that old seeds reproduce.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_random_directories(mut self) -> Self {
-        self.has_several_directories = Rng::from_seed(self.seed)
-            .fork("several directories")
-            .chance(1, 3);
-        self
+        shape.environment = random_environment(seed);
+        shape.has_several_directories = rng.chance(1, 4);
+        shape
     }
 
     /// The `log.dirs` of each node that has several directories.
     pub(crate) fn log_dirs(&self) -> impl Iterator<Item = (NodeId, &'static str)> {
         let mut rng = Rng::from_seed(self.seed).fork("log.dirs");
         self.releases()
-            .filter(|(_, release)| self.has_several_directories && release.runs_on_jars())
+            .filter(|_| self.has_several_directories)
             .filter_map(move |(id, _)| Some((id, *rng.pick(&LOG_DIRS)?)))
     }
 
@@ -192,7 +185,7 @@ impl ClusterShape {
             first_release: None,
             world_seed: seed,
             horizon: Time::MAX,
-            has_all_inputs: false,
+            environment: EnvironmentKind::Ideal,
         }
     }
 
@@ -429,7 +422,7 @@ impl fmt::Display for ClusterShape {
         }
         let has = |key: &str| self.settings.iter().any(|(name, _)| *name == key);
         for (key, description) in [
-            (SMALL_SNAPSHOTS[0].0, "small checkpoints"),
+            (SMALL_SNAPSHOTS[0].0, "small snapshots"),
             (FETCH_SIZE_KEYS[0], "small fetches"),
         ] {
             if has(key) {
@@ -442,8 +435,8 @@ impl fmt::Display for ClusterShape {
         if let Some(records) = self.bootstrap_batch_size {
             write!(f, ", transactions in batches of {records}")?;
         }
-        if self.environment() != EnvironmentKind::Ideal {
-            write!(f, ", {}", Declaration::Environment(self.environment()))?;
+        if self.environment != EnvironmentKind::Ideal {
+            write!(f, ", {}", Declaration::Environment(self.environment))?;
         }
         Ok(())
     }
@@ -456,23 +449,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_real_nodes_get_several_directories() {
-        let rules = [Release::V4_3_1, Release::V4_4_0.with_jars(1)].map(Release::rules);
+    fn some_clusters_get_several_directories() {
+        let rules = [Release::V4_4_0.rules()];
         let (mut layouts, mut multi_dir_count) = (BTreeSet::new(), 0);
         for seed in 0..60 {
             let shape =
                 ClusterShape::random(seed, &[3], (&rules, &BugOverrides::default()), (None, None));
-            for (id, directories) in shape.log_dirs() {
-                assert!(
-                    shape
-                        .releases()
-                        .any(|(node, release)| node == id && release.runs_on_jars())
-                );
-                layouts.insert(directories);
-            }
+            layouts.extend(shape.log_dirs().map(|(_, directories)| directories));
             multi_dir_count += shape.log_dirs().take(1).count();
         }
         assert_eq!(layouts, LOG_DIRS.into());
-        assert!((10..30).contains(&multi_dir_count), "{multi_dir_count}");
+        assert!((5..25).contains(&multi_dir_count), "{multi_dir_count}");
     }
 }

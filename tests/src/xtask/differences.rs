@@ -44,7 +44,7 @@ pub(super) fn run(args: &Args) -> TaskResult {
     for seed in args.seeds.iter().flat_map(|seeds| seeds.from..seeds.to) {
         let profile = PROFILES[seed as usize % PROFILES.len()];
         let exploration = Exploration::new(profile, &[jars.release()], BugOverrides::default())?;
-        let campaign = Campaign::from_exploration(exploration.latest(), true);
+        let campaign = Campaign::from_exploration(exploration, true);
         scenarios.push((format!("seed {seed}"), campaign.replay(seed).scenario));
     }
     let (mut different, mut responses) = (0, 0);

@@ -34,8 +34,8 @@ fn stdout_of(command: &mut Command) -> Result<String, Box<dyn Error>> {
 
 /// The training workload for profile-guided optimisation. Each command must succeed.
 const PGO_WORKLOAD: [&str; 3] = [
-    "bench activate3 idle3 chaos3 swarm rig",
-    "explore --profile all --seeds 1..223 --new-only --no-failures",
+    "bench activate3 idle3 chaos3 swarm raft-simulation",
+    "explore --seeds 1..143 --new-only --no-failures",
     "rehearse --path simulations/upgrades/to-4.4.path",
 ];
 

@@ -8,6 +8,7 @@ mod mutants;
 mod paths;
 mod release;
 mod schedules;
+mod seeds;
 
 use std::process::ExitCode;
 
@@ -31,6 +32,7 @@ enum Task {
     #[command(name = "museum")]
     KnownBugs(known_bugs::Args),
     Mutants(mutants::Args),
+    Seeds(seeds::Args),
     /// Builds the static program with the in-page simulator in target/dist, an archive with completions and manual pages, and checksums
     Dist,
 }
@@ -44,6 +46,7 @@ pub fn main() -> ExitCode {
         Task::Release(args) => release::run(&args),
         Task::KnownBugs(args) => known_bugs::run(args),
         Task::Mutants(args) => mutants::run(&args),
+        Task::Seeds(args) => seeds::run(&args),
         Task::Dist => dist::run(),
     })
 }

@@ -8,9 +8,8 @@ use engine::playback::Options;
 use kraftsim::upgrade::{
     BugOverrides, OutcomeKind, Path, Scope, UnsupportedOperation, run, run_with,
 };
-use kraftsim_tests::bug_search::read_searches;
-use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
-use kraftsim_tests::mutants::{RESULTS, mutant_target, searched_mutants};
+use kraftsim_tests::cli::run_cli;
+use kraftsim_tests::mutants::searched_mutants;
 use kraftsim_tests::tier::by_tier;
 use rayon::prelude::*;
 use releases::Mutant;
@@ -19,7 +18,7 @@ use search::cause_of_violation;
 use world::TraceEvent;
 use world::TraceOptions;
 
-use crate::support::{Workdir, assert_exit, elements, list, split_args};
+use crate::support::{Workdir, assert_exit, split_args};
 
 /// Runs `check`, which returns an error message or `None`, on each mutant. Outside the long tier, checks only every twelfth.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
@@ -32,7 +31,14 @@ fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
 
 /// The known bugs of the release remain enabled, so that a wrong attribution is possible. `hit` is a recorded run that finds the mutant.
 #[test]
+#[cfg(feature = "long-tests")]
 fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
+    use kraftsim_tests::bug_search::read_searches;
+    use kraftsim_tests::cli::{CliOutput, run_line};
+    use kraftsim_tests::mutants::{RESULTS, mutant_target};
+
+    use crate::support::{elements, list};
+
     let searches = read_searches(RESULTS).unwrap();
     check_every_mutant(|mutant| {
         let name = mutant.name();
@@ -148,10 +154,9 @@ fn journal_with_messages(scenario: &scenario::Scenario) -> Vec<JournalEntry> {
 /// The causal slice lists the events that led to a violation. It must include the last message that the violating node received.
 #[test]
 fn the_causal_slice_has_the_triggering_event() {
-    let searches = read_searches(RESULTS).unwrap();
     check_every_mutant(|mutant| {
-        let hit = searches[mutant.name()].median.as_ref().unwrap();
-        let journal = journal_with_messages(&mutant_target(mutant).scenario_of(hit));
+        let text = crate::stored::text_of(&format!("mutants/{}", mutant.name()));
+        let journal = journal_with_messages(&parse(&text).unwrap());
         let slice = cause_of_violation(&journal);
         let violation = *slice.last().expect("the run has a violation");
         let is_message_arrival = |entry: &JournalEntry| {

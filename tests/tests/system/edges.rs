@@ -303,8 +303,8 @@ fn a_closed_pipe_does_not_change_the_exit_status() {
     fs::create_dir(folder.arg("damaged")).unwrap();
     folder.write("damaged/quorum-state", "{");
     let failing_args = split_args(
-        "explore --no-failures --profile bootstrap --kafka 4.4.0 --seeds 448",
-        &["--with", "KAFKA-20839"],
+        "explore --no-failures --profile bootstrap --quorum dynamic --voters 3 --seeds 1",
+        &["--with", "KAFKA-16842"],
     );
     let commands: [(&[&str], u8); 7] = [
         (&["run", &folder.arg("passed.scenario")], 0),

@@ -37,11 +37,11 @@ fn each_exemption_is_counted_in_a_scenario_that_needs_it() {
 
 #[test]
 fn a_search_counts_its_exemptions_apart_from_its_other_skips() {
-    let line = "explore --profile full --kafka 4.4.0 --new-only --seeds 1 --no-failures --json";
-    let (_, out, errors) = run_captured(&line.split(' ').collect::<Vec<_>>());
-    let report: Value = serde_json::from_str(&out).expect(&errors);
     let name = Skip::Inconclusive.name();
-    assert_eq!(report["exemptions"][name]["seeds"], 1);
+    let (_, report) =
+        kraftsim_tests::bug_search::first_seed("--profile admin --new-only", |report| {
+            report["exemptions"][name]["seeds"] == 1
+        });
     assert_eq!(report["skipped"][name], Value::Null);
 }
 

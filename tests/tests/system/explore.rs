@@ -2,7 +2,7 @@
 #![cfg(feature = "full-tests")]
 
 use kraftsim::Exit;
-use kraftsim_tests::cli::{run_line, unwrapped};
+use kraftsim_tests::cli::unwrapped;
 use search::explore::Workload;
 
 use crate::support::{
@@ -23,16 +23,16 @@ fn run_without_warnings(args: &[&str]) -> (Exit, String) {
     (exit, out)
 }
 
-/// Arguments that inject a bug, with a seed range that has both failing and passing seeds.
+/// Arguments that inject a bug. It fails the seeds with a dynamic quorum, which are about half.
 const WITH_BUG: [&str; 8] = [
     "--profile",
     "bootstrap",
-    "--kafka",
-    "4.4.0",
+    "--voters",
+    "3",
     "--with",
-    "KAFKA-20839",
+    "KAFKA-16842",
     "--seeds",
-    "443..451",
+    "1..7",
 ];
 
 #[test]
@@ -60,15 +60,11 @@ fn the_printed_command_reproduces_a_failing_seed() {
 
 #[test]
 fn a_seed_exported_as_a_scenario_has_the_same_hash() {
-    for (seed, bug_args) in [
-        ("860", &["--with", "KAFKA-20839"][..]),
-        ("448", &["--with", "KAFKA-20839"]),
-        ("3", &[]),
-    ] {
+    for (seed, bug_args) in [("1", &["--with", "KAFKA-16842"][..]), ("3", &[])] {
         let folder = Workdir::new();
         let file = folder.arg("seed.scenario");
         let one_seed = split_args(
-            "--profile bootstrap --kafka 4.4.0 --json",
+            "--profile bootstrap --quorum dynamic --voters 3 --new-only --json",
             &["--seeds", seed, "--write", &file],
         );
         let (exit, exploration) = explore(&[&one_seed[..], bug_args].concat());
@@ -88,7 +84,7 @@ fn a_seed_exported_as_a_scenario_has_the_same_hash() {
         );
         assert_eq!(
             (exit == Exit::SUCCESS, replay_exit == Exit::SUCCESS),
-            (seed != "448", seed != "448")
+            (bug_args.is_empty(), bug_args.is_empty())
         );
     }
 }
@@ -120,11 +116,11 @@ fn a_failure_is_written_once_and_attributed_to_its_known_bug() {
     assert_eq!(exit, Exit::Failed);
     assert_contains(
         &printed,
-        "kraftsim explain KAFKA-20839  # violates BOOT-1, EXIT-1, LIVE-1",
+        "kraftsim explain KAFKA-16842  # violates EXIT-1, LIVE-1",
     );
     let failures = files(folder.path(), "");
     let [failure] = &failures[..] else {
-        panic!("the three violations share one folder: {failures:?}");
+        panic!("the violations share one folder: {failures:?}");
     };
     let read = |name: &str| std::fs::read_to_string(failure.join(name)).unwrap();
     let (shrunk, original) = (read("shrunk.scenario"), read("original.scenario"));
@@ -132,9 +128,9 @@ fn a_failure_is_written_once_and_attributed_to_its_known_bug() {
         shrunk.lines().count() * 2 < original.lines().count(),
         "{shrunk}"
     );
-    assert!(read("events.txt").ends_with("has no metadata.version\n"));
+    assert!(read("events.txt").contains("exits"));
     let summary: serde_json::Value = serde_json::from_str(&read("failure.json")).unwrap();
-    assert_eq!(summary["seeds"], serde_json::json!([448]));
+    assert_eq!(summary["violation"]["id"], "EXIT-1");
 
     let (_, rerun_output) = run_without_warnings(&[&command_line[..], &["2"], &WITH_BUG].concat());
     assert_contains(&rerun_output, "exists already and was not changed");
@@ -143,7 +139,7 @@ fn a_failure_is_written_once_and_attributed_to_its_known_bug() {
 
 #[test]
 fn passing_seeds_exit_with_zero() {
-    let line = "--profile quorum --kafka 4.4.0 --seeds 1..5 --json";
+    let line = "--profile quorum --new-only --seeds 1..5 --json";
     let (exit, printed) = explore(&line.split(' ').collect::<Vec<_>>());
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
@@ -153,7 +149,14 @@ fn passing_seeds_exit_with_zero() {
 
 /// Runs `explore --table`. Returns the exit status, and the output lines without their padding.
 fn explore_table(args: &[&str]) -> (Exit, Vec<String>) {
-    let common = ["--profile", "quorum", "--table", "--seeds", "1..3"];
+    let common = [
+        "--profile",
+        "quorum",
+        "--table",
+        "--new-only",
+        "--seeds",
+        "1..3",
+    ];
     let (exit, printed) = explore(&[&common, args].concat());
     (exit, printed.lines().map(unwrapped).collect())
 }
@@ -365,17 +368,20 @@ fn a_resumed_run_keeps_earlier_failures() {
     let tmp = Workdir::new();
     let failures = tmp.arg("failures");
     let resume_on = |release: &str| {
-        let seeds = split_args("explore --profile bootstrap --seeds 447..450 --resume", &[]);
+        let seeds = split_args(
+            "explore --profile bootstrap --quorum dynamic --voters 3 --with KAFKA-16842 --seeds 1 --resume",
+            &[],
+        );
         let options = ["--effort", "0", "--kafka", release, "--failures", &failures];
         let (exit, _, printed) = run_captured(&[&seeds[..], &options].concat());
         (exit, printed)
     };
     // Both releases have the same failure, so the second release reuses the existing failure folder.
-    for release in ["4.0.2", "4.0.1"] {
+    for release in ["4.3.1", "4.3.2"] {
         assert_eq!(resume_on(release).0, Exit::Failed);
         let (exit, printed) = resume_on(release);
         assert_eq!(exit, Exit::Failed);
-        assert_contains(&printed, "failed in earlier runs: seeds 448; see");
+        assert_contains(&printed, "failed in earlier runs: seeds 1; see");
     }
 }
 
@@ -404,13 +410,4 @@ fn only_safety_is_checked_outside_the_fault_model() {
     assert_contains(&printed, "outside of the fault contract");
     // Only the first election, before any fault, must succeed.
     assert_eq!(printed.matches("else LIVE-1").count(), 1, "{printed}");
-}
-
-#[test]
-fn the_raft_workload_has_two_names() {
-    for name in ["raft-simulation", "rig"] {
-        let output = run_line(&format!("bench --runs 1 {name} --json"));
-        assert_eq!(output.json()["workload"], "rig");
-    }
-    run_line("bench --help").assert_out(0, "raft-simulation");
 }

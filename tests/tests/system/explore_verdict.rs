@@ -2,10 +2,12 @@
 //! are accepted known bugs, and then does not affect the exit status. `--with` injects a bug; `--beyond` allows unsupported upgrade steps.
 #![cfg(feature = "full-tests")]
 
+use kraftsim_tests::bug_search::first_seed;
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::tier::by_tier;
 use serde_json::{Value, json};
 
+use crate::stored::causes_of;
 use crate::support::outcome_of;
 
 fn explore(line: &str) -> CliOutput {
@@ -30,19 +32,17 @@ fn causes(json_report: &Value) -> Vec<&Value> {
 
 #[test]
 fn known_bugs_are_not_reported_as_new() {
-    let report = json_report("--profile all --seeds 849 --kafka 4.4.0");
-    assert!(
-        causes(&report).contains(&&json!(["TIMED-OUT-REMOVAL"])),
-        "{report}"
-    );
-    assert!(!causes(&report).contains(&&json!([])), "{report}");
+    let causes = |name| {
+        causes_of(name)
+            .into_iter()
+            .map(|(_, bugs)| bugs)
+            .collect::<Vec<_>>()
+    };
     // FEAT-1 has two symptoms here, and fixing either bug removes only its own.
-    let report = json_report("--profile all --seeds 29 --kafka 3.9.2 --accept none");
     assert_eq!(
-        causes(&report),
-        [&json!(["KAFKA-18979"]), &json!(["KAFKA-19964"])]
+        causes("causes/two-symptoms-of-FEAT-1"),
+        [["KAFKA-19964"], ["KAFKA-18979"]]
     );
-    assert_explore_exit("--profile all --seeds 769 --kafka 3.9.2 --new-only", 0);
 }
 
 #[test]
@@ -61,30 +61,37 @@ fn an_injected_bug_is_never_excused() {
     for (options, code) in [
         ("--new-only", 1),
         ("--accept all", 1),
-        ("--accept KAFKA-20839", 2),
+        ("--accept KAFKA-16842", 2),
     ] {
-        let line = format!("--kafka 4.4.0 --seeds 448 --with KAFKA-20839 {options}");
+        let line = format!(
+            "--profile bootstrap --quorum dynamic --voters 3 --with KAFKA-16842 --seeds 1 {options}"
+        );
         assert_explore_exit(&line, code);
     }
 }
 
 #[test]
 fn every_cause_of_a_failure_must_be_accepted() {
-    let prefix = "--profile all --seeds 29 --kafka 3.9.2 --accept";
+    let options = "--profile admin --kafka 3.9.2";
+    let (seed, report) = first_seed(&format!("{options} --accept all"), |report| {
+        report["passed"] == true && report["excused"].as_object().unwrap().len() > 1
+    });
+    let names = report["excused"].as_object().unwrap().keys();
+    let names: Vec<&str> = names.map(String::as_str).collect();
+    let prefix = format!("{options} --seeds {seed} --accept");
     for (accepted, code) in [
         ("all", 0),
-        ("KAFKA-18979,KAFKA-19964", 0),
-        ("KAFKA-18979", 1),
+        (&*names.join(","), 0),
+        (&*names[1..].join(","), 1),
         ("none", 1),
         ("KAFKA-0", 2),
         ("all,none", 2),
     ] {
         assert_explore_exit(&format!("{prefix} {accepted}"), code);
     }
-    let excused = &json_report(&format!("{prefix} all"))["excused"];
     assert_eq!(
-        excused["KAFKA-19964"],
-        json!({ "seeds": 1, "first_seed": 29 })
+        report["excused"][names[0]],
+        json!({ "seeds": 1, "first_seed": seed })
     );
 }
 
@@ -92,12 +99,12 @@ fn every_cause_of_a_failure_must_be_accepted() {
 fn a_known_process_exit_is_counted_and_accept_none_reports_it_as_a_violation() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("exit.scenario").display().to_string();
-    let prefix = "--profile membership --kafka 4.3.1 --new-only --seeds";
-    let range_report = json_report(&format!("{prefix} 1..31"));
-    assert_eq!(range_report["passed"], true);
-    let seed = range_report["excused"]["removed-voter-answers"]["first_seed"]
-        .as_u64()
-        .unwrap();
+    let options = "--profile voters --kafka 4.3.1 --new-only";
+    let (seed, _) = first_seed(options, |report| {
+        let excused = report["excused"].as_object().unwrap();
+        report["passed"] == true && excused.keys().eq(["removed-voter-answers"])
+    });
+    let prefix = format!("{options} --seeds");
     assert_explore_exit(&format!("{prefix} {seed} --accept none --write {file}"), 1);
     let text = std::fs::read_to_string(&file).unwrap();
     assert_eq!(violated_invariants(&text), ["EXIT-1"]);
@@ -111,21 +118,17 @@ fn a_known_process_exit_is_counted_and_accept_none_reports_it_as_a_violation() {
 
 #[test]
 fn a_skipped_liveness_check_of_a_voter_change_is_counted() {
-    let report = json_report("--profile membership --kafka 3.9.2 --new-only --seeds 7");
-    assert_eq!(
-        (
-            &report["passed"],
-            &report["skipped"]["LIVE-1/voter-change"]["seeds"]
-        ),
-        (&json!(true), &json!(1))
-    );
-    assert_eq!(report["skipped"]["LIVE-1/address-update"]["seeds"], 1);
+    let (_, report) = first_seed("--profile membership --kafka 3.9.2 --new-only", |report| {
+        report["skipped"]["LIVE-1/address-update"]["seeds"] == 1
+    });
+    assert_eq!(report["passed"], true);
+    assert_eq!(report["skipped"]["LIVE-1/voter-change"]["seeds"], 1);
 }
 
 #[test]
 fn the_default_output_fits_on_a_screen() {
     for line in [
-        "--profile all --kafka 3.9.2 --seeds 1..41",
+        "--kafka 3.9.2 --seeds 1..11",
         "--profile upgrade --seeds 40..44",
     ] {
         assert!(explore(line).out.lines().count() <= 40, "{line}");
@@ -189,7 +192,7 @@ fn a_rule_override_that_causes_a_violation_is_not_reported_as_unused() {
 
 #[test]
 fn the_verdict_reports_that_the_time_limit_skipped_seeds() {
-    for profile in ["all", "upgrade"] {
+    for profile in ["latest", "upgrade"] {
         let output = explore(&format!("--profile {profile} --for 1ms --seeds 1..100001"));
         crate::support::assert_contains(&output.out, "out of time after");
     }

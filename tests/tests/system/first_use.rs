@@ -94,7 +94,7 @@ fn diagnose_lists_the_ignored_steps_of_a_path_file() {
 
 #[test]
 fn explore_notes_that_a_single_number_selects_one_seed() {
-    let CliOutput { out, err, .. } = run_line("explore --seeds 1000");
+    let CliOutput { out, err, .. } = run_line("explore --profile tiny --new-only --seeds 1000");
     assert_contains(&out, "no failure in 1 seed");
     assert!(err.contains("--seeds 1..=1000"), "{err}");
 }
@@ -117,7 +117,8 @@ fn exploring_upgrade_paths_can_resume_and_records_coverage() {
 #[test]
 fn an_injected_bug_also_fails_a_resumed_run_and_a_new_only_run() {
     let folder = tempfile::tempdir().unwrap();
-    let explore = "explore --seeds 448..449 --with KAFKA-20839";
+    let explore =
+        "explore --profile bootstrap --quorum dynamic --voters 3 --with KAFKA-16842 --seeds 1..2";
     let resume_command = format!(
         "{explore} --json --resume --effort 1 --failures {}",
         folder.path().display()
@@ -128,6 +129,6 @@ fn an_injected_bug_also_fails_a_resumed_run_and_a_new_only_run() {
         (&second_report["ran"], &second_report["passed"]),
         (&0.into(), &false.into())
     );
-    assert_eq!(second_report["failed_earlier"][0]["from"], 448);
+    assert_eq!(second_report["failed_earlier"][0]["from"], 1);
     assert_exit(&format!("{explore} --new-only --no-failures"), 1);
 }

@@ -262,11 +262,12 @@ fn several_seeds_show_each_distinct_failure_or_one_run() {
         let (code, runs) = explore(&format!("--profile {profile} --seeds 1..3"));
         assert_eq!((code, runs.len()), (0, 1));
     }
-    let (code, runs) =
-        explore("--profile bootstrap --seeds 447..449 --with KAFKA-20839 --effort 1");
+    let (code, runs) = explore(
+        "--profile bootstrap --quorum dynamic --voters 3 --with KAFKA-16842 --seeds 1..3 --effort 1",
+    );
     assert_eq!(code, 1);
-    assert_eq!(runs[0]["violations"][0]["id"], "BOOT-1");
-    assert!(text(&runs[0]["title"]).ends_with("for example seed 448"));
+    assert_eq!(runs[0]["violations"][0]["id"], "EXIT-1");
+    assert!(text(&runs[0]["title"]).contains("for example seed "));
 }
 
 /// `playground` works only in a build that embeds the simulator, as `.ci/long` does. Other builds must print a hint.

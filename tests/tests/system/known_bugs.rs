@@ -49,23 +49,19 @@ fn explain_accepts_every_cited_jira_id() {
 fn violations_from_one_known_bug_share_one_failure_folder() {
     let folder = tempfile::tempdir().unwrap();
     let report = run_json(&format!(
-        "explore --profile all --seeds 40141 --kafka 3.9.2 --accept KAFKA-19964,LEADER-WITHOUT-ADDRESS --effort 0 --failures {}",
+        "explore --profile bootstrap --quorum dynamic --voters 3 --with KAFKA-16842 --new-only --seeds 1 --effort 0 --failures {}",
         folder.path().display()
     ));
     let distinct = report["distinct"].as_array().unwrap();
-    assert!(distinct.iter().any(|failure| failure["id"] == "LDR-1"));
+    assert!(distinct.iter().any(|failure| failure["id"] == "LIVE-1"));
     for failure in distinct {
-        assert_eq!(
-            failure["known_bugs"],
-            json!(["VOTERS-AFTER-TRUNCATION"]),
-            "{failure}"
-        );
+        assert_eq!(failure["known_bugs"], json!(["KAFKA-16842"]), "{failure}");
     }
     let [summary] = &files(folder.path(), &["failure.json"])[..] else {
         panic!("{report}")
     };
     let summary: Value = fs::read_to_string(summary).unwrap().parse().unwrap();
-    assert_eq!(summary["violation"]["id"], "LOG-1");
+    assert_eq!(summary["violation"]["id"], "EXIT-1");
 }
 
 #[test]

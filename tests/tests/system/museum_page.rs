@@ -4,10 +4,9 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use kraftsim_tests::bug_search::{Hit, read_searches};
-use kraftsim_tests::museum::{RESULTS, check_reproduction, page, search_target};
+use kraftsim_tests::bug_search::read_searches;
+use kraftsim_tests::museum::{RESULTS, check_reproduction, page};
 use kraftsim_tests::repository;
-use search::{Failure, Signature};
 
 fn code_spans(page: &str) -> impl Iterator<Item = &str> {
     page.split('`').skip(1).step_by(2)
@@ -75,46 +74,57 @@ fn every_scenario_reproduces_its_bug_and_passes_without_it() {
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
-/// Bugs within the fault model that have no recorded failing seed. A test fails if random runs stop finding any bug not listed here.
+/// Bugs that a search has missed. A test fails if random runs stop finding any other.
+#[cfg(feature = "full-tests")]
 const BUGS_WITHOUT_SEED: &str =
-    "PARTITION-COUNT-OVERFLOW KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 KAFKA-18907 KAFKA-20914 KAFKA-21234 LATE-REGISTRATION
-    OLD-LEADER-ADDRESS REFUSED-UPGRADE TIMED-OUT-REMOVAL UNSYNCED-BOOTSTRAP";
+    "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 KAFKA-18907 KAFKA-20914 LATE-REGISTRATION
+    OLD-LEADER-ADDRESS REFUSED-UPGRADE TIMED-OUT-REMOVAL";
 
-/// Whether `hit`, a recorded failing seed, stalls the quorum. Attributing a stall is slow, because each rerun lasts until the time limit.
-fn is_stall(hit: &Hit) -> bool {
-    hit.invariants.iter().any(|id| id == "LIVE-1")
-}
-
-/// Every seed must fail as recorded. Attributing a failure to its bug takes many reruns, so only `.ci/long` does it for all seeds.
+/// A museum scenario can show a bug by its effect alone. Then one in `tests/regressions/known-bugs` shows that a check notices it.
 #[test]
 #[cfg(feature = "full-tests")]
-fn the_recorded_seeds_still_find_their_bugs() {
+fn every_bug_that_random_runs_find_has_a_scenario_in_which_it_violates_an_invariant() {
+    use crate::stored::{replay_text, without_lines};
+    use crate::support::{outcome_of, read_repo_file};
+
     let searches = read_searches(RESULTS).unwrap();
-    let (mut bugs_without_seed, mut errors) = (BTreeSet::new(), Vec::new());
-    for (index, bug) in releases::KNOWN_BUGS.iter().enumerate() {
-        let Some(hit) = searches
-            .get(bug.id)
-            .and_then(|search| search.median.as_ref())
-        else {
-            let is_searched =
-                !bug.is_outside_fault_model() && !bug.has(releases::BugProperty::ComesWithRule);
-            bugs_without_seed.extend(is_searched.then_some(bug.id));
-            continue;
-        };
-        if !(cfg!(feature = "long-tests") || index % 8 == 0 && !is_stall(hit)) {
-            if search_target(bug).violated_by(hit) != hit.invariants {
-                errors.push(format!(
-                    "{}, {hit:?}: other invariants are violated",
-                    bug.id
-                ));
-            }
+    let mut bugs_without_seed = BTreeSet::new();
+    for bug in releases::KNOWN_BUGS {
+        let id = bug.id;
+        if searches.get(id).is_none_or(|it| it.median.is_none()) {
+            let is_searched = searches.contains_key(id);
+            bugs_without_seed.extend(is_searched.then_some(id));
             continue;
         }
+        let path = format!("tests/regressions/known-bugs/{id}.scenario");
+        let Ok(text) = fs::read_to_string(repository::root().join(path)) else {
+            let text = read_repo_file(bug.scenario.expect(id));
+            assert!(text.contains("\nexpect violation "), "{id}");
+            continue;
+        };
+        let expected = replay_text(&text).expected_violations;
+        assert!(!expected.is_empty(), "{id}");
+        let fixed = without_lines(&text, "expect violation")
+            .replace(&format!("with {id}\n"), &format!("without {id}\n"))
+            .replace("\nwithout ", "\ntry without ");
+        assert_eq!(outcome_of(&fixed).violations, [], "{id}");
+    }
+    let known: BTreeSet<&str> = BUGS_WITHOUT_SEED.split_whitespace().collect();
+    assert_eq!(bugs_without_seed, known);
+}
+
+#[test]
+#[cfg(feature = "long-tests")]
+fn the_recorded_seeds_still_find_their_bugs() {
+    use kraftsim_tests::museum::search_target;
+    use search::{Failure, Signature};
+
+    let (searches, mut errors) = (read_searches(RESULTS).unwrap(), Vec::new());
+    for bug in releases::KNOWN_BUGS {
+        let Some(hit) = searches.get(bug.id).and_then(|it| it.median.as_ref()) else {
+            continue;
+        };
         let failures = search_target(bug).triage(hit);
-        let has_same_invariants = failures
-            .iter()
-            .map(|(failure, _)| failure.id)
-            .eq(&hit.invariants);
         let is_attributed = |(failure, causes): &(Failure, Vec<&str>)| match bug.id {
             // Under other schedules these seeds time out even without the bug, so attribution fails and only the symptom is checked.
             "KAFKA-12181" | "KAFKA-14145" | "KAFKA-19354" | "KAFKA-20247" => {
@@ -122,13 +132,10 @@ fn the_recorded_seeds_still_find_their_bugs() {
             }
             id => causes.contains(&id),
         };
-        if !has_same_invariants || !failures.iter().all(is_attributed) {
+        if !search_target(bug).fails_as_recorded(hit) || !failures.iter().all(is_attributed) {
             errors.push(format!("{}, {hit:?}: {failures:?}", bug.id));
         }
     }
-    assert!(errors.is_empty(), "{}", errors.join("\n"));
-    assert_eq!(
-        bugs_without_seed,
-        BUGS_WITHOUT_SEED.split_whitespace().collect()
-    );
+    let advice = "if the random runs have changed, run `cargo xtask seeds`";
+    assert!(errors.is_empty(), "{advice}\n{}", errors.join("\n"));
 }

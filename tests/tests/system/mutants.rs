@@ -40,13 +40,42 @@ fn no_known_bug_is_blamed_in_the_scenario_of_a_mutant() {
     });
 }
 
-/// Repeats the seeds that `docs/generated/mutants.md` reports. They are of frozen profiles.
+/// So no invariant is redundant.
+#[test]
 #[cfg(feature = "full-tests")]
+fn every_invariant_is_the_only_one_violated_in_the_scenario_of_some_mutant() {
+    use std::collections::BTreeSet;
+
+    use kraftsim_tests::bug_search::is_tested_by_mutants;
+    use kraftsim_tests::repository::{files, root};
+
+    let mut unseen: BTreeSet<&str> = (invariants::Invariants::catalogue().into_iter())
+        .map(|(id, ..)| id)
+        .filter(|id| is_tested_by_mutants(id))
+        .collect();
+    for folder in ["mutants", "invariants"] {
+        for path in files(
+            &root().join("tests/regressions").join(folder),
+            &[".scenario"],
+        ) {
+            let text = std::fs::read_to_string(path).unwrap();
+            let judgement = replay_text(&text).judgement;
+            let ids = judgement.violations().map(|entry| entry.violation.id);
+            let ids: BTreeSet<&str> = ids.filter(|id| is_tested_by_mutants(id)).collect();
+            if ids.len() == 1 && text.contains("with MUTANT-") {
+                unseen = &unseen - &ids;
+            }
+        }
+    }
+    assert_eq!(unseen, BTreeSet::new());
+}
+
+/// Repeats the seeds that `docs/generated/mutants.md` reports.
+#[cfg(feature = "long-tests")]
 mod random_runs {
     use invariants::Invariants;
     use kraftsim_tests::bug_search::{is_tested_by_mutants, read_searches};
     use kraftsim_tests::mutants::{RESULTS, caught_only_by, mutant_target, searched_mutants};
-    use kraftsim_tests::tier::by_tier;
     use releases::Mutant;
 
     /// Searches a single seed range, so `median` is the first hit (a seed that violates an invariant) of that range.
@@ -56,10 +85,7 @@ mod random_runs {
             (Mutant::VoteNotStored, "DUR-2"),
             (Mutant::EpochNotStored, "DUR-2"),
             (Mutant::CommittedWithoutMajority, "LOG-3"),
-        ]
-        .into_iter()
-        .take(by_tier(1, 1, 3))
-        {
+        ] {
             let hit = mutant_target(mutant).search(None, 1, 20).median.unwrap();
             assert_eq!(hit.invariants[0], invariant, "{}", mutant.name());
         }
@@ -74,7 +100,7 @@ mod random_runs {
             assert_eq!(
                 mutant_target(*mutant).violated_by(hit),
                 hit.invariants,
-                "if the random runs have changed, run `mutants --search 10000 --only {name}`"
+                "if the random runs have changed, run `cargo xtask seeds`: {name}"
             );
         }
     }

@@ -1,44 +1,12 @@
-//! Tests the liveness checks and the invariants that the scenario command `strict` enables. Each must fail with an injected
-//! bug, and pass on the same seed without the bug.
+//! Tests the liveness checks and the invariants that the scenario command `strict` enables.
 #![cfg(feature = "full-tests")]
 
 use invariants::Symptom;
-use kraftsim_tests::bug_search::{Bug, Hit};
-use kraftsim_tests::cli::{run_cli, run_line};
-use releases::Release;
+use kraftsim_tests::cli::run_cli;
+use kraftsim_tests::repository::{files, root};
 
+use crate::stored::replay_text;
 use crate::support::{Workdir, outcome_of};
-
-#[test]
-fn each_invariant_detects_an_injected_bug() {
-    for (invariant, id, profile, seed) in [
-        ("DUR-3", "MISSING-EPOCHS", "storage", 114),
-        ("EXIT-1", "KAFKA-16541", "bootstrap", 39),
-        ("EXIT-2", "KAFKA-17304", "admin", 5),
-        ("LIVE-3", "KAFKA-20247", "quorum", 26),
-        ("LIVE-4", "KAFKA-14145", "setup", 14),
-        ("SNAP-5", "KAFKA-15076", "admin", 1),
-        ("SNAP-5", "KAFKA-15078", "admin", 5),
-        ("SNAP-6", "KAFKA-14300", "storage", 61),
-        ("TOOL-2", "KAFKA-17636", "setup", 42),
-        ("TOOL-2", "KAFKA-17868", "setup", 9),
-    ] {
-        let failing_run = Hit {
-            profile: profile.to_owned(),
-            seed,
-            invariants: Vec::new(),
-            millis: 0,
-        };
-        let bug = Bug {
-            id,
-            release: Release::V4_4_0,
-        };
-        let violated = bug.violated_by(&failing_run);
-        assert!(violated.contains(&invariant.into()), "{invariant}, {id}");
-        let without_bug = bug.run(profile, seed, None);
-        assert_eq!(without_bug.violations, [], "{invariant}, {id}");
-    }
-}
 
 fn violations(text: &str) -> Vec<(&'static str, Symptom)> {
     let violations = outcome_of(text).violations;
@@ -80,19 +48,6 @@ fn a_stall_is_distinguished_from_an_unsatisfiable_wait_condition() {
     }
 }
 
-/// The hash shows that the seed still has the run that it was chosen for.
-fn assert_same_run_passes(options: &str, hash: &str, subject: &str) {
-    let output = run_line(&format!(
-        "explore --new-only --no-failures --json {options}"
-    ));
-    assert_eq!(output.code, 0, "{subject}: {}", output.out);
-    assert_eq!(
-        output.json()["hash"],
-        hash,
-        "{options} may no longer reach its subject: {subject}"
-    );
-}
-
 #[test]
 fn a_busy_loop_is_paused_and_reported() {
     let violations_with = |setting: &str, start: &str| {
@@ -116,36 +71,17 @@ fn a_busy_loop_is_paused_and_reported() {
     assert!(matches!(flood[..], [("LIVE-5", _)]), "{flood:?}");
 }
 
+/// Random runs that reach a rare state of a correct Kafka, or a difference between releases, such as a feature level that only some
+/// of them support.
 #[test]
-fn rare_states_of_correct_kafka_raise_no_alarm() {
-    for (profile, release, seed, hash) in [
-        ("membership", "4.1.2", 1092, "421ac325fcce6a77"),
-        ("all", "4.4.0", 7_104_335, "051372024eeafabe"),
-        ("all", "4.4.0", 7_106_247, "beb4699db3b0066c"),
-        ("all", "4.4.0", 7_201_812, "d66b9efb5078c5f1"),
-        ("all", "4.4.0", 7_204_898, "0e8175a5a246a306"),
-        ("all", "4.4.0", 7_208_508, "be0d865d6d4a1476"),
-        ("all", "4.4.0", 7_402_022, "ea51b60b9c8a8b34"),
-    ] {
-        let options = format!("--profile {profile} --seeds {seed} --kafka {release}");
-        assert_same_run_passes(&options, hash, "a rare state");
-    }
-}
-
-/// Each seed exercises a difference between its releases, such as a feature level that only some of them support.
-#[test]
-fn mixed_releases_give_no_new_failures() {
-    for (releases, seed, hash) in [
-        ("3.9.2,4.0.2,4.3.1", 5_000_035, "eda1da6ea9ee48a9"),
-        ("3.9.2,4.0.2,4.3.1", 5_000_051, "941c550e81ecfc0d"),
-        ("3.9.2,4.0.2,4.3.1", 5_000_072, "b1ede56fde568186"),
-        ("4.1.1,4.2.2,4.4.0", 5_000_305, "3ba765cd89a48743"),
-        ("3.7.2,3.8.1", 5_001_458, "8e7bca32aab28453"),
-        ("3.7.2,3.9.0,4.1.0,4.3.2", 5_001_294, "b102d29c7c4ad472"),
-        ("3.7.2,3.9.0,4.1.0,4.3.2", 5_002_074, "7074233f18b7f41c"),
-    ] {
-        let options = format!("--profile all --kafka {releases} --seeds {seed}");
-        assert_same_run_passes(&options, hash, "a difference between releases");
+fn stored_random_runs_raise_no_alarm() {
+    let paths = files(
+        &root().join("tests/regressions/random-runs"),
+        &[".scenario"],
+    );
+    assert!(!paths.is_empty());
+    for path in paths {
+        _ = replay_text(&std::fs::read_to_string(path).unwrap());
     }
 }
 

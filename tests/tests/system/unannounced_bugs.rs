@@ -258,9 +258,9 @@ fn a_resignation_by_a_known_bug_does_not_excuse_what_follows_it() {
     assert_eq!((failure.symptom, causes), (Symptom::SlowHandover, &vec![]));
 }
 
-/// The recorded seed of each bug, and in the long tier those after it, run with all known bugs of their release.
+/// The recorded seed of each bug, and those after it, run with all known bugs of their release.
 #[test]
-#[cfg(feature = "full-tests")]
+#[cfg(feature = "long-tests")]
 fn no_bug_is_named_as_another_in_random_runs() {
     let searches = read_searches(RESULTS).unwrap();
     let hits: Vec<_> = bugs_with_symptoms()
@@ -269,7 +269,7 @@ fn no_bug_is_named_as_another_in_random_runs() {
         .collect();
     let tallies = hits.into_par_iter().flat_map(|(bug, hit, profile)| {
         let releases = search_target(bug).releases(&hit.profile);
-        let seeds = hit.seed..hit.seed + tier::by_tier(1, 1, 40);
+        let seeds = hit.seed..hit.seed + 40;
         seeds.into_par_iter().map(move |seed| {
             Tally::of_random_run(&format!("{} {seed}", hit.profile), bug, |bugs| {
                 let exploration = Exploration::new(profile, &releases, bugs).unwrap();

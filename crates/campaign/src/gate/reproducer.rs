@@ -62,7 +62,8 @@ impl<'a> Reproducer<'a> {
             return Some(Reproducer::Faults(explorations, seed, None));
         }
         let violation = outcome
-            .all_violations()
+            .violations
+            .iter()
             .find(|violation| signature(violation) == target)?;
         // Skip cluster-wide violations: the scenario waits for the epochs and offsets of the original run, so under another schedule
         // a wait could time out without any bug.
@@ -71,7 +72,7 @@ impl<'a> Reproducer<'a> {
             let find_first = |count, fails: &(dyn Fn(usize) -> bool + Sync)| {
                 (0..count).find(|index| !is_endless && !should_stop() && fails(*index))
             };
-            let original = outcome.scenario_with_all_violations();
+            let original = outcome.scenario();
             let shrunk = shrink_until(
                 &original,
                 ViolationFilter::at_signature(violation),

@@ -4,7 +4,7 @@ pub(crate) mod process;
 
 use campaign::{Campaign, ProfileKind, bundled_recipe};
 use clap::Args;
-use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser as _};
+use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use determinism::{Digest, Time};
 use engine::describe::counted;
 use releases::Release;
@@ -45,7 +45,7 @@ pub struct BenchArgs {
 pub enum Benchmark {
     Fixed(Workload),
     Profile(&'static str),
-    /// Runs `explore --profile all` on 4.4.0, including the search for the known bug behind each failure.
+    /// Runs `explore --profile latest` on 4.4.0, including the search for the known bug behind each failure.
     All,
     /// Runs `explore --from 3.9.2 --to 4.4.0` with three controllers and no brokers, including the failure analysis.
     Upgrade,
@@ -70,14 +70,6 @@ impl Benchmark {
             Benchmark::Profile(name) => name,
             Benchmark::All => "all",
             Benchmark::Upgrade => "upgrade",
-        }
-    }
-
-    /// The name in the help and in text output. JSON output uses [`Self::name`].
-    fn label(self) -> &'static str {
-        match self {
-            Benchmark::Fixed(Workload::Rig) => "raft-simulation",
-            other => other.name(),
         }
     }
 
@@ -142,14 +134,11 @@ fn all_profiles_campaign() -> Campaign {
 }
 
 fn workload_parser() -> impl clap::builder::TypedValueParser<Value = Benchmark> {
-    let values = BENCHMARKS.map(|(benchmark, _)| {
-        let alias = Some(benchmark.name()).filter(|name| *name != benchmark.label());
-        PossibleValue::new(benchmark.label()).aliases(alias)
-    });
+    let values = BENCHMARKS.map(|(benchmark, _)| benchmark.name());
     PossibleValuesParser::new(values).map(|name| {
         let entry = BENCHMARKS
             .iter()
-            .find(|(benchmark, _)| benchmark.label() == name || benchmark.name() == name);
+            .find(|(benchmark, _)| benchmark.name() == name);
         entry.expect("the possible values are workloads").0
     })
 }
@@ -264,7 +253,7 @@ fn describe(benchmark: Benchmark, measurement: &Measurement) -> Block {
     let work = format!(
         "{voters}{runs}, {events} events, {messages} messages, {cpu_ms} ms{spread} of CPU, {peak_mib} MiB at most, hash {hash}"
     );
-    Summary::new(Tone::Strong, benchmark.label(), speed)
+    Summary::new(Tone::Strong, benchmark.name(), speed)
         .with(Block::text(work))
         .into()
 }

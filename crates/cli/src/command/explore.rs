@@ -16,7 +16,6 @@ mod document;
 mod failures;
 mod grid;
 mod jars;
-mod latest;
 mod meaning;
 pub mod merge;
 mod patch;
@@ -56,6 +55,13 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
         Diagnosis::new(format!("{option} is for --profile quorum"))
             .advice("the other profiles have no situations")
     };
+    if args.upgrade.sources_and_targets().is_some() && args.profile != ProfileKind::Latest {
+        let message = format!(
+            "--from and --to cannot be used with --profile {}",
+            args.profile
+        );
+        return Err(Diagnosis::new(message).advice("leave out --profile"));
+    }
     let is_quorum = args.profile == ProfileKind::Faults(Profile::Quorum);
     if !is_quorum && args.table {
         return Err(quorum_only_error("--table"));
@@ -114,7 +120,7 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
 pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandError> {
     check_options_and_output_paths(args)?;
     jars::check(args)?;
-    let args = &args.resolve_profile()?;
+    let args = &args.resolve_releases()?;
     let jvm_guard = crate::jars_args::JvmGuard::new(args.jars().into_iter().chain(args.baseline));
     let time_limit = args.length;
     let mut runner = Runner::new(args.jobs, time_limit)?;

@@ -173,7 +173,11 @@ fn a_redundant_rule_changes_nothing_and_is_reported() {
     let redundant_rule = "bootstrap.both_files=ZeroCheckpoint";
     for base in ["3.9.2", "4.3.1"] {
         let [plain, custom] = [String::new(), format!("+{redundant_rule}")].map(|rules| {
-            folder.run(&format!("explore --profile full --seeds 1..13 --new-only --no-failures --kafka {base}{rules}")).1
+            folder
+                .run(&format!(
+                    "explore --seeds 1..13 --new-only --no-failures --kafka {base}{rules}"
+                ))
+                .1
         });
         assert!(plain["events"].as_u64() > Some(1_000));
         assert_eq!(plain["events"], custom["events"]);

@@ -42,7 +42,7 @@ fn runs() -> impl Iterator<Item = (String, SeedOutcome)> {
         let bugs = BugOverrides::default().without_known_bugs(releases);
         let exploration = Exploration::new(profile, releases, bugs).unwrap();
         let outcome = exploration.run_seed(seed);
-        let is_clean = outcome.all_violations().next().is_none();
+        let is_clean = outcome.violations.is_empty();
         is_clean.then(|| (format!("{profile} {seed} on {releases:?}"), outcome))
     })
 }

@@ -8,13 +8,10 @@ use scenario::condition::Fact;
 
 use super::liveness::{self, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
-use workload::{
-    Clients, Cluster, ClusterShape, Faults, Supervision, any_request, any_request_in_any_form,
-    set_config,
-};
+use workload::{Clients, Cluster, ClusterShape, Faults, Supervision, any_request, set_config};
 
 /// The faults and their weights. None of them loses data, so any voter may be removed.
-const FAULTS: [(&str, u32); 7] = [
+const FAULTS: [(&str, u32); 8] = [
     ("crash", 3),
     ("stop", 1),
     ("isolation", 5),
@@ -22,6 +19,7 @@ const FAULTS: [(&str, u32); 7] = [
     ("pause", 1),
     ("lost-messages", 1),
     ("messages-of-one-kind", 2),
+    ("thread-pauses", 1),
 ];
 /// An interval of 0 disables no-op records, so that a log ends with the record of the last request.
 const IDLE_INTERVALS_MS: [&str; 4] = ["0", "0", "500", "5000"];
@@ -53,24 +51,18 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
     set_bootstrap_servers(&mut cluster, &mut rng);
     cluster.start_all(|| Time::from_millis(rng.below(500)));
-    let faults = Faults::weighted(cluster.rng("faults"), cluster.ids(), &FAULTS, 5_000)
-        .with_inputs_of(&shape);
+    let faults = Faults::weighted(cluster.rng("faults"), cluster.ids(), &FAULTS, 5_000);
     let description = format!(
         "{shape}, idle interval {} ms, snapshots after {} bytes; {faults}",
         settings[0].1, settings[1].1
     );
-    let clients = if shape.has_all_inputs {
-        Clients::in_any_form(cluster.rng("clients"))
-    } else {
-        Clients::unrestricted(cluster.rng("clients"))
-    };
+    let clients = Clients::unrestricted(cluster.rng("clients"));
     cluster.director.begin_clients(Time::ZERO, clients);
     cluster.director.begin_faults(Time::ZERO, faults);
     cluster.run_for(Time::from_millis(rng.range(10_000, 40_000)));
     cluster.director.end_faults(&cluster.run);
     let recovered_in = cluster.await_controller();
-    let final_check =
-        recovered_in.and_then(|_| check_without_faults(&mut cluster, &mut rng, &shape));
+    let final_check = recovered_in.and_then(|_| check_without_faults(&mut cluster, &mut rng));
     liveness::finish_run(cluster, seed, description, final_check.and(recovered_in))
 }
 
@@ -96,19 +88,10 @@ pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
 
 /// Sends random requests sequentially, so that each has one valid response. Then checks leader handover, and that a write commits.
 /// Returns `None` after a violation.
-fn check_without_faults(
-    cluster: &mut Cluster,
-    rng: &mut Rng,
-    shape: &ClusterShape,
-) -> Option<Time> {
-    let generate = if shape.has_all_inputs {
-        any_request_in_any_form
-    } else {
-        any_request
-    };
+fn check_without_faults(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     liveness::await_catch_up(cluster)?;
     for _ in 0..rng.below(12) {
-        if let Some(request) = generate(rng, &cluster.run) {
+        if let Some(request) = any_request(rng, &cluster.run) {
             liveness::send_and_wait(cluster, request)?;
         }
         cluster.await_controller()?;

@@ -11,6 +11,7 @@ use scenario::action::{ClientAction, FileRef, NodeSelector, Nodes, ProcessAction
 use scenario::condition::{Clause, Count, Fact, PartitionState, Polarity};
 use scenario::{Condition, Spanned};
 
+use super::fault_weights;
 use super::liveness::{self, CLUSTER_RECOVERS, PROMPTNESS};
 use super::outcome::SeedOutcome;
 use workload::{
@@ -72,9 +73,13 @@ pub(super) fn run_seed(
         .ids()
         .into_iter()
         .partition(|id| cluster.run.has_role(*id, ProcessRole::Controller));
-    let faults = Faults::random(cluster.rng("faults"), voters, FaultTiming::AFTER_ELECTIONS)
-        .allow_data_loss_on(broker_only)
-        .with_inputs_of(&shape);
+    let faults = Faults::random(
+        cluster.rng("faults"),
+        voters,
+        fault_weights::BROKERS,
+        FaultTiming::AFTER_ELECTIONS,
+    )
+    .allow_data_loss_on(broker_only);
     let description = format!("{shape}; {faults}");
     let mut recovered_in = cluster
         .await_controller()
@@ -115,7 +120,7 @@ fn await_brokers(cluster: &mut Cluster) -> Option<Time> {
     )
 }
 
-/// Checks that a crashed broker is fenced when its session expires, and that a controlled shutdown finishes sooner.
+/// Checks that a crashed broker is fenced when its session expires, also after a failover, and that a controlled shutdown finishes sooner.
 fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     // Requests that were lost before the faults ended still have to time out.
     cluster.run_for(SESSION_TIMEOUT + SESSION_TIMEOUT);
@@ -133,14 +138,11 @@ fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     }
     cluster.allow_restart(id, Time::ZERO);
     cluster.run_for(HEARTBEAT);
-    // Check failover only if a node runs real Kafka jars: the extra steps would change the hashes of purely simulated runs.
-    if cluster.run.has_real_node() {
-        await_brokers(cluster)?;
-        cluster.director.disable_restart(id);
-        check_expiry_after_failover(cluster, id);
-        cluster.allow_restart(id, Time::ZERO);
-        cluster.run_for(HEARTBEAT);
-    }
+    await_brokers(cluster)?;
+    cluster.director.disable_restart(id);
+    check_expiry_after_failover(cluster, id);
+    cluster.allow_restart(id, Time::ZERO);
+    cluster.run_for(HEARTBEAT);
     await_brokers(cluster)
 }
 

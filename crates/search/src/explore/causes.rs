@@ -36,9 +36,9 @@ impl Exploration {
         )
     }
 
-    /// For each of [`SeedOutcome::all_violations`], the known bugs or the finding that cause it. A violation without a cause is new.
+    /// For each of [`SeedOutcome::violations`], the known bugs or the finding that cause it. A violation without a cause is new.
     pub fn causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static str>> {
-        self.causes_of(outcome, outcome.all_violations())
+        self.causes_of(outcome, &outcome.violations)
     }
 
     /// Like [`Self::causes`], for these violations of the seed.
@@ -50,7 +50,7 @@ impl Exploration {
     ) -> Vec<Vec<&'static str>> {
         let violations: Vec<_> = violations.into_iter().cloned().collect();
         if !violations.is_empty() && self.releases().any(releases::Release::runs_on_jars) {
-            let scenario = outcome.scenario_with_all_violations();
+            let scenario = outcome.scenario();
             return RunOnJars::causes_in(&scenario, outcome.check_summary(), &violations);
         }
         causes(

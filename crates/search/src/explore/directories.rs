@@ -70,7 +70,7 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
         .collect();
     // A release before 3.9 cannot start from a zero checkpoint, nor from the feature levels that newer tools write.
     let oldest = shape.releases().map(|(_, release)| release.base()).min();
-    let old_tool = oldest.filter(|oldest| shape.has_all_inputs && *oldest < Release::V3_9_0);
+    let old_tool = oldest.filter(|oldest| *oldest < Release::V3_9_0);
     let formats = [old_tool.unwrap_or(Release::V4_3_1), new_tool].map(|tool| Format {
         metadata_version: rng
             .pick(&versions)
@@ -90,7 +90,7 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
     });
     // Without a zero checkpoint, no node of a dynamic quorum knows the voters.
     // Without any bootstrap file, a leader takes its own newest levels, which an older node cannot load.
-    let needs_a_file = shape.has_all_inputs && oldest != newest.map(Release::base);
+    let needs_a_file = oldest != newest.map(Release::base);
     let state = rng.range(
         if is_dynamic { 2 } else { needs_a_file.into() },
         if old_tool.is_some() { 2 } else { 5 },
@@ -172,13 +172,12 @@ mod tests {
         assert!((3..17).contains(&mixed_clusters), "{mixed_clusters}");
     }
 
-    /// A hundred directories for a static quorum of these releases, with all inputs.
+    /// A hundred directories for a static quorum of these releases.
     fn directories(releases: &[Release]) -> Vec<Directory> {
         let rules: Vec<_> = releases.iter().map(|release| release.rules()).collect();
         let selection = (Some(QuorumKind::Static), Some(3));
         let bugs = engine::run::BugOverrides::default();
-        let mut shape = ClusterShape::random(1, &[3], (&rules, &bugs), selection);
-        shape.has_all_inputs = true;
+        let shape = ClusterShape::random(1, &[3], (&rules, &bugs), selection);
         let mut rng = Rng::from_seed(1);
         (0..100)
             .map(|_| random_directory(&shape, &mut rng))

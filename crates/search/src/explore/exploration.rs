@@ -3,7 +3,8 @@ use std::collections::BTreeSet;
 use determinism::{Rng, Time};
 use engine::run::BugOverrides;
 use releases::{ActiveRule, Release, Rules, UnknownBug};
-use scenario::action::QuorumKind;
+use scenario::Command;
+use scenario::action::{Declaration, QuorumKind};
 
 use super::coverage::{self, CoverageEvent};
 use super::outcome::SeedOutcome;
@@ -12,10 +13,9 @@ use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
 use super::{
-    admin, brokers, directories, idle_leaders, interrupted_bootstrap, large_log, limits, liveness,
-    membership, metadata, setup, step_run, storage, voters,
+    admin, brokers, directories, fault_weights, idle_leaders, interrupted_bootstrap, large_log,
+    limits, liveness, membership, metadata, setup, step_run, storage, voters,
 };
-use crate::metadata_delta_bugs;
 use workload::{
     Administration, Cluster, ClusterShape, FaultPlan, FaultTiming, Faults, Supervision,
 };
@@ -53,7 +53,6 @@ pub struct Exploration {
     horizon: Time,
     /// The number of an alternative schedule; `None` for the seed's original schedule.
     schedule: Option<u64>,
-    has_all_inputs: bool,
 }
 
 impl Exploration {
@@ -94,7 +93,6 @@ impl Exploration {
             selection: Selection::default(),
             horizon: Time::MAX,
             schedule: None,
-            has_all_inputs: false,
         })
     }
 
@@ -123,16 +121,6 @@ impl Exploration {
         Ok(Exploration { selection, ..self })
     }
 
-    /// Adds every input that this profile's generator has, as the profile `latest` does. The run of a seed may then change between
-    /// releases of kraftsim.
-    #[must_use]
-    pub fn latest(self) -> Self {
-        Exploration {
-            has_all_inputs: true,
-            ..self
-        }
-    }
-
     /// The coverage points that the runs of many seeds should reach.
     pub fn coverage_goals(&self) -> BTreeSet<CoverageEvent> {
         coverage::goals(&self.rules)
@@ -147,28 +135,18 @@ impl Exploration {
     /// Runs one seed. The same seed always gives the same outcome.
     pub fn run_seed(&self, seed: u64) -> SeedOutcome {
         let mut outcome = self.run(seed);
-        if !outcome.script.iter().any(metadata_delta_bugs::is_deletion) {
-            // Only deleting a topic or a SCRAM user triggers the `MetadataDelta` bugs, so drop the lines that disable them.
-            outcome
-                .script
-                .retain(|command| !metadata_delta_bugs::is_removal(command));
-        } else if !self.disabled_metadata_delta_bugs().is_empty() {
-            outcome.skip(invariants::Skip::DeltaBugs);
-        }
+        let declared = outcome.script.iter().filter_map(|command| match command {
+            Command::Declaration(Declaration::Without(id)) => Rules::known_bug(&id.value).ok(),
+            _ => None,
+        });
+        let is_requested =
+            |id| (self.bugs.without.iter()).any(|bug| Rules::known_bug(bug) == Ok(id));
+        outcome.switched_off = declared.filter(|id| !is_requested(*id)).collect();
         outcome
     }
 
-    fn disabled_metadata_delta_bugs(&self) -> Vec<String> {
-        match self.source {
-            RunSource::Profile(Profile::Limits) => Vec::new(),
-            _ => metadata_delta_bugs::bugs_to_disable(&self.rules, &self.bugs),
-        }
-    }
-
     fn run(&self, seed: u64) -> SeedOutcome {
-        let is_drawn = |label, one_in| {
-            self.has_all_inputs && Rng::from_seed(seed).fork(label).chance(1, one_in)
-        };
+        let is_drawn = |label, one_in| Rng::from_seed(seed).fork(label).chance(1, one_in);
         let has_majority_without_leader = self.selection.voters.is_none_or(|count| count >= 3);
         match &self.source {
             RunSource::Profile(
@@ -272,11 +250,9 @@ impl Exploration {
         quorum: Option<QuorumKind>,
     ) -> ClusterShape {
         let overrides = (self.selection.quorum.or(quorum), self.selection.voters);
-        let mut bugs = self.bugs.clone();
-        bugs.without.extend(self.disabled_metadata_delta_bugs());
-        let mut shape = ClusterShape::random(seed, voter_counts, (&self.rules, &bugs), overrides);
+        let mut shape =
+            ClusterShape::random(seed, voter_counts, (&self.rules, &self.bugs), overrides);
         shape.horizon = self.horizon;
-        shape.has_all_inputs = self.has_all_inputs;
         shape.world_seed = seed.wrapping_add(self.schedule.unwrap_or(0) << 32);
         shape
     }
@@ -294,7 +270,11 @@ impl Exploration {
             .then(|| format!("; {}", directories::prepare(&mut cluster, &shape, seed)));
         let mut start_rng = cluster.rng("pauses between starts");
         cluster.start_all(|| Time::from_millis(start_rng.below(START_SPREAD_MS)));
-        let faults = random_faults(&cluster, &shape, FaultTiming::AFTER_ELECTIONS);
+        let faults = random_faults(
+            &cluster,
+            fault_weights::FIRST_START,
+            FaultTiming::AFTER_ELECTIONS,
+        );
         let description = format!("{shape}{}; {faults}", directory_states.unwrap_or_default());
         let mut rng = cluster.rng("length of the faults");
         let length = Time::from_millis(rng.range(2_000, 20_000));
@@ -313,7 +293,7 @@ impl Exploration {
             .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         let mut recovered_in = situation.run(&mut cluster);
-        let mut faults = random_faults(&cluster, &shape, FaultTiming::RANDOM);
+        let mut faults = random_faults(&cluster, fault_weights::QUORUM, FaultTiming::RANDOM);
         if situation == Situation::DiskLost {
             faults = faults.without_data_loss();
         }
@@ -329,15 +309,18 @@ impl Exploration {
     fn run_membership(&self, seed: u64) -> SeedOutcome {
         let shape = self.shape(seed, MEMBERSHIP_VOTER_COUNTS);
         let mut rng = Rng::from_seed(seed).fork("membership");
-        rng.next_u64(); // The runs of stored seeds depend on this draw.
         let shape = shape
             .with_observers(1, &self.rules)
             .with_random_snapshots(&self.rules)
             .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         cluster.start_all(|| Time::ZERO);
-        let faults = random_faults(&cluster, &shape, FaultTiming::AFTER_ELECTIONS)
-            .limit_data_loss_to_one_node();
+        let faults = random_faults(
+            &cluster,
+            fault_weights::QUORUM,
+            FaultTiming::AFTER_ELECTIONS,
+        )
+        .limit_data_loss_to_one_node();
         let mut description = format!("{shape}; {faults}");
         let mut recovered_in = cluster.await_controller();
         if recovered_in.is_some() {
@@ -379,8 +362,8 @@ impl Exploration {
     }
 }
 
-fn random_faults(cluster: &Cluster, shape: &ClusterShape, timing: FaultTiming) -> Faults {
-    Faults::random(cluster.rng("faults"), cluster.ids(), timing).with_inputs_of(shape)
+fn random_faults(cluster: &Cluster, weights: &[(&str, u32)], timing: FaultTiming) -> Faults {
+    Faults::random(cluster.rng("faults"), cluster.ids(), weights, timing)
 }
 
 fn run_with_faults(cluster: &mut Cluster, faults: Faults, length: Time) {

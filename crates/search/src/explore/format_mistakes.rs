@@ -1,4 +1,4 @@
-//! Runs the storage tool with the mistakes that operators make, for the profile `latest`. TOOL-2 checks each result.
+//! Runs the storage tool with the mistakes that operators make. TOOL-2 checks each result.
 
 use determinism::{Rng, Time};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};

@@ -1,4 +1,4 @@
-//! A run of `latest` in which an idle quorum loses its leaders in turn. Each keeps records that nobody else has. Without no-op records,
+//! A run in which an idle quorum loses its leaders in turn. Each keeps records that nobody else has. Without no-op records,
 //! a snapshot can end in an old epoch and remain the latest one while the log before it is deleted.
 
 use determinism::{Rng, Time};

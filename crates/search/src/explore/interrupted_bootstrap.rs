@@ -1,4 +1,4 @@
-//! A run of `latest` in which the nodes start on logs that end inside the bootstrap transaction.
+//! A run in which the nodes start on logs that end inside the bootstrap transaction.
 //!
 //! Kafka splits that transaction only if it is very large, and `small appends` needs the model. So the run cuts the batch that holds
 //! it, which leaves the log that an interruption between two batches would.

@@ -1,4 +1,4 @@
-//! A run of `latest` in which a node restarts with more log than one read of Kafka holds, while the leader cannot commit.
+//! A run in which a node restarts with more log than one read of Kafka holds, while the leader cannot commit.
 
 use determinism::{Rng, Time};
 use releases::Rules;

@@ -70,7 +70,7 @@ pub(super) const BOUNDARY_REQUESTS: &[&str] = &[
     "{upgrade|downgrade}-feature {group.version|transaction.version} {0|1|2|3|32767}",
 ];
 
-/// Requests of the profile `latest` that run into a guard of the controller, at least in some states.
+/// Requests that run into a guard of the controller, at least in some states.
 pub(super) const GUARD_REQUESTS: &[&str] = &[
     "register-broker 105 with {reserved-directory|repeated-directory|foreign-directory|old-metadata-version|missing-features|unknown-feature}",
     "unregister-broker 105",
@@ -100,7 +100,7 @@ pub(super) const GUARD_REQUESTS: &[&str] = &[
     "downgrade-feature {group.version|eligible.leader.replicas.version} 0 and downgrade-feature {transaction.version|kraft.version} 0",
 ];
 
-/// Requests of the profile `latest` with a flaw that Kafka's tools cannot produce, and their valid neighbours.
+/// Requests with a flaw that Kafka's tools cannot produce, and their valid neighbours.
 pub(super) const FLAWED_REQUESTS: &[&str] = &[
     "create-topic f on 101 102 on 102 103{| on 103 104} with partition-gap",
     "create-topic f on 101 102{| on 102 103} with partitions-from-1",
@@ -125,7 +125,7 @@ pub(super) const FLAWED_REQUESTS: &[&str] = &[
 pub(super) const OVERLONG_CONFIG: &str =
     r#"alter-config topic {a|b} append cleanup.policy "{ *32760}compact""#;
 
-/// Request sequences of the profile `latest` that lead to states which single random requests rarely give.
+/// Request sequences that lead to states which single random requests rarely give.
 pub(super) const SEQUENCES: &[&[&str]] = &[
     // All replicas leave the ISR, so that the ELR and the last known leader matter.
     &[

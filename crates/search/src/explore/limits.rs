@@ -42,11 +42,12 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
         .collect();
     templates.extend(BOUNDARY_REQUESTS.iter().filter(|_| rng.chance(1, 3)));
     templates.push(LIFE_CYCLES[0][0]);
-    let mut sequences = Vec::new();
-    if shape.has_all_inputs {
-        templates.extend(GUARD_REQUESTS.iter().filter(|_| rng.chance(1, 2)));
-        sequences.extend(SEQUENCES.iter().filter(|_| rng.chance(1, 2)));
-    }
+    templates.extend(GUARD_REQUESTS.iter().filter(|_| rng.chance(1, 2)));
+    let sequences = SEQUENCES
+        .iter()
+        .copied()
+        .filter(|_| rng.chance(1, 2))
+        .collect();
     let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::ZERO);
     let mut workload = Workload {
@@ -58,7 +59,7 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
     };
     let result = workload.run(disruption);
     let description = format!(
-        "{shape}; {} requests judged",
+        "{shape}; {} requests checked",
         cluster.run.checked_request_count()
     );
     let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
@@ -77,7 +78,7 @@ struct Workload<'a> {
 
 impl Workload<'_> {
     fn run(&mut self, disruption: Option<&[&str]>) -> Option<()> {
-        register_brokers(self.cluster, &mut self.rng)?;
+        register_brokers(self.cluster)?;
         if let Some(templates) = disruption {
             templates
                 .iter()

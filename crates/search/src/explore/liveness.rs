@@ -153,27 +153,17 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
     cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_CATCH_UP))
 }
 
-/// Waits until every node catches up, and returns the outcome. If the wait adds no violation, it is excluded from the hash and the
-/// counters, which keeps the hashes of stored seeds stable, and its commands go to [`SeedOutcome::tail`].
+/// Waits until every node catches up, and returns the outcome.
 pub(super) fn finish_run(
     mut cluster: Cluster,
     seed: u64,
     description: String,
     recovered_in: Option<Time>,
 ) -> SeedOutcome {
-    let (world, violations_before) = (cluster.run.world(), cluster.violations().len());
-    let (hash, command_count) = (cluster.run.hash(), cluster.command_count());
-    let counters = (world.events(), world.messages_sent(), world.now());
     if recovered_in.is_some() {
         await_catch_up(&mut cluster);
     }
-    let mut outcome = SeedOutcome::of(cluster, seed, description, recovered_in);
-    if outcome.violations.len() == violations_before {
-        outcome.hash = hash;
-        (outcome.events, outcome.messages, outcome.simulated) = counters;
-        outcome.tail = outcome.script.split_off(command_count);
-    }
-    outcome
+    SeedOutcome::of(cluster, seed, description, recovered_in)
 }
 
 /// Lets fetches that were lost before the faults ended time out. Returns the leader if its followers have caught up with it.

@@ -1,4 +1,4 @@
-//! What `latest` does to a cluster after an unusual format: it changes what the format has created, and restarts the nodes the way
+//! What the profile `setup` does to a cluster after an unusual format: it changes what the format has created, and restarts the nodes the way
 //! a container's start script does. No later activation or run of the tool may bring the original back.
 
 use determinism::{Rng, Time};

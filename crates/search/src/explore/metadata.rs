@@ -28,9 +28,7 @@ const SETTINGS: [(&str, &[&str]); 6] = [
     ("default.replication.factor", &["1", "2", "3"]),
     ("min.insync.replicas", &["1", "2", "2"]),
 ];
-/// Metadata versions that predate SCRAM, directory assignments, and eligible leader replicas, respectively.
-const OLD_VERSIONS: [&str; 3] = ["3.4-IV0", "3.6-IV2", "3.9-IV0"];
-/// Further settings for the profile `latest`. With the short intervals, the periodic tasks run between the requests.
+/// With the short intervals, the periodic tasks run between the requests.
 const PERIODIC_SETTINGS: [(&str, &[&str]); 2] = [
     ("leader.imbalance.check.interval.seconds", &["1", "300"]),
     (
@@ -38,10 +36,9 @@ const PERIODIC_SETTINGS: [(&str, &[&str]); 2] = [
         &["0", "1000", "3600000"],
     ),
 ];
-/// Metadata versions for the profile `latest`, between which the records of partitions and brokers change. A dynamic quorum needs the
-/// last three.
-const RECORD_VERSIONS: [&str; 7] = [
-    "3.3-IV3", "3.5-IV2", "3.6-IV2", "3.7-IV2", "3.9-IV0", "4.0-IV0", "4.0-IV1",
+/// Metadata versions between which the records of users, partitions and brokers change. A dynamic quorum needs the last three.
+const RECORD_VERSIONS: [&str; 8] = [
+    "3.3-IV3", "3.4-IV0", "3.5-IV2", "3.6-IV2", "3.7-IV2", "3.9-IV0", "4.0-IV0", "4.0-IV1",
 ];
 /// Long enough for one log cleanup: Raft deletes old segments once a minute.
 pub(super) const CLEANING_INTERVAL: Time = Time::from_secs(61);
@@ -51,33 +48,31 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     let settings =
         SETTINGS.map(|(key, values)| (key, rng.pick(values).copied().unwrap_or_default()));
     let mut shape = shape.with_settings(&settings);
+    let loads_snapshot = shape.releases().count() >= 3 && rng.chance(1, 2);
+    if loads_snapshot {
+        shape = shape.with_short_logs(rules);
+    }
     if rules.iter().any(|rules| rules.release.runs_on_jars()) {
         // A real controller fences the scripted brokers when their sessions expire.
-        shape = shape
-            .with_short_logs(rules)
-            .with_settings(&[("broker.session.timeout.ms", "9000")]);
+        shape = shape.with_settings(&[("broker.session.timeout.ms", "9000")]);
     }
-    let oldest = rules.iter().map(|rules| rules.release).min();
-    if let Some(oldest) = oldest.filter(|oldest| *oldest >= Release::V3_9_0 && rng.chance(1, 4)) {
-        let is_static = shape.quorum() == scenario::action::QuorumKind::Static;
-        let version = rng.pick(&OLD_VERSIONS[if is_static { 0 } else { 2 }..]);
-        shape = shape.formatted_by(oldest, version.map(|version| (*version).to_owned()));
-    }
-    if shape.has_all_inputs {
-        shape = with_all_inputs(shape, rules, &mut rng);
-    }
+    let shape = with_random_tasks_and_version(shape, rules, &mut rng);
     let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::ZERO);
-    let result = run_workload(&mut cluster, &mut rng, shape.has_all_inputs);
+    let result = run_workload(&mut cluster, &mut rng, loads_snapshot);
     let description = format!(
-        "{shape}; {} requests judged",
+        "{shape}; {} requests checked",
         cluster.run.checked_request_count()
     );
     let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
     liveness::finish_run(cluster, seed, description, recovered_in)
 }
 
-fn with_all_inputs(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> ClusterShape {
+fn with_random_tasks_and_version(
+    shape: ClusterShape,
+    rules: &[Rules],
+    rng: &mut Rng,
+) -> ClusterShape {
     let settings =
         PERIODIC_SETTINGS.map(|(key, values)| (key, rng.pick(values).copied().unwrap_or_default()));
     let mut shape = shape.with_settings(&settings);
@@ -90,9 +85,9 @@ fn with_all_inputs(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> Clust
         shape = shape.with_settings(&[("unclean.leader.election.interval.ms", "500")]);
     }
     let is_static = shape.quorum() == scenario::action::QuorumKind::Static;
-    let version = rng.pick(&RECORD_VERSIONS[if is_static { 0 } else { 4 }..]);
+    let version = rng.pick(&RECORD_VERSIONS[if is_static { 0 } else { 5 }..]);
     let oldest = rules.iter().map(|rules| rules.release).min();
-    match oldest.zip(version).filter(|_| rng.chance(1, 4)) {
+    match oldest.zip(version).filter(|_| rng.chance(2, 5)) {
         Some((tool, name))
             if tool
                 .features()
@@ -105,18 +100,11 @@ fn with_all_inputs(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> Clust
     }
 }
 
-/// The requests that one seed sends.
-struct Requests {
-    kinds: Vec<u64>,
-    has_all_forms: bool,
-}
-
 /// Waits for the quorum, and then registers and unfences the scripted brokers, which send requests but have no process.
-pub(super) fn register_brokers(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+pub(super) fn register_brokers(cluster: &mut Cluster) -> Option<()> {
     cluster.await_controller()?;
     liveness::await_catch_up(cluster)?;
     for broker in SCRIPTED_BROKERS {
-        rng.next_u64(); // The runs of stored seeds depend on this draw.
         let registration = MetadataRequest::RegisterBroker {
             broker,
             directories: 1,
@@ -128,35 +116,28 @@ pub(super) fn register_brokers(cluster: &mut Cluster, rng: &mut Rng) -> Option<(
     Some(())
 }
 
-fn run_workload(cluster: &mut Cluster, rng: &mut Rng, has_all_forms: bool) -> Option<()> {
-    register_brokers(cluster, rng)?;
+fn run_workload(cluster: &mut Cluster, rng: &mut Rng, loads_snapshot: bool) -> Option<()> {
+    register_brokers(cluster)?;
     // Each seed omits some request kinds, so that the rest interact more often. Topic creations and heartbeats are always included.
     let mut kinds: Vec<u64> = (0..MetadataRequests::KINDS)
         .filter(|_| rng.chance(1, 2))
         .collect();
     kinds.extend([MetadataRequests::TOPIC, MetadataRequests::PLAIN_HEARTBEAT]);
-    let requests = Requests {
-        kinds,
-        has_all_forms,
-    };
     for _ in 0..rng.range(60, 200) {
-        let request = random_request(cluster, rng, &requests)?;
+        let request = random_request(cluster, rng, &kinds)?;
         match rng.below(80) {
             0 | 1 => failover(cluster, rng, request)?,
             2 => send_and_wait(cluster, feature_update(rng))?,
-            3..8 if has_all_forms => {
-                send_and_wait(cluster, expand_template(rng.pick(GUARD_REQUESTS)?, rng))?
-            }
+            3..8 => send_and_wait(cluster, expand_template(rng.pick(GUARD_REQUESTS)?, rng))?,
             _ => send_and_wait(cluster, request)?,
         };
         cluster.await_controller()?;
-        if has_all_forms && rng.chance(1, 4) {
+        if rng.chance(1, 4) {
             send_flawed_request(cluster, rng)?;
         }
     }
-    // Only if a node runs real Kafka jars: the hashes of fully simulated runs must stay stable, and more steps would change them.
-    if cluster.run.has_real_node() && cluster.ids().len() >= 3 {
-        force_snapshot_load(cluster, rng, &requests)?;
+    if loads_snapshot {
+        force_snapshot_load(cluster, rng, &kinds)?;
     }
     Some(())
 }
@@ -174,27 +155,22 @@ fn send_flawed_request(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     Some(())
 }
 
-fn random_request(cluster: &Cluster, rng: &mut Rng, requests: &Requests) -> Option<ClientAction> {
+fn random_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<ClientAction> {
     let image = cluster.run.leading_process()?.image();
     let kind = if image.topics().is_empty() && rng.chance(1, 2) {
         MetadataRequests::TOPIC
     } else {
-        *rng.pick(&requests.kinds)?
+        *rng.pick(kinds)?
     };
-    let mut generator = MetadataRequests { rng, image };
-    Some(if requests.has_all_forms {
-        generator.generate_in_any_form(kind)
-    } else {
-        generator.generate(kind)
-    })
+    Some(MetadataRequests { rng, image }.generate_in_any_form(kind))
 }
 
 /// Isolates a follower until it needs a snapshot to catch up. Then crashes the leader, so that the follower may have to serve requests.
-fn force_snapshot_load(cluster: &mut Cluster, rng: &mut Rng, requests: &Requests) -> Option<()> {
+fn force_snapshot_load(cluster: &mut Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<()> {
     let mut send_requests = |cluster: &mut Cluster| {
         (0..40).try_for_each(|_| {
             cluster.await_controller()?;
-            let request = random_request(cluster, rng, requests)?;
+            let request = random_request(cluster, rng, kinds)?;
             send_and_wait(cluster, request).map(drop)
         })
     };

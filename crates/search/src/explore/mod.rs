@@ -19,7 +19,7 @@
 //!
 //! let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?;
 //! let outcome = exploration.run_seed(1);
-//! assert_eq!(outcome.all_violations().next(), None);
+//! assert_eq!(outcome.violations, []);
 //! assert_eq!(outcome.hash, exploration.run_seed(1).hash);
 //! # Ok::<(), releases::UnknownBug>(())
 //! ```
@@ -33,6 +33,7 @@ mod directories;
 mod disk_damage;
 mod effective_rules;
 mod exploration;
+mod fault_weights;
 mod format_mistakes;
 mod idle_leaders;
 mod interrupted_bootstrap;
@@ -75,6 +76,4 @@ pub use scenario::action::QuorumKind;
 pub use selection::Selection;
 pub use situation::{Situation, UnknownSituation};
 
-#[doc(hidden)]
-pub use ::workload::{FAULT_ALIASES, keeps_frozen_run, stored_fault};
 pub use ::workload::{FaultContract, UnknownFault};

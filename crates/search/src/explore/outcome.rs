@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use invariants::{CheckSummary, Skip, Violation};
+use invariants::{CheckSummary, Violation};
 use scenario::document::Scenario;
 use scenario::verbs::assertion::Assertion;
 use scenario::{Command, Spanned};
@@ -34,18 +34,13 @@ pub struct SeedOutcome {
     pub simulated: Time,
     /// The results of the checks: every violation, the process exits and the skipped checks.
     pub remarks: CheckSummary,
-    /// The commands after `script`, which wait until the nodes have caught up. The hash does not cover them.
-    #[doc(hidden)]
-    pub tail: Vec<Command>,
+    /// The known bugs that the profile has fixed in this run, so that they hide no others.
+    pub switched_off: BTreeSet<&'static str>,
 }
 
 impl SeedOutcome {
     pub fn check_summary(&self) -> &CheckSummary {
         &self.remarks
-    }
-
-    pub(super) fn skip(&mut self, skip: Skip) {
-        self.remarks.skipped.insert(skip);
     }
 
     pub(super) fn of(
@@ -74,11 +69,11 @@ impl SeedOutcome {
             messages,
             simulated,
             remarks: check_summary,
-            tail: Vec::new(),
+            switched_off: BTreeSet::new(),
         }
     }
 
-    /// The run as a scenario with the same events and hash. It has the seed's description as a comment, and no expected output.
+    /// The run as a scenario with the same events, hash and violations. It has the seed's description as a comment, and no expected output.
     pub fn scenario(&self) -> Scenario {
         let expectation = self
             .has_only_justified_exits()
@@ -95,16 +90,5 @@ impl SeedOutcome {
                 .violations()
                 .iter()
                 .all(|violation| violation.id != EXIT)
-    }
-
-    /// Every violation of the run.
-    pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
-        self.violations.iter()
-    }
-
-    /// A scenario that reports [`Self::all_violations`]. It can run for longer than [`Self::scenario`].
-    pub fn scenario_with_all_violations(&self) -> Scenario {
-        let script = [&self.script[..], &self.tail].concat();
-        Scenario::from_commands(&self.drawn, &script)
     }
 }

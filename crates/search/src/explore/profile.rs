@@ -31,24 +31,22 @@ pub enum Profile {
 }
 
 impl Profile {
-    /// The first ten profiles of [`Profile::all`]. The array cannot grow, because its length is part of the public API.
-    pub const ALL: [Profile; 10] = [
-        Profile::Bootstrap,
-        Profile::Quorum,
-        Profile::Membership,
-        Profile::Brokers,
-        Profile::Combined,
-        Profile::Setup,
-        Profile::Admin,
-        Profile::Storage,
-        Profile::Metadata,
-        Profile::Voters,
-    ];
-
     pub fn all() -> impl Iterator<Item = Profile> {
-        Self::ALL
-            .into_iter()
-            .chain([Profile::Directories, Profile::Limits])
+        [
+            Profile::Bootstrap,
+            Profile::Quorum,
+            Profile::Membership,
+            Profile::Brokers,
+            Profile::Combined,
+            Profile::Setup,
+            Profile::Admin,
+            Profile::Storage,
+            Profile::Metadata,
+            Profile::Voters,
+            Profile::Directories,
+            Profile::Limits,
+        ]
+        .into_iter()
     }
 
     /// The name on the command line.

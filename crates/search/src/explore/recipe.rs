@@ -98,9 +98,9 @@ impl Recipe {
         let what = "the largest number of observers";
         check("max-observers", what, self.most_observers, 0, MAX_VOTERS)?;
         let what = "the percentage of small snapshots";
-        check("small-checkpoints", what, self.small_checkpoints, 0, 100)?;
+        check("small-snapshots", what, self.small_checkpoints, 0, 100)?;
         let what = "the percentage of disk faults";
-        check("disk-mishaps", what, self.disk_mishaps, 0, 100)?;
+        check("disk-faults", what, self.disk_mishaps, 0, 100)?;
         let what = "the shortest time with faults, in ms,";
         check("faults-for", what, min_ms, 0, max_ms)?;
         let what = "the longest time with faults, in ms,";
@@ -140,8 +140,7 @@ impl Recipe {
         shape = shape.with_random_idle_interval();
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         cluster.start_all(|| Time::ZERO);
-        let mut faults =
-            Faults::from_plan(cluster.rng("faults"), cluster.ids(), plan).with_inputs_of(&shape);
+        let mut faults = Faults::from_plan(cluster.rng("faults"), cluster.ids(), plan);
         if self.changes {
             // The voter set may shrink, and the voters that can lose data must stay a minority.
             faults = faults.limit_data_loss_to_one_node();

@@ -28,7 +28,6 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
     let can_start_on_older_release =
         shape.quorum() == QuorumKind::Static && oldest >= Release::V3_9_0;
     let description = shape.to_string();
-    let has_all_inputs = shape.has_all_inputs;
     let is_one_release = shape.releases().all(|(_, release)| release == oldest);
     let (mut cluster, variant) = match rng.below(12) {
         0 | 1 if can_start_on_older_release => (
@@ -42,18 +41,18 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
             with_slow_links(shape, &mut rng),
             "short timeouts and slow links",
         ),
-        4 if has_all_inputs && is_one_release && oldest.base() >= Release::V3_9_0 => {
+        4 if is_one_release && oldest.base() >= Release::V3_9_0 => {
             let shape = shape.with_settings(&[("unstable.feature.versions.enable", "true")]);
             (
                 with_random_format(&shape, oldest, &mut rng),
                 "unstable versions are enabled",
             )
         }
-        5..9 if has_all_inputs && shape.releases().count() >= 3 => (
+        5..9 if shape.releases().count() >= 3 => (
             with_foreign_node(&shape, oldest),
             "one node is first formatted for another cluster",
         ),
-        9 if has_all_inputs && is_one_release && shape.quorum() == QuorumKind::Dynamic => {
+        9 if is_one_release && shape.quorum() == QuorumKind::Dynamic => {
             let rules = bugs
                 .rules(oldest)
                 .expect("the exploration has checked the bugs");
@@ -73,7 +72,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         .is_some()
         && rng.chance(1, 2)
     {
-        race_with_activation(&mut cluster, &mut rng, has_all_inputs);
+        race_with_activation(&mut cluster, &mut rng);
     }
     let recovered_in = cluster
         .violations()
@@ -82,7 +81,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         .flatten();
     let commit_time = recovered_in.and_then(|_| {
         cluster.director.end_faults(&cluster.run);
-        if has_all_inputs && is_one_release && rng.chance(3, 4) {
+        if is_one_release && rng.chance(3, 4) {
             maintenance::run(&mut cluster, &mut rng)?;
             cluster.wait(Fact::READY, ELECTION_BOUND, Some(CLUSTER_RECOVERS))?;
         }
@@ -94,13 +93,13 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
 }
 
 /// Races requests against the controller's activation, which must be processed first.
-fn race_with_activation(cluster: &mut Cluster, rng: &mut Rng, has_all_inputs: bool) {
+fn race_with_activation(cluster: &mut Cluster, rng: &mut Rng) {
     let now = cluster.run.now();
     for _ in 0..40 {
         let request = upgrade_request(KRAFT_VERSION, "0", Execution::ValidateOnly);
         cluster.act_at(now + Time::from_micros(rng.below(12_000)), request);
     }
-    for template in GUARD_REQUESTS.iter().filter(|_| has_all_inputs) {
+    for template in GUARD_REQUESTS {
         if rng.chance(1, 8) {
             cluster.act_at(
                 now + Time::from_micros(rng.below(12_000)),
@@ -154,12 +153,10 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
     let mut cluster = shape.cluster(Supervision::RESTART_ALL);
     let mut default_format = default_format(&cluster, shape, tool);
     let default_voters = default_format.voters;
-    if shape.has_all_inputs {
-        try_wrong_options(&mut cluster, &default_format, rng);
-        default_format
-            .scram
-            .extend(rng.chance(1, 2).then(|| SALTED_USER.to_owned()));
-    }
+    try_wrong_options(&mut cluster, &default_format, rng);
+    default_format
+        .scram
+        .extend(rng.chance(1, 2).then(|| SALTED_USER.to_owned()));
     for _ in 0..8 {
         let mut format = randomize_format(default_format.clone(), tool, rng);
         format.scram.extend(default_format.scram.clone());
@@ -178,9 +175,7 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
             files.next().is_some()
         };
         if is_usable && cluster.machines().all(has_files) {
-            if shape.has_all_inputs {
-                try_formatted_disks(&mut cluster, &default_format, rng);
-            }
+            try_formatted_disks(&mut cluster, &default_format, rng);
             return cluster;
         }
     }

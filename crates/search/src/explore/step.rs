@@ -16,8 +16,8 @@ use scenario::action::{
     ProcessAction,
 };
 use workload::{
-    Cluster, Faults, MetadataRequests, SCRIPTED_BROKERS, add_voter, any_request_in_any_form,
-    leader_voters, non_voters, random_thread_pause, remove_voter, supports, upgrade_request,
+    Cluster, Faults, MetadataRequests, SCRIPTED_BROKERS, add_voter, any_request, leader_voters,
+    non_voters, random_thread_pause, remove_voter, supports, upgrade_request,
 };
 use world::{Direction, LinkState, Machine};
 
@@ -362,7 +362,7 @@ impl Step<'_> {
     }
 
     fn any_request(&mut self) -> Option<()> {
-        let request = any_request_in_any_form(&mut self.rng, &self.cluster.run)?;
+        let request = any_request(&mut self.rng, &self.cluster.run)?;
         let is_removal = matches!(request, ClientAction::RemoveVoter { .. });
         (!is_removal).then(|| self.cluster.act(request))
     }

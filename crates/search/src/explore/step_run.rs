@@ -1,5 +1,5 @@
-//! The step runs of `latest`: a sequence of faults and requests that pick their nodes by role. The cluster draws its properties
-//! independently, so it has the combinations that no profile has.
+//! Step runs: a sequence of faults and requests that pick their nodes by role. The cluster draws its properties
+//! independently, so it has the combinations that no other run has.
 
 use determinism::{Rng, Time};
 use releases::raft::RequestTracking;

@@ -4,19 +4,6 @@ use scenario::parse;
 
 use super::{BugOverrides, Exploration, Profile, QuorumKind, Selection, Situation};
 
-/// These seeds include one that triggers the injected bug, KAFKA-20839. About one seed in 750 does.
-const INJECTED_BUG_SEEDS: std::ops::Range<u64> = 440..460;
-
-/// About one seed in two hundred of profile `membership` triggers the known bug `VOTERS-AFTER-TRUNCATION`. This is one.
-const SEED_OF_VOTERS_AFTER_TRUNCATION: u64 = 92;
-
-fn with_injected_bug() -> BugOverrides {
-    BugOverrides {
-        with: vec!["KAFKA-20839".to_owned()],
-        without: Vec::new(),
-    }
-}
-
 fn with_fixes(ids: &[&str]) -> BugOverrides {
     BugOverrides {
         with: Vec::new(),
@@ -28,39 +15,21 @@ fn explore(profile: Profile, releases: &[Release], bugs: BugOverrides) -> Explor
     Exploration::new(profile, releases, bugs).expect("these are known bugs")
 }
 
-fn bootstrap(bugs: BugOverrides) -> Exploration {
-    explore(Profile::Bootstrap, &[Release::V4_4_0], bugs)
-}
-
 #[test]
 fn an_injected_bug_is_found_and_its_seed_passes_with_the_fix() {
-    let exploration = bootstrap(with_injected_bug());
-    let outcome = INJECTED_BUG_SEEDS
-        .map(|seed| exploration.run_seed(seed))
-        .find(|outcome| outcome.all_violations().next().is_some())
-        .expect("some seed shows KAFKA-20839");
-    let mut violations = outcome.violations.iter();
+    let run = |with: &[&str]| {
+        let (with, without) = (with.iter().map(|id| (*id).to_owned()).collect(), Vec::new());
+        let bugs = BugOverrides { with, without }.without_known_bugs(&[Release::V4_4_0]);
+        explore(Profile::Bootstrap, &[Release::V4_4_0], bugs).run_seed(1)
+    };
+    let outcome = run(&["KAFKA-15345"]);
     assert!(
-        violations
-            .all(|violation| ["LIVE-1", "BOOT-1", "BOOT-3", "EXIT-1"].contains(&violation.id)),
-        "{outcome:?}"
+        outcome
+            .violations
+            .iter()
+            .any(|violation| violation.id == "CB-1")
     );
-    let fixed_outcome = bootstrap(BugOverrides::default()).run_seed(outcome.seed);
-    assert_eq!(fixed_outcome.all_violations().next(), None);
-}
-
-#[test]
-fn profile_membership_finds_voters_after_truncation() {
-    let exploration = |bugs| explore(Profile::Membership, &[Release::V4_4_0], bugs);
-    let outcome = exploration(BugOverrides::default()).run_seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
-    let mut violations = outcome.violations.iter();
-    assert!(
-        violations.any(|violation| violation.id == "Q-1"),
-        "{outcome:?}"
-    );
-    let passing = exploration(with_fixes(&["VOTERS-AFTER-TRUNCATION"]))
-        .run_seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
-    assert_eq!(passing.all_violations().next(), None);
+    assert_eq!(run(&[]).violations, []);
 }
 
 #[test]
@@ -105,7 +74,9 @@ fn assert_a_seed_passes_and_replays(profile: Profile) {
         .filter(|bug| bug.affects.contains(&Release::V4_4_0) && !bug.is_outside_fault_model());
     let bugs = with_fixes(&known.map(|bug| bug.id).collect::<Vec<_>>());
     let outcome = explore(profile, &[Release::V4_4_0], bugs).run_seed(1);
-    assert_eq!(outcome.all_violations().next(), None, "{profile}");
+    assert_eq!(outcome.violations, [], "{profile}");
+    let last = outcome.script.last().unwrap().to_string();
+    assert!(last.starts_with("run until caught-up"), "{profile}: {last}");
     let scenario = parse(&outcome.scenario().to_string()).unwrap();
     let replay = run(&scenario, &Options::default(), &mut |_| Err(String::new())).unwrap();
     assert_eq!(
@@ -146,13 +117,12 @@ a_seed_passes_and_replays! {
 }
 
 #[test]
-fn seeds_of_latest_replay_in_lan_and_with_paused_threads() {
+fn seeds_replay_in_lan_and_with_paused_threads() {
     let exploration = explore(
         Profile::Bootstrap,
         &[Release::V4_3_1],
         BugOverrides::default(),
-    )
-    .latest();
+    );
     let mut unseen = vec![
         "environment lan",
         "run 40s",
@@ -179,13 +149,13 @@ fn seeds_of_latest_replay_in_lan_and_with_paused_threads() {
 
 #[test]
 fn a_bootstrap_that_is_interrupted_twice_recovers_and_replays() {
-    let exploration = explore(Profile::Setup, &[Release::V4_4_0], BugOverrides::default()).latest();
+    let exploration = explore(Profile::Setup, &[Release::V4_4_0], BugOverrides::default());
     let outcome = (1..200)
         .map(|seed| exploration.run_seed(seed))
         .filter(|outcome| outcome.drawn.contains("inside the bootstrap transaction"))
         .find(|outcome| outcome.faults > 1 && outcome.recovered_in.is_some())
         .expect("some seed recovers twice");
-    assert_eq!(outcome.all_violations().next(), None);
+    assert_eq!(outcome.violations, []);
     let text = outcome.scenario().to_string();
     assert!(text.contains(" batches and 1 records"), "{text}");
     let replay = run(&parse(&text).unwrap(), &Options::default(), &mut |_| {
@@ -199,7 +169,7 @@ fn a_bootstrap_that_is_interrupted_twice_recovers_and_replays() {
 fn a_dry_run_is_accepted_where_the_real_upgrade_would_add_a_config() {
     const DRY_RUN: &str = "upgrade-feature eligible.leader.replicas.version 1 dry-run\n";
     const STATE: &str = "run until answered within 70s\nexpect response NONE\nexpect no config cluster min.insync.replicas\n";
-    let exploration = explore(Profile::Setup, &[Release::V4_4_0], BugOverrides::default()).latest();
+    let exploration = explore(Profile::Setup, &[Release::V4_4_0], BugOverrides::default());
     let is_reached = |seed| {
         let text = exploration.run_seed(seed).scenario().to_string();
         text.split_once(DRY_RUN).is_some_and(|(before, _)| {

@@ -25,7 +25,6 @@ const FAULT_DURATIONS_MS: [(u64, u64); 4] =
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("voters");
-    rng.next_u64(); // The runs of stored seeds depend on this draw.
     let mut shape = shape
         .with_observers(1, rules)
         .with_random_chunk_sizes(rules);
@@ -48,7 +47,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     for _ in 0..rng.range(3, 6) {
         recovered_in = recovered_in.and_then(|_| change_voter_with_fault(&mut cluster, &mut rng));
     }
-    if shape.has_all_inputs && shape.has_auto_join() {
+    if shape.has_auto_join() {
         recovered_in = recovered_in.and_then(|time| replace_a_disk(&mut cluster).map(|()| time));
     }
     liveness::finish_run(cluster, seed, shape.to_string(), recovered_in)

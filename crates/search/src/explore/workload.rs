@@ -83,7 +83,7 @@ impl Workload {
             Workload::Activate3 => "activate3",
             Workload::Idle3 => "idle3",
             Workload::Long => "long",
-            Workload::Rig => "rig",
+            Workload::Rig => "raft-simulation",
         }
     }
 

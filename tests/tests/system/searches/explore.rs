@@ -7,9 +7,7 @@ use engine::playback::{Options, attempt};
 use invariants::Invariants;
 use kraftsim_tests::tier::by_tier;
 use releases::{KNOWN_BUGS, Release};
-use search::explore::{
-    BugOverrides, Exploration, FaultContract, Profile, Recipe, Selection, Situation,
-};
+use search::explore::{BugOverrides, Exploration, Profile, QuorumKind, Selection, Situation};
 
 use crate::support::outcome_of;
 
@@ -36,7 +34,7 @@ fn assert_passes(exploration: &Exploration, seeds: std::ops::RangeInclusive<u64>
     for seed in seeds {
         let outcome = exploration.run_seed(seed);
         assert_eq!(outcome.violations, [], "{name} {seed}");
-        if let Some(violation) = outcome.all_violations().next() {
+        if let Some(violation) = outcome.violations.first() {
             let has_failed = campaign.run_seed(seed, &[]).has_failed();
             assert!(!has_failed, "{name} {seed}: {violation}");
         }
@@ -81,15 +79,10 @@ fn every_situation_passes_with_three_voters_and_with_five() {
                 voters: Some(voters),
                 quorum: None,
             };
-            let runs =
-                Exploration::new(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
+            let bugs = without_known_bugs(Release::V4_4_0);
+            let runs = Exploration::new(Profile::Quorum, &[Release::V4_4_0], bugs);
             let outcome = runs.unwrap().with_selection(selection).unwrap().run_seed(3);
-            assert_eq!(
-                outcome.all_violations().next(),
-                None,
-                "{}",
-                situation.name()
-            );
+            assert_eq!(outcome.violations.first(), None, "{}", situation.name());
         }
     }
 }
@@ -121,14 +114,10 @@ fn seeds_replay_as_scenarios() {
                 (outcome.events, outcome.simulated, outcome.hash),
                 "{profile}, seed {seed}:\n{text}"
             );
-            // The scenario of version 1 fails only for some of the seed's violations.
-            let all: Vec<_> = outcome.all_violations().collect();
+            let all: Vec<_> = outcome.violations.iter().collect();
             assert!(
-                run.violations.starts_with(&outcome.violations)
-                    && run
-                        .violations
-                        .iter()
-                        .all(|violation| all.contains(&violation)),
+                all.iter()
+                    .all(|violation| run.violations.contains(violation)),
                 "{profile}, seed {seed}:\n{text}"
             );
         }
@@ -143,7 +132,8 @@ fn seeds_cover_every_invariant_and_their_scenarios_agree() {
         // These need `pedantic`, which no profile sets. Their museum scenarios cover them.
         .filter(|id| !["BRK-7", "META-3", "PART-4"].contains(id))
         .collect();
-    let seeds = (1..by_tier(2, 2, 20)).flat_map(|seed| Profile::ALL.map(|profile| (profile, seed)));
+    let seeds =
+        (1..by_tier(2, 2, 20)).flat_map(|seed| Profile::all().map(move |profile| (profile, seed)));
     for (profile, seed) in seeds {
         let exploration = Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default())
             .expect("no bug is named");
@@ -151,10 +141,11 @@ fn seeds_cover_every_invariant_and_their_scenarios_agree() {
         let checked = &outcome.check_summary().checked;
         assert!(
             outcome
-                .all_violations()
+                .violations
+                .iter()
                 .all(|violation| checked.contains(violation.id))
         );
-        let scenario = outcome.scenario_with_all_violations();
+        let scenario = outcome.scenario();
         let no_files = &mut |_: &str| Err(String::new());
         let (replay, is_complete) = attempt(&scenario, &Options::default(), no_files).unwrap();
         assert!(is_complete, "{scenario}");
@@ -173,50 +164,36 @@ fn seeds_cover_every_invariant_and_their_scenarios_agree() {
     assert!(by_tier(true, true, false), "no seed checks {unchecked:?}");
 }
 
-/// In this seed, the loser of an election restarts as a candidate, and again requests a vote that it was already granted.
+/// The loser of an election restarts as a candidate, and again requests a vote that it was already granted.
 #[test]
 fn a_voter_may_repeat_its_vote_after_its_log_has_grown() {
-    let recipe = Recipe {
-        voters: vec![5],
-        faults_for_ms: (90_000, 180_000),
-        longest_pause_ms: 20_000, // Between two faults.
-        clients: true,
-        faults: ["crash", "stop", "isolation"]
-            .map(|kind| (kind.to_owned(), 1))
-            .into(),
-        most_observers: 0,
-        quorum: None,
-        // No extra snapshots, disk faults, faults timed to elections, or admin changes.
-        small_checkpoints: 0,
-        disk_mishaps: 0,
-        at_activations: false,
-        changes: false,
-        contract: FaultContract::WITHIN,
-    };
-    let exploration = Exploration::from_recipe(recipe, &[Release::V4_4_0], BugOverrides::default());
-    let outcome = exploration.expect("the recipe is valid").run_seed(44);
-    let text = outcome.scenario().to_string();
-    assert!(text.contains("at 76.017357s start 2"));
-    assert_eq!(outcome.all_violations().next(), None);
+    _ = crate::stored::replay("rare/vote-is-repeated");
 }
 
 #[test]
 fn a_bug_is_reported_only_for_seeds_that_it_affects() {
-    let (with, without) = (vec!["KAFKA-20839".to_owned()], Vec::new());
+    let (with, without) = (vec!["KAFKA-16842".to_owned()], Vec::new());
     let bugs = BugOverrides { with, without };
     let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], bugs).unwrap();
     let rules = exploration.active_rules();
-    for (seed, hits_the_bug) in [(1, false), (448, true)] {
-        let outcome = exploration.run_seed(seed);
+    // The bug needs a dynamic quorum.
+    for (quorum, hits_the_bug) in [(QuorumKind::Static, false), (QuorumKind::Dynamic, true)] {
+        let selection = Selection {
+            voters: Some(3),
+            quorum: Some(quorum),
+            ..Selection::default()
+        };
+        let (runs, seed) = (exploration.clone().with_selection(selection), 1);
+        let outcome = runs.unwrap().run_seed(seed);
         let effective_rules = outcome.effective_rules(&rules);
         let has = |name: &str| {
             effective_rules
                 .iter()
                 .any(|rule| rule.to_string().starts_with(name))
         };
-        assert_eq!(has("KAFKA-20839"), hits_the_bug, "{seed}");
+        assert_eq!(has("KAFKA-16842"), hits_the_bug, "{seed}");
         assert!(
-            has("listener.zero_checkpoint = "),
+            hits_the_bug || has("listener.zero_checkpoint = "),
             "{seed}: {effective_rules:?}"
         );
         assert!(!has("safeguards.scram_is_written = "), "{seed}");

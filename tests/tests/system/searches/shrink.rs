@@ -3,17 +3,14 @@
 use engine::playback::{Options, run};
 use releases::Release;
 use scenario::{Scenario, parse};
-use search::explore::{BugOverrides, Exploration, Profile};
 use search::{DEFAULT_EVENT_BUDGET, InputFiles, ShrunkScenario, find_sequentially, shrink};
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
 fn failing_scenario() -> Scenario {
-    let releases = [Release::V4_0_2];
-    let exploration = Exploration::new(Profile::Bootstrap, &releases, BugOverrides::default());
-    exploration
-        .expect("no known bug is named")
-        .run_seed(1677)
-        .scenario()
+    parse(&crate::stored::text_of(
+        "rare/leader-without-bootstrap-records",
+    ))
+    .unwrap()
 }
 
 fn run_shrink(scenario: &Scenario, event_budget: u64) -> ShrunkScenario {

@@ -103,7 +103,9 @@ fn a_seed_with_an_accepted_bug_has_not_passed() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_seed_with_an_injected_bug_has_failed() {
-    let (status, report) = explore("--seeds 448 --kafka 4.4.0 --with KAFKA-20839 --accept all");
+    let (status, report) = explore(
+        "--profile bootstrap --quorum dynamic --voters 3 --with KAFKA-16842 --seeds 1 --accept all",
+    );
     assert_eq!((status, &report["result"]), (1, &json!("failed")));
     assert_eq!(report["failures"][0]["result"], "failed");
     assert_eq!(report["known_bugs_hit"][0]["acceptance"], "injected");

@@ -177,11 +177,7 @@ fn a_seed_gets_the_answer_of_its_scenario() {
                 &[release],
                 BugOverrides::default(),
             );
-            let text = exploration
-                .unwrap()
-                .run_seed(seed)
-                .scenario_with_all_violations()
-                .to_string();
+            let text = exploration.unwrap().run_seed(seed).scenario().to_string();
             for accept in ["all", "none"] {
                 let judgement = compare_commands(&text, accept);
                 let command = format!(

@@ -6,8 +6,7 @@ use campaign::{AcceptedBugs, Campaign, Summary};
 use engine::run::BugOverrides;
 use kraftsim::judge::{AddedFaults, Judgement, Status};
 use kraftsim::{EventData, Release};
-use kraftsim_tests::bug_search::read_searches;
-use kraftsim_tests::mutants::{RESULTS, mutant_target, searched_mutants};
+use kraftsim_tests::mutants::searched_mutants;
 use kraftsim_tests::tier;
 use releases::Mutant;
 use scenario::parse;
@@ -57,10 +56,7 @@ fn with_mutants(
 
 /// Asserts that `explore` and the other entry points agree on the scenario of `seed`. Known bugs count as failures.
 fn cross_check_with_explore(exploration: Exploration, seed: u64) -> Judgement {
-    let text = exploration
-        .run_seed(seed)
-        .scenario_with_all_violations()
-        .to_string();
+    let text = exploration.run_seed(seed).scenario().to_string();
     let campaign = Campaign::from_exploration(exploration, false).accepting(AcceptedBugs::NONE);
     let (result, judgement) = (
         campaign.run_seed(seed, &[]),
@@ -81,12 +77,26 @@ fn cross_check_with_explore(exploration: Exploration, seed: u64) -> Judgement {
 
 #[test]
 #[cfg(feature = "full-tests")]
+fn the_scenario_of_a_mutant_fails_in_every_entry_point() {
+    for mutant in searched_mutants().into_iter().step_by(32) {
+        let text = crate::stored::text_of(&format!("mutants/{}", mutant.name()));
+        let text = crate::stored::without_lines(&text, "expect violation");
+        let judgement = ScenarioFile::new(&text).cross_checked_verdict();
+        assert!(
+            !judgement.passed() && judgement.causes().is_empty(),
+            "{judgement}"
+        );
+    }
+}
+
+#[test]
+#[cfg(feature = "long-tests")]
 fn every_mutant_fails_in_every_entry_point() {
+    use kraftsim_tests::bug_search::read_searches;
+    use kraftsim_tests::mutants::{RESULTS, mutant_target};
+
     let searches = read_searches(RESULTS).unwrap();
-    for mutant in searched_mutants()
-        .into_iter()
-        .step_by(tier::by_tier(32, 32, 1))
-    {
+    for mutant in searched_mutants() {
         let search = &searches[mutant.name()];
         let hits = search
             .median

@@ -2,10 +2,9 @@
 
 use campaign::{AcceptedBugs, Summary};
 use engine::judge::{Acceptance, KnownBugsHit};
-use summary::Block;
 use terminal::Diagnosis;
 
-use super::arguments::{ExploreArgs, Latest};
+use super::arguments::ExploreArgs;
 
 impl ExploreArgs {
     /// The known bugs that the options accept; `None` for the default of the campaign.
@@ -16,12 +15,6 @@ impl ExploreArgs {
             return Err(Diagnosis::new(message).advice("remove it from --with or from --accept"));
         }
         crate::accept::resolve(&self.accept)
-    }
-
-    /// Whether the seeds that only `latest` has accept every known bug. With a baseline, known failures fail nothing, and accepting
-    /// them could hide an introduced one.
-    pub(super) fn accepts_latest_causes(&self) -> bool {
-        self.latest == Some(Latest::Default) && self.baseline.is_none()
     }
 
     /// The known bugs of all seeds. The summary of a shard does not say why one was accepted, so this follows from the options.
@@ -50,15 +43,5 @@ impl ExploreArgs {
             }
         })
         .collect()
-    }
-
-    /// How to accept the known bugs that fail the campaign, and how to fail the others.
-    pub(super) fn acceptance_blocks(&self, bugs: &KnownBugsHit) -> Vec<Block> {
-        let mut blocks = crate::problems::acceptance_steps(bugs);
-        let is_default = self.accepts_latest_causes() && self.accept.is_empty() && !self.new_only;
-        if is_default && !self.runs_upgrade_paths() && !bugs.is_empty() {
-            blocks.push(Block::note("Without --profile, --for accepts every known bug in five of six seeds; --accept all or none judges all seeds alike."));
-        }
-        blocks
     }
 }

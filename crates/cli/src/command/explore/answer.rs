@@ -22,8 +22,6 @@ use crate::problems::headline;
 
 const SAMPLE_NOTE: &str =
     "More paths can find more bugs. `kraftsim explain NAME` describes a bug and its workaround.";
-const FROZEN_NOTE: &str = "Not tested: a first activation on the new release, other options of format, and stored configs; \
-    --profile latest has them.";
 const SAFETY_NOTE: &str =
     "These faults are outside of the fault contract, so only safety was checked.";
 
@@ -99,9 +97,7 @@ impl Findings<'_> {
             let entry =
                 |row: &HazardRow| self.bug("known bug", row.name, row.paths, row.first_seed);
             answer.extend(checklist.blocks(&args.upgrade.pairs(args.quorum), &entry));
-            answer.push(Block::note(
-                args.latest.map_or(FROZEN_NOTE, |_| SAMPLE_NOTE),
-            ));
+            answer.push(Block::note(SAMPLE_NOTE));
             let rollbacks = [table.rollback_table(summary)];
             answer.push(Block::details("the table of rollbacks", rollbacks));
         }
@@ -113,7 +109,8 @@ impl Findings<'_> {
         answer
             .with_all(single_run.map(|replay| details::single_run(args, replay)))
             .with_all(jars::blocks(args, summary))
-            .with_all(args.acceptance_blocks(&args.known_bugs(summary)))
+            .with_all(crate::problems::acceptance_steps(&args.known_bugs(summary)))
+            .with_all(self.switched_off_note())
             .with_all(skip_blocks(&summary.checks()))
             .with_all(coverage::blocks(summary, self.ledger))
             .with(details::block(args, summary))
@@ -142,6 +139,13 @@ impl Findings<'_> {
             let (ran, requested) = (summary.seed_count(), counted(args.seeds.count(), unit));
             parts.push(format!("{stop} after {ran} of {requested}"));
         }
+        let off = summary
+            .switched_off
+            .iter()
+            .map(|(_, count)| count.times)
+            .max();
+        let off = off.filter(|_| !args.new_only);
+        parts.extend(off.map(|seeds| format!("{seeds} ran without some known bugs")));
         parts.extend(describe_unused(&summary.without_effect));
         let text = format!("{subject}: {}", parts.join("; "));
         let exit = jars::check_jars_ran(args, summary).map_or(Exit::BadInput, |()| self.exit());
@@ -208,6 +212,17 @@ impl Findings<'_> {
         let is_needed = names.len() > 1 || !hazards.is_empty() && !names.is_empty();
         (is_needed && self.args.baseline.is_none())
             .then(|| format!("{count} occurred{own}{losses}."))
+    }
+
+    /// Names the known bugs that the profile has fixed in some seeds, unless `--new-only` asks for that.
+    fn switched_off_note(&self) -> Option<Block> {
+        let bugs = &self.summary.switched_off;
+        let seeds = bugs.iter().map(|(_, count)| count.times).max();
+        let seeds = counted(seeds.filter(|_| !self.args.new_only)?, "seed");
+        let names = join(bugs.iter().map(|(name, _)| name), ", ");
+        Some(Block::note(format!(
+            "{seeds} ran with these known bugs switched off, so that they hide no others: {names}."
+        )))
     }
 
     /// What limits or overrules the headline.

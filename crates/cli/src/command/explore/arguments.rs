@@ -23,7 +23,7 @@ use crate::release_args::OverrideArgs;
 use crate::trace_args::TraceArgs;
 
 const AFTER_HELP: &str = "\
-A seed generates a cluster, its faults and their times; the same seed is always the same run. After the faults, a controller must \
+A seed generates a cluster, its faults and their times; with one release of kraftsim, the same seed is always the same run. After the faults, a controller must \
 become active and every node must catch up.
 
 Profiles:
@@ -45,9 +45,7 @@ Profiles:
   snapshot     short logs and long pauses, so that nodes fetch snapshots
   tiny         one or two voters for a few seconds
   calm         five voters with clients, and few faults
-  all          all of the above except directories and limits
-  full         all of the above except limits
-  latest       everything that kraftsim can generate, also with --from and --to; its seeds may change between releases of kraftsim
+  latest       all of the above, or with --from and --to every kind of upgrade path
   upgrade      upgrade paths with fewer steps and faults than those of --from and --to
   FILE.toml    your own mix of faults (docs/random-testing.md)
 
@@ -56,14 +54,6 @@ known bugs behind Kafka's documented exits, and upgrade paths and --new-only acc
 
 Exit status: 0 every seed passed, or hit only accepted known bugs; 1 a seed failed, or hit another known bug; 2 bad usage, or no verdict \
 on jars; 130 interrupted, and 0 for the seeds that ran. Ctrl-C stops with a summary of what ran; a second one exits at once.";
-
-/// Why a search uses the profile `latest`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Latest {
-    Requested,
-    /// `--for` is given without `--seeds` and `--profile`.
-    Default,
-}
 
 /// Options that track coverage and progress across seeds and invocations.
 #[derive(Clone, Debug, Args)]
@@ -95,17 +85,13 @@ pub struct CoverageArgs {
 pub struct ExploreArgs {
     #[command(flatten)]
     pub(super) defaulted: crate::defaulted_args::DefaultedArgs,
-    /// Set if the seeds are those of the profile `latest`. `profile` cannot say so for upgrade paths.
-    #[arg(skip)]
-    pub(super) latest: Option<Latest>,
-    /// One of the profiles below, or a .toml file. With --for, the default is latest, or all if --seeds is given too
+    /// One of the profiles below, or a .toml file
     #[arg(
         long,
         value_name = "PROFILE|FILE",
         value_parser = ProfileParser,
         hide_possible_values = true,
-        default_value = "bootstrap",
-        default_value_if("length", ArgPredicate::IsPresent, Some("all"))
+        default_value = "latest"
     )]
     pub profile: ProfileKind,
     #[command(flatten)]
@@ -146,7 +132,7 @@ pub struct ExploreArgs {
     /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node gets one of them. The
     /// default is the newest release, and releases from 3.9.1 on for profile upgrade. jars:DIR is a release whose controllers are
     /// Kafka's own classes in DIR, which can be a class path or a version, and needs a JDK 17 or later
-    #[arg(long, alias = "on", value_name = "RELEASE,…")]
+    #[arg(long, value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
     /// Also run the failed seeds and a sample on these jars, instead of those of --kafka or --to. Only introduced failures fail
     #[arg(long, value_name = "DIR", value_parser = crate::jars_args::parse_jars)]
@@ -166,7 +152,7 @@ pub struct ExploreArgs {
     pub table: bool,
     /// Let each path of profile upgrade contain one step that Kafka's documentation does not support, such as a server that is
     /// older than the tool that formatted its directory. Without this option, paths have supported steps only
-    #[arg(long = "unsupported", alias = "beyond", conflicts_with = "table")]
+    #[arg(long = "unsupported", conflicts_with = "table")]
     pub beyond: bool,
     /// Give every cluster of an upgrade path brokers or combined nodes, and roll the brokers before or after the controllers
     #[arg(long, conflicts_with_all = ["table", "beyond"])]
@@ -258,14 +244,10 @@ impl ExploreArgs {
             .filter(|_| !self.needs_one_seed() || self.upgrade.sources_and_targets().is_some())
     }
 
-    /// The revision that stored results record; `None` for a profile whose seeds never change.
-    pub(super) fn revision(&self) -> Option<u32> {
-        self.latest.map(|_| campaign::LATEST_REVISION)
-    }
-
     /// The name of the profile in stored results.
     pub(super) fn profile_name(&self) -> &str {
-        self.latest.map_or(self.profile.name(), |_| "latest")
+        let paths = self.upgrade.sources_and_targets();
+        paths.map_or(self.profile.name(), |_| ProfileKind::Latest.name())
     }
 
     pub(super) fn writes_failures(&self) -> bool {
@@ -300,9 +282,6 @@ impl ExploreArgs {
     /// jars gets a distinct name.
     pub(super) fn resolve_releases(&self) -> Result<Self, terminal::Diagnosis> {
         let mut args = self.clone();
-        if self.profile == ProfileKind::Latest {
-            args.latest.get_or_insert(Latest::Requested);
-        }
         if let Some((_, mut to)) = self.upgrade.sources_and_targets() {
             for release in to.0.iter_mut().filter(|release| !release.runs_on_jars()) {
                 *release = self.override_args().apply_rules(*release)?;
@@ -360,19 +339,13 @@ impl ExploreArgs {
         self.situations.iter().map(|kind| kind.name()).collect()
     }
 
-    /// The key of this campaign in a resume file: the options without the seeds, and a digest of the profile. The key spells
-    /// `--unsupported` as its alias `--beyond`, to match existing files.
+    /// The key of this campaign in a resume file: the options without the seeds, and a digest of the profile.
     pub(super) fn resume_key(&self) -> String {
         let rules = self.counting.rules.then(|| "--rules".to_owned());
-        let options = self.command(&self.kafka_argument(), &self.selection(), rules, "--beyond");
+        let options = self.command(&self.kafka_argument(), &self.selection(), rules);
         let mut profile_digest = Digest::new();
-        profile_digest.write_bytes(self.profile.stored_identity().as_bytes());
-        let revision = self.revision().map(|number| format!(" revision {number}"));
-        format!(
-            "{options} # profile {:016x}{}",
-            profile_digest.value(),
-            revision.unwrap_or_default()
-        )
+        profile_digest.write_bytes(format!("{:?}", self.profile).as_bytes());
+        format!("{options} # profile {:016x}", profile_digest.value())
     }
 
     /// The shell command that reruns `seed` with the same options.
@@ -387,12 +360,7 @@ impl ExploreArgs {
         selection: &Selection,
         seed: u64,
     ) -> String {
-        let seeds = format!("--seeds {seed}");
-        let explicit = self.with_explicit_defaults(seed);
-        explicit
-            .as_ref()
-            .unwrap_or(self)
-            .command(releases, selection, Some(seeds), "--unsupported")
+        self.command(releases, selection, Some(format!("--seeds {seed}")))
     }
 
     fn command(
@@ -400,12 +368,10 @@ impl ExploreArgs {
         releases: &str,
         selection: &Selection,
         extra_option: Option<String>,
-        unsupported_flag: &str,
     ) -> String {
         let mut parts = vec![match self.upgrade.sources_and_targets() {
             Some((from, to)) => format!(
-                "kraftsim explore {}--from {} --to {}",
-                self.latest.map_or("", |_| "--profile latest "),
+                "kraftsim explore --from {} --to {}",
                 shell::path(from.to_string()),
                 shell::path(to.to_string())
             ),
@@ -439,7 +405,7 @@ impl ExploreArgs {
                 .map(|path| format!("--steps {}", shell::path(path.to_text()))),
         );
         parts.extend(self.brokers.then(|| "--brokers".to_owned()));
-        parts.extend(self.beyond.then(|| unsupported_flag.to_owned()));
+        parts.extend(self.beyond.then(|| "--unsupported".to_owned()));
         parts.extend(crate::release_args::override_flags(
             &self.override_args().added_ids(),
             self.override_args().fixed_bugs(),

@@ -3,7 +3,7 @@
 use campaign::{Campaign, ProfileKind};
 use engine::run::BugOverrides;
 use releases::raft::VoterRecords;
-use releases::{BugProperty, KnownBug, Release};
+use releases::{KnownBug, Release};
 use search::explore::{Exploration, Profile, QuorumKind, Selection};
 use terminal::Diagnosis;
 use upgrade::profile::Scope;
@@ -19,12 +19,7 @@ impl ExploreArgs {
     ) -> Result<Campaign, Diagnosis> {
         let accepted = self.accepted()?;
         let campaign = self.base_campaign(releases, selection)?;
-        let campaign = accepted.into_iter().fold(campaign, Campaign::accepting);
-        Ok(if self.accepts_latest_causes() {
-            campaign.accepting_latest_causes()
-        } else {
-            campaign
-        })
+        Ok(accepted.into_iter().fold(campaign, Campaign::accepting))
     }
 
     /// The `--with` bugs that all `releases` already have. Empty with `--new-only`, which removes known bugs unless `--with` names them.
@@ -34,15 +29,8 @@ impl ExploreArgs {
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
         let injected = self.override_args().injected_bugs().iter().copied();
-        // The bugs that depend on a delta are off by default, except in upgrade paths and the `limits` profile.
-        let includes_all_bugs =
-            self.runs_upgrade_paths() || self.profile == ProfileKind::Faults(Profile::Limits);
         injected
-            .filter(|id| {
-                KnownBug::named(id).is_ok_and(|bug| {
-                    is_in_all(bug) && (includes_all_bugs || !bug.has(BugProperty::DependsOnDelta))
-                })
-            })
+            .filter(|id| KnownBug::named(id).is_ok_and(is_in_all))
             .collect()
     }
 
@@ -81,9 +69,7 @@ impl ExploreArgs {
                     campaign
                 })
             }
-            ProfileKind::All | ProfileKind::Full | ProfileKind::Latest => {
-                self.mixed_campaign(&exploration)
-            }
+            ProfileKind::Latest => self.mixed_campaign(&exploration),
             profile => Ok(Campaign::from_exploration(
                 exploration(profile)?,
                 self.new_only,
@@ -91,36 +77,22 @@ impl ExploreArgs {
         }
     }
 
-    /// The campaign of a profile that mixes others.
+    /// The campaign of the profile `latest`.
     fn mixed_campaign(
         &self,
         exploration: &dyn Fn(&ProfileKind) -> Result<Exploration, Diagnosis>,
     ) -> Result<Campaign, Diagnosis> {
-        let kind = &self.profile;
         // Fail if even `bootstrap` cannot run with these releases and options. Other unsupported profiles are skipped.
         exploration(&ProfileKind::Faults(Profile::Bootstrap))?;
         let is_unusable = |profile: &ProfileKind| {
             *profile == ProfileKind::Faults(Profile::Combined) && self.has_jars()
         };
-        let (all, full, latest) = (
-            ProfileKind::mix(),
-            ProfileKind::full_mix(),
-            ProfileKind::latest_mix(),
-        );
-        let [all, full, latest] = [&all, &full, &latest].map(|mix| {
-            let usable = mix.iter().filter(|(profile, _)| !is_unusable(profile));
-            usable.filter_map(|(profile, weight)| {
-                Some((profile.name(), exploration(profile).ok()?, *weight))
-            })
+        let mix = ProfileKind::mix();
+        let usable = mix.iter().filter(|(profile, _)| !is_unusable(profile));
+        let profiles = usable.filter_map(|(profile, slots)| {
+            Some((profile.name(), exploration(profile).ok()?, *slots))
         });
-        Ok(match kind {
-            ProfileKind::All => Campaign::from_profiles(all.collect(), self.new_only),
-            ProfileKind::Full => Campaign::from_profiles(full.collect(), self.new_only),
-            _ => {
-                let latest = latest.map(|(name, runs, weight)| (name, runs.latest(), weight));
-                Campaign::from_latest_profiles(latest.collect(), all.collect(), self.new_only)
-            }
-        })
+        Ok(Campaign::from_profiles(profiles.collect(), self.new_only))
     }
 
     fn path_campaign(&self, from: Vec<Release>, to: Vec<Release>) -> Result<Campaign, Diagnosis> {
@@ -146,9 +118,7 @@ impl ExploreArgs {
         if let Some(path) = &self.upgrade.steps {
             generator = generator.fixed((**path).clone());
         }
-        if self.latest.is_some() {
-            generator = generator.latest();
-        }
+        generator = generator.latest();
         if self.brokers {
             generator = generator.brokers([
                 Brokers::Separate(1),
@@ -183,7 +153,7 @@ impl ExploreArgs {
 ///
 /// # Panics
 ///
-/// If `profile` is `all`, `full`, `latest` or `upgrade`.
+/// If `profile` is `latest` or `upgrade`.
 pub(crate) fn exploration_for_profile(
     profile: &ProfileKind,
     releases: &[Release],
@@ -197,7 +167,7 @@ pub(crate) fn exploration_for_profile(
         ProfileKind::Faults(profile) => {
             Exploration::new(*profile, releases, overrides).map_err(|error| error.to_string())
         }
-        ProfileKind::UpgradePath | ProfileKind::All | ProfileKind::Full | ProfileKind::Latest => {
+        ProfileKind::UpgradePath | ProfileKind::Latest => {
             unreachable!("this is not a single exploration")
         }
     };

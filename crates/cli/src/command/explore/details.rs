@@ -67,10 +67,9 @@ fn failed_seed(args: &ExploreArgs, result: &SeedResult) -> Block {
             ),
         )
     });
-    let description = campaign::standard_description(&result.description);
     summary::Summary::section(format!("seed {}", result.seed))
         .with_all(violations)
-        .with(Block::step("generated", description))
+        .with(Block::step("generated", &result.description))
         .with(Block::step("hash", format!("{:016x}", result.hash)))
         .with(Block::command("repeat", args.repeat_command(result.seed)))
         .into()

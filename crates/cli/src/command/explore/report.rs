@@ -95,12 +95,12 @@ struct Document<'a> {
     faults: Option<document::Document<'a>>,
     #[serde(flatten)]
     paths: Option<upgrade::Document<'a>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    revision: Option<u32>,
+    revision: u32,
     rules_not_consulted: &'a [String],
     accept: &'a [&'static str],
     #[serde(rename = "excused")]
     accepted: BTreeMap<String, verdict::SeedCount>,
+    switched_off: BTreeMap<String, verdict::SeedCount>,
     skipped: BTreeMap<String, verdict::SeedCount>,
     exemptions: BTreeMap<String, verdict::SeedCount>,
     checks: checks::Document,
@@ -186,10 +186,11 @@ fn json_document<'a>(findings: &Findings<'a>, trace: Option<Trace<'a>>) -> Docum
     Document {
         faults: (!is_upgrade).then(|| document::document(args, summary, stop_reason)),
         paths: is_upgrade.then(|| upgrade::document(args, summary, stop_reason)),
-        revision: args.revision(),
+        revision: campaign::REVISION,
         rules_not_consulted: &summary.without_effect,
         accept: &args.accept,
         accepted: verdict::document(&summary.excused),
+        switched_off: verdict::document(&summary.switched_off),
         skipped: verdict::skips(&summary.skipped, false),
         exemptions: verdict::skips(&summary.skipped, true),
         checks: checks::document(&summary.checks()),

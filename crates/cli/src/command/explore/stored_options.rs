@@ -124,11 +124,8 @@ pub(super) fn decode_args(file: &ShardFile, builds: &[Release]) -> Result<Explor
         None if ProfileKind::names().any(|known| known == name) => ProfileKind::named(name)?,
         None => return Err(format!("the unknown profile `{name}`")),
     };
-    if args.profile == ProfileKind::Latest {
-        args.latest = Some(super::arguments::Latest::Requested);
-        if args.upgrade.sources_and_targets().is_some() {
-            args.profile = ProfileKind::UpgradePath;
-        }
+    if args.upgrade.sources_and_targets().is_some() {
+        args.profile = ProfileKind::UpgradePath;
     }
     args.seeds = file.seeds;
     Ok(args)

@@ -239,7 +239,7 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> summary::Summary {
         ],
         cells,
     ))
-    .with_all(args.acceptance_blocks(&known_bugs(args, rows)))
+    .with_all(crate::problems::acceptance_steps(&known_bugs(args, rows)))
 }
 
 /// The failures of all cells. Each has the command of the first cell that shows it.

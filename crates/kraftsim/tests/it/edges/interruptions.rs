@@ -120,8 +120,8 @@ mod signals {
 
     #[test]
     fn explore_exits_on_a_signal_with_every_profile() {
-        let profiles = Profile::ALL.map(|profile| (profile.name(), " --new-only"));
-        for (profile, new_only) in profiles.into_iter().chain([("upgrade", "")]) {
+        let profiles = Profile::all().map(|profile| (profile.name(), " --new-only"));
+        for (profile, new_only) in profiles.chain([("upgrade", "")]) {
             let explore = format!("explore --profile {profile} --kafka 4.4.0 --seeds 1..1000000");
             let summary = run_and_interrupt(&Workdir::new(), &(explore + new_only));
             assert_eq!(summary["interrupted"], true, "{profile}: {summary}");

@@ -3,8 +3,8 @@
 use super::{folder, snapshot};
 use crate::workdir::assert_contains;
 
-/// Seed 448 fails, and its neighbours pass.
-const INJECTED: &str = "explore --with KAFKA-20839 --seeds 447..450";
+/// The seeds with a dynamic quorum fail.
+const INJECTED: &str = "explore --profile bootstrap --voters 3 --with KAFKA-16842 --seeds 1..4";
 
 #[test]
 fn seeds_that_pass() {
@@ -21,7 +21,7 @@ fn a_failure_says_what_it_does_and_what_to_do() {
 
 #[test]
 fn an_accepted_bug_is_not_a_pass() {
-    let line = "explore --profile all --kafka 3.9.2 --seeds 3..5 --no-failures";
+    let line = "explore --profile setup --kafka 3.9.2 --seeds 1..3 --no-failures --accept all";
     snapshot(&folder(), "explore-accepted", line, 0);
 }
 
