@@ -61,7 +61,9 @@ impl Invariants {
             .iter()
             .chain(PedanticPromises::KINDS);
         promises.any(|(other, _)| *other == id)
-            || StrictProperty::all().any(|property| property.definition().0 == id)
+            || StrictProperty::ALL
+                .iter()
+                .any(|property| property.definition().0 == id)
     }
 
     /// The input that the check `id` needs, such as "a snapshot"; `None` if the check is not built in. A [`StrictProperty`] also needs
@@ -74,7 +76,7 @@ impl Invariants {
             .chain(metadata.all())
             .map(|(checker, input, _)| (checker.id(), input));
         let strict =
-            StrictProperty::all().map(|property| (property.definition().0, property.input()));
+            StrictProperty::ALL.map(|property| (property.definition().0, property.input()));
         let liveness = LIVENESS_PROPERTIES
             .map(|property| (property.id, "a wait or an expectation that names it"));
         event_checks

@@ -56,11 +56,12 @@ pub struct Invariants {
 }
 
 impl Invariants {
+    /// The invariants that need no knowledge of a cluster's past, for a run that begins with foreign files or does not report its requests.
     pub fn new() -> Self {
         Invariants::default()
     }
 
-    /// The default invariants and each [`StrictProperty`], for a scenario with the `strict` directive.
+    /// Those of [`Self::new`], each [`StrictProperty`] and the promises about metadata, for a run that sees every fault and request.
     pub fn strict() -> Self {
         Invariants {
             strict: Some(Box::default()),

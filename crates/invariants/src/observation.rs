@@ -230,13 +230,10 @@ pub enum AdminOutcome {
     /// The change will not be made.
     Refused,
     /// The response is inconclusive, as after a timeout: the change may or may not be made.
-    SaysNothing,
+    Inconclusive,
 }
 
 impl AdminOutcome {
-    /// The preferred alias for [`Self::SaysNothing`].
-    pub const INCONCLUSIVE: Self = Self::SaysNothing;
-
     /// The meaning of the error code of a whole response.
     pub fn from_code(code: Errors) -> Self {
         match code {
@@ -246,7 +243,7 @@ impl AdminOutcome {
             | Errors::NOT_LEADER_OR_FOLLOWER
             | Errors::FENCED_LEADER_EPOCH
             | Errors::UNKNOWN_SERVER_ERROR
-            | Errors::BROKER_NOT_AVAILABLE => AdminOutcome::SaysNothing,
+            | Errors::BROKER_NOT_AVAILABLE => AdminOutcome::Inconclusive,
             _ => AdminOutcome::Refused,
         }
     }

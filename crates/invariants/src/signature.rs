@@ -42,10 +42,9 @@ fn subject(violation: &Violation) -> Option<String> {
 }
 
 /// Whether the signature `accepted` covers `actual`. One that ends before `/in/` covers every record or key that can follow.
-/// A method may have the name that the compiler gave it, which earlier releases printed.
 pub fn signature_covers(accepted: &str, actual: &str) -> bool {
-    demangle(actual)
-        .strip_prefix(&demangle(accepted))
+    actual
+        .strip_prefix(accepted)
         .is_some_and(|rest| rest.is_empty() || rest.starts_with(SUBJECT_SEPARATOR))
 }
 
@@ -159,7 +158,7 @@ fn error_code(response: &str) -> String {
 
 /// Reduces the description of a difference to its record types and [`DIFFERENCE_KEYWORDS`], joined by hyphens.
 fn difference_kind(difference: &str) -> String {
-    // Users store signatures, in which a record with other field values counts as one missing and one additional record.
+    // A record with other field values counts as one missing and one additional record, whichever of its fields differ.
     if let Some((kind, rest)) = difference.split_once(' ')
         && kind.ends_with("Record")
         && (rest.starts_with("has ") || rest.contains("} has "))
@@ -207,17 +206,14 @@ mod tests {
     use crate::test_images::metadata_version;
 
     #[test]
-    fn a_lambda_is_named_after_its_method_and_its_mangled_name_is_still_accepted() {
-        for (frame, mangled, expected) in [
-            ("A$.$anonfun$run$", "A-.-anonfun-run", "A.run"),
-            ("A.$anonfun$run$", "A.-anonfun-run", "A.run"),
-            ("A$.run", "A-.run", "A.run"),
-            ("A$B.lambda$run$", "A-B.lambda-run", "A-B.run"),
+    fn a_lambda_is_named_after_its_method() {
+        for (frame, expected) in [
+            ("A$.$anonfun$run$", "A.run"),
+            ("A.$anonfun$run$", "A.run"),
+            ("A$.run", "A.run"),
+            ("A$B.lambda$run$", "A-B.run"),
         ] {
             assert_eq!(hyphenate(frame), expected);
-            let exit = |method| format!("EXIT-1/process-exits/{method}");
-            assert!(signature_covers(&exit(mangled), &exit(expected)));
-            assert!(!signature_covers(&exit(mangled), &exit("A.stop")));
         }
     }
 
@@ -244,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_changed_record_keeps_the_signature_of_a_missing_and_an_additional_one() {
+    fn a_changed_record_has_the_signature_of_a_missing_and_an_additional_one() {
         let [expected, actual] = [20, 21].map(metadata_version);
         let difference = describe_pair(Some(&expected), Some(&actual), &|_| None).unwrap();
         assert_eq!(

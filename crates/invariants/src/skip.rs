@@ -150,8 +150,6 @@ const RECORD_CHECKS: [&str; 19] = [
 skips! {
     Replay, "SNAP-3/incomplete-log", NotApplicable, ["SNAP-3", "BOOT-2", "BRK-1", "FEAT-1", "TXN-1"],
         "The log's beginning is unknown, so a node is compared only once it has reached the snapshot at which the replay starts.";
-    ExactEffect, "LIN-3/some-requests", Omitted, ["LIN-3"],
-        "LIN-3 could not check some requests. Each has one of the other reasons.";
     DiskFault, "EXIT-1/disk-fault", NotApplicable, ["EXIT-1"],
         "EXIT-1 permits an exit that a failed or changed disk of that node explains.";
     StrandedNode, "LIVE-3/stranded-node", NotApplicable, ["LIVE-3"],
@@ -182,8 +180,6 @@ skips! {
         "The new fields of a record version that only the jars know are not checked.";
     Spin, "LIVE-5/not-pedantic", NotApplicable, ["LIVE-5"],
         "A raft thread polls without waiting, as observers without a leader do (KAFKA-21657). Only `pedantic` fails for that.";
-    DeltaBugs, "SNAP-3/without-delta-bugs", Omitted, ["SNAP-3"],
-        "This profile runs without the bugs of Kafka that a deletion and a restart trigger. The profile `limits` has them.";
     UnknownEffect, "SNAP-3/unknown-effect", Stopped, ["SNAP-3", "BOOT-2", "BRK-1"],
         "A key that a record of an unknown type has changed is not compared, and no audit runs, until a known record sets it again.";
     DroppedConfig, "SNAP-3/dropped-config", Omitted, ["SNAP-3", "BOOT-2", "BRK-1"],

@@ -8,7 +8,7 @@ macro_rules! property_constants {
     };
 }
 
-/// An invariant that is checked only if the scenario declares `strict`, because faults that Kafka does not tolerate can violate it.
+/// An invariant that is checked only in a [strict](crate::Invariants::strict) run, which has seen every fault and every request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StrictProperty {
@@ -26,8 +26,7 @@ pub enum StrictProperty {
 }
 
 impl StrictProperty {
-    /// The first nine properties of [`Self::all`]. The length is part of the public type, so the array cannot grow.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 11] = [
         Self::MemoryMatchesLog,
         Self::NoExit,
         Self::NoUnexpectedError,
@@ -37,14 +36,9 @@ impl StrictProperty {
         Self::FormatMatches,
         Self::EffectsMatch,
         Self::NoBusyLoop,
+        Self::RequestsAreValidated,
+        Self::FormatChangesNoMore,
     ];
-
-    /// Every strict property, including those that [`Self::ALL`] lacks.
-    pub fn all() -> impl Iterator<Item = Self> {
-        Self::ALL
-            .into_iter()
-            .chain([Self::RequestsAreValidated, Self::FormatChangesNoMore])
-    }
 
     /// Describes what a run must contain for this property to be exercised.
     pub(crate) const fn input(self) -> &'static str {

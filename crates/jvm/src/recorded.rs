@@ -176,7 +176,7 @@ fn after_an_endless_loop_the_other_nodes_are_replayed_in_a_new_jvm() {
 }
 
 #[test]
-fn an_endless_loop_fails_a_scenario_that_is_not_strict() {
+fn an_endless_loop_fails_a_scenario() {
     let failure_count = |reply: Option<&'static [u8]>| {
         let mut recording = recorded_exchanges();
         if let Some(reply) = reply {
@@ -184,7 +184,7 @@ fn an_endless_loop_fails_a_scenario_that_is_not_strict() {
         }
         let text = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\n";
         let outcome = run_scenario(text, replay_jars(recording).0).unwrap();
-        outcome.failures.len()
+        outcome.unexpected_violations().count()
     };
     assert_eq!((failure_count(None), failure_count(Some(HANG))), (0, 1));
 }

@@ -40,13 +40,6 @@ pub struct Rehearsal {
     pub check_summary: invariants::CheckSummary,
 }
 
-impl Rehearsal {
-    /// Every violation, in order, once for each invariant and symptom.
-    pub fn all_violations(&self) -> &[Violation] {
-        self.check_summary.violations()
-    }
-}
-
 /// The result of the first start or of one step.
 #[derive(Clone, Debug)]
 pub struct PhaseOutcome {

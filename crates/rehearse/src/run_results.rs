@@ -175,7 +175,7 @@ impl Signature {
         Signature {
             phases: phases.collect(),
             violations: rehearsal
-                .all_violations()
+                .violations
                 .iter()
                 .map(|violation| (violation.id, violation.breach.symptom()))
                 .collect(),

@@ -76,7 +76,7 @@ fn invariants_without_input_are_not_reported_as_checked() {
 }
 
 #[test]
-fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
+fn the_exits_of_findings_have_causes() {
     macro_rules! finding {
         ($name:literal) => {
             (
@@ -101,13 +101,8 @@ fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
             finding!("new-controller-killed-early").1,
         ),
     ] {
-        let scenario = scenario::parse(&text.replace(
-            "version 5\nenvironment ideal\n",
-            "version 5\nenvironment ideal\n",
-        ))
-        .expect(name);
+        let scenario = scenario::parse(text).expect(name);
         let run = run_of(&scenario);
-        assert!(!run.check_summary().is_strict);
         let exit = [run.check_summary().process_exits.remove(0).violation];
         let causes = named_causes(
             &scenario,

@@ -46,19 +46,12 @@ function baseName(file) {
   return (file || "run").split("/").at(-1).replace(/\.scenario$/, "");
 }
 
-// The file that repeats a run, or the obstacle: see `viewer/src/saved.rs`. An older simulator module does not provide this.
-function savedOf({ saved, text, files, choices }) {
-  if (saved) return saved;
-  if (!files || Object.keys(files).length) return { obstacle: "loads-files" };
-  return choices.release || choices.with.length || choices.without.length ? { obstacle: "options" } : { text };
-}
-
 function exportRun(form, run, timeline, selected) {
   const name = baseName(run.file);
   if (form === "trace") save(`${name}.trace.json`, chromeTrace(run, timeline));
   if (form === "mermaid") save(`${name}.mmd`, mermaid(run, timeline, ...timeline.visible()));
   if (form === "picture") save(`${name}.svg`, timeline.picture(selected));
   if (form === "tla") save(`${name}.tla.ndjson`, tlaSteps(run));
-  if (form === "scenario" && savedOf(run).text) save(`${name}.scenario`, savedOf(run).text);
+  if (form === "scenario" && run.saved.text) save(`${name}.scenario`, run.saved.text);
   if (form === "events") save(`${name}.ndjson`, run.events.map((event) => JSON.stringify({ at_us: event[0], node: event[1] || null, kind: event[2], text: words(run, event) })).join("\n") + "\n");
 }

@@ -32,15 +32,15 @@ const OBSTACLES = {
 
 // Why the page offers no scenario file, and what to do instead.
 function adviceOf(run) {
-  if (savedOf(run).obstacle === "no-scenario") return ["This run has no scenario that could be saved or changed."];
-  const why = `This scenario cannot be saved from the page: ${OBSTACLES[savedOf(run).obstacle]}. `, code = (text) => element("code", text);
+  if (run.saved.obstacle === "no-scenario") return ["This run has no scenario that could be saved or changed."];
+  const why = `This scenario cannot be saved from the page: ${OBSTACLES[run.saved.obstacle]}. `, code = (text) => element("code", text);
   if (run.request) return [why, "Copy link keeps this run. For the command line, make the same changes to the original scenario, and run it with ", code("--bless"), " once."];
   if (by("result") && ABOUT.made_by) return [why, "To get it with its files, run ", code(`${ABOUT.made_by} --write DIR`), ", then ", code(`kraftsim run ${shellWord(`DIR/${run.file}`)}`), "."];
   return [why, "Run the original again: ", code(ABOUT.made_by ?? commandOf(run))];
 }
 
 function showSaving(run) {
-  const { text } = savedOf(run), command = element("code", `kraftsim run ${shellWord(`${baseName(run.file)}.scenario`)}`);
+  const { text } = run.saved, command = element("code", `kraftsim run ${shellWord(`${baseName(run.file)}.scenario`)}`);
   by("export").querySelector("[value=scenario]").disabled = !text;
   if (!text) return by("saving").replaceChildren(...adviceOf(run));
   const note = commandsOf(text) === commandsOf(run.text) ? "" : ". Unlike the text below, the file includes the options of this run.";
@@ -65,7 +65,7 @@ function violationArticle(run, one, go) {
   rule.append(element("small", one.source && !one.permittedBecause ? `Source: ${one.source}` : "", "soft"));
   const tools = element("p", "", "tools");
   tools.append(button("Show the event", () => { go(Math.max(place, 0)); by("lanes").focus(); }));
-  if (savedOf(run).text) tools.append(button("Save the scenario", () => exportRun("scenario", run)));
+  if (run.saved.text) tools.append(button("Save the scenario", () => exportRun("scenario", run)));
   what.append(element("h2", `${one.expected ? "The bug that this scenario shows" : "What went wrong"}, at ${seconds(one.at)}${where}`),
     element("p", sentence(one.node ? one.what.replace(/^it /, `node ${one.node} `) : one.what), "what"), rule, tools);
   const summary = (id) => {
@@ -117,6 +117,6 @@ function showVerdict(run, go) {
   });
   const again = element("p", run.request ? "Save the scenario file, and run it again: " : run.file ? "Run it again: " : "", "soft");
   if (again.textContent) again.append(element("code", (!run.request && ABOUT.made_by) || commandOf(run)));
-  if (!savedOf(run).text) again.replaceChildren(...adviceOf(run));
+  if (!run.saved.text) again.replaceChildren(...adviceOf(run));
   by("verdict").replaceChildren(...articles, ...failures, again);
 }

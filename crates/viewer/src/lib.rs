@@ -104,7 +104,7 @@ pub fn has_simulator() -> bool {
     !SIMULATOR.is_empty()
 }
 
-/// Whether a file that starts like this is a report of this or an earlier version of kraftsim. A playground is not one.
+/// Whether a file that starts like this is a report. A playground is not one.
 pub fn is_report(start: &str) -> bool {
     const HEAD: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>kraftsim</title>\n";

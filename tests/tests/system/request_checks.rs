@@ -63,7 +63,7 @@ fn other_requests_do_not_end_the_check() {
             "{commands}"
         );
         let skipped = correct.check_summary().skipped;
-        assert_eq!(skipped.contains(&Skip::ExactEffect), expected.is_some());
+        assert!(expected.is_none_or(|skip| skipped.contains(&skip)));
         assert!(
             violates(
                 &run("4.4.0", &format!("{brokers}\n{MUTANT}"), commands),

@@ -42,7 +42,7 @@ pub enum CheckResult {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NotChecked {
-    /// The invariant is only checked in strict mode, which was off.
+    /// The invariant needs a [strict](Invariants::strict) run, which a rehearsal and `drive` are not.
     NotStrict,
     /// The invariant does not apply to this run.
     Skipped(Skip),
@@ -53,7 +53,9 @@ pub enum NotChecked {
 impl fmt::Display for NotChecked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            NotChecked::NotStrict => f.write_str("It needs `strict` or version 4."),
+            NotChecked::NotStrict => f.write_str(
+                "Only scenarios and searches check it, because it needs every fault and request.",
+            ),
             NotChecked::Skipped(skip) => f.write_str(skip.reason()),
             NotChecked::NoInput(input) => write!(f, "It needs {input}."),
         }
@@ -167,7 +169,9 @@ impl Checks {
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (id, result) in self.results() {
             let heading = match result {
-                CheckResult::NotChecked(NotChecked::NotStrict) => "not checked without `strict`",
+                CheckResult::NotChecked(NotChecked::NotStrict) => {
+                    "checked only in scenarios and searches"
+                }
                 CheckResult::NotChecked(_) => "not checked",
                 CheckResult::Passed { skipped } if !skipped.is_empty() => "only partly checked",
                 _ => continue,

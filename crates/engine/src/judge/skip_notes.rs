@@ -39,8 +39,7 @@ pub fn stop_warnings(checks: &Checks) -> impl Iterator<Item = String> {
 pub fn omission_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
     let omitted = checks
         .skipped()
-        // `ExactEffect` only sums up the other reasons of LIN-3.
-        .filter(|skip| skip.kind() == SkipKind::Omitted && *skip != Skip::ExactEffect);
+        .filter(|skip| skip.kind() == SkipKind::Omitted);
     let omitted: Vec<String> = omitted.map(|skip| describe(checks, skip)).collect();
     let mut lines = Vec::from_iter(
         (!omitted.is_empty())
@@ -52,7 +51,7 @@ pub fn omission_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
         .values()
         .any(|result| *result == needs_strict)
     {
-        lines.push("some checks need `strict` or `version 4`".to_owned());
+        lines.push("some invariants are checked only in scenarios and searches".to_owned());
     }
     lines
 }

@@ -1,7 +1,6 @@
 //! [`EventDetail`]: what traces show beside the recorded text of an event.
 //!
-//! Recordings, transcripts and hashes depend on the number and the text of the journal's entries. So anything else that a reader
-//! needs is attached to an existing entry, and only in a run that is traced or whose transcript shows it.
+//! A detail costs time, so only a run that is traced or has a transcript attaches it to the entries of its journal.
 
 use std::fmt;
 

@@ -85,19 +85,13 @@ impl Results {
 impl MachineObserver<'_> {
     /// Reports a process that has ended or failed to start to the invariants, with the context of its exit.
     pub(super) fn on_exit(&mut self, state: &mut MachineState) {
-        let (machine, rules) = (self.machine, self.machine.started_rules());
+        let machine = self.machine;
         let has_io_error = self.has_io_error();
         let faults = self.injected_faults();
         (faults.earlier_errors, faults.was_error_injected) = (machine.disk().errors(), false);
         let (Some(reason), Some(down)) = (machine.exit_reason(), machine.down_reason()) else {
             return;
         };
-        if !self.results.is_strict
-            && rules.release.runs_on_jars()
-            && reason == ExitReason::EndlessLoop
-        {
-            self.results.looping_nodes.insert(self.id);
-        }
         let levels = match reason {
             ExitReason::LevelTooOld | ExitReason::LevelTooNew | ExitReason::BrokerRegistration => {
                 vec![
@@ -136,7 +130,7 @@ impl MachineObserver<'_> {
             damage,
             has_too_new_level: levels
                 .iter()
-                .any(|levels| has_unsupported_level(levels, rules)),
+                .any(|levels| has_unsupported_level(levels, machine.started_rules())),
             had_recent_outage: self.results.had_recent_outage(self.now, self.id),
             preconditions,
         };

@@ -19,7 +19,7 @@ pub struct JournalEntry {
     pub data: EventData,
     /// For an exit: the class of the exception that Kafka would log.
     pub exception: Option<&'static str>,
-    /// Present only in a run that records its progress, as every traced run does, and from scenario version 4 on.
+    /// Present only in a scenario, and in a run that records its progress, as every traced run does.
     pub detail: Option<Box<EventDetail>>,
 }
 

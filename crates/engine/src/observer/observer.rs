@@ -112,7 +112,6 @@ impl Observer {
             faults,
             bootstraps,
             reformatted: _,
-            looping_nodes: _,
             is_strict,
             // Omitted: `disks` changes only through commands, and `history` only serves to attribute failures to known bugs.
             disks: _,
@@ -194,11 +193,6 @@ impl Observer {
     /// How the committed bootstrap records compare with the formatted ones, and the nodes that have exited so far.
     pub fn bootstrap_outcome(&self) -> &super::BootstrapOutcome {
         self.results.bootstraps.outcome()
-    }
-
-    /// The nodes on Kafka's jars that entered an endless loop which no invariant reports, because strict mode is off.
-    pub(crate) fn unchecked_endless_loops(&self) -> Vec<NodeId> {
-        self.results.looping_nodes.iter().copied().collect()
     }
 
     /// Whether all controllers were formatted with the same feature levels and SCRAM users.

@@ -49,8 +49,6 @@ pub(super) struct Results {
     pub(super) faults: BTreeMap<NodeId, InjectedFaults>,
     /// The nodes whose disks were formatted again after they had run.
     pub(super) reformatted: BTreeSet<NodeId>,
-    /// The nodes on Kafka's jars that entered an endless loop. Empty in strict mode, where EXIT-1 (no process exits) reports them.
-    pub(super) looping_nodes: BTreeSet<NodeId>,
     pub(super) crashes_at_disk: u64,
     /// The digests of the snapshots that were already checked, so that each is checked once.
     pub(super) audited_digests: BTreeSet<u64>,

@@ -301,12 +301,7 @@ fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
         spec.apply(declaration, &statement.command.span);
     }
     spec.may_start_brokers = may_start_brokers(scenario);
-    for implied in [
-        Declaration::Strict,
-        Declaration::Environment(scenario.environment()),
-    ] {
-        spec.apply(&implied, &(0..0));
-    }
+    spec.apply(&Declaration::Environment(scenario.environment()), &(0..0));
     spec.wire = options.wire.unwrap_or(spec.wire);
     if let Some(release) = options.release {
         spec.force_release(release);

@@ -73,15 +73,6 @@ impl Executor<'_, '_> {
     ) -> ScenarioOutcome {
         let ineffective = self.agent.finish_pending_commands(&mut self.run);
         let checks_output = options.has_no_overrides() && scenario.has_transcript();
-        // An endless loop in Kafka's code fails the run, unless the output is checked against a transcript, which shows the loop.
-        let looping_nodes = self.run.observer().unchecked_endless_loops();
-        if !(looping_nodes.is_empty() || checks_output) {
-            let why = format!(
-                "Kafka's code is in an endless loop on {}",
-                crate::describe::nodes(&looping_nodes)
-            );
-            self.agent.fail(&self.run, &(0..0), &why);
-        }
         let mismatches = if checks_output {
             mismatches(scenario, &printed, &self.run)
         } else {

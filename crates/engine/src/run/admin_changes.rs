@@ -137,11 +137,11 @@ pub(super) fn classify_response(response: &AdminResponse) -> AdminOutcome {
                 RequestError::NotController { .. }
                 | RequestError::TimedOut
                 | RequestError::Unknown(_),
-            ) => AdminOutcome::INCONCLUSIVE,
+            ) => AdminOutcome::Inconclusive,
             Err(_) => AdminOutcome::Refused,
         },
         AdminResponse::Raft(_) | AdminResponse::Told(_) | AdminResponse::Disconnected => {
-            AdminOutcome::INCONCLUSIVE
+            AdminOutcome::Inconclusive
         }
     }
 }

@@ -14,7 +14,7 @@ use world::{AdminRequest, AdminResponse};
 use super::Run;
 
 impl Run {
-    /// Converts a request and its receiver for the reference model; `None` unless the scenario is `strict` and the model covers it.
+    /// Converts a request and its receiver for the reference model; `None` unless the run is strict and the model covers it.
     pub(super) fn model_request(
         &mut self,
         node: NodeId,

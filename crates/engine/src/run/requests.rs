@@ -65,7 +65,7 @@ impl Run {
         // The response decides only the outcome of the `single` change, so all other changes are inconclusive from the start.
         let possible = possible
             .iter()
-            .map(|change| (change, Some(AdminOutcome::INCONCLUSIVE)));
+            .map(|change| (change, Some(AdminOutcome::Inconclusive)));
         // A validate-only change must never be applied, so it is reported to the invariants as refused.
         let single = single.iter().map(|(change, execution)| {
             (
@@ -236,7 +236,7 @@ impl Run {
         let mut answer = classify_response(admin_response);
         if answer == AdminOutcome::Refused && self.spec.has_auto_join() {
             // An auto-joining controller may have requested the same change, so a refusal is inconclusive.
-            answer = AdminOutcome::INCONCLUSIVE;
+            answer = AdminOutcome::Inconclusive;
         }
         self.observer
             .check(now, node, Observed::Answered { number, answer });

@@ -100,7 +100,7 @@ fn describe_quorum(response: &DescribeQuorumResponse) -> String {
     )
 }
 
-/// The `kraft.version` that Kafka reports with the finalized features. Stored transcripts lack it, so it is only a detail.
+/// The `kraft.version` that Kafka reports with the finalized features.
 pub(super) fn kraft_version_detail(
     machine: &Machine,
     request: u32,

@@ -81,18 +81,20 @@ pub struct Run {
 }
 
 impl Run {
-    /// Creates a run from a cluster specification. All machines are configured, and no process is started.
+    /// Creates a run from a cluster specification. All machines are configured, and no process is started. The run checks every
+    /// invariant.
     ///
     /// # Errors
     ///
     /// Fails if the configuration of a node is not valid.
-    pub fn new(spec: ClusterSpec) -> Result<Self, Problem> {
+    pub fn new(mut spec: ClusterSpec) -> Result<Self, Problem> {
+        spec.is_strict = true;
         let mut run = Run::with_world(World::new(spec.seed), spec);
         run.configure_all()?;
         Ok(run)
     }
 
-    /// Creates a run from a world with existing machines.
+    /// Creates a run from a world with existing machines. Their past is unknown, so the run is not [strict](invariants::Invariants::strict).
     pub fn with_world(mut world: World, spec: ClusterSpec) -> Self {
         world.set_wire(spec.wire);
         if spec.connection_errors {
@@ -110,12 +112,10 @@ impl Run {
         Run {
             shared_files: super::sharing::pool(&mut world),
             world,
-            observer: if spec.is_pedantic {
-                Observer::strict(invariants::Invariants::pedantic())
-            } else if spec.is_strict {
-                Observer::strict(invariants::Invariants::strict())
-            } else {
-                Observer::new()
+            observer: match (spec.is_strict, spec.is_pedantic) {
+                (true, true) => Observer::strict(invariants::Invariants::pedantic()),
+                (true, false) => Observer::strict(invariants::Invariants::strict()),
+                (false, _) => Observer::new(),
             },
             spec,
             readers: SnapshotReaders::default(),

@@ -46,8 +46,9 @@ pub struct ClusterSpec {
     /// Whether the run may use `start-broker`, which simulates a broker without a machine.
     pub(crate) may_start_brokers: bool,
     pub(super) connection_errors: bool,
-    /// `None` for the default of the version.
+    /// `None` until a declaration selects one.
     pub(super) environment: Option<EnvironmentKind>,
+    /// Whether the run knows every fault and request, so that it can check the strict properties. See [`Run::new`](super::Run::new).
     pub(super) is_strict: bool,
     pub(super) is_pedantic: bool,
     pub(super) format_seed: Option<u64>,
@@ -188,8 +189,9 @@ impl ClusterSpec {
             | Declaration::Accept(_) => {}
             Declaration::ConnectionErrors => self.connection_errors = true,
             Declaration::Environment(kind) => self.environment = Some(*kind),
-            Declaration::Strict => self.is_strict = true,
-            Declaration::Pedantic => (self.is_strict, self.is_pedantic) = (true, true),
+            // It only adds a warning to a scenario.
+            Declaration::Strict => {}
+            Declaration::Pedantic => self.is_pedantic = true,
             Declaration::FormatSeed(seed) => self.format_seed = Some(*seed),
             Declaration::Seed(seed) => self.seed = *seed,
             Declaration::Controllers(nodes) => self.controllers = ids(nodes),

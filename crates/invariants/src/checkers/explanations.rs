@@ -27,8 +27,8 @@ impl Invariants {
             .on_callback(&self.logs, node, listener, callback);
     }
 
-    /// The violations of `node` at this moment that have not been looked at. Only searches, which are strict, and runs with real
-    /// nodes use explanations.
+    /// The violations of `node` at this moment that have not been looked at. Only strict runs and runs with real nodes use
+    /// explanations.
     fn unexplained(&self, now: Time, node: NodeId) -> impl Iterator<Item = &Violation> {
         let summary = &self.reports.summary;
         summary.violations().iter().filter(move |violation| {

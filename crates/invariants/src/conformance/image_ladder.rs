@@ -4,7 +4,7 @@ use crate::image_replays::ReplayResult;
 use crate::inspection::Inspection;
 use crate::{Breach, Checker, Context, Observed};
 
-// The values of the const parameter of `ImageChecker`. They are part of the public API.
+// The values of the const parameter of `ImageChecker`.
 const TXN_1: u8 = 1;
 const BOOT_2: u8 = 2;
 const SNAP_3: u8 = 3;

@@ -153,12 +153,7 @@ impl Effects {
     }
 
     pub(super) fn excused(&self) -> impl Iterator<Item = (Skip, u64)> {
-        let unchecked = self.unchecked();
-        let all = (!unchecked.is_empty()).then(|| (Skip::ExactEffect, unchecked.values().sum()));
-        unchecked
-            .into_iter()
-            .chain(all)
-            .chain(self.coverage.excused())
+        self.unchecked().into_iter().chain(self.coverage.excused())
     }
 
     pub(super) fn on_start(&mut self, node: NodeId) {

@@ -283,7 +283,7 @@ impl Responses {
         };
         let (result, refusal) = match *response {
             Response::Missing => return Ok(()),
-            Response::Code(code) if AdminOutcome::from_code(code) == AdminOutcome::INCONCLUSIVE => {
+            Response::Code(code) if AdminOutcome::from_code(code) == AdminOutcome::Inconclusive => {
                 self.coverage.excuse(Skip::Inconclusive);
                 return Ok(());
             }

@@ -243,7 +243,7 @@ impl ResponsesMatchLog {
         let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
-        let is_inconclusive = outcome == AdminOutcome::INCONCLUSIVE;
+        let is_inconclusive = outcome == AdminOutcome::Inconclusive;
         cx.coverage.mark_if(!is_inconclusive);
         let change = pending.change;
         let was_committed = self.committed[pending.commits_at_request..].contains(&change);
@@ -345,7 +345,7 @@ mod tests {
         assert!(add_voter(AdminOutcome::Confirmed, false).is_err());
         for is_committed in [false, true] {
             assert!(add_voter(AdminOutcome::Refused, is_committed).is_err());
-            assert_eq!(add_voter(AdminOutcome::INCONCLUSIVE, is_committed), Ok(()));
+            assert_eq!(add_voter(AdminOutcome::Inconclusive, is_committed), Ok(()));
         }
     }
 

@@ -43,7 +43,7 @@ impl Search<'_> {
         let rerun = |plan: &Plan| run_once(&self.inputs.inventory, schedule, plan, running);
         for run in results.groups().iter().map(|group| &group.example) {
             let losses = Vec::from_iter(run.phases.iter().flat_map(|phase| &phase.losses));
-            for violation in run.all_violations() {
+            for violation in &run.violations {
                 if self.is_expected(schedule, violation)
                     || is_announced_loss(&losses, &violation.breach)
                 {

@@ -33,7 +33,7 @@ impl Attribution {
             for bug in stranded.filter_map(|partitions| partitions.bug()) {
                 attribution.add(&Causes(vec![bug]));
             }
-            for violation in run.all_violations() {
+            for violation in &run.violations {
                 let causes = Causes::of(&inputs.accepted, (plan, &rerun), run, violation);
                 attribution.add(&causes);
                 let accepted = causes.are_accepted().then(|| causes.names());
@@ -135,7 +135,7 @@ fn causes((plan, rerun): Rerun<'_>, run: &Rehearsal, violation: &Violation) -> V
             let mut fixed = plan.clone();
             (fixed.seed, fixed.crash) = (run.seed, run.crash);
             fixed.bug_overrides_mut().without.push(bug.id.to_owned());
-            !rerun(&fixed).all_violations().iter().any(is_same)
+            !rerun(&fixed).violations.iter().any(is_same)
         }
     };
     let rows = KNOWN_FAILURES.iter();

@@ -155,10 +155,10 @@ fn an_invariant_with_nothing_to_check_is_reported_as_not_checked() {
         checks.result("BRK-1"),
         CheckResult::NotChecked(NotChecked::NoInput(_))
     ));
-    assert_eq!(
+    assert!(matches!(
         checks.result("EXIT-1"),
-        CheckResult::NotChecked(NotChecked::NotStrict)
-    );
+        CheckResult::Passed { .. }
+    ));
 }
 
 #[test]

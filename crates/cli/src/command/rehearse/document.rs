@@ -83,7 +83,7 @@ pub(super) fn document(
 }
 
 fn all_violations(run: &Rehearsal) -> Vec<Value> {
-    run.all_violations().iter().map(json::violation).collect()
+    run.violations.iter().map(json::violation).collect()
 }
 
 #[derive(Serialize)]
