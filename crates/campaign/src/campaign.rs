@@ -7,10 +7,8 @@ use engine::run::BugOverrides;
 use releases::{ActiveRule, Release};
 use search::Failure;
 use search::explore::{CoverageEvent, Exploration, SeedOutcome};
-use upgrade::profile::Scope;
 use upgrade::{Checker, Generator};
 
-use crate::profile_paths::ProfilePaths;
 use crate::replay::Replay;
 use crate::result::{CoveragePoint, SeedResult, ViolationRecord, to_strings};
 use crate::stored_checks::StoredChecks;
@@ -26,8 +24,6 @@ pub struct Campaign {
 #[derive(Clone, Debug)]
 enum Kind {
     Faults(Slots),
-    /// The upgrade paths of the `upgrade` profile.
-    ProfilePaths(ProfilePaths),
     Upgrades(GeneratedPaths),
 }
 
@@ -107,14 +103,14 @@ impl Campaign {
     pub(crate) fn exploration(&self, seed: u64) -> Option<&Exploration> {
         match &self.kind {
             Kind::Faults(slots) => Some(&slots.of(seed).exploration),
-            _ => None,
+            Kind::Upgrades(_) => None,
         }
     }
 
     pub(crate) fn upgrades(&self) -> Option<&GeneratedPaths> {
         match &self.kind {
             Kind::Upgrades(paths) => Some(paths),
-            _ => None,
+            Kind::Faults(_) => None,
         }
     }
 
@@ -132,21 +128,6 @@ impl Campaign {
         releases
             .filter_map(node::external::Runner::for_release)
             .any(|driver| driver.failure().is_some())
-    }
-
-    /// A campaign that runs one random upgrade path through `releases` per seed.
-    pub fn from_upgrade_profile(
-        releases: Vec<Release>,
-        scope: Scope,
-        bug_overrides: BugOverrides,
-    ) -> Self {
-        let paths = ProfilePaths {
-            releases,
-            scope,
-            bug_overrides,
-            with_brokers: false,
-        };
-        Campaign::new(Kind::ProfilePaths(paths), AcceptedBugs::All)
     }
 
     /// A campaign that runs the upgrade paths of `generator`. Fails if its releases or the bug overrides are invalid.
@@ -168,15 +149,6 @@ impl Campaign {
         Ok(Campaign::new(Kind::Upgrades(upgrades), AcceptedBugs::All))
     }
 
-    /// Adds brokers or combined nodes to the paths of the `upgrade` profile. Other kinds of campaign are unchanged.
-    #[must_use]
-    pub fn with_brokers(mut self) -> Self {
-        if let Kind::ProfilePaths(paths) = &mut self.kind {
-            paths.with_brokers = true;
-        }
-        self
-    }
-
     /// The coverage points that a sufficiently long campaign must reach.
     pub fn coverage_targets(&self) -> BTreeSet<CoveragePoint> {
         match &self.kind {
@@ -184,7 +156,7 @@ impl Campaign {
                 let targets = slots.of(0).exploration.coverage_goals();
                 targets.into_iter().map(CoveragePoint::from).collect()
             }
-            Kind::ProfilePaths(_) | Kind::Upgrades(_) => BTreeSet::new(),
+            Kind::Upgrades(_) => BTreeSet::new(),
         }
     }
 
@@ -192,7 +164,7 @@ impl Campaign {
     pub fn rules(&self) -> Vec<ActiveRule> {
         match &self.kind {
             Kind::Faults(slots) => slots.of(0).exploration.active_rules(),
-            Kind::ProfilePaths(_) | Kind::Upgrades(_) => Vec::new(),
+            Kind::Upgrades(_) => Vec::new(),
         }
     }
 
@@ -200,7 +172,6 @@ impl Campaign {
     pub fn run_seed(&self, seed: u64, rules: &[ActiveRule]) -> SeedResult {
         match &self.kind {
             Kind::Faults(slots) => self.fault_result(slots.of(seed), seed, rules),
-            Kind::ProfilePaths(paths) => paths.result(seed, &self.accepted),
             Kind::Upgrades(paths) => paths.result(seed, &self.accepted),
         }
     }
@@ -277,7 +248,6 @@ impl Campaign {
     pub(crate) fn run_and_hash(&self, seed: u64) -> u64 {
         match &self.kind {
             Kind::Faults(slots) => slots.of(seed).exploration.run_seed(seed).hash,
-            Kind::ProfilePaths(paths) => paths.run_and_hash(seed),
             Kind::Upgrades(paths) => paths.verdict(seed, &self.accepted).hash,
         }
     }
@@ -293,7 +263,6 @@ impl Campaign {
     ) -> Replay {
         match &self.kind {
             Kind::Faults(_) => self.replay(seed),
-            Kind::ProfilePaths(paths) => paths.shrink(seed, event_budget, should_stop),
             Kind::Upgrades(paths) => {
                 paths.shrink((seed, signature), &self.accepted, event_budget, should_stop)
             }

@@ -32,7 +32,6 @@ mod ledger;
 mod old;
 mod profile;
 mod profile_file;
-mod profile_paths;
 mod replay;
 mod result;
 mod result_counts;

@@ -10,6 +10,8 @@ use search::explore::{FaultContract, Profile, Recipe};
 
 use super::profile_file::parse_recipe;
 
+const UPGRADE_ADVICE: &str = "upgrades are no profile; use --from any --to any, and add --unsupported for steps that Kafka does not support";
+
 const BUNDLED_FILES: [(&str, &str); 6] = [
     ("chaos3", include_str!("../profiles/chaos3.toml")),
     ("swarm", include_str!("../profiles/swarm.toml")),
@@ -48,8 +50,6 @@ pub enum ProfileKind {
     Faults(Profile),
     /// A fault-injection profile defined by a TOML file. A [`Recipe`] holds the file's parameters.
     Recipe { name: String, recipe: Recipe },
-    /// The `upgrade` profile: one random upgrade path per seed.
-    UpgradePath,
     /// A round-robin of all fault profiles, or with `--from` and `--to` every kind of path.
     Latest,
 }
@@ -60,7 +60,6 @@ impl ProfileKind {
         match self {
             ProfileKind::Faults(profile) => profile.name(),
             ProfileKind::Recipe { name, .. } => name,
-            ProfileKind::UpgradePath => "upgrade",
             ProfileKind::Latest => "latest",
         }
     }
@@ -79,13 +78,13 @@ impl ProfileKind {
     pub fn names() -> impl Iterator<Item = &'static str> {
         let built_in = Profile::all().map(Profile::name);
         let files = BUNDLED_FILES.iter().map(|(name, _)| *name);
-        built_in.chain(["upgrade"]).chain(files).chain(["latest"])
+        built_in.chain(files).chain(["latest"])
     }
 
     /// Looks up a profile by name, or reads it from a file if `name` ends in `.toml`.
     pub fn named(name: &str) -> Result<Self, String> {
         match name {
-            "upgrade" => return Ok(ProfileKind::UpgradePath),
+            "upgrade" => return Err(UPGRADE_ADVICE.to_owned()),
             "all" | "full" => {
                 return Err("use the profile `latest`, which mixes all others".to_owned());
             }

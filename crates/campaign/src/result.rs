@@ -11,7 +11,6 @@ use search::Failure;
 use search::explore::CoverageEvent;
 use serde::{Deserialize, Serialize};
 use upgrade::Stage;
-use upgrade::profile::{JudgedOutcome, OutcomeKind};
 
 /// The result of one seed of any profile.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -352,10 +351,11 @@ pub struct PathResult {
     /// The key that groups [`PathOutcome::Unknown`] paths with the same failure.
     #[serde(default)]
     pub new_failure: Option<PathFailure>,
-    /// The names of the path's unsupported step, if any, and of its [`OutcomeKind`]. `None` outside the `upgrade` profile, and if a path
-    /// with an unsupported step had a violation.
+    /// The names of the path's [unsupported operation](upgrade::UnsupportedOperation) and of the [state](upgrade::ClusterState) after it.
+    /// `None` unless the path has completed such a step.
     #[serde(rename = "ending")]
     pub classification: Option<(Option<String>, String)>,
+    /// Only stored results have these.
     pub transitions: Vec<Transition>,
     /// A description of the whole outcome.
     pub outcome: String,
@@ -392,6 +392,8 @@ impl PathEvent {
     }
 }
 
+const VIOLATED: &str = "violated";
+
 /// Identifies how an upgrade path failed: by the kind of its outcome and by its first violation, if any.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -409,19 +411,15 @@ pub struct PathFailure {
 }
 
 impl PathFailure {
-    pub(crate) fn of(judged: &JudgedOutcome) -> Self {
-        // The judgement also has a violation that only stands for an unexpected outcome, which the kind describes.
-        let runs = || judged.audited.iter().chain([&judged.outcome]);
-        let reported = judged.judgement.violations().filter(|entry| {
-            runs().any(|run| run.all_violations().any(|other| *other == entry.violation))
-        });
-        let first = reported.min_by_key(|entry| entry.causes.iter().flatten().next().is_some());
-        let violation = first.map(|entry| &entry.violation);
-        Self::new(violation, judged.deciding_outcome().kind())
-    }
-
     pub(crate) fn of_violation(violation: &Violation) -> Self {
-        Self::new(Some(violation), OutcomeKind::Violated)
+        PathFailure {
+            invariant: Some(violation.id.to_owned()),
+            symptom: Some(violation.breach.symptom().name().to_owned()),
+            exit: violation.breach.exit_reason().map(ExitReason::stored_name),
+            outcome_kind: VIOLATED.to_owned(),
+            signature: None,
+            likely_causes: Vec::new(),
+        }
     }
 
     fn of_record(record: &ViolationRecord) -> Self {
@@ -429,22 +427,9 @@ impl PathFailure {
             invariant: Some(record.id.clone()),
             symptom: Some(record.symptom.clone()),
             exit: record.exit.clone(),
-            outcome_kind: OutcomeKind::Violated.name().to_owned(),
+            outcome_kind: VIOLATED.to_owned(),
             signature: Some(record.signature.clone()),
             likely_causes: record.likely_causes.clone(),
-        }
-    }
-
-    fn new(violation: Option<&Violation>, kind: OutcomeKind) -> Self {
-        let breach = violation.map(|violation| &violation.breach);
-        let exit = breach.and_then(invariants::Breach::exit_reason);
-        PathFailure {
-            invariant: violation.map(|violation| violation.id.to_owned()),
-            symptom: breach.map(|breach| breach.symptom().name().to_owned()),
-            exit: exit.map(ExitReason::stored_name),
-            outcome_kind: kind.name().to_owned(),
-            signature: None,
-            likely_causes: Vec::new(),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::judge::{AcceptedBugs, Status};
+use engine::judge::{AcceptedBugs, RunResult, Status};
 use engine::run::BugOverrides;
 use releases::Release;
 use upgrade::{Checker, Generator, Outcome, Verdict};
@@ -69,6 +69,7 @@ impl GeneratedPaths {
         let causes = decisive.and_then(|entry| entry.causes.clone());
         let causes = to_strings(causes.unwrap_or_default());
         let end = match decisive {
+            None if verdict.result() == RunResult::AsExpected => PathOutcome::Documented,
             None => PathOutcome::Completed,
             Some(_) if causes.is_empty() => PathOutcome::Unknown,
             Some(_) => PathOutcome::KnownCause,
@@ -95,9 +96,11 @@ impl GeneratedPaths {
                     .filter(|_| end == PathOutcome::Unknown)
                     .map(|entry| PathFailure::of_violation(&entry.violation)),
                 causes,
-                classification: None,
+                classification: verdict.unsupported.map(|(operation, state)| {
+                    (Some(operation.name().to_owned()), state.name().to_owned())
+                }),
                 transitions: Vec::new(),
-                outcome: verdict.stored_description() + "\n",
+                outcome: format!("{verdict}\n"),
                 events: self.events(&verdict),
             }),
             excused: to_strings(excused.collect::<BTreeSet<_>>()),

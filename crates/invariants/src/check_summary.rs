@@ -52,6 +52,13 @@ impl CheckSummary {
         &self.violations
     }
 
+    /// Leaves out the first `count` exits, which the caller expects, and the violations of EXIT-1 that report them.
+    pub fn forget_first_exits(&mut self, count: usize) {
+        for exit in self.process_exits.drain(..count) {
+            self.violations.retain(|other| *other != exit.violation);
+        }
+    }
+
     /// How far the mechanisms that the run has observed explain one of its violations; `None` if they do not.
     #[doc(hidden)]
     pub fn explanation(&self, violation: &Violation) -> Option<&Explanation> {

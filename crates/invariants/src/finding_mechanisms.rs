@@ -1,13 +1,14 @@
 //! Observes how a violation came about. A finding has no fix to rerun with, so only its mechanism tells it from another bug with the
 //! same symptom. The engine observes the mechanisms of exits.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use image::{Dialect, MetadataImage};
 use protocol::controller::ControllerRequest;
 use records::NodeId;
 use records::build::Schemas;
+use records::control::ControlRecord;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::admin::TWO_PHASE_COMMIT;
@@ -51,6 +52,8 @@ pub(crate) struct FindingMechanisms {
     pub(crate) committed_bytes: usize,
     /// The numbers of the requests that delete ACLs, and have no response yet.
     acl_deletions: BTreeSet<u32>,
+    /// For each node that was formatted again, the end of the committed records at that time.
+    pub(crate) erased_logs: BTreeMap<NodeId, i64>,
 }
 
 /// This output is hashed to detect equal simulation states, and no field affects the rest of a run.
@@ -58,6 +61,11 @@ impl fmt::Debug for FindingMechanisms {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("FindingMechanisms").finish_non_exhaustive()
     }
+}
+
+fn log_end(logs: &Logs, node: NodeId) -> i64 {
+    logs.replica(node)
+        .map_or(0, crate::logs::ReplicaLog::end_offset)
 }
 
 impl FindingMechanisms {
@@ -89,6 +97,30 @@ impl FindingMechanisms {
             _ => {}
         }
         Compared::Other
+    }
+
+    /// See [`Precondition::ErasedMajority`]. The voters are those of the last committed election.
+    pub(crate) fn is_of_erased_majority(&self, logs: &Logs, violation: &Violation) -> bool {
+        let lacks_records = |node: &NodeId| log_end(logs, *node) < logs.committed_end();
+        let shows_election = matches!(
+            violation.breach.symptom(),
+            Symptom::LeaderIncomplete | Symptom::TwoLeaders | Symptom::LogsDiffer
+        );
+        if !(shows_election && violation.node.as_ref().is_some_and(lacks_records)) {
+            return false;
+        }
+        let batches = logs.committed().iter().filter(|batch| batch.is_control());
+        let mut records = batches.flat_map(|batch| batch.control_records().unwrap_or_default());
+        let is_election = |record: &ControlRecord| matches!(record, ControlRecord::LeaderChange(_));
+        let Some(ControlRecord::LeaderChange(election)) = records.rfind(is_election) else {
+            return false;
+        };
+        let voters = election.voters.iter().map(|voter| NodeId(voter.voter_id));
+        let lacking: Vec<NodeId> = voters.filter(lacks_records).collect();
+        let is_erased = |node: &NodeId| {
+            (self.erased_logs.get(node)).is_some_and(|end| log_end(logs, *node) < *end)
+        };
+        2 * lacking.len() > election.voters.len() && lacking.iter().any(is_erased)
     }
 
     /// Like [`Self::observe`], for an inspection.

@@ -19,7 +19,7 @@ use releases::admin::TWO_PHASE_COMMIT;
 
 use self::bugs::BUG_ROWS;
 use self::findings::FINDING_ROWS;
-pub use self::findings::{FORGOTTEN_OLD_EPOCHS, FORMATTED_IN_OUTAGE};
+pub use self::findings::FORGOTTEN_OLD_EPOCHS;
 pub(crate) use self::row::SignaturePattern;
 pub use self::row::{KnownFailure, Precondition};
 use crate::breach::Symptom;

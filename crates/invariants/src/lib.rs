@@ -64,7 +64,6 @@ mod offset_map;
 #[doc(hidden)]
 pub mod one_line;
 mod open_requests;
-mod outcome_check;
 #[doc(hidden)]
 pub mod outputs;
 mod plain_entries;

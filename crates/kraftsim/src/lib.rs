@@ -28,7 +28,7 @@
 //!   library needs no crate for terminals, archives or JSON.
 //! * `jars` (enabled by `cli`): `Jars`, which runs controllers from real Kafka jars in a JVM.
 //! * `mutants` (default): the injected bugs that test the invariants. Without it, selecting such a bug is an error.
-//! * `proptest` (default): the strategies of [`property`] and [`upgrade`].
+//! * `proptest` (default): the strategy of [`property`].
 
 mod cluster;
 #[cfg(feature = "jars")]
@@ -40,10 +40,8 @@ pub mod property;
 pub mod rehearsal;
 mod scenario;
 pub mod simulator;
-pub mod upgrade;
 
 pub use self::scenario::{judge, play};
-pub use self::upgrade::Path;
 pub use ::scenario::action::{EnvironmentKind, QuorumKind};
 pub use ::scenario::rule_file::parse_rule_set as rule_set;
 pub use ::scenario::{Problem, Scenario};

@@ -27,7 +27,8 @@ pub use crate::judge::RunResult;
 pub use strategy::upgrade_paths;
 #[doc(inline)]
 pub use upgrade::{
-    Brokers, Checker, EarlyUpgrade, Error, Fault, FeatureLevel, FormatOptions, Generator, Hazard,
-    History, InjectedFault, Mistake, Outcome, RollOrder, Setup, Stage, Step, StepReport,
-    Unsupported, UpgradePath, UpgradePathBuilder, Verdict,
+    Brokers, Checker, ClusterState, EarlyUpgrade, Error, Fault, FeatureLevel, FormatOptions,
+    Generator, Hazard, History, InjectedFault, Mistake, Outcome, RollOrder, Setup, Stage, Step,
+    StepReport, Unsupported, UnsupportedOperation, UnsupportedStep, UpgradePath,
+    UpgradePathBuilder, Verdict,
 };

@@ -23,8 +23,7 @@ use super::plan::{
     update_request,
 };
 use super::preamble;
-use super::quiet::{Goal, Instability};
-use super::step_audit::StepAudit;
+use super::quiet::Instability;
 
 /// The longest time between the first node's start and the last node's, if the order is random.
 const START_SPREAD: Time = Time::from_secs(3);
@@ -37,7 +36,6 @@ pub(super) struct PlanRunner<'a> {
     pub(super) stopped_after: Option<NodeId>,
     /// The time of the last state change, not counting no-op records, fetches and timers.
     pub(super) quiet_since: Time,
-    pub(super) goal: Goal,
     /// Why the last wait has timed out although a controller was active.
     pub(super) instability: Option<Instability>,
     /// Whether this phase had to wait for the new endpoints of a voter that reports them only by chance.
@@ -56,7 +54,6 @@ pub(super) struct PlanRunner<'a> {
     pub(super) unused_brokers: Option<Vec<NodeId>>,
     /// The nodes that the first start has started, and the running nodes that worked until then.
     pub(super) started_beside: Option<(Vec<NodeId>, Vec<NodeId>)>,
-    pub(super) audit: Option<StepAudit>,
 }
 
 impl<'a> PlanRunner<'a> {
@@ -95,7 +92,6 @@ impl<'a> PlanRunner<'a> {
             cluster,
             stopped_after: None,
             quiet_since: Time::ZERO,
-            goal: Goal::Stable,
             instability: None,
             has_late_voter: false,
             no_quorum_without: BTreeSet::new(),
@@ -106,7 +102,6 @@ impl<'a> PlanRunner<'a> {
             stopped: plan.joins_later().into_iter().collect(),
             unused_brokers: None,
             started_beside: None,
-            audit: None,
         };
         runner.schedule_crash();
         runner

@@ -9,14 +9,6 @@ use world::Machine;
 
 const QUIET_PERIOD: Time = Time::from_millis(1_500);
 
-/// What a phase waits for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Goal {
-    Stable,
-    /// Only that nothing changes any more. The seeds of the profile `upgrade` depend on this shorter wait.
-    Quiet,
-}
-
 /// Why a cluster with an active controller has not settled at the end of a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -52,10 +44,9 @@ fn is_broken(run: &Run) -> bool {
     run.world().machines().any(has_exited) || run.active_process().is_some_and(lacks_version)
 }
 
-/// Detects that the goal is reached and the state has been unchanged for [`QUIET_PERIOD`], or that every process has exited.
+/// Detects that the cluster is stable or broken and the state has been unchanged for [`QUIET_PERIOD`], or that every process has exited.
 #[derive(Clone, Debug)]
 pub(super) struct QuiescenceDetector {
-    goal: Goal,
     period: Time,
     last: ClusterState,
     pub(super) since: Time,
@@ -63,9 +54,8 @@ pub(super) struct QuiescenceDetector {
 
 impl QuiescenceDetector {
     /// Nothing changes while a leader's records linger, so `extra_linger` extends the period.
-    pub(super) fn new(goal: Goal, extra_linger: Time) -> Self {
+    pub(super) fn new(extra_linger: Time) -> Self {
         QuiescenceDetector {
-            goal,
             period: QUIET_PERIOD + extra_linger,
             last: ClusterState::default(),
             since: Time::ZERO,
@@ -82,7 +72,7 @@ impl QuiescenceDetector {
         self.last.all_exited
             || (self.last.settled
                 && run.now().since(self.since) >= self.period
-                && (self.goal == Goal::Quiet || is_broken(run) || run.holds(&Fact::Stable.into())))
+                && (is_broken(run) || run.holds(&Fact::Stable.into())))
     }
 }
 

@@ -6,7 +6,7 @@ use engine::observer::{EventData, JournalEvent};
 use node::NodeView;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
-use workload::{Cluster, SCRIPTED_BROKERS};
+use workload::Cluster;
 use world::{DownReason, Machine, SimDisk, World};
 
 use super::diagnose::{
@@ -21,9 +21,8 @@ use super::outcome::{
 };
 use super::plan::{PhaseFault, Plan, RollbackCheck, Step};
 use super::plan_runner::PlanRunner;
-use super::quiet::{Goal, Instability};
+use super::quiet::Instability;
 use super::rollback::{rollbacks, running_releases};
-use super::step_audit::StepAudit;
 use super::tools;
 
 /// Runs the plan with its seed. The first start and each step are one phase, which ends when the cluster's state stops changing.
@@ -37,13 +36,8 @@ pub fn rehearse_against(plan: &Plan, inventory: &Inventory) -> Rehearsal {
 }
 
 /// Runs the plan's steps in a cluster that the caller prepared. The plan's nodes are ignored.
-pub fn rehearse_in(cluster: Cluster, plan: &Plan, audit: Option<StepAudit>) -> Rehearsal {
-    let mut runner = PlanRunner::with_cluster(plan, cluster);
-    runner.goal = Goal::Quiet;
-    if audit.is_some() {
-        runner.abandoned_brokers.extend(SCRIPTED_BROKERS);
-    }
-    runner.audit = audit;
+pub fn rehearse_in(cluster: Cluster, plan: &Plan) -> Rehearsal {
+    let runner = PlanRunner::with_cluster(plan, cluster);
     run_phases(runner, &Inventory::default(), Placement::of(plan), None)
 }
 
@@ -157,9 +151,6 @@ fn run_phase(
     };
     let fault = runner.plan.faults().get(&phase);
     let step = phase.checked_sub(1).map(|step| &runner.plan.steps[step]);
-    if let Some((audit, step)) = runner.audit.as_ref().zip(step) {
-        audit.before_step(&mut runner.cluster, step);
-    }
     if let Some(fault) = fault {
         runner.begin_fault(fault);
     }
@@ -211,9 +202,6 @@ fn run_phase(
     }
     auditor.add_unverified_folders(&mut outcome.audit.messages);
     add_findings(runner, &mut outcome);
-    if let Some(audit) = &mut runner.audit {
-        audit.after_step(&mut runner.cluster, phase == runner.plan.steps.len());
-    }
     outcome
 }
 

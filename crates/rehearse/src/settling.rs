@@ -10,7 +10,7 @@ use world::Machine;
 
 use crate::facts::{has_running_leader, unused_brokers};
 use crate::plan_runner::PlanRunner;
-use crate::quiet::{Goal, Instability, QuiescenceDetector, brokers_to_start, time_to_register};
+use crate::quiet::{Instability, QuiescenceDetector, brokers_to_start, time_to_register};
 
 /// Long enough to see several elections, if the leader does not last.
 const MIN_TIME_TO_REPORT: Time = Time::from_secs(6);
@@ -23,7 +23,7 @@ const MAX_TIME_FOR_LATE_VOTERS: Time = Time::from_secs(3600);
 impl PlanRunner<'_> {
     /// Runs the simulation until the cluster has settled or the phase times out. Returns whether it has settled.
     pub(super) fn settle(&mut self) -> bool {
-        let mut quiet = QuiescenceDetector::new(self.goal, self.plan.extra_linger());
+        let mut quiet = QuiescenceDetector::new(self.plan.extra_linger());
         let (limit, activations_before) = (self.plan.wait_limit(), self.activation_count());
         let planned_ids = self.plan.node_ids();
         let excluded: Vec<NodeId> = planned_ids.chain(self.abandoned_brokers.clone()).collect();
@@ -48,7 +48,7 @@ impl PlanRunner<'_> {
                 self.cluster.act(ClientAction::StartBroker(id, None));
             }
             self.cluster.run_for(Time::ZERO);
-            quiet = QuiescenceDetector::new(self.goal, self.plan.extra_linger());
+            quiet = QuiescenceDetector::new(self.plan.extra_linger());
             is_quiet = self.run_until(limit, |run| quiet.observe_and_check_quiet(run));
         }
         if let Some(extra_time) = time_to_register(self.run()).filter(|_| !is_quiet) {
@@ -57,7 +57,7 @@ impl PlanRunner<'_> {
         self.instability = None;
         let has_leaders =
             self.run().active().is_some() || self.activation_count() > activations_before + 2;
-        if !is_quiet && has_leaders && self.goal == Goal::Stable {
+        if !is_quiet && has_leaders {
             is_quiet = self.await_reports(&mut quiet);
         }
         self.quiet_since = quiet.since;

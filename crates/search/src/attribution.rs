@@ -318,8 +318,7 @@ impl<'a> Attribution<'a> {
         // A run reports every symptom of a safety property, so none of them hides another.
         let is_wait = LIVENESS_PROPERTIES
             .iter()
-            .any(|property| property.id == failure.id)
-            || failure.id == Failure::UNEXPECTED_OUTCOME;
+            .any(|property| property.id == failure.id);
         let remaining = fixed
             .unexplained()
             .filter(|other| *other == failure || is_wait && other.id == failure.id);

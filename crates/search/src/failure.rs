@@ -18,10 +18,6 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// The id of an upgrade path that ends in an unexpected state, without a violation or an exit.
-    #[doc(hidden)]
-    pub const UNEXPECTED_OUTCOME: &'static str = "ending";
-
     /// A failure that no violation describes, and that therefore has no label.
     pub fn unlabelled(id: &'static str, symptom: Symptom, exit: Option<ExitReason>) -> Self {
         Failure {
@@ -66,10 +62,7 @@ impl Failure {
 
     /// Whether a wait has run out. Promptness is no such wait, because a single event violates it.
     pub(crate) fn is_lack_of_progress(&self) -> bool {
-        matches!(
-            self.id,
-            "LIVE-1" | "LIVE-2" | "LIVE-3" | Self::UNEXPECTED_OUTCOME
-        )
+        matches!(self.id, "LIVE-1" | "LIVE-2" | "LIVE-3")
     }
 
     fn identity(&self) -> (&'static str, Symptom, Option<ExitReason>) {

@@ -25,7 +25,7 @@ pub struct UpgradePathBuilder {
 }
 
 impl UpgradePath {
-    /// Begins a path on this release. The defaults are seed 1, a static quorum of three, [`History::Metadata`] and random client requests.
+    /// Begins a path on this release. The defaults are seed 1, a static quorum of three in `lan`, [`History::Metadata`] and random client requests.
     pub fn builder(release: Release) -> UpgradePathBuilder {
         UpgradePathBuilder::of(UpgradePath::new(1, Setup::new(release)))
     }
@@ -81,13 +81,19 @@ impl UpgradePathBuilder {
         self
     }
 
+    /// Sets the number of observers, which need a dynamic quorum.
+    pub fn observers(mut self, observers: usize) -> Self {
+        self.path.setup.observers = observers;
+        self
+    }
+
     /// Sets the kind of quorum at the first start.
     pub fn quorum(mut self, quorum: QuorumKind) -> Self {
         self.path.setup.quorum = quorum;
         self
     }
 
-    /// Sets the network and the disks. The default is [`EnvironmentKind::Ideal`].
+    /// Sets the network and the disks. The default is [`EnvironmentKind::LAN`].
     pub fn environment(mut self, environment: EnvironmentKind) -> Self {
         self.path.setup.environment = environment;
         self
@@ -234,7 +240,7 @@ impl UpgradePathBuilder {
         self
     }
 
-    /// Returns the path, if Kafka's documentation supports its cluster and every step.
+    /// Returns the path, if Kafka's documentation supports its cluster and every step but a [`Step::Unsupported`].
     pub fn build(self) -> Result<UpgradePath, Error> {
         match (self.error, ExpectedState::after_each_step(&self.path)) {
             (Some(error), _) => Err(error),

@@ -1,7 +1,5 @@
 use std::fmt;
 
-use engine::judge::Judgement;
-
 use crate::unsupported::Unsupported;
 use crate::verdict::Verdict;
 
@@ -13,9 +11,6 @@ pub enum Error {
     // Test frameworks append a period or a parenthesis, which must not become a part of the command.
     #[error("{0}\n  {again}\n", again = .0.describe_repetition())]
     Failed(Box<Verdict>),
-    /// Like `Failed`, for a path that the exploration profile `upgrade` generated.
-    #[error("{0}")]
-    ProfilePathFailed(Box<Judgement>),
     /// Kafka's documentation does not support a step.
     #[error("step {step} is not supported: {reason}")]
     UnsupportedStep {

@@ -12,10 +12,11 @@ use releases::{KnownBug, Rules};
 use crate::expected::ExpectedState;
 use crate::fault::{InjectedFault, fault_effect_count};
 use crate::format::EarlyUpgrade;
-use crate::operator::Operator;
-use crate::path::UpgradePath;
+use crate::operator::{Aftermath, Operator};
+use crate::path::{PlannedStep, UpgradePath};
 use crate::preamble;
 use crate::step::{Fault, Step};
+use crate::unsupported_step::UnsupportedStep;
 use search::Failure;
 use search::evidence;
 use search::{Evidence, Rerun, Rerunnable};
@@ -30,6 +31,10 @@ pub(crate) struct Execution<'a> {
     /// The end time and the fault of each step that was begun.
     pub(crate) executed: Vec<(Time, Option<InjectedFault>)>,
     pub(crate) cluster: Cluster,
+    /// What an unsupported step has done; `None` if the run has reached none.
+    pub(crate) aftermath: Option<Aftermath>,
+    /// The same for the run without the injected bugs; `None` if there are none.
+    released: Option<Aftermath>,
     summary: CheckSummary,
 }
 
@@ -39,7 +44,14 @@ impl<'a> Execution<'a> {
         bugs: &'a BugOverrides,
         invariants: &[&dyn CustomInvariant],
     ) -> Self {
-        Self::run_steps(usize::MAX, path, bugs, invariants)
+        let run = Self::run_steps(usize::MAX, path, bugs, invariants, None);
+        let injected = run.injected_ids();
+        if run.aftermath.is_none() || injected.is_empty() {
+            return run;
+        }
+        let fixed = run.bugs_without(&injected);
+        let released = Execution::run_steps(usize::MAX, path, &fixed, &[], None).aftermath;
+        Self::run_steps(usize::MAX, path, bugs, invariants, released)
     }
 
     fn run_steps(
@@ -47,6 +59,7 @@ impl<'a> Execution<'a> {
         path: &'a UpgradePath,
         bugs: &'a BugOverrides,
         invariants: &[&dyn CustomInvariant],
+        released: Option<Aftermath>,
     ) -> Self {
         let states =
             ExpectedState::after_each_step(path).expect("only supported paths can be built");
@@ -55,7 +68,7 @@ impl<'a> Execution<'a> {
         if path.has_jars() {
             cluster.run.stop_at_endless_loop();
         }
-        let mut executed = Vec::new();
+        let (mut executed, mut aftermath) = (Vec::new(), None);
         for (number, goal) in states.iter().enumerate().take(max_steps) {
             let rng = path.rng(path.steps[number]);
             let is_without_fault = path.steps[number].fault.is_none();
@@ -64,12 +77,21 @@ impl<'a> Execution<'a> {
                 goal,
                 rng,
                 is_without_fault,
+                isolates_leaders: false,
+                aftermath,
             };
             let mut fault = None;
             let effects_before = fault_effect_count(&operator.cluster);
-            let is_complete =
-                run_step(&mut operator, (path, &states), number, &mut fault).is_some();
-            cluster = operator.cluster;
+            let is_complete = execute_step(&mut operator, path, number, &mut fault)
+                .and_then(|()| match goal.unsupported {
+                    Some(operation) => {
+                        let before = states.iter().rfind(|state| state.unsupported.is_none());
+                        operator.assess(operation, before.unwrap_or(goal), released.as_ref())
+                    }
+                    None => verify_step(&mut operator, path, &states, number),
+                })
+                .is_some();
+            (cluster, aftermath) = (operator.cluster, operator.aftermath);
             if let Some(fault) = &mut fault {
                 fault.has_fired = fault_effect_count(&cluster) > effects_before;
             }
@@ -78,12 +100,16 @@ impl<'a> Execution<'a> {
                 break;
             }
         }
+        let mut summary = cluster.run.check_summary();
+        summary.forget_first_exits(aftermath.as_ref().map_or(0, |it| it.exits.len()));
         Execution {
             path,
             bugs,
             states,
             executed,
-            summary: cluster.run.check_summary(),
+            aftermath,
+            released,
+            summary,
             cluster,
         }
     }
@@ -91,6 +117,12 @@ impl<'a> Execution<'a> {
     /// Evaluates the run, without attributing its violations to known bugs.
     pub(crate) fn judge(&self, policy: Policy) -> Judgement {
         Judgement::new(self.summary.clone(), policy)
+    }
+
+    fn bugs_without(&self, ids: &[&str]) -> BugOverrides {
+        let mut bugs = self.bugs.clone();
+        bugs.without.extend(ids.iter().map(|id| (*id).to_owned()));
+        bugs
     }
 
     pub(crate) fn events(&self) -> u64 {
@@ -129,6 +161,7 @@ impl<'a> Execution<'a> {
             self.path.setup.early_upgrade,
             Some((_, EarlyUpgrade::DuringActivation))
         ) && self.summary.process_exits.is_empty()
+            && !(self.path.steps()).contains(&Step::Unsupported(UnsupportedStep::ReformatLeader))
             && !faults.any(|fault| fault.kind == Fault::Crash && fault.has_fired)
     }
 
@@ -155,38 +188,49 @@ impl<'a> Execution<'a> {
     }
 }
 
-/// Runs one step, and stores its fault in `injected`. Returns `None` if the step cannot be completed.
-fn run_step(
+/// Carries out one step, and stores its fault in `injected`. Returns `None` if the step cannot be completed.
+fn execute_step(
     operator: &mut Operator<'_>,
-    (path, states): (&UpgradePath, &[ExpectedState]),
+    path: &UpgradePath,
     number: usize,
     injected: &mut Option<InjectedFault>,
 ) -> Option<()> {
-    let (planned, has_jars) = (path.steps[number], path.has_jars());
-    operator.prepare(planned.step)?;
-    if let Some(kind) = planned.fault.filter(|_| has_jars) {
-        let (nodes, mut rng) = (operator.goal.nodes(), operator.rng.fork("fault"));
-        let fault =
-            InjectedFault::estimate(kind, planned.step, &nodes, &operator.cluster.run, &mut rng);
-        injected.insert(fault).begin(&mut operator.cluster);
-    } else if let Some(kind) = planned.fault {
-        let mut trial = operator.clone();
-        // Run the step without the fault first, because the fault could mask a failure of the step itself.
-        if trial.execute(planned.step).is_none() {
-            *operator = trial;
-            return None;
+    let PlannedStep { step, fault, .. } = path.steps[number];
+    operator.prepare(step)?;
+    let Some(kind) = fault else {
+        return operator.execute(step);
+    };
+    // Run the step without the fault first, because the fault could mask a failure of the step itself. Real nodes cannot be cloned.
+    let mut trial = (!path.has_jars()).then(|| operator.clone());
+    if let Some(failed) = trial.take_if(|trial| trial.execute(step).is_none()) {
+        *operator = failed;
+        return None;
+    }
+    let (run, mut rng) = (&operator.cluster.run, operator.rng.fork("fault"));
+    let fault = injected.insert(match trial {
+        _ if kind == Fault::LeaderIsolation => {
+            operator.isolates_leaders = true;
+            InjectedFault::isolate_leaders(&mut operator.cluster, rng)
         }
-        let mut rng = operator.rng.fork("fault");
-        let fault =
-            InjectedFault::random(kind, &operator.cluster.run, &trial.cluster.run, &mut rng);
-        injected.insert(fault).begin(&mut operator.cluster);
-    }
-    operator.execute(planned.step)?;
-    if let Some(fault) = injected {
-        fault.end(&mut operator.cluster);
-    }
-    if planned.step == Step::Start {
-        operator.build_history(has_jars, &path.configs)?;
+        Some(trial) => InjectedFault::random(kind, run, &trial.cluster.run, &mut rng),
+        None => InjectedFault::estimate(kind, step, &operator.goal.nodes(), run, &mut rng),
+    });
+    fault.begin(&mut operator.cluster);
+    operator.execute(step)?;
+    fault.end(&mut operator.cluster);
+    operator.end_leader_isolation();
+    Some(())
+}
+
+/// Lets the clients work after a supported step, and checks the cluster.
+fn verify_step(
+    operator: &mut Operator<'_>,
+    path: &UpgradePath,
+    states: &[ExpectedState],
+    number: usize,
+) -> Option<()> {
+    if number == 0 {
+        operator.build_history(path.has_jars(), &path.configs)?;
         operator.change_bootstrap_records()?;
     } else {
         operator.touch_configs(&path.configs)?;
@@ -226,12 +270,10 @@ impl Rerunnable for Execution<'_> {
     }
 
     fn observed_rerun(&self, without: &[&str], seed_offset: Option<u64>) -> Option<Rerun> {
-        let (mut path, mut bugs) = (self.path.clone(), self.bugs.clone());
+        let (mut path, bugs) = (self.path.clone(), self.bugs_without(without));
         path.seed = path.seed.wrapping_add(seed_offset.unwrap_or(0));
-        bugs.without
-            .extend(without.iter().map(|id| (*id).to_owned()));
         let steps = seed_offset.map_or(self.steps_to_repeat(without), |_| self.executed.len());
-        let rerun = Execution::run_steps(steps, &path, &bugs, &[]);
+        let rerun = Execution::run_steps(steps, &path, &bugs, &[], self.released.clone());
         Some(Rerun::new(rerun.evidence(), &rerun.summary))
     }
 

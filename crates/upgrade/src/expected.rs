@@ -3,6 +3,7 @@
 
 mod formats;
 mod refusals;
+mod unsupported_steps;
 
 pub(crate) use refusals::INVALID_UPDATE;
 
@@ -15,26 +16,19 @@ use records::feature::{
 use releases::Release;
 use releases::controller::FeatureUpdates;
 use releases::raft::KRaftVersionUpgrade;
+use scenario::Spanned;
 use scenario::action::{QuorumKind, RELEASE_VERSION};
+use scenario::condition::Fact;
 
 use crate::format::EarlyUpgrade;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::stage::Stage;
 use crate::step::{FeatureLevel, Mistake, RollOrder, Step};
 use crate::unsupported::{MAX_BROKERS, MAX_CONTROLLERS, Unsupported};
+use crate::unsupported_step::{UnsupportedOperation, UnsupportedStep};
 use workload::supports;
 
-/// Which downgrades count as supported.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Downgrades {
-    /// All that lose no metadata, as in Kafka.
-    Lossless,
-    /// Only those of metadata.version that cross no change of the records. Kafka can also lower features such as `group.version`, and
-    /// refuses the levels below 3.3-IV0. The seeds of the profile `upgrade` need this rule to keep their paths.
-    OnlyMetadataVersion,
-}
-
-/// The state of a cluster in which every step so far had its documented effect. The paths of both generators are checked against it.
+/// The state of a cluster in which every step so far had its documented effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ExpectedState {
     pub(crate) setup: Setup,
@@ -45,13 +39,16 @@ pub(crate) struct ExpectedState {
     /// Every feature that was ever finalized, metadata.version included.
     pub(crate) levels: BTreeMap<&'static str, i16>,
     pub(crate) voters: BTreeSet<NodeId>,
+    /// The running controllers that are no voters.
+    pub(crate) observers: BTreeSet<NodeId>,
     pub(crate) highest_controller_id: usize,
     pub(crate) has_bootstrap_servers: bool,
     /// The kafka-storage release and the metadata.version level of each `format` command so far.
     formats: Vec<(Release, i16)>,
-    /// How far the upgrade has progressed; `None` while all nodes run the initial release.
+    /// How far the upgrade has progressed; `None` while all nodes run the initial release, or an older one.
     pub(crate) stage: Option<Stage>,
-    downgrades: Downgrades,
+    /// What an unsupported step has done. The other fields then say what the operator has asked for.
+    pub(crate) unsupported: Option<UnsupportedOperation>,
 }
 
 /// The feature update that ends a release's upgrade guide. Only releases with atomic feature updates have `--release-version`.
@@ -75,16 +72,8 @@ fn check_level(release: Release, feature: &'static str, level: i16) -> Result<()
 }
 
 impl ExpectedState {
-    #[expect(clippy::large_types_passed_by_value, reason = "the value is stored")]
-    pub(crate) fn new(setup: Setup) -> Result<Self, Unsupported> {
-        let has_valid_brokers = !matches!(setup.brokers, Brokers::Separate(count)
-            if !(1..=MAX_BROKERS).contains(&count));
-        require(
-            (1..=MAX_CONTROLLERS).contains(&setup.voters) && has_valid_brokers,
-            Unsupported::Size,
-        )?;
-        let mut expected = ExpectedState::initial(setup, Downgrades::Lossless);
-        expected.record_first_format()?;
+    pub(crate) fn new(setup: &Setup) -> Result<Self, Unsupported> {
+        let expected = ExpectedState::formatted(setup)?;
         let (target, moment) = setup.early_upgrade.unzip();
         if moment != Some(EarlyUpgrade::BeforeStart) {
             expected.check_can_run(setup.release)?;
@@ -102,11 +91,21 @@ impl ExpectedState {
         })
     }
 
-    /// The levels and voters with which a cluster is formatted. It checks nothing, and records no format.
-    #[expect(clippy::large_types_passed_by_value, reason = "the value is stored")]
-    pub(crate) fn initial(setup: Setup, downgrades: Downgrades) -> Self {
+    /// The levels and voters with which a cluster is formatted, whichever release then starts it.
+    fn formatted(setup: &Setup) -> Result<Self, Unsupported> {
+        let has_valid_brokers = !matches!(setup.brokers, Brokers::Separate(count)
+            if !(1..=MAX_BROKERS).contains(&count));
+        let controllers = setup.voters.saturating_add(setup.observers);
+        require(
+            setup.voters > 0 && controllers <= MAX_CONTROLLERS && has_valid_brokers,
+            Unsupported::Size,
+        )?;
         let (features, version) = (setup.tool().features(), setup.metadata_version);
         let is_dynamic = setup.quorum == QuorumKind::Dynamic;
+        require(
+            is_dynamic || setup.observers == 0,
+            Unsupported::NotApplicable("observers need a dynamic quorum"),
+        )?;
         let mut levels: BTreeMap<_, _> =
             features.default_levels(MetadataVersion(version)).collect();
         levels.extend([
@@ -119,18 +118,21 @@ impl ExpectedState {
                 .feature
                 .map(|given| (given.feature, given.level)),
         );
-        ExpectedState {
-            setup,
+        let mut state = ExpectedState {
+            setup: *setup,
             release: setup.release,
             partial_release: None,
             levels,
             voters: setup.voter_ids().into_iter().collect(),
-            highest_controller_id: setup.voters,
+            observers: setup.observer_ids().into_iter().collect(),
+            highest_controller_id: controllers,
             has_bootstrap_servers: is_dynamic,
             formats: Vec::new(),
             stage: None,
-            downgrades,
-        }
+            unsupported: None,
+        };
+        state.record_first_format()?;
+        Ok(state)
     }
 
     /// Returns the state after each step of a path, or the number of the first unsupported step with the reason.
@@ -150,7 +152,13 @@ impl ExpectedState {
             Unsupported::NotApplicable("a release rejects one of its properties"),
         )
         .map_err(|reason| (0, reason))?;
-        let mut states = vec![ExpectedState::new(path.setup).map_err(|reason| (0, reason))?];
+        let first = match path.steps[0].step {
+            Step::Unsupported(UnsupportedStep::FirstStart) => {
+                ExpectedState::after_unsupported_start(&path.setup)
+            }
+            _ => ExpectedState::new(&path.setup),
+        };
+        let mut states = vec![first.map_err(|reason| (0, reason))?];
         for (index, step) in path.steps().into_iter().enumerate() {
             let state = states[index].after(step);
             states.push(state.map_err(|reason| (index + 1, reason))?);
@@ -173,25 +181,42 @@ impl ExpectedState {
             .supports(MetadataVersion(self.level(METADATA_VERSION)), capability)
     }
 
-    /// The running voters and brokers, sorted by id.
+    /// The conditions under which a cluster has these levels and voters.
+    pub(crate) fn facts(&self) -> Vec<Fact> {
+        let controllers = (1..).take(self.highest_controller_id).map(NodeId);
+        let membership = controllers.map(|id| {
+            if self.voters.contains(&id) {
+                Fact::Voter(Spanned::unspanned(id))
+            } else {
+                Fact::NonVoter(Spanned::unspanned(id))
+            }
+        });
+        self.level_facts().chain(membership).collect()
+    }
+
+    pub(crate) fn level_facts(&self) -> impl Iterator<Item = Fact> {
+        let levels = self.levels.iter();
+        levels.map(|(feature, level)| Fact::Feature((*feature).to_owned(), *level, None))
+    }
+
+    /// The running controllers and brokers, sorted by id.
     pub(crate) fn nodes(&self) -> Vec<NodeId> {
-        let mut nodes = self.voters.clone();
+        let mut nodes = &self.voters | &self.observers;
         nodes.extend(self.setup.broker_ids());
         nodes.into_iter().collect()
     }
 
     pub(crate) fn after(&self, step: Step) -> Result<Self, Unsupported> {
-        self.check_roll_is_complete(step)?;
+        self.check_can_follow(step)?;
         let mut next = self.clone();
         match step {
             Step::Start => return Err(Unsupported::NotApplicable("the first start is implied")),
             Step::Roll(release, _) | Step::Restart(release) => {
                 self.check_can_run(release)?;
                 (next.release, next.partial_release) = (release, None);
-                next.stage = self
-                    .stage
-                    .max(Some(Stage::Roll))
-                    .filter(|_| release != self.setup.release);
+                let first = self.setup.release;
+                let is_upgraded = release != first && release.base() >= first.base();
+                next.stage = self.stage.max(Some(Stage::Roll)).filter(|_| is_upgraded);
             }
             Step::PartialRoll(release, _, nodes) => {
                 self.check_can_run(release)?;
@@ -240,21 +265,44 @@ impl ExpectedState {
                     .insert(NodeId(next.highest_controller_id as i32));
                 next.record_later_format()?;
             }
-            Step::RetireController(id) => {
-                require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
-                self.check_removable(id)?;
-                next.voters.remove(&id);
+            Step::RetireController(id) => next.remove_voter(id)?,
+            Step::RemoveVoter(id) => {
+                next.remove_voter(id)?;
+                next.observers.insert(id);
             }
+            Step::AddVoter(id) => next.add_voter(id)?,
             Step::ReplaceController(id) => {
-                require(
-                    self.has_bootstrap_servers || self.level(KRAFT_VERSION) == 0,
-                    Unsupported::StaticQuorum,
-                )?;
-                self.check_removable(id)?;
-                next.record_later_format()?;
+                if !self.observers.contains(&id) {
+                    self.check_removable(id)?;
+                }
+                next.record_replaced_disk()?;
             }
+            Step::Unsupported(step) => next.apply_unsupported(step)?,
         }
         Ok(next)
+    }
+
+    fn add_voter(&mut self, id: NodeId) -> Result<(), Unsupported> {
+        self.voters.insert(id);
+        require(
+            self.observers.remove(&id),
+            Unsupported::NotApplicable("only an observer can become a voter"),
+        )
+    }
+
+    fn remove_voter(&mut self, id: NodeId) -> Result<(), Unsupported> {
+        require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
+        self.check_removable(id)?;
+        self.voters.remove(&id);
+        Ok(())
+    }
+
+    fn record_replaced_disk(&mut self) -> Result<(), Unsupported> {
+        require(
+            self.has_bootstrap_servers || self.level(KRAFT_VERSION) == 0,
+            Unsupported::StaticQuorum,
+        )?;
+        self.record_later_format()
     }
 
     pub(crate) fn stage_of(&self, upgrade: FeatureLevel) -> Stage {
@@ -297,7 +345,14 @@ impl ExpectedState {
         Some(downgrades)
     }
 
-    fn check_roll_is_complete(&self, step: Step) -> Result<(), Unsupported> {
+    /// Few steps can follow an incomplete roll, or an unsupported step.
+    fn check_can_follow(&self, step: Step) -> Result<(), Unsupported> {
+        let switches_release = matches!(step, Step::Roll(..) | Step::Restart(_));
+        require(
+            self.unsupported
+                .is_none_or(|operation| operation.can_be_followed() && switches_release),
+            Unsupported::NotApplicable("it cannot follow the unsupported step"),
+        )?;
         let allows_mixed_releases = matches!(
             step,
             Step::Roll(..)
@@ -352,8 +407,7 @@ impl ExpectedState {
         self.check_dependencies()
     }
 
-    /// Finalizes one level. It is set even if that is unsupported, because the paths of the profile go on after such a step.
-    pub(crate) fn set_level(
+    fn set_level(
         &mut self,
         feature: &'static str,
         level: i16,
@@ -372,10 +426,7 @@ impl ExpectedState {
             level == current || (level > current) == is_upgrade,
             Unsupported::WrongDirection,
         )?;
-        let is_restricted = self.downgrades == Downgrades::OnlyMetadataVersion
-            && !is_upgrade
-            && feature != METADATA_VERSION;
-        require(!is_lossy && !is_restricted, Unsupported::LossyDowngrade)
+        require(!is_lossy, Unsupported::LossyDowngrade)
     }
 
     fn has_fixed_kraft_version(&self) -> bool {
@@ -390,7 +441,7 @@ impl ExpectedState {
             .filter(|info| level < info.version.0 && info.version.0 <= current);
         match feature {
             METADATA_VERSION => {
-                self.downgrades == Downgrades::Lossless && level < features.minimum_bootstrap.0
+                level < features.minimum_bootstrap.0
                     || crossed_versions.any(|info| info.changes_metadata == MetadataChange::Changed)
             }
             KRAFT_VERSION => level < current,

@@ -11,7 +11,7 @@ use scenario::duration;
 use world::{Direction, Machine};
 
 use crate::step::{Fault, Step};
-use workload::Cluster;
+use workload::{Cluster, Faults};
 
 /// A fault that was injected into an upgrade step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,7 +20,7 @@ pub struct InjectedFault {
     pub kind: Fault,
     /// Whether it had an effect: the process was killed or suspended, or the partition dropped a message.
     pub has_fired: bool,
-    /// The node and the moment of the fault; `None` if the step offers no injection point.
+    /// The node and the moment of the fault; `None` if the step offers no injection point, or if elections decide them.
     target: Option<(NodeId, Moment)>,
 }
 
@@ -35,6 +35,17 @@ enum Moment {
 }
 
 impl InjectedFault {
+    /// Begins to isolate new leaders. The operator ends that.
+    pub(crate) fn isolate_leaders(cluster: &mut Cluster, rng: Rng) -> Self {
+        let faults = Faults::isolating_leaders(rng);
+        cluster.director.begin_post_election_faults(faults);
+        InjectedFault {
+            kind: Fault::LeaderIsolation,
+            has_fired: false,
+            target: None,
+        }
+    }
+
     /// Picks a random target and moment. `before` is the run before the step, and `after` a copy that has run it without a fault.
     pub(crate) fn random(kind: Fault, before: &Run, after: &Run, rng: &mut Rng) -> Self {
         let mut targets = Vec::new();
@@ -94,9 +105,7 @@ impl InjectedFault {
         run: &Run,
         rng: &mut Rng,
     ) -> Self {
-        let restarts_nodes =
-            step.release().is_some() || matches!(step, Step::Start | Step::UseBootstrapServers);
-        let (max_operations, window_ms) = if restarts_nodes {
+        let (max_operations, window_ms) = if step.starts_nodes() {
             (40, 1_000 * nodes.len() as u64)
         } else {
             (3, 100)
@@ -164,6 +173,7 @@ pub(crate) fn fault_effect_count(cluster: &Cluster) -> u64 {
 impl fmt::Display for InjectedFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.target.filter(|_| self.has_fired) {
+            None if self.has_fired => f.write_str("new leaders are isolated"),
             None => write!(f, "a {} did not fire", self.kind.name()),
             Some((node, Moment::DiskOperation(nth))) => {
                 write!(f, "node {node} crashes at disk operation {nth}")

@@ -2,6 +2,7 @@
 
 mod draft;
 mod formats;
+mod unsupported;
 
 use determinism::Rng;
 use records::feature::KRAFT_VERSION;
@@ -17,6 +18,9 @@ use crate::step::{Fault, Step};
 use crate::stored_config::{Scope, differing_configs, differing_properties};
 use workload::{random_environment, supports};
 
+/// How many supported paths are searched for a point at which one kind of unsupported step applies.
+const PATHS_PER_UNSUPPORTED_STEP: usize = 30;
+
 /// Generates an upgrade path from a seed. Each parameter is sampled from a list, in which repeating a value raises its weight.
 ///
 /// The defaults match `kraftsim explore --from … --to …`, so a seed gives the same path in both.
@@ -31,14 +35,15 @@ pub struct Generator {
     brokers: Vec<Brokers>,
     faults: Vec<Fault>,
     max_steps: usize,
-    is_latest: bool,
+    has_unsupported_step: bool,
     environment: Option<EnvironmentKind>,
     /// The only path, which each seed gives another timing.
     fixed: Option<Box<UpgradePath>>,
 }
 
 impl Generator {
-    /// Generates upgrades from a release in `from` to one in `to`, and rollbacks. A path may pass through another release in `to`.
+    /// Generates upgrades from a release in `from` to one in `to`, and rollbacks. A path may pass through another release in `to`,
+    /// or through an older one in `from`.
     pub fn new(
         from: impl IntoIterator<Item = Release>,
         to: impl IntoIterator<Item = Release>,
@@ -56,7 +61,7 @@ impl Generator {
             brokers: [&[Brokers::None; 7][..], &with_brokers].concat(),
             faults: Fault::ALL.to_vec(),
             max_steps: usize::MAX,
-            is_latest: false,
+            has_unsupported_step: false,
             environment: None,
             fixed: None,
         }
@@ -70,12 +75,15 @@ impl Generator {
             .collect()
     }
 
-    /// Generates every kind of path, like `explore --profile latest`. The path of a seed may then change between releases of kraftsim.
+    /// Selects the profile `latest`, which is the default.
     pub fn latest(self) -> Self {
-        Generator {
-            is_latest: true,
-            ..self
-        }
+        self
+    }
+
+    /// Gives each path one [`UnsupportedStep`](crate::UnsupportedStep), unless none applies to its releases and its cluster.
+    pub fn unsupported(mut self) -> Self {
+        self.has_unsupported_step = true;
+        self
     }
 
     /// Generates only this path, with each seed.
@@ -99,7 +107,7 @@ impl Generator {
         self
     }
 
-    /// The network and the disks of every path. The default is [`EnvironmentKind::Ideal`], and with [`Self::latest`] mostly `lan`.
+    /// The network and the disks of every path. By default, each seed chooses them, and most choose `lan`.
     pub fn environment(mut self, environment: EnvironmentKind) -> Self {
         self.environment = Some(environment);
         self
@@ -136,6 +144,11 @@ impl Generator {
                 "`voters` and `brokers` need at least one value, and `max_steps` must be above 0";
             return Err(Error::InvalidArgument(message.to_owned()));
         }
+        let mut releases = self.from.iter().chain(&self.to);
+        if self.has_unsupported_step && releases.any(|release| release.runs_on_jars()) {
+            let message = "unsupported steps cannot run on jars; leave out one or the other";
+            return Err(Error::InvalidArgument(message.to_owned()));
+        }
         let all = self
             .from
             .iter()
@@ -158,7 +171,7 @@ impl Generator {
                 .iter()
                 .map(|&brokers| Setup { brokers, ..base }),
         ) {
-            ExpectedState::new(setup).map_err(Error::UnsupportedCluster)?;
+            ExpectedState::new(&setup).map_err(Error::UnsupportedCluster)?;
         }
         Ok(pairs)
     }
@@ -171,20 +184,39 @@ impl Generator {
                 ..(**path).clone()
             });
         }
-        let is_latest = self.is_latest;
-        let mut rng = Rng::from_seed(seed).fork("operator");
-        let (from, to) = pick(&mut rng, &self.pairs()?);
+        let rng = &mut Rng::from_seed(seed).fork("operator");
+        let (from, to) = pick(rng, &self.pairs()?);
+        if self.has_unsupported_step {
+            for step in unsupported::candidates(&self.from, rng) {
+                for _ in 0..PATHS_PER_UNSUPPORTED_STEP {
+                    let path = self.supported_path(seed, from, to, rng)?;
+                    let path = unsupported::insert(path, step, &self.to, rng);
+                    if let Some(path) = path.filter(|path| path.steps().len() <= self.max_steps) {
+                        return Ok(path);
+                    }
+                }
+            }
+        }
+        self.supported_path(seed, from, to, rng)
+    }
+
+    fn supported_path(
+        &self,
+        seed: u64,
+        from: Release,
+        to: Release,
+        rng: &mut Rng,
+    ) -> Result<UpgradePath, Error> {
         let mut intermediates = self.to.clone();
         intermediates.retain(|release| from.base() < release.base() && release.base() < to.base());
-        // Retry until a path is valid. Retries are rare, and mostly due to a dynamic quorum at an old metadata.version.
+        let mut older = self.from.clone();
+        older.retain(|release| release.base() < from.base());
+        // Retry until a path is valid. Most retries are due to a format that the tool refuses.
         for _ in 0..10_000 {
-            let mut setup = self.random_setup(from, &mut rng);
-            if is_latest {
-                formats::vary(&mut setup, to, &mut rng);
-                setup.environment = random_environment(seed);
-            }
-            setup.environment = self.environment.unwrap_or(setup.environment);
-            let Ok(state) = ExpectedState::new(setup) else {
+            let mut setup = self.random_setup(from, rng);
+            formats::vary(&mut setup, to, rng);
+            setup.environment = (self.environment).unwrap_or_else(|| random_environment(seed));
+            let Ok(state) = ExpectedState::new(&setup) else {
                 continue;
             };
             let intermediate = rng
@@ -194,26 +226,15 @@ impl Generator {
             let mut draft = Draft {
                 path: UpgradePath::new(seed, state.setup),
                 state,
-                rng: &mut rng,
-                target: is_latest.then_some(to),
+                rng,
+                target: to,
             };
-            draft.add_upgrade_steps(intermediate, to);
+            draft.visit_older_release(&older);
+            draft.add_upgrade_steps(intermediate);
             let mut path = draft.path;
             path.steps.truncate(self.max_steps.saturating_add(1));
-            if is_latest {
-                add_differences(&mut path, to, &mut rng);
-            }
-            let mut faults = self.faults.clone();
-            let is_single_node =
-                path.setup.voters == 1 && !matches!(path.setup.brokers, Brokers::Separate(_));
-            faults.retain(|fault| *fault != Fault::Partition || !is_single_node);
-            for planned in &mut path.steps {
-                let random_fault = rng.pick(&faults).copied().filter(|_| rng.chance(1, 4));
-                planned.fault = planned
-                    .fault
-                    .filter(|fault| faults.contains(fault))
-                    .or(random_fault);
-            }
+            add_differences(&mut path, to, rng);
+            self.add_faults(&mut path, rng);
             let has_combined_jar_nodes = path.has_jars() && path.setup.brokers == Brokers::Combined;
             let reaches_target = path.setup.early_upgrade.is_some()
                 || path.steps().iter().any(|step| step.release() == Some(to));
@@ -224,12 +245,35 @@ impl Generator {
         Err(Error::NoUpgrade)
     }
 
+    fn add_faults(&self, path: &mut UpgradePath, rng: &mut Rng) {
+        let setup = path.setup;
+        let is_single_node =
+            setup.voters + setup.observers == 1 && !matches!(setup.brokers, Brokers::Separate(_));
+        for planned in &mut path.steps {
+            let mut faults = self.faults.clone();
+            faults.retain(|fault| match fault {
+                Fault::Partition => !is_single_node,
+                Fault::LeaderIsolation => setup.voters > 1 && planned.step.starts_nodes(),
+                _ => true,
+            });
+            // Only at the first start can a leader lose the bootstrap records.
+            if planned.step == Step::Start && rng.chance(1, 6) {
+                planned.fault = Some(Fault::LeaderIsolation);
+            }
+            let random_fault = rng.pick(&faults).copied().filter(|_| rng.chance(1, 4));
+            planned.fault = planned
+                .fault
+                .filter(|fault| faults.contains(fault))
+                .or(random_fault);
+        }
+    }
+
     fn random_setup(&self, release: Release, rng: &mut Rng) -> Setup {
         use History::{DeletedLogStart, Metadata, Snapshots};
         let features = release.features();
         let (oldest, latest) = (features.minimum_bootstrap.0, features.latest_production.0);
         let older = rng.range(oldest as u64, latest as u64) as i16;
-        let versions = [&[oldest, older, older][..], &[latest; 7]].concat();
+        let versions = [&[oldest, oldest, older, older][..], &[latest; 4]].concat();
         let mut setup = Setup {
             metadata_version: pick(rng, &versions),
             quorum: self.quorum.unwrap_or(pick(rng, &QuorumKind::ALL)),
@@ -241,6 +285,7 @@ impl Generator {
             ),
             ..Setup::new(release)
         };
+        setup.observers = usize::from(setup.quorum == QuorumKind::Dynamic && rng.chance(1, 3));
         let is_single_node =
             (setup.voters, setup.brokers, setup.quorum) == (1, Brokers::None, QuorumKind::Static);
         setup.has_wildcard_listener =
@@ -270,5 +315,5 @@ fn add_differences(path: &mut UpgradePath, to: Release, rng: &mut Rng) {
     if !path.steps().iter().any(formats_later) {
         path.setup.later_format = FormatOptions::default();
     }
-    path.setup.has_maintenance = Rng::from_seed(path.seed).fork("maintenance").chance(1, 2);
+    path.setup.has_maintenance = rng.chance(1, 2);
 }

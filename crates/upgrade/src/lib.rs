@@ -3,7 +3,7 @@
 //! Reading order: [`Step`] and [`UpgradePath`], `expected` (what Kafka's guide supports, and the state that it promises),
 //! [`Generator`], `operator` (carries out steps), `fault`, `execution` (one run), [`Checker`] and its [`Verdict`], `shrink`.
 //!
-//! [`profile`] has the older paths of `explore --profile upgrade`, which include steps that Kafka does not support.
+//! [`UnsupportedStep`] has the steps that Kafka does not support, and the outcomes that each allows.
 //! [`matrix`] starts each release on the disks that each release formats.
 
 mod builder;
@@ -21,12 +21,12 @@ mod operator;
 mod path;
 mod path_text;
 mod preamble;
-pub mod profile;
 mod shrink;
 mod stage;
 mod step;
 mod stored_config;
 mod unsupported;
+mod unsupported_step;
 mod verdict;
 mod workload;
 
@@ -43,4 +43,5 @@ pub use stage::Stage;
 pub use step::{Fault, FeatureLevel, Mistake, RollOrder, Step};
 pub use stored_config::{ConfigFate, endangered_configs};
 pub use unsupported::Unsupported;
+pub use unsupported_step::{ClusterState, UnsupportedOperation, UnsupportedStep};
 pub use verdict::{Outcome, StepReport, Verdict};

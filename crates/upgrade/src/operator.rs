@@ -4,6 +4,9 @@ mod early_upgrade;
 mod maintenance;
 mod mistakes;
 mod touches;
+mod unsupported;
+
+pub(crate) use unsupported::Aftermath;
 
 use config::ProcessRole;
 use determinism::{Rng, Time};
@@ -21,10 +24,13 @@ use crate::expected::{ExpectedState, INVALID_UPDATE};
 use crate::path::History;
 use crate::step::{FeatureLevel, RollOrder, Step};
 use crate::stored_config::StoredConfig;
+use crate::unsupported_step::UnsupportedStep;
 use crate::{preamble, workload};
 use ::workload::{Cluster, selector, update_feature};
 
 const TIMEOUT: Time = Pacing::UPGRADE_PATH.timeout;
+/// Isolated leaders can prevent progress for any time, so the fault ends when it has held up a wait for this long.
+const MAX_ISOLATION_TIME: Time = Time::from_secs(20);
 
 /// Executes the steps of a path. Methods return `None` if a violation or a process exit ends the path.
 #[derive(Clone, Debug)]
@@ -35,6 +41,10 @@ pub(crate) struct Operator<'a> {
     pub(crate) rng: Rng,
     /// Whether no fault is planned for the step. One could interrupt the tool, and leave a directory unformatted.
     pub(crate) is_without_fault: bool,
+    /// Whether [`Fault::LeaderIsolation`](crate::Fault::LeaderIsolation) is going on.
+    pub(crate) isolates_leaders: bool,
+    /// `Some` from an unsupported step on. A wait that runs out is then no violation.
+    pub(crate) aftermath: Option<Aftermath>,
 }
 
 /// A violation or a process exit has ended the path.
@@ -43,8 +53,13 @@ pub(super) struct PathEnded;
 impl Operator<'_> {
     /// Runs the fault-free preparation of a step. A disk is erased only after the other nodes hold every committed record.
     pub(crate) fn prepare(&mut self, step: Step) -> Option<()> {
+        if self.aftermath.is_some() {
+            return Some(());
+        }
         self.draw_leader(step)?;
         match step {
+            Step::Unsupported(UnsupportedStep::FirstStart) => {}
+            Step::Unsupported(_) => self.wait_for([Fact::Writable], Purpose::Quorum)?,
             Step::AddController => {
                 let format = preamble::later_format(self.goal, self.newest_controller());
                 self.cluster.perform(DiskAction::Format(format));
@@ -109,11 +124,24 @@ impl Operator<'_> {
             }
             Step::AddController => self.start_and_add_voter(self.newest_controller()),
             Step::RetireController(id) => self.retire(id),
-            Step::ReplaceController(id) if self.goal.has_bootstrap_servers => {
-                self.change_voters(VoterChange::Remove(id))?;
-                self.start_and_add_voter(id)
+            Step::ReplaceController(id) => self.replace(id),
+            Step::AddVoter(id) => self.change_voters(VoterChange::Add(id)),
+            Step::RemoveVoter(id) => self.remove_voter(id),
+            Step::Unsupported(step) => self.take_unsupported(step),
+        }
+    }
+
+    /// Lets new leaders alone from now on, and heals the network.
+    pub(crate) fn end_leader_isolation(&mut self) {
+        if std::mem::take(&mut self.isolates_leaders) {
+            // The director would also start the nodes that a step has stopped.
+            let mut stopped = self.cluster.ids();
+            stopped.retain(|id| !self.cluster.run.is_up(*id));
+            self.cluster.director.end_faults(&self.cluster.run);
+            for id in stopped {
+                self.cluster.director.disable_restart(id);
             }
-            Step::ReplaceController(id) => self.start(id),
+            self.cluster.run_for(Time::from_millis(10));
         }
     }
 
@@ -125,17 +153,11 @@ impl Operator<'_> {
             let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
             self.wait_for([in_sync], Purpose::Brokers)?;
         }
-        self.wait_for(self.feature_level_facts(), Purpose::Quorum)?;
-        let voters = &self.goal.voters;
-        let membership = (1..=self.newest_controller().0).map(NodeId).map(|id| {
-            if voters.contains(&id) {
-                Fact::Voter(Spanned::unspanned(id))
-            } else {
-                Fact::NonVoter(Spanned::unspanned(id))
-            }
-        });
-        self.wait_for(membership, Purpose::Quorum)?;
-        let voter = self.rng.pick(&Vec::from_iter(voters)).map(|id| **id);
+        self.wait_for(self.goal.facts(), Purpose::Quorum)?;
+        let voter = self
+            .rng
+            .pick(&Vec::from_iter(&self.goal.voters))
+            .map(|id| **id);
         let node = selector(voter.expect("a quorum has a voter"));
         self.cluster.perform(ClientAction::DescribeFeatures(node));
         self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
@@ -176,14 +198,6 @@ impl Operator<'_> {
 
     fn newest_controller(&self) -> NodeId {
         NodeId(self.goal.highest_controller_id as i32)
-    }
-
-    fn feature_level_facts(&self) -> Vec<Fact> {
-        self.goal
-            .levels
-            .iter()
-            .map(|(feature, level)| Fact::Feature((*feature).to_owned(), *level, None))
-            .collect()
     }
 
     fn operator(&mut self) -> operator::Operator<'_, Self> {
@@ -241,7 +255,8 @@ impl Operator<'_> {
             }
         };
         let leader = self.cluster.run.leader();
-        order.sort(&mut nodes, leader, |id| self.goal.voters.contains(&id));
+        let is_controller = |id| self.cluster.run.has_role(id, ProcessRole::Controller);
+        order.sort(&mut nodes, leader, is_controller);
         nodes.truncate(limit);
         self.operator()
             .roll(nodes, Some(release), None)
@@ -264,8 +279,22 @@ impl Operator<'_> {
         self.change_voters(VoterChange::Add(id))
     }
 
-    fn retire(&mut self, id: NodeId) -> Option<()> {
+    /// Brings a controller with an empty disk back. A dynamic quorum knows a voter by its directory, so it must be added again.
+    fn replace(&mut self, id: NodeId) -> Option<()> {
+        if !(self.goal.has_bootstrap_servers && self.goal.voters.contains(&id)) {
+            return self.start(id);
+        }
+        if self.rng.chance(1, 2) {
+            self.change_voters(VoterChange::Remove(id))?;
+            return self.start_and_add_voter(id);
+        }
+        self.start(id)?;
         self.change_voters(VoterChange::Remove(id))?;
+        self.change_voters(VoterChange::Add(id))
+    }
+
+    fn retire(&mut self, id: NodeId) -> Option<()> {
+        self.remove_voter(id)?;
         self.operator().stop(&Nodes::single(id), None).ok()?;
         if self.goal.has(Capability::ControllerUnregistration) {
             let request = ClientAction::UnregisterController(selector(id));
@@ -282,7 +311,7 @@ impl Operator<'_> {
     fn update(&mut self, update: FeatureLevel, change: UpgradeType, expected: &str) -> Option<()> {
         let level = update.level_name();
         let request = update_feature(update.feature, &level, change, Execution::Apply);
-        let mut pending_levels = self.feature_level_facts();
+        let mut pending_levels: Vec<_> = self.goal.level_facts().collect();
         pending_levels.retain(|level| !self.cluster.run.holds(&level.clone().into()));
         self.send_client_request();
         self.operator()
@@ -305,6 +334,7 @@ impl Operator<'_> {
     /// Sends a random request without awaiting the response, so that it overlaps with the next action.
     fn send_client_request(&mut self) {
         if self.goal.setup.has_clients
+            && self.aftermath.is_none()
             && let Some(request) = workload::random_request(&self.cluster.run, &mut self.rng)
         {
             self.cluster.perform(request);
@@ -345,6 +375,16 @@ impl Host for Operator<'_> {
         timeout: Time,
         purpose: Purpose,
     ) -> Result<bool, PathEnded> {
+        if self.isolates_leaders {
+            if self.cluster.try_wait(condition.clone(), MAX_ISOLATION_TIME) {
+                return Ok(true);
+            }
+            self.end_leader_isolation();
+        }
+        if self.aftermath.is_some() {
+            let timeout = timeout.min(unsupported::PATIENCE);
+            return Ok(self.cluster.try_wait(condition.clone(), timeout));
+        }
         let invariant = match purpose {
             Purpose::Optional => return Ok(self.cluster.try_wait(condition.clone(), timeout)),
             Purpose::Quorum | Purpose::Settling => "LIVE-1",

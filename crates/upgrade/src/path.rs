@@ -12,16 +12,17 @@ use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::step::{Fault, Step};
 use crate::stored_config::StoredConfig;
+use crate::unsupported_step::UnsupportedStep;
 use workload::FIRST_BROKER;
 
-/// An upgrade that Kafka's documentation supports. It includes its seed, so the same path always has the same run.
+/// A cluster and the steps of its upgrade. It includes its seed, so the same path always has the same run.
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct UpgradePath {
     /// Decides delays, elections, client requests and the moments of faults.
     pub seed: u64,
     pub(crate) setup: Setup,
-    /// The first element is always [`Step::Start`].
+    /// The first element is always the first start.
     pub(crate) steps: Vec<PlannedStep>,
     pub(crate) configs: Vec<StoredConfig>,
 }
@@ -50,6 +51,8 @@ pub struct Setup {
     pub quorum: QuorumKind,
     /// The number of voters. Their ids begin at 1.
     pub voters: usize,
+    /// The number of further controllers of a dynamic quorum. Their ids follow those of the voters.
+    pub observers: usize,
     pub brokers: Brokers,
     /// What happens between the first start and step 1.
     pub history: History,
@@ -105,6 +108,7 @@ impl Setup {
             metadata_version: release.rules().features.latest_production.0,
             quorum: QuorumKind::Static,
             voters: 3,
+            observers: 0,
             brokers: Brokers::None,
             history: History::Metadata,
             has_clients: true,
@@ -114,7 +118,7 @@ impl Setup {
             early_upgrade: None,
             touches_records: false,
             has_maintenance: false,
-            environment: EnvironmentKind::Ideal,
+            environment: EnvironmentKind::LAN,
         }
     }
 
@@ -123,14 +127,17 @@ impl Setup {
         self.format.release.unwrap_or(self.release)
     }
 
-    /// The declaration of the environment, unless that is the default.
-    pub(crate) fn environment_line(&self) -> Option<String> {
-        (self.environment != EnvironmentKind::Ideal)
-            .then(|| Declaration::Environment(self.environment).to_string())
+    pub(crate) fn environment_line(&self) -> String {
+        Declaration::Environment(self.environment).to_string()
     }
 
     pub(crate) fn voter_ids(&self) -> Vec<NodeId> {
         (1..).take(self.voters).map(NodeId).collect()
+    }
+
+    pub(crate) fn observer_ids(&self) -> Vec<NodeId> {
+        let ids = (1..).skip(self.voters).take(self.observers);
+        ids.map(NodeId).collect()
     }
 
     pub(crate) fn broker_ids(&self) -> Vec<NodeId> {
@@ -156,6 +163,12 @@ impl UpgradePath {
     }
 
     pub(crate) fn push(&mut self, step: Step) {
+        if let (Step::Unsupported(UnsupportedStep::FirstStart), [first]) =
+            (step, &mut self.steps[..])
+        {
+            first.step = step;
+            return;
+        }
         self.steps.push(PlannedStep {
             step,
             fault: None,
@@ -188,7 +201,10 @@ impl UpgradePath {
             .filter_map(|planned| match &mut planned.step {
                 Step::Roll(release, _)
                 | Step::PartialRoll(release, ..)
-                | Step::Restart(release) => Some(release),
+                | Step::Restart(release)
+                | Step::Unsupported(
+                    UnsupportedStep::Roll(release, _) | UnsupportedStep::Restart(release),
+                ) => Some(release),
                 _ => None,
             });
         let Setup {
@@ -230,6 +246,9 @@ impl UpgradePath {
 impl fmt::Display for Setup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} quorum of {}", self.quorum.name(), self.voters)?;
+        if self.observers > 0 {
+            write!(f, " with {}", counted(self.observers as u64, "observer"))?;
+        }
         match self.brokers {
             Brokers::None => {}
             Brokers::Separate(count) => write!(f, " and {}", counted(count as u64, "broker"))?,
@@ -263,8 +282,8 @@ impl fmt::Display for Setup {
         if self.later_format != FormatOptions::default() {
             write!(f, "; later nodes are formatted{}", self.later_format)?;
         }
-        if let Some(environment) = self.environment_line() {
-            write!(f, "; {environment}")?;
+        if self.environment != EnvironmentKind::LAN {
+            write!(f, "; {}", self.environment_line())?;
         }
         Ok(())
     }
@@ -278,7 +297,7 @@ impl fmt::Display for UpgradePath {
                 Some(fault) => {
                     write!(f, "\n  {number}. {}, with a {}", planned.step, fault.name())?;
                 }
-                None if number > 0 => write!(f, "\n  {number}. {}", planned.step)?,
+                None if planned.step != Step::Start => write!(f, "\n  {number}. {}", planned.step)?,
                 None => {}
             }
         }

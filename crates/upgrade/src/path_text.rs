@@ -1,6 +1,7 @@
 //! A path as one line of text, so that a failure can print a command that repeats it.
 //!
-//! The items are separated by `;`, and each has a keyword and its arguments. An item that is left out has the builder's default.
+//! The items are separated by `;`, and each has a keyword and its arguments. An item that is left out has the builder's default,
+//! except that a text without `environment` runs in `ideal`: users keep such texts as regression tests.
 
 use std::fmt::Debug;
 use std::str::FromStr;
@@ -8,7 +9,7 @@ use std::str::FromStr;
 use records::NodeId;
 use releases::definitions::Default;
 use releases::{Definitions, Release};
-use scenario::action::{Declaration, QuorumKind};
+use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 use scenario::{Command, parse_command};
 
 use crate::builder::UpgradePathBuilder;
@@ -17,6 +18,7 @@ use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::{Fault, FeatureLevel, Mistake, RollOrder, Step};
 use crate::stored_config::{Scope, StoredConfig};
+use crate::unsupported_step::UnsupportedStep;
 
 const ORDERS: &[RollOrder] = &[
     RollOrder::LeaderLast,
@@ -29,6 +31,14 @@ const HISTORIES: &[History] = &[
     History::Metadata,
     History::Snapshots,
     History::DeletedLogStart,
+];
+
+const UNSUPPORTED_STEPS: &[UnsupportedStep] = &[
+    UnsupportedStep::FirstStart,
+    UnsupportedStep::UpgradeKRaftVersion,
+    UnsupportedStep::RemoveLastVoter,
+    UnsupportedStep::ReformatMajority,
+    UnsupportedStep::ReformatLeader,
 ];
 
 fn variant<T: Copy + Debug>(variants: &[T], word: &str) -> Option<T> {
@@ -102,6 +112,15 @@ fn print_step(step: Step) -> Option<String> {
         Step::AddController => "add-controller".to_owned(),
         Step::RetireController(id) => format!("retire {id}"),
         Step::ReplaceController(id) => format!("replace {id}"),
+        Step::AddVoter(id) => format!("add-voter {id}"),
+        Step::RemoveVoter(id) => format!("remove-voter {id}"),
+        Step::Unsupported(UnsupportedStep::Roll(release, order)) => {
+            format!("unsupported roll {} {order:?}", release.name())
+        }
+        Step::Unsupported(UnsupportedStep::Restart(release)) => {
+            format!("unsupported restart {}", release.name())
+        }
+        Step::Unsupported(step) => format!("unsupported {step:?}"),
         Step::Mistake(Mistake::Upgrade(level)) => update("refused upgrade", level),
         Step::Mistake(Mistake::Downgrade(level)) => update("refused downgrade", level),
         Step::Mistake(Mistake::UnsafeDowngrade(level)) => update("refused unsafe-downgrade", level),
@@ -129,6 +148,16 @@ fn parse_step(words: &[&str]) -> Option<Step> {
         ["add-controller"] => Step::AddController,
         ["retire", id] => Step::RetireController(node(id)?),
         ["replace", id] => Step::ReplaceController(node(id)?),
+        ["add-voter", id] => Step::AddVoter(node(id)?),
+        ["remove-voter", id] => Step::RemoveVoter(node(id)?),
+        ["unsupported", step] => Step::Unsupported(variant(UNSUPPORTED_STEPS, step)?),
+        ["unsupported", step @ ("roll" | "restart"), rest @ ..] => {
+            Step::Unsupported(match parse_step(&[&[*step], rest].concat())? {
+                Step::Roll(release, order) => UnsupportedStep::Roll(release, order),
+                Step::Restart(release) => UnsupportedStep::Restart(release),
+                _ => return None,
+            })
+        }
         ["refused", mistake, argument] => Step::Mistake(match *mistake {
             "upgrade" => Mistake::Upgrade(parse_level(argument)?),
             "downgrade" => Mistake::Downgrade(parse_level(argument)?),
@@ -143,7 +172,7 @@ fn parse_step(words: &[&str]) -> Option<Step> {
 }
 
 impl UpgradePath {
-    /// The path without its seed, as [`Self::parse`] and `explore --steps` read it. The text is not meant to be stored.
+    /// The path without its seed, as [`Self::parse`] and `explore --steps` read it.
     pub fn to_text(&self) -> String {
         let (setup, default) = (&self.setup, Setup::new(self.setup.release));
         let flag = |is_set: bool, word: &str| is_set.then(|| word.to_owned());
@@ -152,6 +181,7 @@ impl UpgradePath {
             (setup.metadata_version != default.metadata_version)
                 .then(|| format!("level {}", setup.metadata_version)),
             (setup.voters != default.voters).then(|| format!("voters {}", setup.voters)),
+            (setup.observers > 0).then(|| format!("observers {}", setup.observers)),
             flag(setup.quorum == QuorumKind::Dynamic, "dynamic"),
             match setup.brokers {
                 Brokers::None => None,
@@ -163,7 +193,7 @@ impl UpgradePath {
             flag(setup.has_wildcard_listener, "wildcard-listener"),
             flag(setup.touches_records, "touch-records"),
             flag(setup.has_maintenance, "maintenance"),
-            setup.environment_line(),
+            Some(setup.environment_line()),
             setup
                 .early_upgrade
                 .map(|(release, moment)| format!("early-upgrade {} {moment:?}", release.name())),
@@ -200,6 +230,7 @@ impl UpgradePath {
         let first = items.next().unwrap_or_default();
         let release: Option<Release> = first.strip_prefix("on ").and_then(value);
         let mut path = UpgradePath::new(seed, Setup::new(release.ok_or_else(|| invalid(first))?));
+        path.setup.environment = EnvironmentKind::Ideal;
         for item in items {
             let words: Vec<&str> = item.split_whitespace().collect();
             path.apply_item(&words).ok_or_else(|| invalid(item))?;
@@ -212,6 +243,7 @@ impl UpgradePath {
         match words {
             ["level", level] => setup.metadata_version = value(level)?,
             ["voters", count] => setup.voters = value(count)?,
+            ["observers", count] => setup.observers = value(count)?,
             ["dynamic"] => setup.quorum = QuorumKind::Dynamic,
             ["brokers", count] => setup.brokers = Brokers::Separate(value(count)?),
             ["combined"] => setup.brokers = Brokers::Combined,
@@ -261,9 +293,9 @@ mod tests {
 
     #[test]
     fn generated_and_shrunk_paths_survive_their_text() {
-        let generator =
-            Generator::new(Generator::all_releases(), Generator::all_releases()).latest();
-        for seed in 0..300 {
+        let generator = Generator::new(Generator::all_releases(), Generator::all_releases());
+        let generators = [generator.clone(), generator.unsupported()];
+        for (seed, generator) in (0..300).zip(generators.iter().cycle()) {
             let path = generator.generate(seed).unwrap();
             let simpler = (seed < 20).then(|| path.simpler());
             for path in simpler.into_iter().flatten().chain([path]) {
@@ -280,6 +312,7 @@ mod tests {
             "on 9.9",
             "on 4.3.1; roll to 4.4.0",
             "on 4.3.1; voters -1",
+            "on 4.3.1; unsupported roll 3.9.2 Random 1",
         ] {
             assert!(
                 matches!(UpgradePath::parse(1, text), Err(Error::InvalidArgument(_))),

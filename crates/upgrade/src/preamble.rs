@@ -77,9 +77,13 @@ fn first_formats(setup: &Setup) -> (Vec<Action>, Vec<Action>) {
     let controllers = format(setup.voter_ids(), tool, setup.format, voters);
     let has_brokers = matches!(setup.brokers, Brokers::Separate(_));
     let brokers = has_brokers.then(|| format(setup.broker_ids(), tool, setup.format, None));
+    let joining = Some(FormatVoters::NoInitialControllers);
+    let observers =
+        (setup.observers > 0).then(|| format(setup.observer_ids(), tool, setup.format, joining));
     let actions = |controllers: Format| {
         [controllers]
             .into_iter()
+            .chain(observers)
             .chain(brokers)
             .map(|format| DiskAction::Format(format).into())
             .collect()
@@ -121,14 +125,16 @@ pub(crate) fn cluster(
         .iter()
         .filter(|step| **step == Step::AddController)
         .count();
-    let controllers: Vec<NodeId> = (1..).take(setup.voters + added_count).map(NodeId).collect();
+    let count = setup.voters + setup.observers + added_count;
+    let controllers: Vec<NodeId> = (1..).take(count).map(NodeId).collect();
     let ((voters, observers), brokers) = (controllers.split_at(setup.voters), setup.broker_ids());
     let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
     let mut declarations = vec![
         Declaration::Seed(path.seed),
         Declaration::Controllers(spanned(voters)),
     ];
-    declarations.extend((added_count > 0).then(|| Declaration::Observers(spanned(observers))));
+    declarations
+        .extend((!observers.is_empty()).then(|| Declaration::Observers(spanned(observers))));
     let properties = path
         .configs
         .iter()
@@ -152,7 +158,7 @@ pub(crate) fn cluster(
     declarations.extend(is_ideal.then_some(Declaration::ConnectionErrors));
     declarations.push(Declaration::Strict);
     declarations.extend(bugs.declarations());
-    if initial_state.has_bootstrap_servers && added_count > 0 {
+    if initial_state.has_bootstrap_servers && !observers.is_empty() {
         declarations.push(bootstrap_servers(controllers.iter().copied()));
     }
     if setup.has_wildcard_listener {

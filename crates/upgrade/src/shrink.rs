@@ -45,7 +45,7 @@ impl UpgradePath {
             .then_some(path)
     }
 
-    /// Returns the supported paths that differ by one simplification: fewer steps, then fewer faults, then a smaller cluster.
+    /// Returns the valid paths that differ by one simplification: fewer steps, then fewer faults, then a smaller cluster.
     pub fn simpler(&self) -> Vec<UpgradePath> {
         let mut paths: Vec<UpgradePath> = Vec::new();
         let mut add = |change: &dyn Fn(&mut UpgradePath)| {
@@ -85,6 +85,7 @@ impl UpgradePath {
         if let Brokers::Separate(_) = self.setup.brokers {
             add(&|path| path.setup.brokers = Brokers::Separate(1));
         }
+        add(&|path| path.setup.observers = 0);
         for voters in [1, 3] {
             add(&|path| path.setup.voters = voters.min(path.setup.voters));
         }

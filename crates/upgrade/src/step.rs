@@ -8,6 +8,8 @@ use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use scenario::action::RELEASE_VERSION;
 
+use crate::unsupported_step::UnsupportedStep;
+
 /// One operation of Kafka's upgrade guide. It is complete when every node has caught up and a write was acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -32,10 +34,16 @@ pub enum Step {
     AddController,
     /// Removes a voter and stops it permanently. It is unregistered if the metadata.version allows that.
     RetireController(NodeId),
-    /// Gives a voter an empty disk. In a dynamic quorum, it is then removed from the voters and added again.
+    /// Gives a controller an empty disk. A voter of a dynamic quorum is then removed from the voters and added again.
     ReplaceController(NodeId),
+    /// Adds an observer to the voters.
+    AddVoter(NodeId),
+    /// Removes a voter, which goes on as an observer.
+    RemoveVoter(NodeId),
     /// A request that must be refused and change nothing.
     Mistake(Mistake),
+    /// A step that Kafka's documentation rules out.
+    Unsupported(UnsupportedStep),
 }
 
 /// An operation at the wrong time, or with the wrong option. It must be refused with the documented error, and change nothing.
@@ -79,7 +87,7 @@ pub struct FeatureLevel {
     pub level: i16,
 }
 
-/// A fault that is injected into one node at a random moment of a step.
+/// A fault that is injected during a step. All but the last hit one node at a random moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Fault {
@@ -89,10 +97,17 @@ pub enum Fault {
     Partition,
     /// The process is suspended for up to eight seconds.
     Pause,
+    /// A node that has just become leader or active is, in half of the cases, partitioned for up to six seconds.
+    LeaderIsolation,
 }
 
 impl Fault {
-    pub const ALL: &[Fault] = &[Fault::Crash, Fault::Partition, Fault::Pause];
+    pub const ALL: &[Fault] = &[
+        Fault::Crash,
+        Fault::Partition,
+        Fault::Pause,
+        Fault::LeaderIsolation,
+    ];
 
     /// The name in summaries.
     pub fn name(self) -> &'static str {
@@ -100,6 +115,7 @@ impl Fault {
             Fault::Crash => "crash",
             Fault::Partition => "partition",
             Fault::Pause => "pause",
+            Fault::LeaderIsolation => "leader isolation",
         }
     }
 }
@@ -108,11 +124,25 @@ impl Step {
     /// The release to which the step switches nodes; `None` for a step that does not switch releases.
     pub fn release(self) -> Option<Release> {
         match self {
-            Step::Roll(release, _) | Step::PartialRoll(release, ..) | Step::Restart(release) => {
-                Some(release)
-            }
+            Step::Roll(release, _)
+            | Step::PartialRoll(release, ..)
+            | Step::Restart(release)
+            | Step::Unsupported(
+                UnsupportedStep::Roll(release, _) | UnsupportedStep::Restart(release),
+            ) => Some(release),
             _ => None,
         }
+    }
+
+    /// Whether the step starts all or most nodes, which causes elections.
+    pub(crate) fn starts_nodes(self) -> bool {
+        self.release().is_some()
+            || matches!(
+                self,
+                Step::Start
+                    | Step::UseBootstrapServers
+                    | Step::Unsupported(UnsupportedStep::FirstStart)
+            )
     }
 
     /// The step without its release, level or node, for summaries.
@@ -130,6 +160,9 @@ impl Step {
             Step::AddController => "add a controller",
             Step::RetireController(_) => "retire a controller",
             Step::ReplaceController(_) => "replace a controller",
+            Step::AddVoter(_) => "add a voter",
+            Step::RemoveVoter(_) => "remove a voter",
+            Step::Unsupported(_) => "unsupported step",
         }
         .to_owned()
     }
@@ -219,6 +252,9 @@ impl fmt::Display for Step {
             }
             Step::RetireController(id) => write!(f, "retire controller {id}"),
             Step::ReplaceController(id) => write!(f, "replace the disk of controller {id}"),
+            Step::AddVoter(id) => write!(f, "add observer {id} to the voters"),
+            Step::RemoveVoter(id) => write!(f, "remove voter {id}, and keep it running"),
+            Step::Unsupported(step) => write!(f, "{step}, which is not supported"),
         }
     }
 }

@@ -17,12 +17,13 @@ use crate::hazard::Hazard;
 use crate::path::UpgradePath;
 use crate::stage::Stage;
 use crate::step::Step;
+use crate::unsupported_step::{ClusterState, UnsupportedOperation};
 
 /// Whether a path or one step is acceptable, from the best to the worst. [`Verdict::result`] does not depend on what is accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Outcome {
-    /// The expected state was reached, no process exited, and no invariant was violated.
+    /// The expected state was reached, no process exited unexpectedly, and no invariant was violated.
     Passed,
     /// Every violation has a known cause that the checker accepts.
     KnownHazard,
@@ -41,21 +42,10 @@ impl Outcome {
     }
 }
 
-/// The words in which a [`Verdict`] is described.
-#[derive(Clone, Copy)]
-enum Wording {
-    Standard,
-    /// The older words, which JSON and shards keep.
-    Stored,
-}
-
-impl Wording {
-    fn outcome(self, outcome: Outcome, result: RunResult) -> String {
-        match (self, outcome, result) {
-            (Wording::Stored, ..) => outcome.name().to_owned(),
-            (_, Outcome::Failed, RunResult::KnownBug) => format!("{result}, not accepted"),
-            _ => result.to_string(),
-        }
+fn label(outcome: Outcome, result: RunResult) -> String {
+    match (outcome, result) {
+        (Outcome::Failed, RunResult::KnownBug) => format!("{result}, not accepted"),
+        _ => result.to_string(),
     }
 }
 
@@ -89,6 +79,8 @@ pub struct Verdict {
     pub judgement: Judgement,
     /// The steps that were begun, from the first start on. A path ends at a step that cannot be completed.
     pub steps: Vec<StepReport>,
+    /// The path's unsupported step, and the worst state of the cluster from it on; `None` unless the path has completed such a step.
+    pub unsupported: Option<(UnsupportedOperation, ClusterState)>,
     /// The determinism hash of the run.
     pub hash: u64,
     pub events: u64,
@@ -136,7 +128,8 @@ impl Verdict {
                 outcome: worst_outcome(&judgement, is_of_step),
                 result: worst_result(&judgement, is_of_step),
                 fault: *fault,
-                rolls_back: before.stage.filter(|_| after.stage.is_none()),
+                rolls_back: (before.stage)
+                    .filter(|_| after.stage.is_none() && after.unsupported.is_none()),
                 prevents_rollback: upgrade
                     .filter(|_| after.has_newer_levels())
                     .map(|update| before.stage_of(update)),
@@ -150,8 +143,11 @@ impl Verdict {
                     && before.level(KRAFT_VERSION) < after.level(KRAFT_VERSION),
             }
         });
+        let operation = states.last().and_then(|state| state.unsupported);
+        let aftermath = execution.aftermath.as_ref();
         Verdict {
             path: path.clone(),
+            unsupported: operation.zip(aftermath.and_then(|it| it.state)),
             steps: steps.collect(),
             judgement,
             hash: execution.cluster.run.hash(),
@@ -164,9 +160,13 @@ impl Verdict {
         }
     }
 
-    /// Whether the path has passed, hit a known bug, or failed, whatever the checker accepts.
+    /// Whether the path has passed, hit a known bug, or failed, whatever the checker accepts. It is "as expected" if an unsupported step
+    /// has not ended as requested, but in a way that the step allows.
     pub fn result(&self) -> RunResult {
-        self.judgement.result()
+        match self.unsupported {
+            None | Some((_, ClusterState::AsRequested)) => self.judgement.result(),
+            Some(_) => self.judgement.result().max(RunResult::AsExpected),
+        }
     }
 
     /// The worst outcome of any step.
@@ -240,21 +240,14 @@ impl Verdict {
     pub fn scenario(&self) -> Scenario {
         Scenario::from_commands(&self.path.to_string(), &self.script)
     }
+}
 
-    /// What `Display` prints, in the wording that JSON and shards keep.
-    #[doc(hidden)]
-    pub fn stored_description(&self) -> String {
-        let mut text = String::new();
-        self.describe(&mut text, Wording::Stored)
-            .expect("writing to a string does not fail");
-        text
-    }
-
-    fn describe(&self, f: &mut dyn fmt::Write, wording: Wording) -> fmt::Result {
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
             "{}: {}",
-            wording.outcome(self.outcome(), self.result()),
+            label(self.outcome(), self.result()),
             self.path.describe_cluster()
         )?;
         if !self.without_effect.is_empty() {
@@ -266,9 +259,11 @@ impl Verdict {
                 .and_then(|report| report.fault)
                 .map(|fault| format!("; {fault}"));
             let outcome = match report.map(|report| (report.outcome, report.result)) {
-                Some((Outcome::Passed, _)) if number == 0 && fault.is_none() => continue,
+                Some((Outcome::Passed, _)) if planned.step == Step::Start && fault.is_none() => {
+                    continue;
+                }
                 Some((Outcome::Passed, _)) => String::new(),
-                Some((outcome, result)) => format!("  <- {}", wording.outcome(outcome, result)),
+                Some((outcome, result)) => format!("  <- {}", label(outcome, result)),
                 None => "  <- not reached".to_owned(),
             };
             write!(
@@ -277,6 +272,9 @@ impl Verdict {
                 planned.step,
                 fault.unwrap_or_default()
             )?;
+        }
+        if let Some((_, state)) = self.unsupported {
+            write!(f, "\n  outcome: {}", state.name())?;
         }
         for entry in self.judgement.violations() {
             write!(f, "\n  {}", entry.violation)?;
@@ -292,12 +290,6 @@ impl Verdict {
         }
         let mut faults = self.judgement.logged_faults().iter();
         faults.try_for_each(|fault| write!(f, "\n  warning: {fault}"))
-    }
-}
-
-impl fmt::Display for Verdict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.describe(f, Wording::Standard)
     }
 }
 

@@ -7,10 +7,10 @@ use engine::playback::Session;
 use records::feature::METADATA_VERSION;
 use rehearse::{PhaseFault, Plan, PlannedNode, level_name, rehearse};
 use scenario::action::QuorumKind;
-use upgrade::profile::Path;
 use world::Machine;
 
 use super::outcome::PathOutcome;
+use super::path::Path;
 use super::spec::parse_path;
 use crate::histories::Recording;
 use crate::histories::header::header;
@@ -121,12 +121,11 @@ fn build_plan(path: &Path, recording: &Recording) -> Result<(Plan, IdPlaceholder
         PlannedNode {
             config: machine.config().clone(),
             disk: machine.disk().clone(),
-            release: path.start.release,
+            release: path.start,
         }
     });
     let mut plan = Plan::new(nodes.collect());
     plan.phase_limit = PHASE_LIMIT;
-    let steps = path.steps().iter().map(|entry| entry.step.clone());
-    plan.steps = steps.collect();
+    plan.steps.clone_from(&path.steps);
     Ok((plan, id_placeholders))
 }

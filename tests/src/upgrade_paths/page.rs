@@ -3,9 +3,9 @@
 use std::fmt::Write as _;
 
 use rehearse::{RollOrder, Step};
-use upgrade::profile::Path;
 
 use super::judge::PathVerdict;
+use super::path::Path;
 use crate::histories::KnownDifferences;
 
 /// The accepted differences from real Kafka.
@@ -59,11 +59,11 @@ pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> Str
 /// Describes the path, and merges consecutive single-node restarts on the same release into one rolling restart.
 pub fn describe_path(path: &Path) -> String {
     let mut path = path.clone();
-    path.steps_mut().dedup_by(|next, roll| {
+    path.steps.dedup_by(|next, roll| {
         let (
             Step::Roll(next_changes, RollOrder::Given(ids)),
             Step::Roll(changes, RollOrder::Given(order)),
-        ) = (&next.step, &mut roll.step)
+        ) = (&*next, roll)
         else {
             return false;
         };

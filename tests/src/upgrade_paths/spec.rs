@@ -9,9 +9,9 @@ use rehearse::{Step, level_name};
 use releases::Release;
 use scenario::action::{QuorumKind, UpgradeType};
 use serde_json::{Value, json};
-use upgrade::profile::{Checkpoints, Path, Start};
 
-use super::generator::{CONTROLLERS, path_steps, restart_step, roll_step};
+use super::generator::{CONTROLLERS, restart_step, roll_step};
+use super::path::Path;
 use crate::histories::Recording;
 use crate::histories::tools::flag_value;
 use crate::recorded::histories::{Nodes, Operation, RecordedAction, StartNodes, StopNodes, Tool};
@@ -39,10 +39,10 @@ pub fn spec(id: &str, path: &Path) -> Value {
     if let Some(version) = path.metadata_version {
         format["release_version"] = level_name(METADATA_VERSION, version.0).into();
     }
-    let mut actions = vec![format, start("controllers", Some(path.start.release))];
+    let mut actions = vec![format, start("controllers", Some(path.start))];
     let mut directories = DirectoryGenerations::default();
-    for entry in path.steps() {
-        actions.extend(actions_of(&entry.step, path.quorum, &mut directories));
+    for step in &path.steps {
+        actions.extend(actions_of(step, path.quorum, &mut directories));
     }
     actions.extend([
         tool("features", &["describe"]),
@@ -180,24 +180,18 @@ pub(super) fn parse_path(recording: &Recording) -> Option<(Path, Vec<&[RecordedA
     }
     phases.push(rest);
     let tool_release: Release = recording.version().parse().ok()?;
+    let quorum = match recording.spec.quorum.as_str() {
+        "static" => QuorumKind::Static,
+        _ => QuorumKind::Dynamic,
+    };
     let path = Path {
-        quorum: match recording.spec.quorum.as_str() {
-            "static" => QuorumKind::Static,
-            _ => QuorumKind::Dynamic,
-        },
         voters: recording.voters().len(),
-        observers: 0,
-        tool: tool_release,
         metadata_version: match &format.release_version {
             Some(name) => Some(parse_metadata_version(name, tool_release)?),
             None => None,
         },
-        checkpoints: Checkpoints::Hourly,
-        start: Start {
-            release: release_of(first_start)?,
-            trouble: None, // No injected fault.
-        },
-        legs: path_steps(steps),
+        steps,
+        ..Path::new(quorum, tool_release, release_of(first_start)?)
     };
     Some((path, phases))
 }
@@ -284,11 +278,11 @@ mod tests {
             };
             let (parsed, phases) = parse_path(&recording).unwrap();
             assert_eq!(parsed, path);
-            assert_eq!(phases.len(), path.steps().len() + 2);
+            assert_eq!(phases.len(), path.steps.len() + 2);
             let kills = path
-                .steps()
+                .steps
                 .iter()
-                .filter(|entry| matches!(entry.step, Step::Kill(_)));
+                .filter(|step| matches!(step, Step::Kill(_)));
             assert_eq!(kills.count(), 1, "{path}");
         }
     }

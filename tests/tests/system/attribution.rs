@@ -5,9 +5,7 @@
 use engine::observer::JournalEntry;
 use engine::playback as scenarios;
 use engine::playback::Options;
-use kraftsim::upgrade::{
-    BugOverrides, OutcomeKind, Path, Scope, UnsupportedOperation, run, run_with,
-};
+use kraftsim::property::{Checker, Outcome, RunResult, UpgradePath};
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::mutants::searched_mutants;
 use kraftsim_tests::tier::by_tier;
@@ -18,7 +16,7 @@ use search::cause_of_violation;
 use world::TraceEvent;
 use world::TraceOptions;
 
-use crate::support::{Workdir, assert_exit, split_args};
+use crate::support::{Workdir, split_args};
 
 /// Runs `check`, which returns an error message or `None`, on each mutant. Outside the long tier, checks only every twelfth.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
@@ -76,43 +74,43 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
 
 #[test]
 fn no_known_bug_is_blamed_for_a_mutant_on_an_upgrade_path() {
-    let paths = (1..=4).map(|seed| (seed, Path::generate(seed, Scope::Supported)));
-    let paths: Vec<_> = paths
-        .filter(|(seed, path)| run(path, *seed).is_as_requested())
-        .collect();
-    assert!(paths.len() >= 3);
+    let texts = [
+        "on 3.9.2; no-clients; roll 4.4.0; fault Crash; upgrade release-version=4.4",
+        "on 4.2.1; no-clients; dynamic; observers 1; add-voter 4; restart 4.4.0; fault LeaderIsolation",
+        "on 4.3.1; no-clients; unsupported roll 4.1.2; roll 4.3.1",
+    ];
+    let paths = texts.map(|text| UpgradePath::parse(1, text).unwrap());
+    for path in &paths {
+        Checker::strict().check(path).unwrap();
+    }
     check_every_mutant(|mutant| {
-        let bug_overrides = BugOverrides {
-            with: vec![mutant.name().to_owned()],
-            without: Vec::new(),
-        };
-        paths.iter().find_map(|(seed, path)| {
-            let outcome = run_with(path, *seed, &bug_overrides);
-            let is_excused = !outcome.is_as_requested()
-                && (outcome.is_expected() || !outcome.causes().is_empty());
-            is_excused.then(|| format!("seed {seed}: {:?}", outcome.causes()))
-        })
+        let checker = Checker::accepting_known_hazards().with_bug(mutant.name());
+        let mut verdicts = paths.iter().filter_map(|path| checker.verdict(path).ok());
+        let excused = verdicts.find(|verdict| verdict.result() == RunResult::KnownBug);
+        excused.map(|verdict| verdict.to_string())
     });
-    // `--beyond` adds operations that Kafka does not support.
-    for scope in ["", " --beyond"] {
-        let line = format!("explore --profile upgrade --no-failures --seeds 1..6{scope}");
-        assert_exit(&line, 0);
-        assert_exit(
-            &format!("{line} --with MUTANT-COMMITTED-WITHOUT-MAJORITY"),
-            1,
-        );
+    let checker = Checker::accepting_known_hazards().with_bug("MUTANT-COMMITTED-WITHOUT-MAJORITY");
+    for path in &paths {
+        assert_eq!(checker.verdict(path).unwrap().outcome(), Outcome::Failed);
     }
 }
 
-/// The upgrade paths of these seeds have one request that is correctly refused, and one accepted request whose record the
-/// mutant does not write.
+/// One request is correctly refused, and the mutant does not write the record of the other.
 #[test]
 fn an_expected_rejection_does_not_hide_another_failed_request() {
-    for seed in [8, 20] {
-        let line = format!("explore --profile upgrade --beyond --no-failures --seeds {seed}");
-        assert_exit(&line, 0);
-        assert_exit(&format!("{line} --with MUTANT-UPDATE-IS-NOT-WRITTEN"), 1);
-    }
+    let text =
+        "on 4.3.1; voters 1; level 29; refused add-voter 1; upgrade metadata.version=4.3-IV0";
+    let (path, checker) = (
+        UpgradePath::parse(1, text).unwrap(),
+        Checker::accepting_known_hazards(),
+    );
+    checker.check(&path).unwrap();
+    assert!(
+        checker
+            .with_bug("MUTANT-UPDATE-IS-NOT-WRITTEN")
+            .check(&path)
+            .is_err()
+    );
 }
 
 #[test]
@@ -126,15 +124,6 @@ fn a_quote_in_a_profile_name_is_escaped() {
     let paths = ["--profile", &profile, "--write", &file];
     run_cli(&split_args("explore --kafka 4.4.0 --seeds 1", &paths)).assert_code(0);
     run_cli(&["run", &file]).assert_code(0);
-}
-
-#[test]
-fn no_unsupported_step_allows_a_violation() {
-    assert!(
-        UnsupportedOperation::ALL
-            .iter()
-            .all(|step| !step.allows(OutcomeKind::Violated))
-    );
 }
 
 fn journal_with_messages(scenario: &scenario::Scenario) -> Vec<JournalEntry> {

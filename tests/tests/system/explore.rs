@@ -89,21 +89,21 @@ fn a_seed_exported_as_a_scenario_has_the_same_hash() {
     }
 }
 
-/// Seed 42 triggers KAFKA-20839. It is a known bug of the releases on the path, so the exit status is still 0.
+/// The path hits a known bug of its releases, so the exit status is still 0.
 #[test]
 fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     let folder = Workdir::new();
     let file = folder.arg("path.scenario");
-    let one_seed = ["--profile", "upgrade", "--seeds", "42", "--write", &file];
-    let (exit, printed) = explore(&one_seed);
+    let steps = crate::support::PATH_WITH_OLD_FIRST_LEVEL;
+    let (exit, printed) = explore(&[
+        "--to", "4.4.0", "--steps", steps, "--seeds", "1", "--write", &file,
+    ]);
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
-    assert_contains(&printed, "  violated: ");
-    assert_contains(&printed, "KAFKA-20839");
+    assert_contains(&printed, "<- known bug");
+    assert_contains(&printed, "first-level-too-old");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];
-    // This path ends without a leader, so its last requests are exported with `try`, which allows them to fail.
     let (_, replay, _) = run_captured(&["run", &file]);
     assert!(replay.contains(hash), "{hash}: {replay}");
-    assert!(std::fs::read_to_string(&file).unwrap().contains("\ntry "));
 }
 
 /// The failure folder holds the original and the shrunk scenario. A second run must not change the folder.

@@ -1,10 +1,9 @@
 //! Tests the exit status and JSON report of `explore`, which CI pipelines rely on. A failure is "excused" if all its causes
-//! are accepted known bugs, and then does not affect the exit status. `--with` injects a bug; `--beyond` allows unsupported upgrade steps.
+//! are accepted known bugs, and then does not affect the exit status. `--with` injects a bug.
 #![cfg(feature = "full-tests")]
 
 use kraftsim_tests::bug_search::first_seed;
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
-use kraftsim_tests::tier::by_tier;
 use serde_json::{Value, json};
 
 use crate::stored::causes_of;
@@ -19,6 +18,18 @@ fn explore(line: &str) -> CliOutput {
 fn assert_explore_exit(line: &str, code: u8) {
     assert_eq!(explore(line).code, code, "{line}");
 }
+
+/// Runs one upgrade path.
+fn explore_path(steps: &str, options: &str) -> CliOutput {
+    let line = format!("explore --no-failures --jobs 1 --to any --seeds 1 {options}");
+    run_cli(&crate::support::split_args(
+        line.trim_end(),
+        &["--steps", steps],
+    ))
+}
+
+/// On 4.0.0, KAFKA-19192 makes the controller exit before the finding can.
+const PATH_WITH_TWO_CAUSES: &str = "on 3.9.2; level 4; voters 1; history None; no-clients; upgrade metadata.version=3.9-IV0; roll 4.0.0";
 
 fn json_report(line: &str) -> Value {
     explore(&format!("{line} --json")).json()
@@ -47,16 +58,16 @@ fn known_bugs_are_not_reported_as_new() {
 
 #[test]
 fn topic_creation_may_fail_during_an_unrecorded_controlled_shutdown() {
-    assert_explore_exit("--profile upgrade --kafka 3.9.2 --seeds 864", 0);
+    let text = include_str!("../../regressions/topic-during-an-unrecorded-shutdown.scenario");
+    assert_eq!(violated_invariants(text), [""; 0]);
 }
 
 #[test]
 fn an_injected_bug_is_never_excused() {
-    assert_explore_exit("--profile upgrade --kafka 4.3.1,4.4.0 --seeds 42", 0);
-    for options in ["", " --accept all"] {
-        let line =
-            format!("--profile upgrade --kafka 4.3.1,4.4.0 --with KAFKA-20839 --seeds 42{options}");
-        assert_explore_exit(&line, 1);
+    let steps = crate::support::PATH_WITH_OLD_FIRST_LEVEL;
+    explore_path(steps, "").assert_code(0);
+    for options in ["--with KAFKA-19192", "--with KAFKA-19192 --accept all"] {
+        explore_path(steps, options).assert_code(1);
     }
     for (options, code) in [
         ("--new-only", 1),
@@ -129,11 +140,11 @@ fn a_skipped_liveness_check_of_a_voter_change_is_counted() {
 fn the_default_output_fits_on_a_screen() {
     for line in [
         "--kafka 3.9.2 --seeds 1..11",
-        "--profile upgrade --seeds 40..44",
+        "--from 4.3.1 --voters 1 --seeds 1..4",
     ] {
         assert!(explore(line).out.lines().count() <= 40, "{line}");
     }
-    let verbose_output = explore("--profile upgrade --seeds 40..44 --verbose");
+    let verbose_output = explore("--from 4.3.1 --voters 1 --seeds 1..4 --verbose");
     assert!(verbose_output.out.lines().count() > 40);
 }
 
@@ -158,7 +169,7 @@ fn a_snapshot_that_no_node_has_loaded_is_checked() {
 
 #[test]
 fn upgrade_paths_check_the_configs_that_enabling_elr_writes() {
-    let line = "--profile upgrade --kafka 4.3.1,4.4.0 --seeds 1..7";
+    let line = "--from 3.9.2 --voters 1 --seeds 1..7";
     assert_explore_exit(line, 0);
     let output = explore(&format!("{line} --with MUTANT-UPGRADE-WITHOUT-MIN-ISR"));
     output.assert_code(1);
@@ -172,16 +183,6 @@ fn upgrade_paths_check_the_configs_that_enabling_elr_writes() {
 }
 
 #[test]
-fn an_unsupported_step_does_not_excuse_an_injected_bug() {
-    let selections = ["--kafka 3.9.2,4.2.0 --seeds 33", "--seeds 4063"];
-    for selection in &selections[..by_tier(1, 1, 2)] {
-        let line = format!("--profile upgrade --beyond {selection}");
-        assert_explore_exit(&line, 0);
-        assert_explore_exit(&format!("{line} --with KAFKA-19192"), 1);
-    }
-}
-
-#[test]
 fn a_rule_override_that_causes_a_violation_is_not_reported_as_unused() {
     let report = json_report(
         "--profile chaos3 --seeds 1..3 --rule unknown_features=CalledOldest --new-only",
@@ -192,8 +193,8 @@ fn a_rule_override_that_causes_a_violation_is_not_reported_as_unused() {
 
 #[test]
 fn the_verdict_reports_that_the_time_limit_skipped_seeds() {
-    for profile in ["latest", "upgrade"] {
-        let output = explore(&format!("--profile {profile} --for 1ms --seeds 1..100001"));
+    for profile in ["--profile latest", "--from 4.3.1"] {
+        let output = explore(&format!("{profile} --for 1ms --seeds 1..100001"));
         crate::support::assert_contains(&output.out, "out of time after");
     }
 }
@@ -207,37 +208,49 @@ fn every_skipped_check_is_explained() {
 
 #[test]
 fn both_causes_of_a_failed_upgrade_must_be_accepted() {
-    let line = "--profile upgrade --seeds 2211 --accept";
-    assert_explore_exit(&format!("{line} first-level-too-old"), 1);
-    assert_explore_exit(&format!("{line} KAFKA-19192"), 1);
-    assert_explore_exit(&format!("{line} first-level-too-old,KAFKA-19192"), 0);
+    let code = |names| explore_path(PATH_WITH_TWO_CAUSES, &format!("--accept {names}")).code;
+    let lists = [
+        "first-level-too-old",
+        "KAFKA-19192",
+        "first-level-too-old,KAFKA-19192",
+    ];
+    assert_eq!(lists.map(code), [1, 1, 0]);
 }
 
 #[test]
 fn a_format_during_an_outage_does_not_excuse_an_injected_bug() {
-    let line = "--profile upgrade --beyond --seeds 5009";
-    assert_explore_exit(line, 0);
-    assert_explore_exit(&format!("{line} --with KAFKA-17030"), 1);
+    let steps = "on 4.4.0; history None; no-clients; unsupported ReformatMajority";
+    explore_path(steps, "").assert_code(0);
+    explore_path(steps, "--with MUTANT-COMMITTED-WITHOUT-MAJORITY").assert_code(1);
 }
 
-/// In these paths, an invariant is violated again with another symptom, which does not end the path.
 #[test]
 fn a_format_during_an_outage_explains_later_symptoms_too() {
-    for seed in [123, 979] {
-        let line = format!("--profile upgrade --beyond --seeds {seed}");
-        assert_explore_exit(&line, 0);
-        assert_explore_exit(&format!("{line} --accept none"), 1);
-    }
+    let text = include_str!("../../../simulations/findings/formatted-during-an-outage.scenario");
+    let commands = text
+        .lines()
+        .filter(|line| !line.starts_with('|') && !line.starts_with("expect"));
+    let commands = commands.collect::<Vec<_>>().join("\n");
+    let judgement = kraftsim::judge(&commands).unwrap();
+    assert!(judgement.violations().count() > 2, "{judgement}");
+    assert_eq!(
+        judgement.causes(),
+        ["formatted-during-an-outage"].into(),
+        "{judgement}"
+    );
+    let one_disk =
+        kraftsim::judge(&commands.replace("format 1 2 again", "format 1 again")).unwrap();
+    assert!(one_disk.passed(), "{one_disk}");
 }
 
 #[test]
 fn failed_upgrade_paths_are_listed_as_distinct_failures() {
-    let failing_report = json_report("--profile upgrade --seeds 2211 --accept none");
+    let failing_report = explore_path(PATH_WITH_TWO_CAUSES, "--json --accept none").json();
     assert_eq!(
         causes(&failing_report),
         [&json!(["first-level-too-old", "KAFKA-19192"])]
     );
-    assert_eq!(failing_report["distinct"][0]["first_seeds"], json!([2211]));
-    let excused = json_report("--profile upgrade --seeds 2211");
+    assert_eq!(failing_report["distinct"][0]["first_seeds"], json!([1]));
+    let excused = explore_path(PATH_WITH_TWO_CAUSES, "--json").json();
     assert_eq!(excused["distinct"], json!([]));
 }

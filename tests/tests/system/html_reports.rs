@@ -258,10 +258,20 @@ fn several_seeds_show_each_distinct_failure_or_one_run() {
         let line = format!("explore --kafka 4.4.0 --no-failures {options} --report @a.html");
         (folder.run(&line).code, runs(&folder.read("a.html")))
     };
-    for profile in ["bootstrap", "upgrade"] {
-        let (code, runs) = explore(&format!("--profile {profile} --seeds 1..3"));
-        assert_eq!((code, runs.len()), (0, 1));
-    }
+    let (code, shown) = explore("--profile bootstrap --seeds 1..3");
+    assert_eq!((code, shown.len()), (0, 1));
+    let folder = Workdir::new();
+    let (steps, file) = (
+        "on 4.3.1; voters 1; no-clients; roll 4.4.0",
+        folder.arg("a.html"),
+    );
+    let line = "explore --to 4.4.0 --no-failures --seeds 1..3";
+    run_cli(&crate::support::split_args(
+        line,
+        &["--steps", steps, "--report", &file],
+    ))
+    .assert_code(0);
+    assert_eq!(runs(&folder.read("a.html")).len(), 1);
     let (code, runs) = explore(
         "--profile bootstrap --quorum dynamic --voters 3 --with KAFKA-16842 --seeds 1..3 --effort 1",
     );

@@ -99,7 +99,7 @@ fn the_first_line_of_every_search_names_an_injected_bug_that_changed_no_run() {
     let scenario = files(&scenario, &[".scenario"]).remove(0);
     for search in [
         "explore --profile tiny --seeds 1..4 --no-failures".to_owned(),
-        "explore --profile upgrade --seeds 1..3 --no-failures".to_owned(),
+        "explore --from 4.3.1 --voters 1 --seeds 1..3 --no-failures".to_owned(),
         format!("sweep {} --only crashes", scenario.display()),
     ] {
         let output = run_line(&format!("{search} --with KAFKA-19522"));

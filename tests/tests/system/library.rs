@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kraftsim::upgrade::{self, Path, Scope};
+use kraftsim::property::{Checker, UpgradePath};
 use kraftsim::{Action, Cluster, Error, NodeId, QuorumKind, Release, Request, State, Target};
 use kraftsim_tests::cli::run_cli;
 
@@ -93,12 +93,12 @@ fn errors_carry_line_numbers() {
 
 #[test]
 fn an_exported_run_passes_as_a_scenario() {
+    let path = UpgradePath::builder(Release::V4_3_1)
+        .voters(1)
+        .without_clients();
+    let path = path.roll(Release::V4_4_0).build().unwrap();
+    let scenario = Checker::strict().check(&path).unwrap().scenario();
     let folder = Workdir::new();
-    let file = folder.arg("new folder/kept.scenario");
-    let message = upgrade::write_scenario(
-        &upgrade::run(&Path::generate(2, Scope::Supported), 7),
-        &file,
-    );
-    assert!(message.ends_with(&format!("'{file}'")), "{message}");
+    let file = folder.write("kept.scenario", scenario.to_string());
     run_cli(&["run", &file]).assert_code(0);
 }

@@ -64,6 +64,7 @@ mod new_releases;
 mod opened_by_kafka;
 mod output_files;
 mod preflight;
+mod random_plans;
 mod rare_situations;
 mod read_only;
 mod readme;

@@ -55,7 +55,7 @@ fn explore_uses_only_static_quorums_before_3_9() {
             format!("explore --kafka 3.7.2,3.8.1,4.4.0 --seeds 1..4 --no-failures {options}");
         run_line(&line)
     };
-    for profile in ["bootstrap", "swarm", "upgrade"] {
+    for profile in ["bootstrap", "swarm"] {
         let output = explore(&format!("--profile {profile}"));
         // Status 1 means a violation. These releases have known bugs.
         assert!(output.code <= 1, "{profile}: {output:?}");

@@ -180,3 +180,6 @@ pub(crate) fn outcome_of(text: &str) -> ScenarioOutcome {
 pub(crate) fn run_format(config: &str, cluster_id: &str, release: &str) -> CliOutput {
     run_cli(&["format", "-c", config, "-t", cluster_id, "--kafka", release])
 }
+
+/// An upgrade path, for `explore --steps`, that hits the finding `first-level-too-old` with every seed.
+pub(crate) const PATH_WITH_OLD_FIRST_LEVEL: &str = "on 3.9.2; level 4; voters 1; history None; no-clients; upgrade metadata.version=3.9-IV0; roll 4.4.0";

@@ -47,8 +47,9 @@ fn a_violation_has_older_names_only_in_json() {
 
 #[test]
 fn a_known_bug_is_a_hazard_only_in_stored_text() {
-    let path = "explore --from 3.9.2 --to 4.4.0 --seeds 11 --no-failures";
-    let (_, out, _) = run_captured(&path.split(' ').collect::<Vec<_>>());
+    let line = "explore --from 3.9.2 --to 4.4.0 --seeds 1 --no-failures --steps";
+    let steps = [crate::support::PATH_WITH_OLD_FIRST_LEVEL];
+    let (_, out, _) = run_captured(&crate::support::split_args(line, &steps));
     assert!(
         out.contains("<- known bug") && !out.contains("hazard"),
         "{out}"

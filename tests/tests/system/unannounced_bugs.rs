@@ -290,7 +290,7 @@ fn no_bug_is_named_as_another_in_random_runs() {
 #[test]
 #[cfg(feature = "long-tests")]
 fn no_bug_is_named_as_another_on_upgrade_paths() {
-    let generator = Generator::new([Release::V3_9_2], [Release::V4_4_0]).latest();
+    let generator = Generator::new([Release::V3_9_2], [Release::V4_4_0]);
     let bugs: Vec<_> = bugs_with_symptoms()
         .filter(|bug| !bug.is_in(Release::V4_4_0))
         .collect();

@@ -1,57 +1,13 @@
-//! Tests that `docs/compatibility.md` and the findings (reports of Kafka bugs, in `docs/findings`) match the code and the recordings.
+//! Tests that the findings (reports of Kafka bugs, in `docs/findings`) match the code and the recordings.
 
 use std::collections::BTreeSet;
 use std::fs;
 
-use kraftsim::upgrade::{OutcomeKind, Path, Scope, UnsupportedOperation, run};
+use invariants::known_failures::KNOWN_FAILURES;
 use kraftsim_tests::repository::{files, root};
 use serde_json::Value;
-use upgrade::profile::FINDINGS;
 
 use crate::support::{read_json, read_repo_file};
-
-/// The number of upgrade paths to test. `.ci/long` tests 1,000 with a release build.
-const PATH_COUNT: u64 = 8;
-
-/// Returns one cell per `OutcomeKind` from the Markdown table row whose first cell is `name`.
-fn outcome_cells<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
-    let start = format!("| {name} |");
-    let row = page.lines().find_map(|line| line.strip_prefix(&start));
-    let cells = row.unwrap_or_else(|| panic!("no row `{name}`"));
-    let cells: Vec<&str> = cells.split('|').map(str::trim).collect();
-    cells[..OutcomeKind::ALL.len()].to_vec()
-}
-
-#[test]
-fn documented_outcomes_match_the_library() {
-    let page = read_repo_file("docs/compatibility.md");
-    let columns = outcome_cells(&page, "the operator");
-    assert_eq!(columns, OutcomeKind::ALL.map(OutcomeKind::label));
-    for operation in UnsupportedOperation::ALL {
-        let cells = outcome_cells(&page, operation.description());
-        for (outcome_kind, cell) in OutcomeKind::ALL.into_iter().zip(cells) {
-            let is_expected = !cell.is_empty();
-            let context = format!("operation {}: {}", operation.name(), outcome_kind.name());
-            assert_eq!(is_expected, operation.allows(outcome_kind), "{context}");
-        }
-    }
-    for outcome_kind in OutcomeKind::ALL {
-        assert!(
-            page.contains(outcome_kind.description()),
-            "{}",
-            outcome_kind.name()
-        );
-    }
-}
-
-#[test]
-fn unsupported_paths_have_the_documented_outcome() {
-    for seed in 1..=PATH_COUNT {
-        let outcome = run(&Path::generate(seed, Scope::WITH_UNSUPPORTED), seed);
-        let is_explained = outcome.is_expected() || !outcome.causes().is_empty();
-        assert!(is_explained, "seed {seed}: {outcome}");
-    }
-}
 
 /// The paths of the scenarios, schedules and Raft scripts that a Markdown document cites in backquotes.
 fn cited_files(page: &str) -> impl Iterator<Item = &str> {
@@ -86,8 +42,9 @@ fn every_finding_has_a_page_with_a_scenario() {
         }
         names.insert(name.trim_end_matches(".md").to_owned());
     }
-    for finding in FINDINGS {
-        assert!(names.contains(finding.name), "{} has a page", finding.name);
+    let with_page = KNOWN_FAILURES.iter().filter(|row| row.has_page);
+    for (name, _) in with_page.filter_map(|row| row.finding) {
+        assert!(names.contains(name), "{name} has a page");
     }
 }
 

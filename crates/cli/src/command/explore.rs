@@ -14,7 +14,6 @@ mod details;
 mod differences;
 mod document;
 mod failures;
-mod grid;
 mod jars;
 mod meaning;
 pub mod merge;
@@ -85,26 +84,18 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
         let message = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need their runs";
         return Err(Diagnosis::new(message).advice("leave out --resume"));
     }
-    let is_upgrade = args.profile == ProfileKind::UpgradePath;
-    // Skip this check for the `upgrade` profile, which must be able to start in a read-only working directory.
-    if args.writes_failures() && !is_upgrade {
+    if args.writes_failures() {
         check_folder(&args.failures, "--failures").map_err(|error| {
             error.advice("name another folder, or write no failures with --no-failures")
         })?;
     }
-    if is_upgrade && (args.voters.is_some() || args.quorum.is_some() || args.counting.rules) {
-        let message = "--voters, --quorum and --rules are not for --profile upgrade";
-        return Err(Diagnosis::new(message).advice("each path generates its own cluster"));
-    }
-    let allows_unsupported_steps = args.beyond;
-    if allows_unsupported_steps && !is_upgrade {
-        return Err(Diagnosis::new("--unsupported is for --profile upgrade"));
+    if args.unsupported && !args.runs_upgrade_paths() {
+        return Err(Diagnosis::new("--unsupported is for --from and --to")
+            .advice("add --from any --to any"));
     }
     if args.brokers && !args.runs_upgrade_paths() {
-        return Err(
-            Diagnosis::new("--brokers is for --profile upgrade, --from and --to")
-                .advice("for faults with brokers, use --profile brokers"),
-        );
+        return Err(Diagnosis::new("--brokers is for --from and --to")
+            .advice("for faults with brokers, use --profile brokers"));
     }
     check_different(&[
         ("--write", &args.write),

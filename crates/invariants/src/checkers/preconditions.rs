@@ -95,7 +95,7 @@ impl Invariants {
         self.findings.end_inspection(event);
     }
 
-    /// Records the mechanism of each new violation, for its moment only.
+    /// Records the mechanism of each new violation, for its moment only, except that lost records stay lost.
     #[inline]
     pub(super) fn record_mechanisms(&mut self, compared: Compared<'_>) {
         if self.reports.unexamined == 0 {
@@ -103,6 +103,10 @@ impl Invariants {
         }
         let violations = self.reports.summary.violations();
         let first = violations.len() - std::mem::take(&mut self.reports.unexamined);
+        let mut new_violations = violations[first..].iter();
+        let first_loss =
+            new_violations.find(|it| self.findings.is_of_erased_majority(&self.logs, it));
+        let first_loss = first_loss.map(|violation| violation.at);
         let mechanisms = violations[first..].iter().filter_map(|violation| {
             let release = violation
                 .node
@@ -115,6 +119,9 @@ impl Invariants {
         for (at, mechanism) in mechanisms.collect::<Vec<_>>() {
             self.begin_precondition(at, mechanism);
             self.end_precondition(at, mechanism);
+        }
+        if let Some(at) = first_loss {
+            self.begin_precondition(at, Precondition::ErasedMajority);
         }
     }
 }

@@ -130,6 +130,9 @@ impl Invariants {
     #[doc(hidden)]
     pub fn on_format(&mut self, node: NodeId) {
         self.formatted_disks.insert(node);
+        if self.started_nodes.contains(&node) {
+            (self.findings.erased_logs).insert(node, self.logs.committed_end());
+        }
     }
 
     /// Formatting asks for a new cluster. A node that starts on other changed files claims to continue the old one.

@@ -6,10 +6,8 @@ use releases::KnownBug as Bug;
 #[allow(clippy::enum_glob_use, reason = "the table names many of them")]
 use {super::row::Precondition::*, crate::breach::Symptom::*};
 
+use super::bugs::{DIVERGED_METADATA, LOST_RECORDS, MISSING_VERSION};
 use super::row::{KnownFailure, finding};
-
-/// The name of the finding for an upgrade path that fails only because it reformats a voter during an outage.
-pub const FORMATTED_IN_OUTAGE: &str = "formatted-during-an-outage";
 
 /// The name of the finding for an upgrade path that shows [`Bug::MISSING_EPOCHS`] although it follows the workaround.
 pub const FORGOTTEN_OLD_EPOCHS: &str = "forgotten-old-epochs";
@@ -141,7 +139,11 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    wait in its queue (KAFKA-17793).")
         .symptoms(&[&[FencedWhileWaiting]]).needs(&[LateSessionRenewal])
         .workaround("Raise broker.session.timeout.ms on the controllers above their longest pause."),
-    finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
+    finding("formatted-during-an-outage", "The disk of a voter was erased while the other voters could not replace its content.")
+        .symptoms(&[LOST_RECORDS, MISSING_VERSION, DIVERGED_METADATA, &[TwoLeaders, LogsDiffer, TransactionVisible]])
+        .needs(&[ErasedMajority])
+        .workaround("Erase one disk at a time, and only while `kafka-metadata-quorum.sh describe --replication` shows that the other \
+            voters have caught up."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")
         .case_of(Bug::MISSING_EPOCHS)

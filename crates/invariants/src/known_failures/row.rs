@@ -105,6 +105,8 @@ pub enum Precondition {
     LateSessionRenewal,
     /// More than 8 MiB of the log are committed. Unlike the ones before it, this holds for the whole cluster.
     LargeLog,
+    /// A leader was elected while most voters lacked a committed record, one of them since its disk was erased. It holds from then on.
+    ErasedMajority,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. It says what a failure on real nodes resembles,

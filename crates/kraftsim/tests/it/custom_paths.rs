@@ -1,61 +1,31 @@
 //! Tests upgrade paths with custom faults and invariants, using only the documented API.
 
 use kraftsim::metadata::MetadataRecord;
-use kraftsim::upgrade::{
-    BrokerPath, BugOverrides, CRASH_POINTS, Outcome, OutcomeKind, Path, PathBuilder, PhaseFault,
-    Step, Topology, run, run_with_invariants,
-};
-use kraftsim::{Invariant, Logs, NodeId, Observation, Observed, Release};
+use kraftsim::property::{Checker, Error, Fault, History, UpgradePath, UpgradePathBuilder};
+use kraftsim::{Invariant, Logs, Observation, Observed, Release};
 
-fn roll_to_4_4() -> PathBuilder {
-    Path::builder(Release::V3_9_2).roll(Release::V4_4_0)
+fn roll_to_4_4() -> UpgradePathBuilder {
+    let path = UpgradePath::builder(Release::V3_9_2).history(History::None);
+    path.without_clients().roll(Release::V4_4_0)
 }
 
-/// The number of crashes at disk operations, from a replay of the exported scenario.
-fn crash_count(outcome: &Outcome) -> usize {
-    let replay = kraftsim::play(&outcome.scenario().to_string()).unwrap();
+#[test]
+fn a_crash_that_is_reported_as_fired_is_in_the_scenario() {
+    let path = roll_to_4_4().with_fault(Fault::Crash).build().unwrap();
+    let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
+    assert!(verdict.steps[1].fault.unwrap().has_fired, "{verdict}");
+    let replay = kraftsim::play(&verdict.scenario().to_string()).unwrap();
     let lines = replay.printed.iter().flatten();
-    lines
-        .filter(|line| line.contains("at a disk operation"))
-        .count()
+    let crashes = lines.filter(|line| line.contains("at a disk operation"));
+    assert_eq!(crashes.count(), 1);
 }
 
 #[test]
-#[cfg(feature = "full-tests")]
-fn a_crash_either_happens_or_is_reported_as_unfired() {
-    let builders: [fn() -> PathBuilder; 3] = [
-        || Path::builder(Release::V4_4_0),
-        roll_to_4_4,
-        || Path::builder(Release::V4_4_0).step(Step::Reformat(NodeId(2))),
-    ];
-    let mut runs_by_unfired_count = [0, 0];
-    for builder in builders {
-        for point in CRASH_POINTS {
-            let outcome = run(&builder().with_crash(NodeId(2), point).build().unwrap(), 1);
-            let unfired = outcome.unfired_faults().len();
-            assert_eq!(unfired + crash_count(&outcome), 1, "{outcome}");
-            runs_by_unfired_count[unfired] += 1;
-        }
-    }
-    assert!(
-        runs_by_unfired_count.iter().all(|count| *count > 3),
-        "{runs_by_unfired_count:?}"
-    );
-}
-
-#[test]
-fn an_unfired_crash_is_reported_in_the_outcome_and_the_scenario() {
-    let path = roll_to_4_4().with_crash(NodeId(2), CRASH_POINTS[0]);
-    let outcome = run(&path.build().unwrap(), 1);
-    assert!(outcome.is_as_requested(), "{outcome}");
-    let [(1, fault @ PhaseFault::Crash(NodeId(2), _))] = outcome.unfired_faults()[..] else {
-        panic!("{outcome}");
-    };
-    for text in [outcome.to_string(), outcome.scenario().to_string()] {
-        let reports_fault =
-            |line: &str| line.contains("did not happen") && line.ends_with(&fault.to_string());
-        assert!(text.lines().any(reports_fault), "{text}");
-    }
+fn a_fault_without_effect_is_reported() {
+    let path = roll_to_4_4().voters(1).with_fault(Fault::Partition);
+    let verdict = Checker::strict().check(&path.build().unwrap()).unwrap();
+    assert!(!verdict.steps[1].fault.unwrap().has_fired);
+    assert!(verdict.to_string().contains("did not fire"), "{verdict}");
 }
 
 /// An invariant that allows at most this many committed records that set metadata.version.
@@ -92,23 +62,23 @@ impl Invariant for MaxUpdates {
 
 #[test]
 fn a_custom_invariant_checks_the_committed_records() {
-    let path = roll_to_4_4()
-        .upgrade_metadata_version("4.4-IV2")
-        .build()
-        .unwrap();
-    let bugs = BugOverrides::default();
-    let outcome = run_with_invariants(&path, 1, &bugs, &[&MaxUpdates(2)]);
-    assert!(outcome.is_as_requested(), "{outcome}");
-    assert_eq!(outcome.rehearsal.hash, run(&path, 1).rehearsal.hash);
-
-    let with_brokers = BrokerPath::new(path.clone(), Topology::default());
-    for outcome in [
-        run_with_invariants(&path, 1, &bugs, &[&MaxUpdates(2), &MaxUpdates(1)]),
-        with_brokers.run_with_invariants(1, &bugs, &[&MaxUpdates(1)]),
-    ] {
-        assert_eq!(outcome.kind(), OutcomeKind::Violated, "{outcome}");
-        assert_eq!(outcome.violations()[0].id, "LEVEL-1");
-        assert!(!outcome.is_expected() && outcome.causes().is_empty());
-        assert!(outcome.scenario().to_string().contains("LEVEL-1"));
-    }
+    let path = roll_to_4_4().voters(1).finalize().build().unwrap();
+    let checker = Checker::accepting_known_hazards();
+    let with_limit = |limit| {
+        checker
+            .clone()
+            .with_invariant(MaxUpdates(limit))
+            .check(&path)
+    };
+    assert_eq!(
+        with_limit(2).unwrap().hash,
+        checker.check(&path).unwrap().hash
+    );
+    let Err(Error::Failed(verdict)) = with_limit(1) else {
+        panic!("{path}");
+    };
+    assert_eq!(
+        verdict.decisive_violation().unwrap().violation.id,
+        "LEVEL-1"
+    );
 }

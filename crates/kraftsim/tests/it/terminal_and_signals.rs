@@ -160,9 +160,9 @@ fn ctrl_c_interrupts_a_running_simulation() {
 #[cfg(feature = "full-tests")]
 #[cfg(target_os = "linux")]
 fn explore_prints_its_summary_under_timeout() {
-    for profile in ["chaos3", "upgrade"] {
+    for profile in ["--kafka 4.3.1 --profile chaos3", "--from 4.3.1"] {
         let dir = Workdir::new();
-        let options = format!("--kafka 4.3.1 --seeds 1..100000 --json --profile {profile}");
+        let options = format!("--seeds 1..100000 --json {profile}");
         dir.shell(&format!(
             "timeout 2 '{PROGRAM}' explore {options} >out || :"
         ));

@@ -9,7 +9,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(crate::tier::by_tier(2, 24, 24)))]
 
     #[test]
-    fn upgrades_fail_in_no_new_way(path in upgrade_paths(Generator::new([V3_9_2], [V4_4_0]).latest())) {
+    fn upgrades_fail_in_no_new_way(path in upgrade_paths(Generator::new([V3_9_2], [V4_4_0]))) {
         Checker::accepting_known_hazards().check(&path)?;
     }
 }

@@ -126,11 +126,6 @@ impl ExpectedState {
         self.check_can_run(self.setup.release) == Err(Unsupported::NewerFormat)
     }
 
-    /// Records that the current release formats a directory at this metadata.version.
-    pub(crate) fn add_format(&mut self, version: i16) {
-        self.formats.push((self.release, version));
-    }
-
     pub(crate) fn check_can_run(&self, release: Release) -> Result<(), Unsupported> {
         self.levels
             .iter()
@@ -144,7 +139,7 @@ impl ExpectedState {
     }
 
     /// Whether a newer release has formatted a directory without the legacy file.
-    pub(crate) fn is_older_than_a_tool(&self, release: Release) -> bool {
+    pub(super) fn is_older_than_a_tool(&self, release: Release) -> bool {
         self.formats
             .iter()
             .any(|(tool, _)| release.base() < tool.base() && !writes_legacy_file(*tool))

@@ -20,8 +20,8 @@ pub(super) struct Draft<'a> {
     pub(super) path: UpgradePath,
     pub(super) state: ExpectedState,
     pub(super) rng: &'a mut Rng,
-    /// The target release, if the path may have the steps of the profile `latest`.
-    pub(super) target: Option<Release>,
+    /// The release to which the path upgrades.
+    pub(super) target: Release,
 }
 
 impl Draft<'_> {
@@ -35,13 +35,24 @@ impl Draft<'_> {
         true
     }
 
-    pub(super) fn add_upgrade_steps(&mut self, intermediate: Option<Release>, to: Release) {
+    /// Sometimes switches to one of the `older` releases that can run, from which the upgrade then begins.
+    pub(super) fn visit_older_release(&mut self, older: &[Release]) {
+        let mut older = older.to_vec();
+        older.retain(|release| self.state.check_can_run(*release).is_ok());
+        if !older.is_empty() && self.rng.chance(1, 3) {
+            let release = pick(self.rng, &older);
+            self.switch_release(release);
+        }
+    }
+
+    pub(super) fn add_upgrade_steps(&mut self, intermediate: Option<Release>) {
+        let to = self.target;
         let (from, version) = (self.state.release, self.state.level(METADATA_VERSION));
         let latest = from.features().latest_production.0;
         if version < latest && (self.rng.chance(1, 3) || !supports(to, METADATA_VERSION, version)) {
             self.add(Step::Upgrade(FeatureLevel::new(METADATA_VERSION, latest)));
         }
-        self.add_maintenance(1, 4);
+        self.add_maintenance(1, 2);
         // A network partition interrupts the upgrade, and the operator rolls back with a full restart.
         if self.rng.chance(1, 10) && self.switch_release(to) {
             let last = self.path.steps.len() - 1;
@@ -63,7 +74,7 @@ impl Draft<'_> {
             return;
         }
         self.switch_release(to);
-        self.add_maintenance(1, 3);
+        self.add_maintenance(2, 3);
         if self.rng.chance(1, 4) && self.try_final_rollback() {
             return;
         }
@@ -105,7 +116,7 @@ impl Draft<'_> {
         let is_added = self.add(step);
         if self.rng.chance(1, 3) {
             self.add(Step::RefusedUpdate(finalization(to)));
-        } else if self.target.is_some() && self.rng.chance(2, 3) {
+        } else if self.rng.chance(2, 3) {
             let update = (0..10).map(|_| self.random_level(to)).collect::<Vec<_>>();
             let mut mistakes = update.into_iter().map(Mistake::UpgradeWhileOldNodeIsDown);
             mistakes.any(|mistake| self.add(Step::Mistake(mistake)));
@@ -115,7 +126,7 @@ impl Draft<'_> {
 
     fn finalize(&mut self) {
         // Some operators raise the levels one at a time, so the cluster also runs at those in between.
-        for _ in 0..self.target.map_or(0, |_| pick(self.rng, &[0, 0, 1, 3])) {
+        for _ in 0..pick(self.rng, &[0, 0, 1, 3]) {
             let levels = (0..10)
                 .map(|_| self.random_level(self.state.release))
                 .collect::<Vec<_>>();
@@ -144,7 +155,6 @@ impl Draft<'_> {
 
     /// Adds up to three feature or voter changes. Before each one, it continues with probability `numerator / denominator`.
     fn add_maintenance(&mut self, numerator: u64, denominator: u64) {
-        let numerator = numerator + self.target.map_or(0, |_| denominator / 3);
         for _ in 0..3 {
             if !self.rng.chance(numerator, denominator) || !(0..10).any(|_| self.add_change()) {
                 break;
@@ -155,14 +165,20 @@ impl Draft<'_> {
     fn add_change(&mut self) -> bool {
         let voters: Vec<NodeId> = self.state.voters.iter().copied().collect();
         let voter = pick(self.rng, &voters);
-        if let Some(target) = self.target.filter(|_| self.rng.chance(1, 2)) {
-            return self.add_change_of_latest(target, voter);
-        }
-        match self.rng.below(12) {
+        let controller = self.rng.below(self.state.highest_controller_id as u64);
+        let controller = NodeId(1 + controller as i32);
+        match self.rng.below(26) {
             0 | 1 => self.make_dynamic(),
             2 => self.add(Step::AddController),
             3 => self.add(Step::RetireController(voter)),
-            4 if self.add(Step::ReplaceController(voter)) => {
+            4..7 => self.add(Step::AddController) || self.add(Step::ReplaceController(voter)),
+            7..9 => self.add(Step::AddVoter(controller)) || self.add(Step::RemoveVoter(voter)),
+            9..13 => self.make_mistake(voter, controller),
+            13..17 => {
+                let update = self.random_level(self.target);
+                self.add(Step::Upgrade(update)) || self.add(Step::Downgrade(update))
+            }
+            17..19 if self.add(Step::ReplaceController(controller)) => {
                 if self.rng.chance(1, 2) {
                     self.make_dynamic();
                 }
@@ -172,13 +188,8 @@ impl Draft<'_> {
         }
     }
 
-    /// Adds a mistake, a change to any level of the target release, or a new node.
-    fn add_change_of_latest(&mut self, target: Release, voter: NodeId) -> bool {
-        let update = self.random_level(target);
-        let controller = NodeId(
-            self.rng
-                .range(1, self.state.highest_controller_id as u64 + 1) as i32,
-        );
+    fn make_mistake(&mut self, voter: NodeId, controller: NodeId) -> bool {
+        let update = self.random_level(self.target);
         let mistakes = [
             Mistake::Upgrade(update),
             Mistake::Upgrade(update),
@@ -187,14 +198,8 @@ impl Draft<'_> {
             Mistake::AddVoter(voter),
             Mistake::RemoveVoter(controller),
         ];
-        match self.rng.below(8) {
-            0..3 => {
-                let mistake = pick(self.rng, &mistakes);
-                self.add(Step::Mistake(mistake))
-            }
-            3..6 => self.add(Step::Upgrade(update)) || self.add(Step::Downgrade(update)),
-            _ => self.add(Step::AddController) || self.add(Step::ReplaceController(voter)),
-        }
+        let mistake = pick(self.rng, &mistakes);
+        self.add(Step::Mistake(mistake))
     }
 
     /// Any production level of any feature of `release`. Half of them are of metadata.version, and near the finalized one.

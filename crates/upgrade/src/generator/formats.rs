@@ -1,10 +1,11 @@
 //! Draws how the nodes of a path are formatted, and when the upgrade comes. The caller rejects what Kafka does not support.
 
 use determinism::Rng;
-use records::feature::{Capability, KRAFT_VERSION, MetadataVersion};
+use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use releases::storage::BootstrapFile;
 use scenario::action::QuorumKind;
+use workload::supports;
 
 use super::draft::pick;
 use crate::format::{EarlyUpgrade, FormatOptions};
@@ -33,6 +34,10 @@ fn random_options(tool: Release, rng: &mut Rng) -> FormatOptions {
 }
 
 pub(super) fn vary(setup: &mut Setup, to: Release, rng: &mut Rng) {
+    // A level that the target lacks must be raised before the roll, which most of the variations below would rule out.
+    if !supports(to, METADATA_VERSION, setup.metadata_version) && rng.chance(1, 3) {
+        return;
+    }
     let from = setup.release;
     let mut older = Release::ALL.to_vec();
     older.retain(|release| release.published() == *release && *release < from.base());
@@ -71,7 +76,7 @@ pub(super) fn vary(setup: &mut Setup, to: Release, rng: &mut Rng) {
     );
     if setup.format.has_default_version {
         setup.metadata_version = latest;
-    } else if tool.is_some() || rng.chance(2, 3) {
+    } else if tool.is_some() || rng.chance(1, 2) {
         // A comparison with the wrong level shows first at the last level without a capability.
         let table = to.features();
         let has = |level, capability| table.supports(MetadataVersion(level), capability);

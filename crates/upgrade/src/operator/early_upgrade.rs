@@ -41,7 +41,9 @@ impl Operator<'_> {
     /// Whether only its registration can keep the quorum from finalizing a level that an old voter lacks.
     fn is_finalization_unguarded(&self, old: Release, new: Release) -> bool {
         self.goal.has_bootstrap_servers
+            && !self.isolates_leaders
             && self.goal.voters.len() >= 3
+            && self.goal.nodes().len() == self.goal.voters.len()
             && self.goal.setup.broker_ids().is_empty()
             && !supports(old, METADATA_VERSION, new.features().latest_production.0)
     }

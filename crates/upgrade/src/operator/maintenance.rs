@@ -1,14 +1,15 @@
 //! What a path with [maintenance](crate::Setup::has_maintenance) does besides its steps.
 
 use config::ProcessRole;
-use engine::operator::Purpose;
+use determinism::Time;
+use engine::operator::{Purpose, VoterChange};
 use records::NodeId;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
 use scenario::Action;
 use scenario::action::{Nodes, UpgradeType};
 use scenario::condition::Fact;
-use workload::maintenance;
+use workload::{maintenance, parse_action};
 
 use super::Operator;
 use crate::step::{FeatureLevel, Step};
@@ -35,7 +36,8 @@ impl Operator<'_> {
     pub(super) fn start_process(&mut self, id: NodeId, release: Release) {
         let run = &self.cluster.run;
         let is_restart = self.cluster.machine(id).starts() > 0 && !run.is_up(id);
-        if self.goal.setup.has_maintenance && is_restart && self.rng.chance(1, 2) {
+        let has_script = self.goal.setup.has_maintenance && self.aftermath.is_none();
+        if has_script && is_restart && self.rng.chance(1, 2) {
             let adds_disk = self.is_without_fault
                 && !run.has_role(id, ProcessRole::Broker)
                 && self.rng.chance(1, 3);
@@ -81,6 +83,22 @@ impl Operator<'_> {
             };
             self.operator().roll(vec![id], Some(release), None).ok()?;
         }
+        Some(())
+    }
+
+    /// Removes a voter. With maintenance, the reason is sometimes that the voter is slow, so its responses are still on their way.
+    pub(super) fn remove_voter(&mut self, id: NodeId) -> Option<()> {
+        let is_slow =
+            self.goal.setup.has_maintenance && self.is_without_fault && self.rng.chance(1, 3);
+        let leader = self.cluster.run.leader();
+        let Some(leader) = leader.filter(|leader| is_slow && *leader != id) else {
+            return self.change_voters(VoterChange::Remove(id));
+        };
+        let delay = format!("delay {id} to {leader} by 1500ms");
+        self.cluster.perform(parse_action(&delay));
+        self.cluster.run_for(Time::from_secs(3));
+        self.change_voters(VoterChange::Remove(id))?;
+        self.cluster.perform(parse_action("heal"));
         Some(())
     }
 

@@ -3,7 +3,7 @@
 use campaign::{Campaign, Summary};
 use releases::Release;
 use search::explore::{BugOverrides, Exploration, Profile};
-use upgrade::profile::Scope;
+use upgrade::Generator;
 
 fn merge_all(parts: impl IntoIterator<Item = Summary>) -> Summary {
     let mut all = Summary::default();
@@ -27,11 +27,13 @@ fn merging_is_associative_and_commutative() {
     .unwrap();
     for campaign in [
         Campaign::from_exploration(exploration, false),
-        Campaign::from_upgrade_profile(
-            Release::DEFAULT_UPGRADE_POOL.to_vec(),
-            Scope::Supported,
+        Campaign::from_upgrade_generator(
+            Generator::new([Release::V4_3_1], [Release::V4_4_0])
+                .voters([1])
+                .max_steps(1),
             bug_overrides,
-        ),
+        )
+        .unwrap(),
     ] {
         let per_seed: Vec<Summary> = (1..=6)
             .map(|seed| Summary::of(&campaign.run_seed(seed, &[])))

@@ -3,34 +3,64 @@
 use std::collections::BTreeSet;
 
 use kraftsim::Release::{self, *};
-use kraftsim::property::{Checker, Generator, History, Outcome, Step, UpgradePath, Verdict};
+use kraftsim::property::{Checker, Fault, Generator, History, Outcome, Step, UpgradePath, Verdict};
 use kraftsim_tests::mutants::needs_upgrade;
 use kraftsim_tests::tier;
 use releases::Mutant;
 
-/// The maximum number of upgrade paths that a test generates to find a bug. A path takes about 40 ms in a debug build.
+/// The maximum number of upgrade paths that a test generates to find a mutant.
 const MAX_PATHS: u64 = 600;
 
-/// The known problems of supported upgrades and rollbacks: name, old release, new release, and first triggering seed.
-const KNOWN_HAZARDS: &[(&str, Release, Release, u64)] = &[
-    ("ELR-NOT-IN-SNAPSHOT", V3_9_2, V4_4_0, 42),
-    ("KAFKA-18281", V3_8_1, V3_9_0, 2),
-    ("KAFKA-18979", V3_9_2, V4_4_0, 19),
-    ("KAFKA-19192", V3_9_2, V4_0_0, 11),
-    ("LEADER-WITHOUT-ADDRESS", V3_9_2, V4_4_0, 255),
-    ("MISSING-EPOCHS", V3_9_2, V4_4_0, 100),
-    ("RECORD-AFTER-CHECKPOINT", V3_9_2, V4_4_0, 206),
-    ("REFUSED-UPGRADE", V4_1_2, V4_4_0, 3),
-    ("VOTERS-AFTER-TRUNCATION", V3_9_2, V4_4_0, 60),
-    ("cleared-elr", V4_1_2, V4_4_0, 190),
-    ("first-level-too-old", V3_9_2, V4_4_0, 11),
-    ("kraft-version-only-pretends", V3_9_2, V4_4_0, 348),
-    ("lowered-level-in-the-log", V3_9_2, V4_4_0, 96),
-    ("retired-controller-blocks-upgrade", V3_9_2, V4_4_0, 101),
-    ("sole-voter-killed-while-voting", V3_9_2, V4_0_0, 478),
-    ("vote-left-by-4.x", V3_9_2, V4_0_0, 211),
-    ("voter-of-a-lost-directory", V4_1_2, V4_4_0, 37),
-];
+/// A known problem, the options of a generator that finds it, and a short path that has it with `seed` or one of the next seeds.
+struct StoredHazard {
+    name: &'static str,
+    generator: Generator,
+    seed: u64,
+    text: &'static str,
+}
+
+impl StoredHazard {
+    fn all() -> impl Iterator<Item = Self> {
+        let lines = include_str!("../../../upgrade-hazards.tsv").lines();
+        lines.filter(|line| !line.starts_with('#')).map(|line| {
+            let cells: Vec<_> = line.split('\t').collect();
+            let [name, from, to, seed, text] = cells[..] else {
+                panic!("{line}");
+            };
+            let generator = Generator::new([from.parse().unwrap()], [to.parse().unwrap()]);
+            let is_unsupported = text.contains("unsupported");
+            StoredHazard {
+                name,
+                generator: if is_unsupported {
+                    generator.unsupported()
+                } else {
+                    generator
+                },
+                seed: seed.parse().unwrap(),
+                text,
+            }
+        })
+    }
+
+    fn named(name: &str) -> Self {
+        Self::all().find(|hazard| hazard.name == name).unwrap()
+    }
+
+    /// The first of these paths that has the problem.
+    fn first_in(&self, mut paths: impl Iterator<Item = UpgradePath>) -> Verdict {
+        let verdict = paths.find_map(|path| {
+            let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
+            let has_problem = verdict.hazards().iter().any(|it| it.name == self.name);
+            has_problem.then_some(verdict)
+        });
+        verdict.expect(self.name)
+    }
+
+    fn verdict(&self) -> Verdict {
+        let path = |seed| UpgradePath::parse(seed, self.text).unwrap();
+        self.first_in((self.seed..).take(300).map(path))
+    }
+}
 
 fn any_release_generator() -> Generator {
     Generator::new(Generator::all_releases(), Generator::all_releases())
@@ -52,8 +82,8 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
     for mutant in mutants.take(tier::by_tier(1, 1, usize::MAX)) {
         let checker = baseline_checker.clone().with_bug(mutant.name());
         let generator = match mutant {
-            // Only `latest` lets the new release bootstrap.
-            Mutant::LegacyFileDeletedAtStart => Generator::new([V4_3_1], [V4_4_0]).latest(),
+            // Few other pairs let the new release bootstrap from a legacy file.
+            Mutant::LegacyFileDeletedAtStart => Generator::new([V4_3_1], [V4_4_0]),
             _ => any_release_generator(),
         };
         let mut paths = (1..=MAX_PATHS).map(|seed| generator.generate(seed).unwrap());
@@ -76,44 +106,36 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
 }
 
 #[test]
-fn every_upgrade_hazard_is_reported_and_shrinks_to_five_steps() {
-    for (name, from, to, seed) in KNOWN_HAZARDS.iter().step_by(tier::by_tier(8, 4, 1)) {
-        assert!(*seed <= MAX_PATHS);
-        let path = Generator::new([*from], [*to]).generate(*seed).unwrap();
-        let hazards = Checker::accepting_known_hazards()
-            .check(&path)
-            .unwrap()
-            .hazards();
-        let accepted = hazards
-            .iter()
-            .map(|hazard| hazard.name)
-            .chain(["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"])
-            .filter(|other| other != name);
-        let verdict = shrink(&accepted.fold(Checker::strict(), Checker::accept), &path);
+fn every_stored_hazard_is_reported_in_five_steps() {
+    for stored in StoredHazard::all() {
+        let (name, verdict) = (stored.name, stored.verdict());
+        assert!(verdict.path.steps().len() <= 5, "{name}: {verdict}");
+        assert!(Checker::strict().check(&verdict.path).is_err(), "{name}");
+        let hazard = verdict.hazards().into_iter().find(|it| it.name == name);
+        let has_workaround = hazard.unwrap().workaround.is_some();
         assert!(
-            verdict.outcome() == Outcome::Failed && verdict.path.steps().len() <= 5,
-            "{name}: {verdict}"
-        );
-        assert!(
-            verdict
-                .hazards()
-                .iter()
-                .any(|hazard| hazard.name == *name && hazard.workaround.is_some()),
-            "{name}: {verdict}"
+            has_workaround || !hazard.unwrap().is_of_upgrade(&[]),
+            "{name}"
         );
         if releases::KnownBug::named(name).is_ok() {
-            let result = Checker::accepting_known_hazards()
-                .with_bug(name)
-                .check(&verdict.path);
-            assert!(result.is_err(), "{name}");
+            let checker = Checker::accepting_known_hazards().with_bug(name);
+            assert!(checker.check(&verdict.path).is_err(), "{name}");
         }
     }
 }
 
 #[test]
+fn the_generator_finds_every_stored_hazard() {
+    // The lower tiers search only for the first, which is common.
+    for stored in StoredHazard::all().take(tier::by_tier(1, 1, usize::MAX)) {
+        stored.first_in((1..=10_000).map(|seed| stored.generator.generate(seed).unwrap()));
+    }
+}
+
+#[test]
 fn a_path_that_follows_the_workaround_hits_only_the_harmless_case() {
-    let path = |seed| Generator::new([V3_9_2], [V4_4_0]).generate(seed).unwrap();
-    let (clean, with_kill) = (path(900_005), path(100));
+    let [clean, with_kill] = ["forgotten-old-epochs", "MISSING-EPOCHS"]
+        .map(|name| StoredHazard::named(name).verdict().path);
     let passes = |accepted, path| Checker::strict().accept(accepted).check(path).is_ok();
     assert!(passes("forgotten-old-epochs", &clean) && !passes("forgotten-old-epochs", &with_kill));
     assert!(passes("MISSING-EPOCHS", &clean) && passes("MISSING-EPOCHS", &with_kill));
@@ -154,15 +176,17 @@ fn paths_cover_every_release_and_feature() {
 #[test]
 fn a_path_executes_its_steps_and_matches_its_scenario() {
     let mut fired = Vec::new(); // For each scheduled fault, whether it was triggered.
-    // Seed 305 covers a path on which KAFKA-19497 keeps a broker fenced.
-    for seed in (1..=tier::by_tier(24, 24, 1_000)).chain([305]) {
+    for seed in 1..=tier::by_tier(24, 24, 1_000) {
         let path = any_release_generator().generate(seed).unwrap();
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
         fired.extend(
             verdict
                 .steps
                 .iter()
-                .filter_map(|report| Some(report.fault?.has_fired)),
+                .filter_map(|report| report.fault)
+                // It spares each leader with a chance of one in two, and a step may have no election.
+                .filter(|fault| fault.kind != Fault::LeaderIsolation)
+                .map(|fault| fault.has_fired),
         );
         let replay = kraftsim::play(&verdict.scenario().to_string()).unwrap();
         assert_eq!(

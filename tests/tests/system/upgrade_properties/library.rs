@@ -4,7 +4,6 @@ use kraftsim::Release::{V3_7_2, V3_9_2, V4_0_2, V4_4_0};
 use kraftsim::property::{
     Brokers, Checker, Error, Fault, Generator, Step, Unsupported, UpgradePath, upgrade_paths,
 };
-use kraftsim::upgrade::{Path, Scope};
 use kraftsim::{Invariant, Logs, NodeId, Observation, Observed, QuorumKind};
 use proptest::test_runner::{TestError, TestRunner};
 
@@ -139,24 +138,6 @@ fn an_unsupported_step_is_an_error() {
             checker.check(&from_3_9().build().unwrap()),
             Err(Error::InvalidArgument(_))
         ));
-    }
-}
-
-#[test]
-fn the_upgrade_profile_detects_an_injected_bug() {
-    let baseline_checker = Checker::accepting_known_hazards();
-    for bug in [MUTANT, "KAFKA-20839"] {
-        let checker = baseline_checker.clone().with_bug(bug);
-        let seed = (1..=200)
-            .find(|seed| {
-                Path::generate(*seed, Scope::Supported)
-                    .verify(*seed, &checker)
-                    .is_err()
-            })
-            .expect(bug);
-        Path::generate(seed, Scope::Supported)
-            .verify(seed, &baseline_checker)
-            .unwrap();
     }
 }
 

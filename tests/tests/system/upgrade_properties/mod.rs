@@ -2,6 +2,7 @@
 #![cfg(feature = "full-tests")]
 
 mod detection;
-mod latest;
+mod inputs;
 mod library;
 mod program;
+mod unsupported;

@@ -42,7 +42,7 @@ fn the_program_and_the_library_agree_on_every_path() {
                 match checker.check(&Generator::new([V3_9_2], [V4_4_0]).generate(seed).unwrap()) {
                     Ok(verdict) => passed_count += u64::from(verdict.outcome() == Outcome::Passed),
                     Err(kraftsim::property::Error::Failed(verdict)) => {
-                        failures.push(json!([seed, verdict.stored_description() + "\n"]));
+                        failures.push(json!([seed, format!("{verdict}\n")]));
                     }
                     Err(error) => panic!("{error}"),
                 }
@@ -94,32 +94,28 @@ fn the_last_reversible_step_is_derived_from_simulated_rollbacks() {
 
 #[test]
 fn a_failed_path_is_shrunk_printed_once_and_written() {
-    for args in [
-        "--from 3.9.2 --to 4.4.0 --seeds 1..6",
-        "--profile upgrade --seeds 3",
-    ] {
-        let folder = tempfile::tempdir().unwrap();
-        let line = format!(
-            "explore {args} --with {MUTANT} --effort 2000000 --failures '{}'",
-            folder.path().display()
-        );
-        let printed = run_line(&format!("{line} --verbose")).out;
-        assert_eq!(printed.matches(" quorum of 1").count(), 1, "{printed}");
-        let (status, result) = run_json(&line);
-        let failure = &result["distinct"][0];
-        assert!(
-            status == 1
-                && failure["existed"] == true
-                && failure["steps"].as_array().unwrap().len() <= 3,
-            "{failure}"
-        );
-        let run_shrunk = format!(
-            "run '{}/shrunk.scenario'",
-            failure["folder"].as_str().unwrap()
-        );
-        run_line(&run_shrunk).assert_code(1);
-        run_line(&format!("{run_shrunk} --without {MUTANT}")).assert_code(0);
-    }
+    let args = "--from 3.9.2 --to 4.4.0 --seeds 1..6";
+    let folder = tempfile::tempdir().unwrap();
+    let line = format!(
+        "explore {args} --with {MUTANT} --effort 2000000 --failures '{}'",
+        folder.path().display()
+    );
+    let printed = run_line(&format!("{line} --verbose")).out;
+    assert_eq!(printed.matches(" quorum of 1").count(), 1, "{printed}");
+    let (status, result) = run_json(&line);
+    let failure = &result["distinct"][0];
+    assert!(
+        status == 1
+            && failure["existed"] == true
+            && failure["steps"].as_array().unwrap().len() <= 3,
+        "{failure}"
+    );
+    let run_shrunk = format!(
+        "run '{}/shrunk.scenario'",
+        failure["folder"].as_str().unwrap()
+    );
+    run_line(&run_shrunk).assert_code(1);
+    run_line(&format!("{run_shrunk} --without {MUTANT}")).assert_code(0);
 }
 
 #[test]
@@ -155,15 +151,13 @@ fn merged_shards_and_the_html_report_match_an_unsharded_run() {
 }
 
 #[test]
-fn the_upgrade_profile_counts_the_faults_that_never_triggered() {
-    let unfired_counts = (1..11).map(|seed| {
-        let path = kraftsim::Path::generate(seed, kraftsim::upgrade::Scope::Supported);
-        kraftsim::upgrade::run(&path, seed).unfired_faults().len()
-    });
-    assert_eq!(
-        run_json("explore --profile upgrade --seeds 1..11 --no-failures").1["faults"]["unfired"],
-        unfired_counts.sum::<usize>()
-    );
+fn the_faults_that_never_triggered_are_counted() {
+    let steps =
+        "on 4.3.1; voters 1; history None; roll 4.4.0; fault Partition; roll 4.3.1; fault Crash";
+    let (_, result) = run_json(&format!(
+        "explore --to 4.4.0 --seeds 1..4 --no-failures --steps '{steps}'"
+    ));
+    assert_eq!(result["faults"], json!({"fired": 3, "unfired": 3}));
 }
 
 #[test]
@@ -173,7 +167,7 @@ fn impossible_options_are_refused() {
         "--from 3.7.2 --quorum dynamic",
         "--from 3.6.0",
         "--to 4.4.0,",
-        "--to any --profile all",
+        "--to any --profile bootstrap",
         "--to any --kafka 4.4.0",
     ] {
         let output = run_line(&format!("explore {options}"));

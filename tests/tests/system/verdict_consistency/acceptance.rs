@@ -115,7 +115,11 @@ fn a_seed_with_an_injected_bug_has_failed() {
 #[cfg(feature = "full-tests")]
 fn a_path_with_a_known_bug_has_that_result_whatever_is_accepted() {
     for (option, expected) in [("", 0), ("--accept none", 1)] {
-        let (status, report) = explore(&format!("--from 3.9.2 --to 4.4.0 --seeds 11 {option}"));
+        let line = format!("explore --to 4.4.0 --seeds 1 --no-failures --json {option}");
+        let steps = ["--steps", crate::support::PATH_WITH_OLD_FIRST_LEVEL];
+        let output =
+            kraftsim_tests::cli::run_cli(&crate::support::split_args(line.trim_end(), &steps));
+        let (status, report) = (output.code, output.json());
         assert_eq!((status, &report["result"]), (expected, &json!("known-bug")));
     }
 }

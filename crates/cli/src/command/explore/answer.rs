@@ -97,6 +97,7 @@ impl Findings<'_> {
             let entry =
                 |row: &HazardRow| self.bug("known bug", row.name, row.paths, row.first_seed);
             answer.extend(checklist.blocks(&args.upgrade.pairs(args.quorum), &entry));
+            answer.extend(upgrade::outcome_table(summary));
             answer.push(Block::note(SAMPLE_NOTE));
             let rollbacks = [table.rollback_table(summary)];
             answer.push(Block::details("the table of rollbacks", rollbacks));

@@ -11,7 +11,7 @@ use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use determinism::Digest;
 use engine::describe::shell;
 use search::explore::{QuorumKind, Selection, Situation};
-use upgrade::profile::published;
+use upgrade::Generator;
 
 use super::profile_parser::ProfileParser;
 use super::release_set::ReleaseSet;
@@ -46,7 +46,6 @@ Profiles:
   tiny         one or two voters for a few seconds
   calm         five voters with clients, and few faults
   latest       all of the above, or with --from and --to every kind of upgrade path
-  upgrade      upgrade paths with fewer steps and faults than those of --from and --to
   FILE.toml    your own mix of faults (docs/random-testing.md)
 
 A seed has passed, hit a known bug, or failed. Failures with no known cause are listed first. By default, a search accepts the \
@@ -130,7 +129,7 @@ pub struct ExploreArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node gets one of them. The
-    /// default is the newest release, and releases from 3.9.1 on for profile upgrade. jars:DIR is a release whose controllers are
+    /// default is the newest release. jars:DIR is a release whose controllers are
     /// Kafka's own classes in DIR, which can be a class path or a version, and needs a JDK 17 or later
     #[arg(long, value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
@@ -150,12 +149,12 @@ pub struct ExploreArgs {
     /// (without --kafka: one release of each line from 3.9 on)
     #[arg(long)]
     pub table: bool,
-    /// Let each path of profile upgrade contain one step that Kafka's documentation does not support, such as a server that is
+    /// Let each path of --from and --to contain one step that Kafka's documentation does not support, such as a server that is
     /// older than the tool that formatted its directory. Without this option, paths have supported steps only
-    #[arg(long = "unsupported", conflicts_with = "table")]
-    pub beyond: bool,
+    #[arg(long, conflicts_with = "table")]
+    pub unsupported: bool,
     /// Give every cluster of an upgrade path brokers or combined nodes, and roll the brokers before or after the controllers
-    #[arg(long, conflicts_with_all = ["table", "beyond"])]
+    #[arg(long, conflicts_with = "table")]
     pub brokers: bool,
     /// Write each failure, with its worst consequence, to a new folder in DIR: the shortest scenario that
     /// fails in this way, the run of a seed, the events before the violation, and a summary. Without --effort, shrinking a failure
@@ -244,12 +243,6 @@ impl ExploreArgs {
             .filter(|_| !self.needs_one_seed() || self.upgrade.sources_and_targets().is_some())
     }
 
-    /// The name of the profile in stored results.
-    pub(super) fn profile_name(&self) -> &str {
-        let paths = self.upgrade.sources_and_targets();
-        paths.map_or(self.profile.name(), |_| ProfileKind::Latest.name())
-    }
-
     pub(super) fn writes_failures(&self) -> bool {
         !self.no_failures
             && !self.table
@@ -258,7 +251,7 @@ impl ExploreArgs {
     }
 
     pub(super) fn runs_upgrade_paths(&self) -> bool {
-        self.profile == ProfileKind::UpgradePath || self.upgrade.sources_and_targets().is_some()
+        self.upgrade.sources_and_targets().is_some()
     }
 
     /// The name of the campaign in the output: the profile, or the source and target releases.
@@ -278,7 +271,7 @@ impl ExploreArgs {
         }
     }
 
-    /// A copy with its releases resolved: profiles other than `upgrade` default to the newest release, `--rule` is applied, and each set of
+    /// A copy with its releases resolved: profiles default to the newest release, `--rule` is applied, and each set of
     /// jars gets a distinct name.
     pub(super) fn resolve_releases(&self) -> Result<Self, terminal::Diagnosis> {
         let mut args = self.clone();
@@ -286,12 +279,13 @@ impl ExploreArgs {
             for release in to.0.iter_mut().filter(|release| !release.runs_on_jars()) {
                 *release = self.override_args().apply_rules(*release)?;
             }
-            (args.profile, args.upgrade.to) = (ProfileKind::UpgradePath, Some(to));
+            args.upgrade.to = Some(to);
             args.quirks.rules.clear();
         }
-        if args.kafka.is_empty() && !args.table && args.profile != ProfileKind::UpgradePath {
-            args.kafka
-                .push(ReleaseSet(published().pop().into_iter().collect()));
+        if args.kafka.is_empty() && !args.table && !args.runs_upgrade_paths() {
+            args.kafka.push(ReleaseSet(
+                Generator::all_releases().pop().into_iter().collect(),
+            ));
         }
         let mut build_numbers = 1..=u8::MAX;
         let lists = args.upgrade.from.iter_mut().chain(&mut args.upgrade.to);
@@ -405,7 +399,7 @@ impl ExploreArgs {
                 .map(|path| format!("--steps {}", shell::path(path.to_text()))),
         );
         parts.extend(self.brokers.then(|| "--brokers".to_owned()));
-        parts.extend(self.beyond.then(|| "--unsupported".to_owned()));
+        parts.extend(self.unsupported.then(|| "--unsupported".to_owned()));
         parts.extend(crate::release_args::override_flags(
             &self.override_args().added_ids(),
             self.override_args().fixed_bugs(),

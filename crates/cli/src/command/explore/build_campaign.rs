@@ -6,7 +6,6 @@ use releases::raft::VoterRecords;
 use releases::{KnownBug, Release};
 use search::explore::{Exploration, Profile, QuorumKind, Selection};
 use terminal::Diagnosis;
-use upgrade::profile::Scope;
 use upgrade::{Brokers, Error, Generator};
 
 use super::arguments::ExploreArgs;
@@ -42,11 +41,6 @@ impl ExploreArgs {
         if let Some((from, to)) = self.upgrade.sources_and_targets() {
             return self.path_campaign(from.0, to.0);
         }
-        let releases = if releases.is_empty() {
-            &Release::DEFAULT_UPGRADE_POOL
-        } else {
-            releases
-        };
         let overrides = self.bug_overrides(releases)?;
         let exploration = |profile: &ProfileKind| {
             check_quorum_kind(profile, releases, selection)?;
@@ -55,20 +49,6 @@ impl ExploreArgs {
             exploration.map_err(|error| Diagnosis::new(error.to_string()))
         };
         match &self.profile {
-            ProfileKind::UpgradePath => {
-                let allows_unsupported_steps = self.beyond;
-                let scope = if allows_unsupported_steps {
-                    Scope::WITH_UNSUPPORTED
-                } else {
-                    Scope::Supported
-                };
-                let campaign = Campaign::from_upgrade_profile(releases.to_vec(), scope, overrides);
-                Ok(if self.brokers {
-                    campaign.with_brokers()
-                } else {
-                    campaign
-                })
-            }
             ProfileKind::Latest => self.mixed_campaign(&exploration),
             profile => Ok(Campaign::from_exploration(
                 exploration(profile)?,
@@ -118,7 +98,9 @@ impl ExploreArgs {
         if let Some(path) = &self.upgrade.steps {
             generator = generator.fixed((**path).clone());
         }
-        generator = generator.latest();
+        if self.unsupported {
+            generator = generator.unsupported();
+        }
         if self.brokers {
             generator = generator.brokers([
                 Brokers::Separate(1),
@@ -167,7 +149,7 @@ pub(crate) fn exploration_for_profile(
         ProfileKind::Faults(profile) => {
             Exploration::new(*profile, releases, overrides).map_err(|error| error.to_string())
         }
-        ProfileKind::UpgradePath | ProfileKind::Latest => {
+        ProfileKind::Latest => {
             unreachable!("this is not a single exploration")
         }
     };

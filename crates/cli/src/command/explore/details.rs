@@ -8,8 +8,6 @@ use engine::describe::counted;
 use summary::{Block, Table};
 
 use super::arguments::ExploreArgs;
-use super::grid;
-use super::upgrade::outcome_table;
 use super::upgrade_table::FaultCounts;
 use crate::output::join;
 
@@ -21,12 +19,7 @@ pub(super) fn block(args: &ExploreArgs, summary: &Summary) -> Block {
     if !args.runs_upgrade_paths() {
         let failures = summary.failures.iter().take(MAX_DESCRIBED_SEEDS);
         blocks.extend(failures.map(|result| failed_seed(args, result)));
-    } else if args.upgrade.sources_and_targets().is_none() && summary.seed_count() > 1 {
-        blocks.extend(grid::by_release(&summary.transitions));
-        blocks.push(grid::by_fault(&summary.transitions));
     }
-    let outcomes = args.beyond.then(|| outcome_table(summary).to_string());
-    blocks.extend(outcomes.map(|table| Block::lines(table.lines())));
     let skips = summary.skipped.iter();
     let skips = skips.map(|(name, count)| [name.clone(), count.times.to_string()]);
     blocks.push(Table::new(["checks skipped", "seeds"], skips).into());

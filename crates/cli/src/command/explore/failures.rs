@@ -371,7 +371,7 @@ fn document(
         version: format_version::CURRENT,
         violation: shrunk.map(|shrunk| files::json::violation(&shrunk.violation)),
         known_bugs: failure.violation.known_bugs.clone(),
-        profile: args.profile_name().to_owned(),
+        profile: args.profile.name().to_owned(),
         revision: campaign::REVISION,
         kafka: args.kafka_argument(),
         failing_seeds: failure.count,

@@ -71,11 +71,6 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
     }
     let unsupported = [
         (
-            args.profile == ProfileKind::UpgradePath,
-            "--profile upgrade",
-            "--from and --to test upgrades on them",
-        ),
-        (
             args.profile == ProfileKind::Faults(Profile::Combined),
             "--profile combined",
             "combined nodes need the model",

@@ -145,7 +145,7 @@ impl FailedPath {
                 version: format_version::CURRENT,
                 violation: violation.map(files::json::violation),
                 known_bugs: self.known_bugs.clone(),
-                profile: args.profile_name().to_owned(),
+                profile: args.profile.name().to_owned(),
                 revision: campaign::REVISION,
                 kafka: args.kafka_argument(),
                 failing_seeds: self.seed_count,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use campaign::{Campaign, Ledger, ProfileKind, ResultCounts, Runner, Seeds, StopReason, Summary};
+use campaign::{Campaign, Ledger, ResultCounts, Runner, Seeds, StopReason, Summary};
 use engine::judge::RunResult;
 use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
@@ -176,7 +176,7 @@ fn json_document<'a>(findings: &Findings<'a>, trace: Option<Trace<'a>>) -> Docum
         folders,
         paths,
     } = *findings;
-    let is_upgrade = args.profile == ProfileKind::UpgradePath;
+    let is_upgrade = args.runs_upgrade_paths();
     let entry = |failure| folders.iter().find_map(|folder| folder.document(failure));
     let distinct = if is_upgrade {
         DistinctFailures::Paths(paths)

@@ -44,8 +44,7 @@ struct StoredOptions<'a> {
     with: &'a [&'static str],
     without: &'a [&'static str],
     new_only: bool,
-    #[serde(rename = "unsupported")]
-    allow_unsupported: bool,
+    unsupported: bool,
     brokers: bool,
     accept: Option<&'a [&'static str]>,
     from: Option<Vec<String>>,
@@ -55,7 +54,7 @@ struct StoredOptions<'a> {
 
 /// Serializes the options that determine a seed's run. A profile file is embedded, since `kraftsim merge` may run without it.
 pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
-    let name = args.profile_name();
+    let name = args.profile.name();
     let is_profile_file = ProfileKind::names().all(|known| known != name);
     let text = is_profile_file
         .then(|| files::text_file::read(Path::new(name), MAX_CONFIG_BYTES))
@@ -82,7 +81,7 @@ pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
         with: args.override_args().injected_bugs(),
         without: args.override_args().fixed_bugs(),
         new_only: args.new_only,
-        allow_unsupported: args.beyond,
+        unsupported: args.unsupported,
         brokers: args.brokers,
         accept: (!args.accept.is_empty()).then_some(&args.accept),
         from,
@@ -124,9 +123,6 @@ pub(super) fn decode_args(file: &ShardFile, builds: &[Release]) -> Result<Explor
         None if ProfileKind::names().any(|known| known == name) => ProfileKind::named(name)?,
         None => return Err(format!("the unknown profile `{name}`")),
     };
-    if args.upgrade.sources_and_targets().is_some() {
-        args.profile = ProfileKind::UpgradePath;
-    }
     args.seeds = file.seeds;
     Ok(args)
 }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use campaign::{Campaign, PathOutcome, Seeds, StopReason, Summary, Transition};
+use campaign::{Campaign, Seeds, StopReason, Summary};
 use releases::Release;
 use serde::Serialize;
+use summary::{Block, Table};
 use terminal::Diagnosis;
-use upgrade::profile::{OutcomeKind, Table, UnsupportedOperation};
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::run_as_scenario;
@@ -16,18 +16,25 @@ use super::upgrade_table::{FaultCounts, UpgradeTable, hazards};
 use crate::command::run::report::RunReport;
 use crate::output::join;
 
-pub(super) fn outcome_table(summary: &Summary) -> Table {
-    let rows = std::iter::once(None).chain(UnsupportedOperation::ALL.map(Some));
-    let cells = rows.flat_map(|unsupported| {
-        OutcomeKind::ALL.map(|kind| {
-            let key = (
-                unsupported.map(|step| step.name().to_owned()),
-                kind.name().to_owned(),
-            );
-            (unsupported, kind, summary.classifications.times(&key))
-        })
+fn outcomes(summary: &Summary) -> impl Iterator<Item = OutcomeCount<'_>> {
+    let counts = summary.classifications.iter();
+    counts.map(|((step, outcome), count)| OutcomeCount {
+        unsupported_step: step.as_deref(),
+        outcome,
+        paths: count.times,
+        first_seed: count.first_seed,
+    })
+}
+
+/// How the unsupported steps have ended; `None` if no path has completed one.
+pub(super) fn outcome_table(summary: &Summary) -> Option<Block> {
+    let rows = outcomes(summary).map(|row| {
+        let step = row.unsupported_step.unwrap_or_default();
+        [step, row.outcome, &row.paths.to_string()].map(str::to_owned)
     });
-    cells.filter(|(_, _, count)| *count > 0).collect()
+    let table = Table::new(["the operator", "outcome", "paths"], rows);
+    let section = summary::Summary::section("Unsupported steps").with(table);
+    outcomes(summary).next().map(|_| section.into())
 }
 
 /// The seeds that the report shows after the failures: the first one of each known bug and each accepted cause.
@@ -65,26 +72,10 @@ pub(super) fn runs_to_show(
     Ok(runs)
 }
 
-#[derive(Clone, Serialize)]
-struct OutcomeCount {
-    #[serde(rename = "beyond")]
-    unsupported_step: Option<&'static str>,
-    #[serde(rename = "ending")]
-    outcome_id: &'static str,
-    outcome: &'static str,
-    paths: u64,
-}
-
 #[derive(Serialize)]
-struct TransitionCount<'a> {
-    #[serde(flatten)]
-    transition: &'a Transition,
-    paths: u64,
-}
-
-#[derive(Serialize)]
-struct CauseCount<'a> {
-    cause: &'a str,
+struct OutcomeCount<'a> {
+    unsupported_step: Option<&'a str>,
+    outcome: &'a str,
     paths: u64,
     first_seed: u64,
 }
@@ -106,31 +97,11 @@ struct Upgrade {
     table: UpgradeTable,
 }
 
-/// Path counts by result. `as_asked` is the older name of `as_requested`.
-#[derive(Serialize)]
-struct ResultCounts {
-    as_asked: u64,
-    as_requested: u64,
-    #[serde(rename = "stated")]
-    other_expected: u64,
-    known_cause: u64,
-}
-
-#[derive(Serialize)]
-struct Tables<'a> {
-    causes: Vec<CauseCount<'a>>,
-    endings: Vec<OutcomeCount>,
-    outcomes: Vec<OutcomeCount>,
-    reached: Vec<TransitionCount<'a>>,
-}
-
-/// The JSON result. With `--from` or `--to`, `upgrade` is set; with `--profile upgrade`, the other optional fields are.
+/// The JSON result.
 #[derive(Serialize)]
 pub(super) struct Document<'a> {
     profile: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[serde(rename = "beyond")]
-    allows_unsupported: Option<bool>,
+    unsupported: bool,
     with: &'a [&'static str],
     without: &'a [&'static str],
     seeds: Seeds,
@@ -138,13 +109,10 @@ pub(super) struct Document<'a> {
     interrupted: bool,
     #[serde(rename = "ended")]
     stop_reason: StopReason,
-    #[serde(flatten)]
-    result_counts: Option<ResultCounts>,
     failed: u64,
     #[serde(rename = "new")]
     unexplained_count: u64,
-    #[serde(flatten)]
-    tables: Option<Tables<'a>>,
+    outcomes: Vec<OutcomeCount<'a>>,
     hash: String,
     failures: Vec<FailedSeed<'a>>,
     faults: FaultCounts,
@@ -157,28 +125,6 @@ pub(super) fn document<'a>(
     summary: &'a Summary,
     stop_reason: StopReason,
 ) -> Document<'a> {
-    let table = outcome_table(summary);
-    let outcomes = table
-        .cells()
-        .map(|(unsupported, kind, count)| OutcomeCount {
-            unsupported_step: unsupported.map(UnsupportedOperation::name),
-            outcome_id: kind.name(),
-            outcome: kind.label(),
-            paths: count,
-        });
-    let outcomes: Vec<_> = outcomes.collect();
-    let reached = summary
-        .transitions
-        .iter()
-        .map(|(transition, count)| TransitionCount {
-            transition,
-            paths: count.times,
-        });
-    let causes = summary.causes.iter().map(|(cause, count)| CauseCount {
-        cause,
-        paths: count.times,
-        first_seed: count.first_seed,
-    });
     let failures = summary.failures.iter().map(|result| FailedSeed {
         seed: result.seed,
         result: result.result().name(),
@@ -195,32 +141,18 @@ pub(super) fn document<'a>(
             to: names(to),
             table: UpgradeTable::new(args, summary),
         });
-    let is_upgrade_profile = upgrade.is_none();
-    let result_counts = ResultCounts {
-        as_asked: summary.ends.times(&PathOutcome::Completed),
-        as_requested: summary.ends.times(&PathOutcome::Completed),
-        other_expected: summary.ends.times(&PathOutcome::Documented),
-        known_cause: summary.ends.times(&PathOutcome::KnownCause),
-    };
-    let tables = Tables {
-        causes: causes.collect(),
-        endings: outcomes.clone(),
-        outcomes,
-        reached: reached.collect(),
-    };
     Document {
-        profile: args.profile_name(),
-        allows_unsupported: is_upgrade_profile.then_some(args.beyond),
+        profile: args.profile.name(),
+        unsupported: args.unsupported,
         with: args.override_args().injected_bugs(),
         without: args.override_args().fixed_bugs(),
         seeds: args.seeds,
         ran: summary.seed_count(),
         interrupted: stop_reason == StopReason::Interrupted,
         stop_reason,
-        result_counts: is_upgrade_profile.then_some(result_counts),
         failed: summary.failed,
         unexplained_count: summary.new,
-        tables: is_upgrade_profile.then_some(tables),
+        outcomes: outcomes(summary).collect(),
         hash: format!("{:016x}", summary.hash()),
         failures: failures.collect(),
         faults: FaultCounts::new(summary),

@@ -10,7 +10,7 @@ use upgrade::{Generator, UpgradePath};
 use super::release_set::ReleaseSet;
 
 const ANY: &str = "any";
-const CONFLICTING_OPTIONS: [&str; 5] = ["kafka", "situations", "table", "beyond", "rules"];
+const CONFLICTING_OPTIONS: [&str; 4] = ["kafka", "situations", "table", "rules"];
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct UpgradeArgs {
@@ -21,7 +21,7 @@ pub(super) struct UpgradeArgs {
     #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = CONFLICTING_OPTIONS)]
     pub(super) to: Option<ReleaseList>,
     /// Run this path with each seed; it needs --to. A failed check of the library prints the text
-    #[arg(long, value_name = "TEXT", requires = "to", value_parser = parse_path, conflicts_with_all = ["shard", "baseline", "voters", "quorum", "brokers", "profile", "rule"])]
+    #[arg(long, value_name = "TEXT", requires = "to", value_parser = parse_path, conflicts_with_all = ["shard", "baseline", "voters", "quorum", "brokers", "unsupported", "profile", "rule"])]
     pub(super) steps: Option<Box<UpgradePath>>,
 }
 

@@ -153,9 +153,10 @@ impl UpgradeTable {
         let reversible_rows = tested_rows
             .take_while(|row| row.failed + row.unsupported == 0 && row.passed > row.known_hazard);
         let passed_count = summary.ends.times(&PathOutcome::Completed);
+        let expected_count = summary.ends.times(&PathOutcome::Documented);
         UpgradeTable {
             passed_count,
-            hazard_count: summary.seed_count() - passed_count - summary.failed,
+            hazard_count: summary.seed_count() - passed_count - expected_count - summary.failed,
             hazards,
             last_reversible_step: reversible_rows.last().map(|row| row.stage_name),
             rollbacks,

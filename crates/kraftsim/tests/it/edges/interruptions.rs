@@ -5,7 +5,7 @@ use std::cell::Cell;
 use determinism::unless_stopped;
 use engine::run::until_stopped;
 use kraftsim::Release;
-use kraftsim::upgrade::{Path, Scope, run};
+use kraftsim::property::{Checker, UpgradePath};
 use search::explore::{BugOverrides, Exploration, Profile};
 
 thread_local! {
@@ -57,8 +57,9 @@ fn a_seed_of_every_profile_can_be_stopped() {
 
 #[test]
 fn an_upgrade_can_be_stopped() {
-    let path = Path::generate(2, Scope::Supported);
-    assert_stoppable("upgrade", || run(&path, 7).rehearsal.hash);
+    let path = UpgradePath::builder(Release::V4_3_1).roll(Release::V4_4_0);
+    let (path, checker) = (path.build().unwrap(), Checker::accepting_known_hazards());
+    assert_stoppable("upgrade", || checker.verdict(&path).unwrap().hash);
 }
 
 #[cfg(target_os = "linux")]
@@ -120,10 +121,10 @@ mod signals {
 
     #[test]
     fn explore_exits_on_a_signal_with_every_profile() {
-        let profiles = Profile::all().map(|profile| (profile.name(), " --new-only"));
-        for (profile, new_only) in profiles.chain([("upgrade", "")]) {
-            let explore = format!("explore --profile {profile} --kafka 4.4.0 --seeds 1..1000000");
-            let summary = run_and_interrupt(&Workdir::new(), &(explore + new_only));
+        let profiles = Profile::all().map(|it| format!("--profile {} --kafka 4.4.0", it.name()));
+        for profile in profiles.chain(["--from 4.3.1".to_owned()]) {
+            let explore = format!("explore {profile} --new-only --seeds 1..1000000");
+            let summary = run_and_interrupt(&Workdir::new(), &explore);
             assert_eq!(summary["interrupted"], true, "{profile}: {summary}");
         }
     }
@@ -177,7 +178,7 @@ mod signals {
         for (command, report_file) in [
             ("sweep alive.scenario --only crashes", "alive.html"),
             (
-                "explore --profile upgrade --seeds 1 --with MUTANT-EPOCHS-NOT-NOTED --no-failures",
+                "explore --from 4.3.1 --voters 1 --seeds 1 --with MUTANT-EPOCHS-NOT-NOTED --no-failures",
                 "upgrade.html",
             ),
         ] {

@@ -1,11 +1,11 @@
-//! Tests the paths that begin at `kafka-storage format`, and the other inputs of the profile `latest`.
+//! Tests the paths that begin at `kafka-storage format`, and the other inputs of the generator.
 
 use kraftsim::Release::{V3_9_2, V4_0_2, V4_3_1, V4_4_0};
 use kraftsim::property::{
     Brokers, Checker, EarlyUpgrade, Error, FeatureLevel, FormatOptions, Generator, History,
     Mistake, Outcome, RollOrder, Step, Unsupported, UpgradePath, UpgradePathBuilder,
 };
-use kraftsim::{NodeId, QuorumKind, Release};
+use kraftsim::{EnvironmentKind, NodeId, QuorumKind, Release};
 use kraftsim_tests::cli::{run_cli, run_line};
 use serde_json::json;
 
@@ -196,30 +196,29 @@ fn the_command_of_a_failure_repeats_its_shrunk_path() {
     assert_eq!(output.code, 1);
     assert_eq!(
         output.json()["failures"][0]["outcome"],
-        verdict.stored_description() + "\n"
+        format!("{verdict}\n")
     );
 }
 
 #[test]
 fn the_program_and_the_library_generate_the_same_paths() {
-    let generator = Generator::new([V4_3_1], [V4_4_0]).latest();
-    let frozen = Generator::new([V4_3_1], [V4_4_0]);
-    let mut paths = (1..=20).map(|seed| generator.generate(seed).unwrap());
-    let path = paths
-        .find(|path| *path != frozen.generate(path.seed).unwrap())
-        .unwrap();
+    let generator = Generator::new([V4_3_1], [V4_4_0]);
+    let path = generator.generate(1).unwrap();
+    assert_eq!(generator.latest().generate(1).unwrap(), path);
     let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
-    let line = "explore --profile latest --from 4.3.1 --to 4.4.0 --no-failures --seeds";
-    let output = run_line(&format!("{line} {}", path.seed));
-    output.assert_out(0, &verdict.to_string());
+    for profile in ["", "--profile latest"] {
+        let line = format!("explore {profile} --from 4.3.1 --to 4.4.0 --no-failures --seeds 1");
+        run_line(&line).assert_out(0, &format!("{:016x}", verdict.hash));
+    }
 }
 
 #[test]
 fn a_target_that_ignores_its_bootstrap_records_fails_or_is_named_as_unreached() {
     let line = "explore --from 4.3.1 --to 4.4.0 --with MUTANT-ZERO-CHECKPOINT-IGNORED --no-failures --effort 0 --json";
-    let frozen = run_line(&format!("{line} --seeds 1..3")).json();
+    let steps = "on 4.3.1; history None; no-clients; roll 4.4.0";
+    let unreached = run_cli(&split_args(line, &["--seeds", "1", "--steps", steps])).json();
     assert_eq!(
-        frozen["rules_not_consulted"],
+        unreached["rules_not_consulted"],
         json!(["MUTANT-ZERO-CHECKPOINT-IGNORED"])
     );
     let steps =
@@ -233,15 +232,18 @@ fn a_target_that_ignores_its_bootstrap_records_fails_or_is_named_as_unreached() 
 
 #[cfg(feature = "long-tests")]
 #[test]
-fn latest_finds_a_target_that_ignores_its_bootstrap_records() {
-    let line = "explore --profile latest --from 4.3.1 --to 4.4.0 --with MUTANT-ZERO-CHECKPOINT-IGNORED --no-failures";
+fn a_search_finds_a_target_that_ignores_its_bootstrap_records() {
+    let line =
+        "explore --from 4.3.1 --to 4.4.0 --with MUTANT-ZERO-CHECKPOINT-IGNORED --no-failures";
     run_line(&format!("{line} --seeds 1..201")).assert_code(1);
 }
 
 #[test]
 fn the_summary_separates_the_hazards_of_the_upgrade() {
-    let report =
-        run_line("explore --from 3.9.2 --to 4.4.0 --seeds 1..12 --no-failures --json").json();
+    let line = "explore --from 3.9.2 --to 4.4.0 --seeds 1..12 --no-failures --json --steps";
+    let steps =
+        "on 3.9.2; level 4; voters 1; touch-records; upgrade metadata.version=3.9-IV0; roll 4.4.0";
+    let report = run_cli(&split_args(line, &[steps])).json();
     let hazards = report["hazards"].as_array().unwrap().iter();
     let hazards: Vec<_> = hazards
         .map(|row| (row["name"].as_str().unwrap(), row["of_upgrade"] == true))
@@ -251,7 +253,7 @@ fn the_summary_separates_the_hazards_of_the_upgrade() {
         "{hazards:?}"
     );
     assert!(
-        hazards.contains(&("CONFIG-OF-A-DELETED-TOPIC", false)),
+        hazards.iter().any(|(_, of_upgrade)| !of_upgrade),
         "{hazards:?}"
     );
     assert!(hazards.is_sorted_by_key(|(_, of_upgrade)| !of_upgrade));
@@ -321,5 +323,59 @@ fn maintenance_reaches_a_voter_that_has_not_registered() {
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
         let names: Vec<_> = verdict.hazards().iter().map(|it| it.name).collect();
         assert_eq!(names, ["unregistered-voter-of-a-dynamic-quorum"]);
+    }
+}
+
+#[test]
+fn most_paths_run_in_lan_and_every_release_keeps_its_bugs() {
+    let is_ideal = |path: &UpgradePath| path.setup().environment == EnvironmentKind::Ideal;
+    let generator = Generator::new([V4_3_1], [V4_4_0]);
+    let paths = (1..=200).map(|seed| generator.generate(seed).unwrap());
+    assert!((5..70).contains(&paths.filter(is_ideal).count()));
+    let ideal = generator.environment(EnvironmentKind::Ideal);
+    assert!(is_ideal(&ideal.generate(1).unwrap()));
+    let built = small(V4_4_0).voters(1).build().unwrap();
+    assert_eq!(built.setup().environment, EnvironmentKind::LAN);
+    let scenario = Checker::strict().check(&built).unwrap().scenario();
+    assert!(!scenario.to_string().contains("\nwithout "), "{scenario}");
+}
+
+#[test]
+fn a_kept_line_without_an_environment_stays_in_ideal() {
+    let path = UpgradePath::parse(1, "on 4.3.1; roll 4.4.0").unwrap();
+    assert_eq!(path.setup().environment, EnvironmentKind::Ideal);
+}
+
+#[test]
+fn observers_are_rolled_and_become_voters() {
+    let path = small(V4_3_1).quorum(QuorumKind::Dynamic).observers(1);
+    let steps = [
+        Step::ReplaceController(NodeId(4)),
+        Step::Roll(V4_4_0, RollOrder::Random),
+        Step::AddVoter(NodeId(4)),
+        Step::RemoveVoter(NodeId(1)),
+    ];
+    let path = steps.into_iter().fold(path, UpgradePathBuilder::step);
+    let path = path.finalize().build().unwrap();
+    let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
+    let state = "expect voter 4 and no voter 1 and running 1 2 3 4\n";
+    let judgement = kraftsim::judge(&format!("{}{state}", verdict.scenario())).unwrap();
+    assert_eq!(judgement.failed_lines().count(), 0, "{judgement}");
+    assert!(small(V4_3_1).observers(1).build().is_err());
+}
+
+#[test]
+fn paths_have_observers_older_releases_and_isolated_leaders() {
+    let generator = Generator::new([V3_9_2, V4_3_1], [V4_4_0]);
+    let paths = (1..=500).map(|seed| generator.generate(seed).unwrap());
+    let texts: Vec<_> = paths.map(|path| path.to_text()).collect();
+    for items in [
+        ["; observers 1", "; add-voter"],
+        ["; dynamic", "; remove-voter"],
+        ["on 4.3.1", "; roll 3.9.2"],
+        ["; roll", "; fault LeaderIsolation"],
+    ] {
+        let has_items = |text: &String| items.iter().all(|item| text.contains(item));
+        assert!(texts.iter().any(has_items), "{items:?}");
     }
 }

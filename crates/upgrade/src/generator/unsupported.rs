@@ -1,0 +1,81 @@
+//! Puts an unsupported step into a supported path.
+
+use determinism::Rng;
+use records::feature::KRAFT_VERSION;
+use releases::Release;
+use workload::supports;
+
+use super::draft::pick;
+use crate::expected::ExpectedState;
+use crate::format::FormatOptions;
+use crate::path::{Brokers, History, UpgradePath};
+use crate::step::{RollOrder, Step};
+use crate::unsupported_step::UnsupportedStep;
+
+/// One step of each kind, in random order. `releases` has those to which the nodes can be switched.
+pub(super) fn candidates(releases: &[Release], rng: &mut Rng) -> Vec<UnsupportedStep> {
+    let order = pick(rng, &[RollOrder::LeaderLast, RollOrder::Random]);
+    let mut steps = vec![
+        UnsupportedStep::FirstStart,
+        UnsupportedStep::Roll(pick(rng, releases), order),
+        UnsupportedStep::Restart(pick(rng, releases)),
+        UnsupportedStep::UpgradeKRaftVersion,
+        UnsupportedStep::RemoveLastVoter,
+        UnsupportedStep::ReformatMajority,
+        UnsupportedStep::ReformatLeader,
+    ];
+    rng.shuffle(&mut steps);
+    steps
+}
+
+/// Cuts the path at a point where `step` applies, and appends it. `None` if there is no such point.
+pub(super) fn insert(
+    mut path: UpgradePath,
+    step: UnsupportedStep,
+    targets: &[Release],
+    rng: &mut Rng,
+) -> Option<UpgradePath> {
+    if step == UnsupportedStep::FirstStart {
+        // Only the newest tools write a format that older servers misread without exiting.
+        let newest = *targets.iter().max_by_key(|release| release.base())?;
+        let tool = [newest, pick(rng, targets)];
+        let tool = pick(rng, &tool);
+        let setup = &mut path.setup;
+        // Before 3.9, a broker of the model exits when it is sent a zero checkpoint. No recording says what Kafka does.
+        if setup.brokers != Brokers::None && !supports(setup.release, KRAFT_VERSION, 1) {
+            return None;
+        }
+        (setup.early_upgrade, setup.history) = (None, History::None);
+        setup.format = FormatOptions::default()
+            .by(tool)
+            .with_scram_users(setup.format.scram_users);
+        if rng.chance(1, 2) {
+            setup.metadata_version = tool.features().latest_production.0;
+        }
+        path.configs.clear();
+        path.steps.truncate(1);
+    } else {
+        let states = ExpectedState::after_each_step(&path).ok()?;
+        let mut points: Vec<usize> = (0..states.len()).collect();
+        points.retain(|at| states[*at].after(Step::Unsupported(step)).is_ok());
+        path.steps.truncate(rng.pick(&points)? + 1);
+    }
+    path.push(Step::Unsupported(step));
+    if Step::Unsupported(step).release().is_some() {
+        // The generator allows any fault that the path already has.
+        let fault = path.steps.iter().find_map(|planned| planned.fault);
+        path.steps.last_mut()?.fault = fault.filter(|_| rng.chance(1, 2));
+    }
+    let last = ExpectedState::after_each_step(&path).ok()?.pop()?;
+    // The operator may try to get out again.
+    let release = pick(rng, targets);
+    let next = [
+        Step::Roll(release, RollOrder::LeaderLast),
+        Step::Restart(release),
+    ];
+    let next = pick(rng, &next);
+    if last.after(next).is_ok() && rng.chance(2, 3) {
+        path.push(next);
+    }
+    Some(path)
+}

@@ -1,0 +1,194 @@
+//! Takes an unsupported step, and finds out in which state it has left the cluster.
+
+use determinism::Time;
+use engine::operator::Purpose;
+use engine::run::Run;
+use invariants::ProcessExit;
+use node::ExitReason;
+use quorum_controller::request::Execution;
+use records::NodeId;
+use records::feature::KRAFT_VERSION;
+use scenario::action::{
+    ClientAction, DiskAction, Format, Nodes, ProcessAction, ReformatPolicy, UpgradeType,
+};
+use scenario::condition::Fact;
+use scenario::verbs::assertion::Assertion;
+use workload::{remove_voter, update_feature};
+
+use super::Operator;
+use crate::expected::ExpectedState;
+use crate::preamble;
+use crate::step::Step;
+use crate::unsupported_step::{ClusterState, UnsupportedOperation, UnsupportedStep};
+
+/// The limit of each wait after an unsupported step. It outlasts every fault.
+pub(super) const PATIENCE: Time = Time::from_secs(20);
+/// Long enough for every node to replay what it has fetched, and to exit over it.
+const SETTLING_TIME: Time = Time::from_secs(3);
+/// Long enough for a few elections.
+const ELECTION_TIME: Time = Time::from_secs(8);
+
+/// What an unsupported step and the steps after it have done to the cluster.
+#[derive(Clone, Debug)]
+pub(crate) struct Aftermath {
+    /// The worst state after any of these steps; `None` until one has ended in an allowed state.
+    pub(crate) state: Option<ClusterState>,
+    /// The reasons of the exits that the step excuses. They are the first of the run, because any other exit ends it.
+    pub(crate) exits: Vec<ExitReason>,
+    was_refused: bool,
+}
+
+impl Aftermath {
+    /// Whether `state` is no worse than this one. Which kind of outage occurs depends on the timing.
+    fn covers(&self, state: ClusterState) -> bool {
+        (self.state).is_none_or(|own| state <= own || own >= ClusterState::NodesDown)
+    }
+}
+
+fn violation_count(run: &Run) -> usize {
+    run.observer().invariants().results().violations().len()
+}
+
+impl Operator<'_> {
+    pub(super) fn take_unsupported(&mut self, step: UnsupportedStep) -> Option<()> {
+        self.aftermath = Some(Aftermath {
+            state: None,
+            exits: Vec::new(),
+            was_refused: false,
+        });
+        match step {
+            UnsupportedStep::FirstStart => self.start_all(),
+            UnsupportedStep::Roll(release, order) => self.roll(release, order, usize::MAX),
+            UnsupportedStep::Restart(release) => self.execute(Step::Restart(release)),
+            UnsupportedStep::UpgradeKRaftVersion => {
+                self.reregister_brokers()?;
+                let request =
+                    update_feature(KRAFT_VERSION, "1", UpgradeType::Upgrade, Execution::Apply);
+                self.try_request(request)
+            }
+            UnsupportedStep::RemoveLastVoter => {
+                self.try_request(remove_voter(self.cluster.run.leader()?))
+            }
+            UnsupportedStep::ReformatMajority => self.reformat_majority(),
+            UnsupportedStep::ReformatLeader => {
+                let leader = self.cluster.run.leader()?;
+                self.cluster.director.disable_restart(leader);
+                self.cluster
+                    .perform(ProcessAction::Crash(Nodes::single(leader)));
+                self.erase(&[leader]);
+                self.start_until_violation(&[leader])
+            }
+        }
+    }
+
+    fn try_request(&mut self, request: ClientAction) -> Option<()> {
+        self.send_alone(request)?;
+        self.aftermath.as_mut()?.was_refused = !self.cluster.run.last_request_succeeded();
+        Some(())
+    }
+
+    /// In half of the runs, the other voters are down too, and return later.
+    fn reformat_majority(&mut self) -> Option<()> {
+        let mut voters = Vec::from_iter(self.goal.voters.iter().copied());
+        self.rng.shuffle(&mut voters);
+        let majority = voters.len() / 2 + 1;
+        if self.rng.chance(1, 2) {
+            voters.truncate(majority);
+        }
+        let stopped = Nodes::from_ids(voters.clone());
+        self.operator().stop(&stopped, None).ok()?;
+        let (erased, others) = voters.split_at(majority);
+        self.erase(erased);
+        self.start_until_violation(erased)?;
+        self.start_until_violation(others)
+    }
+
+    fn erase(&mut self, ids: &[NodeId]) {
+        for id in ids {
+            self.cluster.perform(DiskAction::Format(Format {
+                formatted: Some(ReformatPolicy::Again),
+                ..preamble::later_format(self.goal, *id)
+            }));
+        }
+    }
+
+    /// The path ends at the first violation: once committed records are gone, almost every other check fails too.
+    fn start_until_violation(&mut self, ids: &[NodeId]) -> Option<()> {
+        let before = violation_count(&self.cluster.run);
+        for id in ids {
+            self.cluster.start(*id, self.goal.release);
+        }
+        let is_violated = |run: &Run| violation_count(run) > before;
+        (ids.is_empty() || !self.cluster.run_until(ELECTION_TIME, is_violated)).then_some(())
+    }
+
+    /// Ends a step from the unsupported one on. `before` is the state that a refusal must keep. `released` is the aftermath of the run
+    /// without injected bugs, because the step excuses only the harm that it does by itself.
+    pub(crate) fn assess(
+        &mut self,
+        operation: UnsupportedOperation,
+        before: &ExpectedState,
+        released: Option<&Aftermath>,
+    ) -> Option<()> {
+        let was_refused = self.aftermath.as_ref()?.was_refused;
+        let (wanted, healthy) = if was_refused {
+            (before, ClusterState::Refused)
+        } else {
+            (self.goal, ClusterState::AsRequested)
+        };
+        let mut state = self.classify(wanted).unwrap_or(healthy);
+        self.excuse_exits(|exit| {
+            let reason = exit.violation.breach.exit_reason();
+            let has_exit = |run: &Aftermath| run.exits.iter().any(|it| Some(*it) == reason);
+            operation.allows_exit(exit) && released.is_none_or(has_exit)
+        })?;
+        if !(operation.allows(state) && released.is_none_or(|run| run.covers(state))) {
+            // Without the aftermath, a wait that runs out is a violation, so the scenario of the path fails too.
+            let aftermath = self.aftermath.take();
+            let recovery = self.await_recovery(&wanted.nodes());
+            let recovery = recovery.and_then(|()| self.wait_for(wanted.facts(), Purpose::Quorum));
+            self.aftermath = aftermath;
+            recovery?;
+            state = healthy;
+        }
+        let aftermath = self.aftermath.as_mut()?;
+        aftermath.state = aftermath.state.max(Some(state));
+        Some(())
+    }
+
+    /// `None` if the cluster is healthy, and in the `wanted` state.
+    fn classify(&mut self, wanted: &ExpectedState) -> Option<ClusterState> {
+        let nodes = wanted.nodes();
+        let running = |run: &Run| nodes.iter().filter(|id| run.is_up(**id)).count();
+        self.cluster.try_wait(Fact::Writable, ELECTION_TIME);
+        self.cluster.run_for(SETTLING_TIME);
+        let is_writable = self.cluster.try_wait(Fact::Writable, SETTLING_TIME);
+        let is_as_wanted = is_writable
+            && running(&self.cluster.run) == nodes.len()
+            && matches!(self.operator().await_catch_up(&nodes), Ok(true))
+            && (self.cluster).try_wait(scenario::Condition::all(wanted.facts()), SETTLING_TIME);
+        match running(&self.cluster.run) {
+            0 => Some(ClusterState::AllDown),
+            _ if !is_writable => Some(ClusterState::NoLeader),
+            count if count < nodes.len() => Some(ClusterState::NodesDown),
+            _ => (!is_as_wanted).then_some(ClusterState::NotAsRequested),
+        }
+    }
+
+    /// Records the exits that `is_excused`, also as expectations of the scenario. Any other exit ends the path.
+    fn excuse_exits(&mut self, is_excused: impl Fn(&ProcessExit) -> bool) -> Option<()> {
+        let aftermath = self.aftermath.as_mut()?;
+        let exits = self.cluster.run.observer().invariants().process_exits();
+        for exit in exits.iter().skip(aftermath.exits.len()) {
+            let violation = &exit.violation;
+            let (node, reason) = (violation.node.zip(violation.breach.exit_reason()))
+                .filter(|_| is_excused(exit))?;
+            aftermath.exits.push(reason);
+            if !self.cluster.run.is_up(node) {
+                let has_exited = Fact::Exited(Nodes::single(node), None).into();
+                (self.cluster.director).record(Assertion::Expect(has_exited, None).into());
+            }
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,156 @@
+//! The steps that Kafka's documentation rules out, and the states in which each may leave a cluster
+//! (`4.4:docs/getting-started/upgrade.md`, `4.4:docs/operations/kraft.md`). `docs/upgrade-properties.md` has the table.
+
+use std::fmt;
+
+use invariants::{ExitJustification, ProcessExit};
+use node::ExitReason;
+use releases::Release;
+
+use crate::step::RollOrder;
+
+/// A step that Kafka does not support, and does not reliably refuse. A path has at most one, and only rolls and restarts can follow it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum UnsupportedStep {
+    /// The first start, on a release that cannot use the formatted directories. It takes the place of [`Step::Start`](crate::Step::Start).
+    FirstStart,
+    /// A roll to a release that cannot run on the finalized levels or on the directories. It stops at a node that does not recover.
+    Roll(Release, RollOrder),
+    /// The same with a shutdown of all nodes.
+    Restart(Release),
+    /// An upgrade of `kraft.version` on a release that has the feature, but cannot change it.
+    UpgradeKRaftVersion,
+    /// The removal of the only voter of a dynamic quorum.
+    RemoveLastVoter,
+    /// Stops a majority of the voters, and starts them with empty disks.
+    ReformatMajority,
+    /// Kills the leader, and starts it with an empty disk before the others have elected another.
+    ReformatLeader,
+}
+
+/// What is wrong with an [`UnsupportedStep`]. It decides which outcomes are expected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum UnsupportedOperation {
+    OlderThanTool,
+    UnknownLevel,
+    KRaftVersionTooEarly,
+    LastVoterRemoved,
+    MajorityReformatted,
+    LeaderReformatted,
+}
+
+/// The state of a cluster after an unsupported step, from the best to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum ClusterState {
+    /// A write can commit, every node has caught up, and the features and voters are as requested.
+    AsRequested,
+    /// The same, but the request was refused and has changed nothing.
+    Refused,
+    /// A write can commit and every process runs, but a node lags, or features or voters are wrong.
+    NotAsRequested,
+    /// A write can commit, but some processes have exited.
+    NodesDown,
+    AllDown,
+    /// Processes run, but no write can commit.
+    NoLeader,
+}
+
+impl UnsupportedOperation {
+    pub const ALL: &[Self] = &[
+        Self::OlderThanTool,
+        Self::UnknownLevel,
+        Self::KRaftVersionTooEarly,
+        Self::LastVoterRemoved,
+        Self::MajorityReformatted,
+        Self::LeaderReformatted,
+    ];
+
+    /// What the operator does, in summaries and in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::OlderThanTool => "starts a server older than its storage tool, 4.4 or later",
+            Self::UnknownLevel => "starts a server that lacks a finalized or formatted level",
+            Self::KRaftVersionTooEarly => "raises kraft.version before 4.1",
+            Self::LastVoterRemoved => "removes the last voter",
+            Self::MajorityReformatted => "reformats a majority of the voters",
+            Self::LeaderReformatted => "reformats the leader without waiting for an election",
+        }
+    }
+
+    /// Whether the cluster may be in this state afterwards. No operation excuses the violation of an invariant.
+    pub fn allows(self, state: ClusterState) -> bool {
+        use ClusterState::{AsRequested, NoLeader, NotAsRequested, Refused};
+        match self {
+            Self::OlderThanTool | Self::UnknownLevel => state != Refused,
+            Self::KRaftVersionTooEarly => matches!(state, AsRequested | Refused | NotAsRequested),
+            Self::LastVoterRemoved => matches!(state, AsRequested | Refused | NoLeader),
+            Self::MajorityReformatted => matches!(state, AsRequested | NotAsRequested | NoLeader),
+            Self::LeaderReformatted => state == AsRequested,
+        }
+    }
+
+    /// Whether a process may exit in this way afterwards: over a level, or as a broker that cannot register.
+    pub(crate) fn allows_exit(self, exit: &ProcessExit) -> bool {
+        let reason = exit.violation.breach.exit_reason();
+        let is_due_to_level = matches!(
+            reason,
+            Some(ExitReason::LevelTooOld | ExitReason::LevelTooNew)
+        ) || matches!(
+            exit.justification,
+            Some(ExitJustification::UnsupportedLevel | ExitJustification::Outage)
+        );
+        match self {
+            Self::OlderThanTool => is_due_to_level || reason == Some(ExitReason::NoMetadataVersion),
+            Self::UnknownLevel => is_due_to_level,
+            _ => false,
+        }
+    }
+
+    /// Whether the operator may go on with rolls and restarts.
+    pub(crate) fn can_be_followed(self) -> bool {
+        matches!(
+            self,
+            Self::OlderThanTool | Self::UnknownLevel | Self::KRaftVersionTooEarly
+        )
+    }
+}
+
+impl ClusterState {
+    pub const ALL: &[Self] = &[
+        Self::AsRequested,
+        Self::Refused,
+        Self::NotAsRequested,
+        Self::NodesDown,
+        Self::AllDown,
+        Self::NoLeader,
+    ];
+
+    /// The name in summaries and in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::AsRequested => "as requested",
+            Self::Refused => "refused",
+            Self::NotAsRequested => "not as requested",
+            Self::NodesDown => "nodes down",
+            Self::AllDown => "all down",
+            Self::NoLeader => "no leader",
+        }
+    }
+}
+
+impl fmt::Display for UnsupportedStep {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::FirstStart => crate::Step::Start.fmt(f),
+            Self::Roll(release, order) => crate::Step::Roll(release, order).fmt(f),
+            Self::Restart(release) => crate::Step::Restart(release).fmt(f),
+            Self::UpgradeKRaftVersion => f.write_str("upgrade kraft.version to 1"),
+            Self::RemoveLastVoter => f.write_str("remove the last voter"),
+            Self::ReformatMajority => f.write_str("reformat a majority of the voters"),
+            Self::ReformatLeader => f.write_str("kill the leader, and reformat it at once"),
+        }
+    }
+}
