@@ -141,16 +141,9 @@ impl Scenario {
     }
 
     /// A hash of the commands. Ignores `version`, `try` and `refused`, comments and expected output.
-    pub fn full_digest(&self) -> u64 {
-        let mut digest = Digest::new();
-        digest_lines(&self.lines, true, &mut digest);
-        digest.value()
-    }
-
-    /// Like [`Self::full_digest`], but also ignores the body of each `repeat`. Recordings up to kraftsim 0.1.3 have this one.
     pub fn digest(&self) -> u64 {
         let mut digest = Digest::new();
-        digest_lines(&self.lines, false, &mut digest);
+        digest_lines(&self.lines, &mut digest);
         digest.value()
     }
 }
@@ -163,13 +156,13 @@ pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
     })
 }
 
-fn digest_lines(lines: &[ScenarioLine], includes_bodies: bool, digest: &mut Digest) {
+fn digest_lines(lines: &[ScenarioLine], digest: &mut Digest) {
     for command in statements(lines).map(|statement| &statement.command.value) {
         if !matches!(command, Command::Declaration(Declaration::Version(_))) {
             digest.write_bytes(command.to_string().as_bytes());
         }
-        if includes_bodies && let Command::Timing(Timing::Repeat(_, body)) = command {
-            digest_lines(body, includes_bodies, digest);
+        if let Command::Timing(Timing::Repeat(_, body)) = command {
+            digest_lines(body, digest);
             digest.write_bytes(b"end");
         }
     }
@@ -280,7 +273,7 @@ mod tests {
         .map(|lines| {
             crate::parse(&format!("controllers 1\n{lines}\n"))
                 .unwrap()
-                .full_digest()
+                .digest()
         });
         assert_eq!(std::collections::BTreeSet::from(digests).len(), 5);
     }

@@ -113,7 +113,7 @@ fn a_recording_of_another_scenario_is_refused() {
 }
 
 #[test]
-fn a_recording_of_a_repeat_is_recognized_by_its_present_and_its_earlier_digest() {
+fn a_recording_of_another_repeat_is_refused() {
     let root = Workdir::new();
     let text = "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrepeat 2\nrun 1s\nend\n";
     root.write("one.scenario", text);
@@ -123,12 +123,6 @@ fn a_recording_of_a_repeat_is_recognized_by_its_present_and_its_earlier_digest()
     let replay = |file| run_in(&root, &["replay", file, "--recorded", "run.json"]);
     assert_eq!(replay("one.scenario").code, 0);
     replay("other.scenario").assert_err(2, "another scenario");
-
-    let mut recording: serde_json::Value = serde_json::from_str(&recording).unwrap();
-    // This is what kraftsim 0.1.3 records.
-    recording["scenarios"][0]["scenario"] = "5d1de9ee94267cd1".into();
-    root.write("run.json", recording.to_string());
-    assert_eq!(replay("one.scenario").code, 0);
 }
 
 #[test]

@@ -22,7 +22,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 use world::TraceOptions;
 
 use super::run;
-use super::run::document::{Include, document};
+use super::run::document::{FORMAT_VERSION, Include, document};
 use super::run::report::{RunReport, with_text};
 use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -38,7 +38,6 @@ const EVENTS_SHOWN_BEFORE_DIFFERENCE: usize = 3;
 /// Arguments of `kraftsim replay`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
-#[command(arg = crate::secrets_arg::flag("Show the passwords in commands"))]
 #[command(arg = crate::output_args::verbose_flag())]
 pub struct ReplayArgs {
     /// The scenario of both runs
@@ -56,6 +55,9 @@ pub struct ReplayArgs {
     /// The output format.
     #[command(flatten)]
     pub output: OutputArgs,
+    /// Show the passwords in commands
+    #[arg(long)]
+    show_secrets: bool,
 }
 
 /// The parts of a run that are compared. The field names match the output of `kraftsim run --trace --json`.
@@ -63,9 +65,9 @@ pub struct ReplayArgs {
 struct RunTrace {
     /// A digest of the commands of the scenario.
     scenario: String,
-    /// The digest that recordings of kraftsim 0.1.3 and earlier have for this scenario.
+    /// Whether only the events can be compared, because the recording has an older format.
     #[serde(skip)]
-    earlier_digest: Option<String>,
+    is_old: bool,
     hash: String,
     trace: Vec<TraceEvent>,
     warnings: Vec<LineMessage>,
@@ -78,7 +80,6 @@ struct TraceEvent {
     node: Option<i32>,
     #[serde(rename = "what")]
     message: String,
-    /// The event type. Recordings from kraftsim 0.1.0 have neither `kind` nor `release`.
     #[serde(default)]
     kind: String,
     #[serde(default)]
@@ -105,14 +106,7 @@ struct VersionHeader {
 
 /// Runs the command.
 pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    run_with(args, Secrets::Redacted, console)
-}
-
-pub(crate) fn run_with(
-    args: &ReplayArgs,
-    secrets: Secrets,
-    console: &mut Console,
-) -> Result<Exit, CommandError> {
+    let secrets = Secrets::shown_if(args.show_secrets);
     let detail = TraceOptions {
         progress: true,
         ..TraceOptions::default()
@@ -148,13 +142,14 @@ pub(crate) fn run_with(
     } else {
         run(&original).and_then(|first| Ok((first, run(&changed)?)))
     };
-    let (first, second) = match runs {
+    let (mut first, mut second) = match runs {
         Ok(runs) => runs,
         Err(problem) => return reject(console, &problem),
     };
-    if let Some(path) = &args.recorded
+    if first.is_old {
+        old::make_comparable(&mut first, &mut second);
+    } else if let Some(path) = &args.recorded
         && first.scenario != second.scenario
-        && second.earlier_digest.as_ref() != Some(&first.scenario)
     {
         let message = "this is a recording of another scenario, or the scenario was changed since";
         let error = Diagnosis::new(message).at(path.display().to_string());
@@ -181,17 +176,13 @@ impl RunTrace {
             trace: true,
             transcript: false,
         };
-        let earlier_digest = report.scenario.digest();
         let reports = [report];
         let document = document(&reports, 0, Vec::new(), include);
         let document = serde_json::to_value(&document).expect("a report can be written as JSON");
         let recorded: Recording =
             serde_json::from_value(document).expect("a report has what is compared");
         let mut runs = recorded.scenarios.into_iter();
-        RunTrace {
-            earlier_digest: Some(format!("{earlier_digest:016x}")),
-            ..runs.next().expect("there is one report")
-        }
+        runs.next().expect("there is one report")
     }
 }
 
@@ -204,11 +195,13 @@ fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
     };
     let bytes = regular::read(path, MAX_RECORDED_RUN_BYTES);
     let bytes = bytes.map_err(|error| read_error(error.to_string()))?;
-    if let Ok(VersionHeader {
-        version: Some(version),
-    }) = serde_json::from_slice(&bytes)
-    {
-        files::format_version::check(version).map_err(|newer| newer.at(path))?;
+    let header = serde_json::from_slice::<VersionHeader>(&bytes).ok();
+    let version = header.and_then(|header| header.version).unwrap_or(1);
+    if version > FORMAT_VERSION {
+        let message = format!(
+            "this file has version {version}, and this kraftsim reads version {FORMAT_VERSION}; use a newer kraftsim"
+        );
+        return Err(Diagnosis::new(message).at(path.display().to_string()));
     }
     let recorded: Recording = serde_json::from_slice(&bytes).map_err(|error| {
         let (line, column) = (error.line(), error.column());
@@ -219,7 +212,9 @@ fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
     })?;
     let [mut run] = <[RunTrace; 1]>::try_from(recorded.scenarios)
         .map_err(|runs| read_error(format!("{} scenarios", runs.len())))?;
-    old::complete(&mut run);
+    if version < FORMAT_VERSION {
+        old::complete(&mut run);
+    }
     Ok(run)
 }
 
@@ -246,7 +241,8 @@ fn compare(
         .take_while(|(left, right)| left.matches(right))
         .count();
     let (left, right) = (first.trace.get(common), second.trace.get(common));
-    let identical = first.hash == second.hash && left.is_none() && right.is_none();
+    let identical =
+        (first.is_old || first.hash == second.hash) && left.is_none() && right.is_none();
     let added = |first: &[LineMessage], second: &[LineMessage]| -> Vec<LineMessage> {
         let matches = |left: &LineMessage, right: &LineMessage| {
             left.line == right.line && is_same_output(&left.message, &right.message)
@@ -282,7 +278,11 @@ impl Comparison<'_> {
         let common = self.common_event_count;
         let events = counted(common as u64, "event");
         let Some([left, right]) = self.difference else {
-            let headline = format!("{events} in both runs, hash {}", first.hash);
+            let headline = if first.is_old {
+                format!("{events} in both runs; the hash of an older recording is not compared")
+            } else {
+                format!("{events} in both runs, hash {}", first.hash)
+            };
             let pairs = self.release_differences.join(", ");
             let note = (!pairs.is_empty()).then(|| format!("only the releases differ: {pairs}"));
             return Summary::new(Tone::Good, "identical", headline).with_all(note.map(Block::text));

@@ -1,4 +1,4 @@
-//! Serializes the results of `kraftsim run` as JSON. `held` and `schedules` duplicate `passed_count` and `seeds`, for compatibility.
+//! Serializes the results of `kraftsim run` as JSON.
 
 use std::collections::BTreeMap;
 
@@ -14,6 +14,9 @@ use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::builds::JarsCaveats;
 use crate::command::{checks, outcomes};
 
+/// The version of the document, which `replay` reads as a recording.
+pub(crate) const FORMAT_VERSION: u64 = 2;
+
 /// The optional parts of each scenario.
 #[derive(Clone, Copy)]
 pub(crate) struct Include {
@@ -26,7 +29,6 @@ struct Document<'a> {
     version: u64,
     result: &'static str,
     scenarios: Vec<ScenarioResult<'a>>,
-    held: usize,
     passed_count: usize,
     failed: usize,
     warnings: usize,
@@ -48,14 +50,13 @@ pub(crate) fn document(
     let has_real_node = reports.iter().any(RunReport::has_real_node);
     let scenarios = reports.iter().map(|report| scenario(report, include));
     Document {
-        version: files::format_version::CURRENT,
+        version: FORMAT_VERSION,
         result: results
             .chain((unreadable > 0).then_some(RunResult::Failed))
             .max()
             .unwrap_or_default()
             .name(),
         scenarios: scenarios.collect(),
-        held: passed,
         passed_count: passed,
         failed: RunStatus::Failed.count(reports),
         warnings: reports.iter().map(RunReport::warning_count).sum(),
@@ -102,7 +103,6 @@ struct ScenarioResult<'a> {
     verdict: &'static str,
     passed: bool,
     only_output_differs: bool,
-    schedules: Option<SeedRunsDocument<'a>>,
     seeds: Option<SeedRunsDocument<'a>>,
     hash: String,
     events: u64,
@@ -217,7 +217,7 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
     let has_jars = !report.jar_releases().is_empty();
     ScenarioResult {
         file: &report.source.name,
-        scenario: format!("{:016x}", report.scenario.full_digest()),
+        scenario: format!("{:016x}", report.scenario.digest()),
         title: outcome.title.as_deref(),
         result: report.result().name(),
         known_bugs_hit: known_bugs_document(&report.known_bugs()),
@@ -229,7 +229,6 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         },
         passed: report.status() == RunStatus::Passed,
         only_output_differs: report.only_output_differs(),
-        schedules: seed_runs(report),
         seeds: seed_runs(report),
         hash: format!("{:016x}", outcome.hash),
         events: outcome.events,

@@ -118,7 +118,6 @@ fn details(results: &Results<'_>) -> Vec<Block> {
 }
 
 #[derive(Serialize)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a JSON key")]
 struct GroupDocument<'a> {
     #[serde(rename = "ending")]
     raw_outcome: &'a str,
@@ -126,8 +125,6 @@ struct GroupDocument<'a> {
     result: &'static str,
     results: BTreeMap<&'static str, u64>,
     known_bugs_hit: Vec<KnownBugDocument>,
-    #[serde(rename = "held")]
-    legacy_passed: bool,
     passed: bool,
     runs: u64,
     first: String,
@@ -187,7 +184,6 @@ pub(super) fn document(
         result: group.result().name(),
         results: occurring(group.results),
         known_bugs_hit: known_bugs_document(&group.known_bugs),
-        legacy_passed: !group.has_failed(),
         passed: !group.has_failed(),
         runs: group.results.total(),
         first: group.first_fault.to_string(),
