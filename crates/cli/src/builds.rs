@@ -2,7 +2,6 @@
 
 use std::io;
 
-use clap::{Arg, ArgMatches, Args as _, Command, FromArgMatches as _};
 use engine::describe::shell;
 use jvm::Jars;
 use releases::Release;
@@ -10,7 +9,7 @@ use serde::Serialize;
 use summary::Block;
 use terminal::{Console, Diagnosis};
 
-use crate::jars_args::{self, JarsArgs, JvmGuard, PREFIX};
+use crate::jars_args::{self, JvmGuard, PREFIX};
 
 /// Parses `jars:DIR`, the name of a release, or the path of a rule-set file (a release with user-defined behaviour).
 pub(crate) fn parse_release(text: &str) -> Result<Release, String> {
@@ -26,21 +25,6 @@ pub(crate) fn argument(release: Release) -> String {
     match Jars::for_release(release) {
         Some(jars) => shell::path(format!("{PREFIX}{}", jars.path().display())),
         None => release.to_string(),
-    }
-}
-
-/// The `--jars` option of `sweep`. It is separate from `SweepArgs`, because a new field would break that public struct.
-pub(crate) fn sweep_jars_flags() -> Vec<Arg> {
-    let command = JarsArgs::augment_args(Command::new("jars"));
-    let flags = command.get_arguments().cloned();
-    flags.map(|flag| flag.conflicts_with("kafka")).collect()
-}
-
-/// The values of [`sweep_jars_flags`]; empty for any other subcommand.
-pub(crate) fn sweep_jars_args(matches: &ArgMatches) -> Result<JarsArgs, clap::Error> {
-    match matches.subcommand() {
-        Some(("sweep", args)) => JarsArgs::from_arg_matches(args),
-        _ => Ok(JarsArgs::default()),
     }
 }
 

@@ -1,17 +1,14 @@
 //! Defines the top-level command line, and dispatches to the subcommands.
 
 use clap::{CommandFactory as _, Parser, Subcommand};
-use files::json::Secrets;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use terminal::{CommandError, Console, Exit};
 
-use crate::command::rerun_args::RerunArgs;
 use crate::command::{
     bench, collect, completions, diagnose, drive, examples, exhaust, explain, explore,
     feature_dependencies, format, info, inspect, live, man, matrix, migrate, playground,
     random_uuid, rehearse, replay, run, shrink, step, sweep, version_mapping,
 };
 use crate::help;
-use crate::jars_args::JarsArgs;
 
 /// The whole command line.
 #[derive(Debug, Parser)]
@@ -96,18 +93,6 @@ pub enum CliCommand {
 impl CliCommand {
     /// Runs the subcommand. Its output goes to `console`.
     pub fn run(&self, console: &mut Console) -> Result<Exit, CommandError> {
-        let (rerun_args, jars_args) = (RerunArgs::default(), JarsArgs::default());
-        self.run_with(Secrets::Redacted, &rerun_args, &jars_args, console)
-    }
-
-    /// Like [`Self::run`], with the options that are parsed separately to keep the public argument structs backward compatible.
-    pub(crate) fn run_with(
-        &self,
-        secrets: Secrets,
-        rerun_args: &RerunArgs,
-        jars_args: &JarsArgs,
-        console: &mut Console,
-    ) -> Result<Exit, CommandError> {
         match self {
             CliCommand::Examples(args) => examples::run(args, console),
             CliCommand::Run(args) => run::run(args, console),
@@ -117,19 +102,11 @@ impl CliCommand {
             CliCommand::Explore(args) => explore::run(args, console),
             CliCommand::Merge(args) => explore::merge::run(args, console),
             CliCommand::Exhaust(args) => exhaust::run(args, console),
-            CliCommand::Shrink(args) => shrink::run_with(args, secrets, rerun_args, console),
-            CliCommand::Sweep(args) => sweep::run_with(args, secrets, &jars_args.bound, console),
-            CliCommand::Replay(args) => replay::run_with(args, secrets, console),
+            CliCommand::Shrink(args) => shrink::run(args, console),
+            CliCommand::Sweep(args) => sweep::run(args, console),
+            CliCommand::Replay(args) => replay::run(args, console),
             CliCommand::Migrate(args) => migrate::run(args, console),
-            CliCommand::Step(_) if rerun_args.jars().is_some() => {
-                let error = Diagnosis::new(
-                    "step goes back to copies of the cluster, and a real node cannot be copied",
-                );
-                Err(error
-                    .advice("`kraftsim run --report FILE` shows every event of a run on jars")
-                    .into())
-            }
-            CliCommand::Step(args) => step::run_with(args, secrets, rerun_args, console),
+            CliCommand::Step(args) => step::run(args, console),
             CliCommand::Playground(args) => playground::run(args, console),
             CliCommand::Drive(args) => drive::run(args, console),
             CliCommand::Live(args) => live::run(args, console),

@@ -7,7 +7,7 @@ use files::invisible::Invisible;
 use terminal::guard::{Guard, Stream};
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 
-use crate::{cli, command, help, secrets_arg};
+use crate::{cli, command, help};
 
 /// Runs a command line, whose first argument is the program name, and writes its output to `console`.
 ///
@@ -55,24 +55,13 @@ where
     };
     let root = help::customize_subcommands(cli::Cli::command());
     let matches = help::grouped(root, help::Listing::requested(&args)).try_get_matches_from(args);
-    let parse = |matches| {
-        Ok((
-            cli::Cli::from_arg_matches(&matches)?,
-            secrets_arg::requested(&matches),
-            crate::command::rerun_args::RerunArgs::requested(&matches)?,
-            crate::builds::sweep_jars_args(&matches)?,
-        ))
-    };
-    match matches.and_then(parse) {
+    match matches.and_then(|matches| cli::Cli::from_arg_matches(&matches)) {
         // `collect` writes a binary archive, so it bypasses the `Guard`, which escapes control characters and ignores a closed pipe.
-        Ok((cli, ..)) if matches!(cli.command, cli::CliCommand::Collect(_)) => {
+        Ok(cli) if matches!(cli.command, cli::CliCommand::Collect(_)) => {
             let mut raw_console = Console::new(&mut *console.out, &mut err, console.style);
             finish(cli.command.run(&mut raw_console), &mut raw_console)
         }
-        Ok((cli, secrets, rerun, jars)) => finish(
-            cli.command.run_with(secrets, &rerun, &jars, &mut guarded),
-            &mut guarded,
-        ),
+        Ok(cli) => finish(cli.command.run(&mut guarded), &mut guarded),
         Err(error) => print_clap_message(&error, &mut guarded),
     }
 }

@@ -22,7 +22,6 @@ pub mod output_args;
 mod problems;
 pub mod release_args;
 mod report_file;
-mod secrets_arg;
 pub mod trace_args;
 
 pub use command_line::run;

@@ -39,7 +39,7 @@ impl OutputArgs {
 
 const VERBOSE: &str = "verbose";
 
-/// `--verbose` as a standalone flag. Adding a field to a released argument struct would break callers' struct literals.
+/// `--verbose`, for the commands whose summary has details.
 pub(crate) fn verbose_flag() -> Arg {
     Arg::new(VERBOSE)
         .long(VERBOSE)

@@ -96,8 +96,6 @@ fn write_temporary(path: &Path, old: Option<&File>, text: &str) -> io::Result<Na
 
 fn rename(new: NamedTempFile, path: &Path) -> io::Result<()> {
     new.persist(path)?;
-    // Remove the temporary file `NAME.PID.tmp` that a killed process of an older kraftsim version may have left.
-    let _ = fs::remove_file(path.with_added_extension(format!("{}.tmp", std::process::id())));
     // Sync the folder to make the rename durable. Ignore errors, because not every file system supports this.
     let _ = File::open(folder_of(path)).and_then(|folder| folder.sync_all());
     Ok(())
@@ -122,14 +120,11 @@ mod tests {
     fn temporary_files_of_a_killed_process_with_the_same_pid_are_harmless() {
         let temp = tempfile::tempdir().unwrap();
         let path = temp.path().join("shard.json");
-        let stale_name = format!("shard.json.{}.tmp", std::process::id());
         for content in ["first", "second"] {
-            fs::write(temp.path().join(&stale_name), "half").unwrap();
             let leftover = write_temporary(&path, None, "half").unwrap();
             leftover.keep().unwrap();
             save_file(&path, content).unwrap();
             assert_eq!(text(&path), content);
-            assert!(!temp.path().join(&stale_name).exists());
         }
     }
 

@@ -43,8 +43,6 @@ pub enum SweepOutcome {
     Unmet(String),
     /// The scenario cannot continue with this fault.
     Stuck(String),
-    /// Never produced; kept for compatibility.
-    BeforeRestart,
     /// The fault cost a request its response, and everything held that does not depend on that request. This is no failure.
     Unacknowledged,
 }
@@ -286,9 +284,6 @@ impl SweepOutcome {
 
     /// Whether the scenario failed under the injected fault.
     pub fn is_failure(&self) -> bool {
-        !matches!(
-            self,
-            SweepOutcome::Held | SweepOutcome::BeforeRestart | SweepOutcome::Unacknowledged
-        )
+        !matches!(self, SweepOutcome::Held | SweepOutcome::Unacknowledged)
     }
 }

@@ -1,6 +1,6 @@
 //! The options that make `step` and `shrink` reproduce one run of `run --seeds`.
 
-use clap::{Arg, ArgMatches, Args, Command, FromArgMatches as _};
+use clap::Args;
 use engine::judge::{AcceptedBugs, Policy};
 use engine::playback::Options;
 use files::scenarios::ScenarioText;
@@ -16,12 +16,12 @@ use crate::command::run::insertion::{self, FileLines};
 use crate::command::run::parse_wire;
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
 
-/// The options that select the run. They are separate from `StepArgs` and `ShrinkArgs` for backward compatibility.
-#[derive(Clone, Debug, Default, Args)]
+/// The options that select the run.
+#[derive(Clone, Debug, Args)]
 pub(crate) struct RerunArgs {
     /// Use the run that `run --seeds` produces with this seed
-    #[arg(long = "seed", value_name = "SEED")]
-    schedule: Option<u64>,
+    #[arg(long, value_name = "SEED")]
+    seed: Option<u64>,
     /// Add commands, as in `run`
     #[arg(long, value_name = "[LINE:]COMMANDS")]
     insert: Option<String>,
@@ -38,19 +38,6 @@ pub(crate) struct RerunArgs {
 }
 
 impl RerunArgs {
-    pub(crate) fn flags() -> Vec<Arg> {
-        let command = Self::augment_args(Command::new("rerun"));
-        command.get_arguments().cloned().collect()
-    }
-
-    /// Reads the options from the command line. Returns the defaults unless the subcommand is `step` or `shrink`.
-    pub(crate) fn requested(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        match matches.subcommand() {
-            Some(("step" | "shrink", args)) => Self::from_arg_matches(args),
-            _ => Ok(Self::default()),
-        }
-    }
-
     /// The release of `--kafka`, if it runs real jars. The caller must pass it to the run, because scenario text cannot name jars.
     pub(crate) fn jars(&self) -> Option<Release> {
         self.kafka.filter(|release| release.runs_on_jars())
@@ -72,7 +59,7 @@ impl RerunArgs {
         };
         let accepted = self.accept.resolve()?;
         let is_changed = accepted.is_some()
-            || self.schedule.is_some()
+            || self.seed.is_some()
             || self.insert.is_some()
             || options != Options::default();
         // An invalid text stays as it is, so that its error points to the right line.
@@ -81,7 +68,7 @@ impl RerunArgs {
             .filter(|scenario| scenario::check::check(scenario).is_ok());
         if let Some(scenario) = valid.filter(|_| is_changed) {
             let mut scenario = viewer::with_options(&scenario, &options);
-            if let Some(seed) = self.schedule {
+            if let Some(seed) = self.seed {
                 scenario = scenario.with_schedule(seed);
             }
             if let Some(option) = accepted {

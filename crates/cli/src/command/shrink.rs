@@ -55,8 +55,6 @@ fn parse_event_count(text: &str) -> Result<u64, String> {
 /// Arguments of `kraftsim shrink`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
-#[command(args = RerunArgs::flags())]
-#[command(arg = crate::secrets_arg::flag("Print the scenario with its passwords; the file of --write always has them"))]
 #[command(arg = crate::output_args::verbose_flag())]
 pub struct ShrinkArgs {
     /// The scenario in which an invariant is violated or an expectation fails; or a folder, of which each such scenario becomes a
@@ -78,19 +76,17 @@ pub struct ShrinkArgs {
     /// The output format.
     #[command(flatten)]
     pub output: OutputArgs,
+    #[command(flatten)]
+    rerun: RerunArgs,
+    /// Print the scenario with its passwords; the file of --write always has them
+    #[arg(long)]
+    show_secrets: bool,
 }
 
 /// Runs the command.
 pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    run_with(args, Secrets::Redacted, &RerunArgs::default(), console)
-}
-
-pub(crate) fn run_with(
-    args: &ShrinkArgs,
-    secrets: Secrets,
-    rerun: &RerunArgs,
-    console: &mut Console,
-) -> Result<Exit, CommandError> {
+    let secrets = Secrets::shown_if(args.show_secrets);
+    let rerun = &args.rerun;
     let jar_releases: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
     let _jvm_guard = JvmGuard::new(jar_releases.iter().copied());
     if args.scenario.is_dir() && args.write.is_none() && jar_releases.is_empty() {

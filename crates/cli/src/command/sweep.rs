@@ -56,8 +56,6 @@ pub enum SweepKind {
 /// Arguments of `kraftsim sweep`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
-#[command(arg = crate::secrets_arg::flag("Keep passwords and SCRAM keys in the HTML report, which gets mode 0600 then"))]
-#[command(args = crate::builds::sweep_jars_flags())]
 #[command(arg = crate::output_args::verbose_flag())]
 pub struct SweepArgs {
     /// The scenario that each run begins with
@@ -70,7 +68,7 @@ pub struct SweepArgs {
     #[command(flatten)]
     pub accept: AcceptArgs,
     /// Run every process on this release, rule-set file or jars:DIR
-    #[arg(long, value_name = "RELEASE", value_parser = release_or_jars_parser())]
+    #[arg(long, value_name = "RELEASE", value_parser = release_or_jars_parser(), conflicts_with = "bound")]
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]
@@ -87,19 +85,17 @@ pub struct SweepArgs {
     /// The output format.
     #[command(flatten)]
     pub output: OutputArgs,
+    #[command(flatten)]
+    jars: crate::jars_args::JarsArgs,
+    /// Keep passwords and SCRAM keys in the HTML report, which gets mode 0600 then
+    #[arg(long)]
+    show_secrets: bool,
 }
 
 /// Runs the command.
 pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    run_with(args, Secrets::Redacted, &[], console)
-}
-
-pub(crate) fn run_with(
-    args: &SweepArgs,
-    secrets: Secrets,
-    jar_releases: &[Release],
-    console: &mut Console,
-) -> Result<Exit, CommandError> {
+    let secrets = Secrets::shown_if(args.show_secrets);
+    let jar_releases = args.jars.bound.as_slice();
     check_different(&[("--write", &args.write), ("--report", &args.report)])?;
     if let Some(dir) = &args.write {
         check_new_folder(dir, "--write")?;

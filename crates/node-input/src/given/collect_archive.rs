@@ -167,7 +167,7 @@ impl CollectArchive {
             let marked = dir
                 .listed
                 .keys()
-                .filter_map(|file| file.strip_suffix(format::COPY_MARKER));
+                .filter_map(|file| file.strip_suffix(super::old::COPY_MARKER));
             let all = marked
                 .map(|copy| path::join(&dir.path, copy))
                 .chain(dir.unloaded_copies.clone());
@@ -183,7 +183,7 @@ impl CollectArchive {
         properties.file = Some(configuration.file.clone());
         for property in &configuration.properties {
             let setting = Setting::property(&property.key, &configuration.file, property.line);
-            let value = super::redaction::stored_value(&property.key, &property.value);
+            let value = super::old::stored_value(&property.key, &property.value);
             properties.set(&property.key, value, Some(setting));
         }
         properties
@@ -293,7 +293,7 @@ impl Content {
         let listed = directory
             .listed
             .iter()
-            .filter(|(path, _)| !path.ends_with(format::COPY_MARKER))
+            .filter(|(path, _)| !path.ends_with(super::old::COPY_MARKER))
             .map(|(path, size)| (path.clone(), *size, Bytes::new()));
         for (path, size, content) in copied.chain(listed) {
             if let ReadPolicy::Whole | ReadPolicy::File = select(&path, EntryKind::File { size }) {

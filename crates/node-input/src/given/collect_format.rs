@@ -17,9 +17,6 @@ pub(super) const VERSION_MEMBER: &str = "kraftsim-collect-version";
 /// The last member, which holds the [`Manifest`].
 pub(super) const MANIFEST_MEMBER: &str = "manifest.json";
 
-/// Up to kraftsim 0.1.3, a listed file with this suffix stands for an unloaded copy.
-pub(super) const COPY_MARKER: &str = ".not-loaded";
-
 /// The tar member name of a copied file. `directory` is an index into [`Manifest::directories`].
 pub(super) fn file_member(directory: usize, path: &str) -> String {
     format!("directories/{directory}/{path}")

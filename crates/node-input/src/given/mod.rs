@@ -25,6 +25,7 @@ pub mod node_files;
 mod node_properties;
 mod node_source;
 mod not_checked;
+mod old;
 mod ownership;
 mod redaction;
 mod segments;

@@ -13,7 +13,7 @@ use super::value_forms::{is_account, is_principal, is_read, unexpected_from};
 /// Replaces a value that a check needs. It has the form of an unresolved reference, which the checks take as unknown.
 pub(super) const UNKNOWN: &str = "${redacted}";
 const CHECKSUM_PREFIX: &str = "redacted-checksum-";
-const JAAS_CONFIG: &str = "sasl.jaas.config";
+pub(super) const JAAS_CONFIG: &str = "sasl.jaas.config";
 /// The PBKDF2 iteration count, which equals Kafka's default for SCRAM credentials.
 const CHECKSUM_ITERATIONS: u32 = 4096;
 
@@ -49,15 +49,6 @@ pub(super) fn redact(mut properties: Properties, checksums: Checksums) -> Proper
 /// Whether a check reads this value of an archive, and `collect` has left out a part of it.
 pub(super) fn is_withheld(key: &str, value: &str) -> bool {
     value.contains(UNKNOWN) && (key == "super.users" || is_read(key, value))
-}
-
-/// The meaning of a value in an archive. 0.1.3 wrote [`REDACTED`] for a JAAS entry that it could not parse.
-pub(super) fn stored_value<'a>(key: &str, value: &'a str) -> &'a str {
-    if key.ends_with(JAAS_CONFIG) && value == REDACTED {
-        UNKNOWN
-    } else {
-        value
-    }
 }
 
 fn is_kept(key: &str) -> bool {

@@ -10,7 +10,7 @@ use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use super::folder::MAX_READ_ATTEMPTS;
-use crate::given::collect_format::COPY_MARKER;
+use crate::given::old::COPY_MARKER;
 use crate::given::subfolders::unloaded_copies;
 use files::limits::MAX_CONFIG_BYTES;
 
