@@ -1,6 +1,9 @@
 //! Scenarios keep their runs.
 
+use std::collections::BTreeSet;
 use std::fs;
+
+use serde_json::Value;
 
 use super::{RELEASES, files_of};
 use crate::workdir::{list, repo_root};
@@ -17,9 +20,31 @@ fn table(name: &str) -> Vec<Vec<String>> {
         .collect()
 }
 
+/// How a run differs from its row of `runs.tsv`, in the words of `changes.tsv`; empty if it does not.
+fn change(row: &[String], run: &Value) -> String {
+    let mut parts = BTreeSet::new();
+    if [&run["events"], &run["simulated_us"]].map(ToString::to_string) != row[2..4] {
+        parts.insert("events");
+    }
+    if !list(&run["mismatches"]).is_empty() {
+        parts.insert("transcript");
+    }
+    match (row[4] == "passed", run["passed"] == true) {
+        (true, false) => {
+            let violations = list(&run["violations"]).iter();
+            let unexpected = violations.filter(|violation| violation["expected"] == false);
+            parts.extend(unexpected.filter_map(|violation| violation["id"].as_str()));
+            parts.insert("fails");
+        }
+        (false, true) => _ = parts.insert("passes"),
+        _ => {}
+    }
+    Vec::from_iter(parts).join(" ")
+}
+
 #[test]
-fn scenarios_keep_their_events() {
-    let mut runs = table("runs.tsv");
+fn scenarios_keep_their_events_transcripts_and_verdicts() {
+    let (mut runs, changes) = (table("runs.tsv"), table("changes.tsv"));
     if !cfg!(feature = "full-tests") {
         runs.retain(|row| row[2].parse::<u64>().unwrap() <= MAX_SAMPLE_EVENTS);
         runs = runs.into_iter().step_by(SAMPLE_STEP).collect();
@@ -31,11 +56,60 @@ fn scenarios_keep_their_events() {
         let document = files_of(release).json(&format!("run {}", names.join(" ")));
         assert_eq!(list(&document["scenarios"]).len(), rows.len(), "{release}");
         for (row, run) in rows.iter().zip(list(&document["scenarios"])) {
-            let found = [&run["events"], &run["simulated_us"]].map(ToString::to_string);
-            if found != row[2..4] {
-                problems.push(format!("{row:?}: {found:?}"));
+            let is_of_row = |entry: &&Vec<String>| {
+                entry[0].split(' ').any(|name| name == release) && entry[1] == row[1]
+            };
+            let listed = changes.iter().find(is_of_row).map_or("", |entry| &entry[2]);
+            let found = change(row, run);
+            if found != listed {
+                problems.push(format!(
+                    "{release}\t{}\t{found}\t(listed: {listed})",
+                    row[1]
+                ));
             }
         }
     }
     assert!(problems.is_empty(), "{}", problems.join("\n"));
+}
+
+#[test]
+fn each_kind_of_change_is_noticed() {
+    let (files, runs) = (files_of("0.1.0"), table("runs.tsv"));
+    let name = "simulations/activation/format-3.9-start-newer.scenario";
+    let row = runs.iter().find(|row| row[1] == name).unwrap();
+    let text = format!("version 1\n{}", files.read(name));
+    for (edited, expected) in [
+        (text.clone(), ""),
+        (format!("{text}run 1ms\n"), "events"),
+        (
+            format!("{text}expect active\n| other\n"),
+            "fails transcript",
+        ),
+    ] {
+        files.write(name, edited);
+        assert_eq!(
+            change(row, &files.json(&format!("run {name}"))["scenarios"][0]),
+            expected
+        );
+    }
+}
+
+/// Their seeds had other runs, so their events are not compared.
+#[test]
+#[cfg(feature = "full-tests")]
+fn scenarios_of_version_0_pass_after_migration() {
+    let files = crate::workdir::Workdir::new();
+    super::unpack("scenarios-0", &files);
+    std::os::unix::fs::symlink(repo_root().join("tests"), files.join("tests")).unwrap();
+    files.run_ok("migrate --reseed simulations");
+    let document = files.json("run simulations");
+    let runs = list(&document["scenarios"]);
+    assert_eq!(runs.len(), 153);
+    let failed = runs.iter().filter(|run| run["passed"] == false);
+    let failed: BTreeSet<_> = failed.map(|run| run["file"].as_str().unwrap()).collect();
+    let changes = table("changes.tsv");
+    let listed = changes
+        .iter()
+        .filter(|entry| entry[0].split(' ').any(|name| name == "0"));
+    assert_eq!(failed, listed.map(|entry| &*entry[1]).collect());
 }
