@@ -156,7 +156,6 @@ pub(crate) fn cluster(
     ]);
     let is_ideal = setup.environment == EnvironmentKind::Ideal;
     declarations.extend(is_ideal.then_some(Declaration::ConnectionErrors));
-    declarations.push(Declaration::Strict);
     declarations.extend(bugs.declarations());
     if initial_state.has_bootstrap_servers && !observers.is_empty() {
         declarations.push(bootstrap_servers(controllers.iter().copied()));

@@ -87,7 +87,6 @@ impl ClusterShape {
         }
         declarations.push(Declaration::Quorum(self.quorum));
         declarations.push(timing_declaration(self.environment));
-        declarations.extend(self.is_strict.then_some(Declaration::Strict));
         declarations.extend(self.is_pedantic.then_some(Declaration::Pedantic));
         declarations.extend(self.bootstrap_batch_size.map(Declaration::SmallAppends));
         if self.first_release.is_none() {

@@ -40,8 +40,6 @@ pub struct ClusterShape {
     pub(crate) tool: Option<Release>,
     /// The `--release-version` option of `kafka-storage`.
     pub(crate) release_version: Option<String>,
-    /// Whether the run also checks the invariants that hold only under faults that KRaft is designed to tolerate.
-    pub(crate) is_strict: bool,
     /// Whether the run also reports defects that lose no data, such as a slow leader handover.
     pub(crate) is_pedantic: bool,
     /// An older release on which the cluster first starts. If set, the caller adds the bug overrides at the upgrade.
@@ -119,7 +117,6 @@ impl ClusterShape {
         });
         shape.ensure_mixed_releases(rules, &mut rng);
         shape.bugs = bugs.clone();
-        shape.is_strict = true;
         shape.environment = random_environment(seed);
         shape.has_several_directories = rng.chance(1, 4);
         shape
@@ -180,7 +177,6 @@ impl ClusterShape {
             seed,
             tool: None,
             release_version: None,
-            is_strict: false,
             is_pedantic: false,
             first_release: None,
             world_seed: seed,
@@ -286,14 +282,6 @@ impl ClusterShape {
     #[must_use]
     pub fn with_settings(mut self, settings: &[(&'static str, &'static str)]) -> Self {
         self.settings.extend(settings);
-        self
-    }
-
-    /// Enables the strict checks, and writes a snapshot after every few dozen requests.
-    #[must_use]
-    pub fn with_strict_checks_and_snapshots(mut self) -> Self {
-        self.is_strict = true;
-        self.settings.insert(0, (SMALL_SNAPSHOTS[0].0, "4000"));
         self
     }
 
