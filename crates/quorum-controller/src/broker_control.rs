@@ -414,6 +414,8 @@ fn registration_record(registration: &BrokerRegistration) -> RegisterBrokerRecor
                 ..Default::default()
             })
             .collect(),
+        // Kafka copies the request's rack, which is null without `broker.rack` (`4.4:metadata/…/ClusterControlManager.java`).
+        rack: None,
         ..Default::default()
     }
 }

@@ -43,6 +43,7 @@ fn find_breach(
     };
     let brokers = (1..=3).map(|broker_id| {
         RegisterBrokerRecord {
+            rack: None,
             broker_id,
             fenced: broker_id == 3,
             ..Default::default()

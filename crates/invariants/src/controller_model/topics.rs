@@ -69,7 +69,7 @@ impl RequestHandler<'_> {
             .image()
             .cluster()
             .brokers()
-            .any(|broker| broker.rack.as_ref().is_some_and(|rack| !rack.is_empty()));
+            .any(|broker| broker.rack.is_some());
         let mut usable = BTreeMap::new();
         for (id, broker) in &self.before.brokers {
             if !broker.is_cordoned() && self.shutdown(*id, broker)?.is_none() {
