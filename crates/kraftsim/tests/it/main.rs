@@ -27,6 +27,7 @@ mod inputs;
 mod live_nodes;
 mod lost_logs;
 mod manual_0_1_5;
+mod modelled_brokers;
 mod real_nodes;
 mod real_timing;
 mod rule_sets;
