@@ -1,7 +1,5 @@
 //! The error for corrupt files.
 
-use std::fmt;
-
 /// Whether a file is truncated or has invalid content. This decides how a reader handles it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Damage {
@@ -23,7 +21,7 @@ pub enum CorruptionKind {
 }
 
 /// Corruption in a file: its position, the expected content and the found content.
-#[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{file}: byte {position}: expected {expected}, found {found}")]
 pub struct Corrupt {
     /// Name or path of the file, or a description of the source.
@@ -72,21 +70,5 @@ impl Corrupt {
     pub(crate) fn with_kind(mut self, kind: CorruptionKind) -> Corrupt {
         self.flaw = Some(kind);
         self
-    }
-}
-
-#[expect(
-    clippy::missing_fields_in_debug,
-    reason = "this output is hashed into run fingerprints, which must not depend on `flaw`"
-)]
-impl fmt::Debug for Corrupt {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Corrupt")
-            .field("file", &self.file)
-            .field("position", &self.position)
-            .field("expected", &self.expected)
-            .field("found", &self.found)
-            .field("damage", &self.damage)
-            .finish()
     }
 }
