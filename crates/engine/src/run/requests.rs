@@ -15,16 +15,6 @@ use super::Run;
 use super::admin_changes::{classify_response, possible_changes, single_change};
 use super::responses::{LastRequest, command_kind};
 
-/// Converts `CreateTopics` and `SetConfigs` to their general variants for the invariants. The original is sent, as the run hash covers it.
-pub(super) fn normalize(admin_request: &AdminRequest) -> AdminRequest {
-    if let AdminRequest::Controller(request) = admin_request
-        && let Some(general) = request.to_general_variant()
-    {
-        return AdminRequest::Controller(general);
-    }
-    admin_request.clone()
-}
-
 fn active_controller(world: &World, id: NodeId) -> Option<ActiveController<'_>> {
     let node = world.machine(id)?.process()?;
     let (epoch, next_offset) = (node.claim_epoch()?, node.next_write_offset()?);
@@ -39,11 +29,11 @@ fn active_controller(world: &World, id: NodeId) -> Option<ActiveController<'_>> 
 impl Run {
     /// Sends a request to a node. The journal will contain the response, together with `command`.
     pub fn send_request(&mut self, node: NodeId, admin_request: AdminRequest, command: String) {
-        let (normalized, now) = (normalize(&admin_request), self.now());
-        let deleted_by_id = self.deletions_by_id(node, &normalized);
-        let single = single_change(&normalized);
-        let modelled = self.model_request(node, &normalized);
-        let mut possible = possible_changes(&normalized);
+        let (kind, now) = (command_kind(&admin_request), self.now());
+        let deleted_by_id = self.deletions_by_id(node, &admin_request);
+        let single = single_change(&admin_request);
+        let modelled = self.model_request(node, &admin_request);
+        let mut possible = possible_changes(&admin_request);
         possible.extend(deleted_by_id);
         possible.retain(|change| single.as_ref().is_none_or(|(single, _)| single != change));
         let number = self.send(node, admin_request);
@@ -56,8 +46,7 @@ impl Run {
             self.observer.check(now, node, requested);
         }
         self.output_log.on_request(number, now);
-        self.open_requests
-            .insert(number, (node, command, command_kind(&normalized)));
+        self.open_requests.insert(number, (node, command, kind));
         self.last_request = Some(LastRequest {
             number: Some(number),
             code: None,
@@ -103,12 +92,12 @@ impl Run {
         if !self.spec.is_strict {
             return self.world.send_admin_request(id, admin_request);
         }
-        let normalized = match normalize(&admin_request) {
+        let request = match &admin_request {
             AdminRequest::Controller(request) => Some(request),
             _ => None,
         };
         // The sequential model does not cover injected errors and controller unregistrations.
-        let request = normalized.as_ref().filter(|request| {
+        let request = request.filter(|request| {
             !matches!(
                 request,
                 &&ControllerRequest::INJECT_EXCEPTION | ControllerRequest::UnregisterController(_)

@@ -123,11 +123,6 @@ impl Sessions {
         circumstances: Circumstances<'_>,
         coverage: &mut Coverage,
     ) -> Result<(), Objection> {
-        let normalized_request = exchange.request.to_general_variant();
-        let exchange = Exchange {
-            request: normalized_request.as_ref().unwrap_or(exchange.request),
-            ..exchange
-        };
         self.begin(exchange.states[0], circumstances.rules);
         let sessions = self.0.get_or_insert_default();
         let sender = session_owner(exchange.request).and_then(|id| sessions.get(&id));

@@ -161,11 +161,12 @@ fn each_item_must_have_its_own_response_and_effect() {
 
 #[test]
 fn the_controller_may_choose_only_a_possible_placement() {
-    let request = ControllerRequest::CreateTopics(vec![NewTopic {
+    let topic = NewTopic {
         name: "a".into(),
         partitions: 2,
         replication_factor: 2,
-    }]);
+    };
+    let request = ControllerRequest::CreateConfiguredTopics([topic][..].into());
     let check_placement = |topic_id, assignments: &[[i32; 2]]| {
         let properties = TopicProperties {
             id: topic_id,

@@ -207,7 +207,6 @@ fn asks_for(request: &ControllerRequest, change: &Change<'_>) -> bool {
 
 fn creates_topic(request: &ControllerRequest, name: &str) -> bool {
     match request {
-        ControllerRequest::CreateTopics(topics) => topics.iter().any(|it| it.name == name),
         ControllerRequest::CreateConfiguredTopics(it) => {
             it.execution == Execution::Apply && it.topics.iter().any(|it| it.topic.name == name)
         }
@@ -262,12 +261,6 @@ fn changes_config(request: &ControllerRequest, record: &ConfigRecord) -> bool {
             }
     };
     match request {
-        ControllerRequest::SetConfigs(it) => {
-            let is_set = |(key, value): &(String, String)| {
-                *key == record.name && record.value.as_ref() == Some(value)
-            };
-            is_resource(&it.resource) && it.values.iter().any(is_set)
-        }
         ControllerRequest::AlterConfigs(it) if it.execution == Execution::Apply => {
             let is_left_out = it.form == ConfigForm::Legacy && record.value.is_none();
             it.resources.iter().any(|(resource, changes)| {

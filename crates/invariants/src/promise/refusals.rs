@@ -44,15 +44,12 @@ impl Promise for RefusalsAreTrue {
         let Ok(response) = exchange.outcome else {
             return Ok(());
         };
-        let general = exchange.request.to_general_variant();
-        let ControllerRequest::AlterConfigs(request) = general.as_ref().unwrap_or(exchange.request)
-        else {
+        let ControllerRequest::AlterConfigs(request) = exchange.request else {
             return Ok(());
         };
         cx.coverage.mark_if(exchange.is_isolated());
         for (resource, changes) in &request.resources {
             let outcome = match response {
-                ControllerResponse::Configs { outcome, .. } => Some(outcome),
                 ControllerResponse::ConfigsAltered(outcomes) => outcomes
                     .iter()
                     .find(|(other, _)| other == resource)

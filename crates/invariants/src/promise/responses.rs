@@ -40,17 +40,12 @@ impl Promise for ResponsesAreTrue {
             Err(RequestError::Unknown(_)) => check_unexpected_error(exchange).err().map(Err),
             Err(_) => None,
             Ok(response) => {
-                let general = exchange.request.to_general_variant();
                 let images = Images {
                     before: &exchange.before.image,
                     after: &exchange.after.image,
                     offset: exchange.offset,
                 };
-                images.check(
-                    cx.coverage,
-                    general.as_ref().unwrap_or(exchange.request),
-                    response,
-                )
+                images.check(cx.coverage, exchange.request, response)
             }
         };
         let Some(result) = result else {
@@ -163,12 +158,6 @@ impl Images<'_> {
             (Request::AlterConfigs(request), Response::ConfigsAltered(outcomes)) => {
                 self.configs(coverage, request, outcomes)
             }
-            (Request::AlterConfigs(request), Response::Configs { resource, outcome }) => self
-                .configs(
-                    coverage,
-                    request,
-                    &vec![(resource.clone(), outcome.clone())],
-                ),
             (Request::DeleteTopicsById(_), Response::TopicsDeletedById(outcomes)) => {
                 outcomes.iter().try_for_each(|(id, outcome)| {
                     let [existed, exists] =

@@ -363,23 +363,25 @@ impl Run {
 fn stateless_request(action: &ClientAction) -> Option<ControllerRequest> {
     Some(match action {
         ClientAction::CreateTopic { name, partitions } => {
-            ControllerRequest::CreateTopics(vec![NewTopic {
+            let topic = NewTopic {
                 name: name.value.clone(),
                 partitions: i32::try_from(*partitions).unwrap_or(i32::MAX),
                 replication_factor: -1,
-            }])
+            };
+            ControllerRequest::CreateConfiguredTopics([topic][..].into())
         }
         ClientAction::DeleteTopic(name) => {
             ControllerRequest::DeleteTopics(vec![name.value.clone()])
         }
         ClientAction::SetTopicConfig { topic, key, value } => {
-            ControllerRequest::SetConfigs(SetConfigs {
+            let change = SetConfigs {
                 resource: ConfigResource {
                     kind: ResourceKind::Topic,
                     name: topic.value.clone(),
                 },
                 values: vec![(key.value.clone(), value.value.clone())],
-            })
+            };
+            ControllerRequest::AlterConfigs((&change).into())
         }
         &ClientAction::INJECT_EXCEPTION => ControllerRequest::INJECT_EXCEPTION,
         _ => return None,

@@ -8,7 +8,6 @@ use scenario::{Problem, Span};
 use world::AdminRequest;
 
 use crate::run::Run;
-use crate::run::requests::normalize;
 
 impl Run {
     pub(super) fn compound_request(
@@ -19,10 +18,9 @@ impl Run {
     ) -> Result<Option<AdminRequest>, Problem> {
         let mut requests = Vec::new();
         for item in compound.items() {
-            let Some(request) = self.admin_request(leader, item, span)? else {
+            let Some(mut request) = self.admin_request(leader, item, span)? else {
                 return Ok(None);
             };
-            let mut request = normalize(&request);
             if let (
                 AdminRequest::Controller(ControllerRequest::AlterPartition(alter)),
                 Some(version),

@@ -59,7 +59,7 @@ fn a_request_must_name_what_changes() {
         };
         let key = if wrong { "segment.ms" } else { "retention.ms" };
         cluster
-            .receive(ControllerRequest::SetConfigs(request))
+            .receive(ControllerRequest::AlterConfigs((&request).into()))
             .commit(&[config(TOPIC, "t", key, Some("1"))])
     });
 }

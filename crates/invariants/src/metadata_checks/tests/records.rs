@@ -24,18 +24,17 @@ fn set_retention<'a>(
         name: topic.to_owned(),
     };
     let values = vec![("retention.ms".to_owned(), "5".to_owned())];
-    cluster.receive(ControllerRequest::SetConfigs(SetConfigs {
+    let request = SetConfigs {
         resource: resource.clone(),
         values,
-    }));
+    };
+    cluster.receive(ControllerRequest::AlterConfigs((&request).into()));
     if !records.is_empty() {
         cluster.commit(records);
     }
     let outcome = error.map_or(Ok(()), |error| Err(ApiError::new(error, "")));
-    cluster.respond(&Ok::<_, RequestError>(ControllerResponse::Configs {
-        resource,
-        outcome,
-    }))
+    let response = ControllerResponse::ConfigsAltered(vec![(resource, outcome)]);
+    cluster.respond(&Ok::<_, RequestError>(response))
 }
 
 #[test]
