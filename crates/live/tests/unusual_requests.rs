@@ -51,14 +51,6 @@ const KNOWN_DIFFERENCES: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "A broker with a rack gets INVALID_REQUEST",
-        &[
-            "BrokerRegistration: Rack = ''",
-            "BrokerRegistration: Rack = 'no such'",
-            "BrokerRegistration: Rack = b'\\xff'",
-        ],
-    ),
-    (
         "A broker without features gets UNSUPPORTED_VERSION instead of INVALID_REGISTRATION",
         &["BrokerRegistration: Features is empty"],
     ),

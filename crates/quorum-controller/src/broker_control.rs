@@ -415,7 +415,7 @@ fn registration_record(registration: &BrokerRegistration) -> RegisterBrokerRecor
             })
             .collect(),
         // Kafka copies the request's rack, which is null without `broker.rack` (`4.4:metadata/…/ClusterControlManager.java`).
-        rack: None,
+        rack: registration.rack.clone(),
         ..Default::default()
     }
 }

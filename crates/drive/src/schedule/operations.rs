@@ -78,6 +78,7 @@ fn broker_registration(
             incarnation_id: uuid(7, incarnation.unwrap_or(id).into()),
             endpoints: vec![endpoint("PLAINTEXT", 10_000, id)],
             features: context.supported_features(),
+            rack: Some(String::new()), // The Java harness leaves the default of the request.
             log_dirs: vec![uuid(8, id.into())],
             previous_epoch: None,
         })

@@ -256,6 +256,7 @@ fn a_controller_that_accepts_a_flawed_request_is_reported() {
         incarnation_id: TEST_ID,
         endpoints: Vec::new(),
         features: Vec::new(),
+        rack: None,
         log_dirs: vec![TEST_ID],
         previous_epoch: None,
     };

@@ -84,6 +84,7 @@ impl Broker {
             incarnation_id,
             endpoints: listeners.cloned().map(endpoint_of).collect(),
             features: broker_features(&rules, server.unstable_feature_versions),
+            rack: None,
             log_dirs: log_dir_ids,
             previous_epoch: log_dirs.previous_epoch(disk)?,
         };
@@ -144,6 +145,7 @@ impl Broker {
                 Some(rules) => broker_features(rules, UnstableFeatureVersions::Disabled),
                 None => registered_features.collect(),
             },
+            rack: None,
             log_dirs: if record.log_dirs.is_empty() {
                 vec![new_ids[1]]
             } else {

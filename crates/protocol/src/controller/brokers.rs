@@ -15,6 +15,8 @@ pub struct BrokerRegistration {
     pub endpoints: Vec<Endpoint>,
     /// Supported features. The metadata records preserve this order.
     pub features: Vec<(String, VersionRange)>,
+    /// The broker's `broker.rack`.
+    pub rack: Option<String>,
     /// Ids of the broker's log directories.
     pub log_dirs: Vec<Uuid>,
     /// The broker's epoch at its last clean shutdown; `None` if the broker does not report it.

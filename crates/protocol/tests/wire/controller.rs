@@ -70,6 +70,7 @@ pub(crate) fn requests() -> Vec<ControllerRequest> {
                 security_protocol: 1,
             }],
             features: vec![(name(), VersionRange { min: 1, max: 2 })],
+            rack: None,
             log_dirs: vec![id],
             previous_epoch: Some(4),
         }),
@@ -307,7 +308,10 @@ fn a_broker_registration_with_a_rack_is_rejected() {
     );
     message.rack = Some("a".to_owned());
     let decoded = ControllerMessage::BrokerRegistrationRequest(message).into_request();
-    assert_eq!(decoded.unwrap_err().0, "a rack");
+    let Ok(ControllerRequest::RegisterBroker(registration)) = decoded else {
+        panic!("{decoded:?}");
+    };
+    assert_eq!(registration.rack.as_deref(), Some("a"));
 }
 
 #[test]

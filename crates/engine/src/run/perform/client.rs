@@ -271,6 +271,7 @@ impl Run {
                 incarnation_id: incarnation,
                 endpoints: endpoints.collect(),
                 features: features.clone(),
+                rack: None,
                 log_dirs: broker.log_dirs,
                 previous_epoch: Some(broker.broker_epoch),
             };
@@ -300,6 +301,7 @@ impl Run {
                 incarnation_id: Uuid::from_bytes(rng.bytes16()),
                 endpoints: broker_endpoints(broker),
                 features: broker_features(node.rules(), UnstableFeatureVersions::Disabled),
+                rack: None,
                 log_dirs: vec![Uuid::from_bytes(rng.bytes16())],
                 previous_epoch: None,
             })

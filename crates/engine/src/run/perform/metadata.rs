@@ -149,6 +149,7 @@ impl Run {
             incarnation_id: current_id.unwrap_or_else(|| self.seeded_id(&purpose)),
             endpoints: broker_endpoints(broker),
             features: broker_features(node.rules(), UnstableFeatureVersions::Disabled),
+            rack: None,
             log_dirs: (1..=directories)
                 .map(|number| self.seeded_id(&format!("directory {number} of broker {broker}")))
                 .collect(),

@@ -167,6 +167,7 @@ pub(super) fn registration(
         incarnation_id: id(incarnation),
         endpoints: Vec::new(),
         features: Vec::new(),
+        rack: None,
         log_dirs: Vec::new(),
         previous_epoch,
     })

@@ -49,7 +49,7 @@ impl ControllerMessage {
             Self::AlterPartitionReassignmentsRequest(data) => Req::Reassign(reassign(data)),
             Self::AlterPartitionRequest(data) => Req::AlterPartition(alter_partition(data)),
             Self::UpdateFeaturesRequest(data) => Req::UpdateFeatures(update_features(data)),
-            Self::BrokerRegistrationRequest(data) => register_broker(data)?,
+            Self::BrokerRegistrationRequest(data) => register_broker(data),
             Self::BrokerHeartbeatRequest(data) => Req::BrokerHeartbeat(heartbeat(data)),
             Self::AssignReplicasToDirsRequest(data) => Req::AssignReplicas(assign_replicas(data)),
             Self::UnregisterBrokerRequest(data) => Req::UnregisterBroker(NodeId(data.broker_id)),
@@ -316,10 +316,7 @@ fn update_features(data: UpdateFeaturesRequest) -> UpdateFeatures {
     }
 }
 
-fn register_broker(data: BrokerRegistrationRequest) -> Result<ControllerRequest, Unmodelled> {
-    if data.rack.is_some() {
-        return Err(Unmodelled("a rack"));
-    }
+fn register_broker(data: BrokerRegistrationRequest) -> ControllerRequest {
     let origin = if data.cluster_id == OTHER_CLUSTER_ID {
         Some(BrokerOrigin::OtherCluster)
     } else {
@@ -331,13 +328,14 @@ fn register_broker(data: BrokerRegistrationRequest) -> Result<ControllerRequest,
         incarnation_id: data.incarnation_id,
         endpoints: data.listeners.into_iter().map(Endpoint::from).collect(),
         features: data.features.into_iter().map(Into::into).collect(),
+        rack: data.rack,
         log_dirs: data.log_dirs,
         previous_epoch: Some(data.previous_broker_epoch).filter(|epoch| *epoch != -1),
     };
-    Ok(match origin {
+    match origin {
         Some(origin) => ControllerRequest::RegisterForeignBroker(registration, origin),
         None => ControllerRequest::RegisterBroker(registration),
-    })
+    }
 }
 
 fn heartbeat(data: BrokerHeartbeatRequest) -> BrokerHeartbeat {

@@ -1,8 +1,8 @@
 //! The RPCs that the active controller serves, as wire structs that mirror Kafka's schemas.
 //!
 //! [`ControllerMessage::into_request`] and [`ControllerMessage::from_request`] convert between a wire struct and a
-//! [`ControllerRequest`](crate::controller::ControllerRequest). Valid content that the simulator does not implement, such as a broker's
-//! rack, causes an error and is never dropped silently.
+//! [`ControllerRequest`](crate::controller::ControllerRequest). Valid content that the simulator does not implement
+//! causes an error and is never dropped silently.
 
 mod admin_schemas;
 mod broker_schemas;

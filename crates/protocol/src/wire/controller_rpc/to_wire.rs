@@ -170,6 +170,7 @@ fn register_broker(
         incarnation_id: registration.incarnation_id,
         listeners: map_all(&registration.endpoints, |endpoint| endpoint.into()),
         features: map_all(&registration.features, |feature| feature.into()),
+        rack: registration.rack.clone(),
         log_dirs: registration.log_dirs.clone(),
         previous_broker_epoch: registration.previous_epoch.unwrap_or(-1),
     })
