@@ -80,7 +80,7 @@ impl<H: Host> Operator<'_, H> {
         let limit = self.pacing.retry_limit;
         let deadline = match limit {
             RetryLimit::Time(length) => self.host.run().now() + length,
-            RetryLimit::Attempts(_) | RetryLimit::Backoffs(_) => Time::MAX,
+            RetryLimit::Attempts(_) => Time::MAX,
         };
         let (mut request, mut earlier) = (request.clone(), None);
         let (mut backoff, max_backoff) = self.pacing.backoff;
@@ -100,7 +100,7 @@ impl<H: Host> Operator<'_, H> {
             }
             self.host.sleep(backoff.min(self.time_until(deadline)))?;
             backoff = (backoff + backoff).min(max_backoff);
-            if limit == RetryLimit::Backoffs(attempt) || self.host.run().now() >= deadline {
+            if self.host.run().now() >= deadline {
                 break;
             }
         }

@@ -1,4 +1,4 @@
-//! [`Pacing`]: the table of the ways in which the callers of an operator differ. Stored runs depend on each value.
+//! [`Pacing`]: the table of the ways in which the callers of an operator differ. Stored scenarios depend on the first row.
 
 use determinism::Time;
 use records::NodeId;
@@ -43,18 +43,15 @@ impl Pacing {
         response_timeout: REQUEST_TIMEOUT,
     };
 
-    /// The methods of `kraftsim::Cluster`. A lagging broker may catch up only after its upgrade, so the ISRs do not hold up a roll.
+    /// The methods of `kraftsim::Cluster`, whose caller gets the first response. A lagging broker may catch up only after its
+    /// upgrade, so the ISRs do not hold up a roll.
     pub const LIBRARY: Pacing = Pacing {
         order: RollOrder::LeaderLast,
         isr_wait: IsrWait::BestEffort,
-        recovery: Recovery::Quiescent,
-        timeout: Time::from_secs(30),
-        shutdown_timeout: STOP_TIMEOUT,
         stops_stopped_nodes: false,
         retry_on: RetryOn::AnyError,
         retry_limit: RetryLimit::Attempts(1),
-        backoff: (Time::ZERO, Time::ZERO),
-        response_timeout: REQUEST_TIMEOUT,
+        ..Pacing::SCENARIO
     };
 
     /// Generated upgrade paths. The timeout is the time allowed for recovery, plus the duration of the longest fault. The backoff
@@ -67,7 +64,7 @@ impl Pacing {
         shutdown_timeout: Time::from_secs(70),
         stops_stopped_nodes: false,
         retry_on: RetryOn::MissedGoal,
-        retry_limit: RetryLimit::Backoffs(7),
+        retry_limit: RetryLimit::Attempts(7),
         backoff: (Time::from_millis(250), Time::from_secs(16)),
         response_timeout: Time::from_secs(70),
     };
@@ -141,8 +138,6 @@ pub enum IsrWait {
 pub enum Recovery {
     /// It is `caught-up`, and the quorum is `ready`. A broker is `unfenced` and, unless that wait is skipped, `in-isr`.
     CaughtUp,
-    /// The whole cluster is `ready` and `quiescent`. A broker is `unfenced` and `in-isr`.
-    Quiescent,
     /// The quorum is `writable`; then the node has all that is committed, and is `caught-up`; then a broker is `in-isr`.
     InStages,
     /// Like `InStages`, with `quiescent` for `caught-up`, which never holds with a wildcard listener (KAFKA-20380).
@@ -165,6 +160,4 @@ pub(super) enum RetryOn {
 pub(super) enum RetryLimit {
     Time(Time),
     Attempts(u32),
-    /// Like `Attempts`, but the last attempt has its backoff too.
-    Backoffs(u32),
 }

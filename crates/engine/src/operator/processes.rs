@@ -123,10 +123,6 @@ impl<H: Host> Operator<'_, H> {
         }
         let (facts, purpose) = match self.pacing.recovery {
             Recovery::CaughtUp => (vec![Fact::CaughtUp(nodes), Fact::READY], Purpose::CatchUp),
-            Recovery::Quiescent => (
-                vec![Fact::Running(nodes), Fact::READY, Fact::QUIESCENT],
-                Purpose::CatchUp,
-            ),
             Recovery::InStages | Recovery::InStagesWithoutAddress => {
                 if !(self.wait(Fact::Writable, Purpose::Quorum)? && self.await_catch_up(ids)?) {
                     return Ok(false);

@@ -11,11 +11,11 @@ use scenario::{Action, Condition, Problem};
 use super::Cluster;
 
 impl Cluster {
-    /// Performs a rolling restart onto `release`, with the leader last. After each restart, waits until the node has registered, all
-    /// nodes have caught up, and a restarted broker has rejoined its ISRs. On success, the value is always `true`.
+    /// Performs a rolling restart onto `release`, with the leader last. After each restart, waits until the node has registered and
+    /// caught up, and a restarted broker has rejoined its ISRs. On success, the value is always `true`.
     ///
     /// # Errors
-    /// If a node does not come back within 30 seconds.
+    /// If a node does not come back within 60 seconds.
     pub fn roll(&mut self, release: Release) -> Result<bool, Problem> {
         self.bind(release)?;
         let mut node_ids = self.nodes();
