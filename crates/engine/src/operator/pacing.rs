@@ -69,7 +69,7 @@ impl Pacing {
         response_timeout: Time::from_secs(70),
     };
 
-    /// Rehearsals, and the profile `upgrade`. A plan can change the timeout and the number of attempts.
+    /// Rehearsals. A plan can change the timeout and the number of attempts.
     pub const REHEARSAL: Pacing = Pacing {
         order: RollOrder::LeaderLast,
         isr_wait: IsrWait::Skipped,

@@ -299,7 +299,7 @@ fn topic_config_and_election_responses_round_trip() {
 }
 
 #[test]
-fn a_broker_registration_with_a_rack_is_rejected() {
+fn a_broker_registration_keeps_its_rack() {
     let mut message = BrokerRegistrationRequest::default();
     assert!(
         ControllerMessage::BrokerRegistrationRequest(message.clone())
