@@ -66,7 +66,7 @@ impl ProfileKind {
 
     /// Whether the profile lets more nodes lose data than Kafka tolerates.
     pub fn exceeds_fault_tolerance(&self) -> bool {
-        matches!(self, ProfileKind::Recipe { recipe, .. } if recipe.contract == FaultContract::OUTSIDE)
+        matches!(self, ProfileKind::Recipe { recipe, .. } if recipe.contract == FaultContract::Outside)
     }
 
     /// The name without its directory and extension, for use in file names; `seed` if there is none.

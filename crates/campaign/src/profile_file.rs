@@ -106,9 +106,9 @@ pub(super) fn parse_recipe(text: &str) -> Result<Recipe, String> {
         changes: file.flag("changes")?,
         clients: file.flag("clients")?,
         contract: if file.flag("power-fails-everywhere")? {
-            FaultContract::OUTSIDE // The cluster need not recover, so only safety is checked.
+            FaultContract::Outside // The cluster need not recover, so only safety is checked.
         } else {
-            FaultContract::WITHIN
+            FaultContract::Within
         },
         faults: file.fault_weights()?,
     };

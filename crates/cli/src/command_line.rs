@@ -17,7 +17,7 @@ use crate::{cli, command, help};
 ///
 /// let (mut out, mut err) = (Vec::new(), Vec::new());
 /// let exit = kraftsim::run(["kraftsim", "--version"], &mut Console::new(&mut out, &mut err, Style::Plain));
-/// assert_eq!(exit, Exit::SUCCESS);
+/// assert_eq!(exit, Exit::Success);
 /// assert!(String::from_utf8_lossy(&out).starts_with("kraftsim "));
 /// ```
 pub fn run<I, A>(args: I, console: &mut Console) -> Exit
@@ -113,7 +113,7 @@ fn print_clap_message(error: &clap::Error, console: &mut Console) -> Exit {
         .out
         .write_all(text.as_bytes())
         .map_err(CommandError::from);
-    finish(result.map(|()| Exit::SUCCESS), console)
+    finish(result.map(|()| Exit::Success), console)
 }
 
 /// clap wraps only its help, and an error can list all releases.
@@ -175,7 +175,7 @@ mod tests {
     fn a_closed_pipe_is_not_a_failure() {
         assert_eq!(
             run_help_with_write_error(io::ErrorKind::BrokenPipe),
-            (Exit::SUCCESS, String::new())
+            (Exit::Success, String::new())
         );
     }
 

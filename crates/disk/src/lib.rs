@@ -55,14 +55,9 @@ pub enum EntryKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Via {
     /// A direct entry, not a link.
-    Name,
+    Direct,
     /// The entry is a symbolic link, possibly to other links.
     Link,
-}
-
-impl Via {
-    /// Not a symbolic link.
-    pub const DIRECT: Self = Self::Name;
 }
 
 /// An entry of a real directory that is neither a directory nor a regular file.

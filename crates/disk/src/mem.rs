@@ -117,7 +117,7 @@ impl Disk for MemDisk {
             entries.extend(child_name(path).map(|name| Entry {
                 name,
                 kind: EntryKind::Directory,
-                via: Via::DIRECT,
+                via: Via::Direct,
             }));
         }
         for (path, file) in self.files.range(prefix.clone()..) {
@@ -125,7 +125,7 @@ impl Disk for MemDisk {
                 break;
             }
             let kind = EntryKind::File { size: file.size };
-            let via = Via::DIRECT;
+            let via = Via::Direct;
             entries.extend(child_name(path).map(|name| Entry { name, kind, via }));
         }
         entries.sort();

@@ -7,7 +7,7 @@ use determinism::Time;
 pub enum DiskState {
     /// Healthy (`works` in scenario files).
     #[default]
-    Works,
+    Healthy,
     /// `full`: creating files and appending fail. A failed append still writes its first half.
     Full,
     /// `read-only`: the file system is mounted read-only, as Linux does after an error.
@@ -16,18 +16,13 @@ pub enum DiskState {
     Slow(Time),
 }
 
-impl DiskState {
-    /// The preferred alias for [`Self::Works`].
-    pub const HEALTHY: Self = Self::Works;
-}
-
 impl fmt::Display for DiskState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             DiskState::Full => f.write_str("full"),
             DiskState::ReadOnly => f.write_str("read-only"),
             DiskState::Slow(latency) => write!(f, "slow {}", latency.format_with_unit()),
-            DiskState::Works => f.write_str("works"),
+            DiskState::Healthy => f.write_str("works"),
         }
     }
 }

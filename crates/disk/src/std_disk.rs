@@ -111,10 +111,10 @@ fn read_entry(entry: &fs::DirEntry) -> io::Result<Option<Entry>> {
     let via = if metadata.is_symlink() {
         Via::Link
     } else {
-        Via::DIRECT
+        Via::Direct
     };
     let kind = match via {
-        Via::DIRECT => kind_of(&metadata),
+        Via::Direct => kind_of(&metadata),
         // The link is followed, because the type of its target matters to a reader.
         Via::Link => match fs::metadata(entry.path()) {
             Ok(target) => kind_of(&target),

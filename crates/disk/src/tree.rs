@@ -108,16 +108,11 @@ pub enum ReadPolicy {
     /// Only the name and size, after a check that the file can be opened.
     Openable,
     /// Only the name.
-    Name,
+    NameOnly,
     /// The entry is reported as skipped, for this reason.
     Refused(&'static str),
     /// The entry is ignored.
-    Nothing,
-}
-
-impl ReadPolicy {
-    pub const NAME_ONLY: Self = Self::Name;
-    pub const IGNORE: Self = Self::Nothing;
+    Ignore,
 }
 
 /// An entry that was found but not read yet.
@@ -143,7 +138,7 @@ pub struct ReadFile {
     pub path: String,
     /// Size in bytes, according to the directory listing.
     pub size: u64,
-    /// The content; `None` for [`ReadPolicy::Name`] and [`ReadPolicy::Openable`].
+    /// The content; `None` for [`ReadPolicy::NameOnly`] and [`ReadPolicy::Openable`].
     pub content: Option<Bytes>,
     /// Number of bytes that were appended during the read. The content does not include them.
     pub grew_by: u64,
@@ -278,16 +273,16 @@ impl Walk<'_> {
                 kind,
                 via,
             });
-            if policy != ReadPolicy::IGNORE
+            if policy != ReadPolicy::Ignore
                 && let Err(error) = self.budget.charge_entry()
             {
                 self.contents.add_skipped("", error);
                 return Ok(());
             }
             match (policy, kind) {
-                (ReadPolicy::IGNORE, _) | (ReadPolicy::NAME_ONLY, EntryKind::Directory) => {}
+                (ReadPolicy::Ignore, _) | (ReadPolicy::NameOnly, EntryKind::Directory) => {}
                 (ReadPolicy::Refused(reason), _) => self.contents.add_skipped(path, reason),
-                (ReadPolicy::NAME_ONLY, EntryKind::File { size }) => self.add_name_only(path, size),
+                (ReadPolicy::NameOnly, EntryKind::File { size }) => self.add_name_only(path, size),
                 (ReadPolicy::Openable, EntryKind::File { size }) => {
                     match self.disk.read_at(&path::join(self.root, &path), 0, 1) {
                         Ok(_) => self.add_name_only(path, size),

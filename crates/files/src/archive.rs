@@ -142,7 +142,7 @@ pub fn open(
             if first.deferred.contains_key(entry.path) {
                 ReadPolicy::File
             } else {
-                ReadPolicy::IGNORE
+                ReadPolicy::Ignore
             }
         };
         let second = run_pass(

@@ -99,7 +99,7 @@ impl Loader {
     fn read_archive(&mut self, file: &Path, subdir: &str) -> io::Result<TreeContents> {
         let mut read_policy = |entry: &Candidate| match archive::strip_subdir(entry.path, subdir) {
             Some(_) => read_policy(entry),
-            None => ReadPolicy::IGNORE,
+            None => ReadPolicy::Ignore,
         };
         let Some((_, tree)) = archive::open(file, &mut self.budget, &mut read_policy)? else {
             return Err(io::Error::other(

@@ -158,12 +158,12 @@ fn without_extension(name: &str) -> Option<&str> {
 fn read_policy(entry: &Candidate) -> ReadPolicy {
     let is_scenario = without_extension(entry.path).is_some();
     match (entry.kind, entry.via) {
-        (EntryKind::Directory, Via::DIRECT) => ReadPolicy::Whole,
+        (EntryKind::Directory, Via::Direct) => ReadPolicy::Whole,
         (EntryKind::Directory, Via::Link) => {
             ReadPolicy::Refused("a symbolic link to a directory, which is not followed")
         }
-        (EntryKind::File { .. } | EntryKind::Special(_), _) if is_scenario => ReadPolicy::NAME_ONLY,
-        (EntryKind::File { .. } | EntryKind::Special(_), _) => ReadPolicy::IGNORE,
+        (EntryKind::File { .. } | EntryKind::Special(_), _) if is_scenario => ReadPolicy::NameOnly,
+        (EntryKind::File { .. } | EntryKind::Special(_), _) => ReadPolicy::Ignore,
     }
 }
 

@@ -120,7 +120,7 @@ fn a_quorum_of_real_nodes_survives_a_power_loss() {
     let (jars, received) = replay_jars(recorded_exchanges());
     let outcome = run_scenario(SCENARIO, jars).unwrap();
     jars.check().unwrap();
-    assert_eq!(outcome.verdict(), Verdict::PASSED, "{:?}", outcome.failures);
+    assert_eq!(outcome.verdict(), Verdict::Passed, "{:?}", outcome.failures);
     assert_eq!(outcome.activations.len(), 2);
     assert_eq!(lock(&received).concat().len(), recorded_exchanges().len());
 }

@@ -185,7 +185,7 @@ fn filter_unrelated_entry(entry: &Candidate) -> ReadPolicy {
         {
             ReadPolicy::File
         }
-        _ => ReadPolicy::IGNORE,
+        _ => ReadPolicy::Ignore,
     }
 }
 
@@ -200,11 +200,11 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPo
         None => false,
         Some((folder, inner)) if is_metadata_log(folder) && !inner.contains('/') => true,
         // Skip deeper entries, which an archive lists even if their parent directory was skipped.
-        Some(_) => return ReadPolicy::IGNORE,
+        Some(_) => return ReadPolicy::Ignore,
     };
     let mut skip = |why: String| {
         notes.push(format!("{}: {why}", path::join(dir, entry.path)));
-        ReadPolicy::IGNORE
+        ReadPolicy::Ignore
     };
     match (FileKind::from_name(name), entry.kind) {
         _ if entry.path == METADATA_LOG_DIR_NAME => ReadPolicy::Whole,
@@ -214,7 +214,7 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPo
             ReadPolicy::Openable
         }
         (FileKind::Index, _) => ReadPolicy::Openable, // Only checks that the file can be opened.
-        (FileKind::Unknown | FileKind::Producers, EntryKind::Directory) => ReadPolicy::IGNORE,
+        (FileKind::Unknown | FileKind::Producers, EntryKind::Directory) => ReadPolicy::Ignore,
         // Kafka examines every file of the metadata log's directory, whatever its name
         // (4.4:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java).
         (FileKind::Unknown, EntryKind::File { .. }) if in_metadata_log => ReadPolicy::File,

@@ -49,7 +49,7 @@ impl Components {
     pub(crate) fn fatal_faults(self) -> FaultPolicy {
         match self {
             Components::Controller { fatal_faults, .. } => fatal_faults,
-            Components::Server | Components::AllRoles | Components::Recorder => FaultPolicy::FATAL,
+            Components::Server | Components::AllRoles | Components::Recorder => FaultPolicy::Fatal,
         }
     }
 }

@@ -226,7 +226,7 @@ fn start_loader(
         listener,
         // Loader faults are only logged, except on a controller with the KAFKA-14275 fix (`4.4:core/…/server/SharedServer.scala`).
         fault_policy: if is_controller && rules.safeguards.standby_ends_at_bad_record.is_present() {
-            FaultPolicy::FATAL
+            FaultPolicy::Fatal
         } else {
             FaultPolicy::Logged
         },

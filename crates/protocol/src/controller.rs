@@ -87,9 +87,6 @@ pub enum ControllerRequest {
 }
 
 impl ControllerRequest {
-    /// A descriptive alias for [`Self::MeetBug`], the fault-injection request.
-    pub const INJECT_EXCEPTION: Self = Self::MeetBug;
-
     /// Converts `CreateTopics` to the equivalent `CreateConfiguredTopics`, and `SetConfigs` to `AlterConfigs`; `None` for other requests.
     pub fn to_general_variant(&self) -> Option<ControllerRequest> {
         match self {

@@ -79,7 +79,7 @@ impl ControllerConfig {
             unstable_feature_versions: UnstableFeatureVersions::Disabled,
             zk_migration: ZkMigrationConfig::Disabled,
             background_work: BackgroundWork::default(),
-            fatal_faults: FaultPolicy::FATAL,
+            fatal_faults: FaultPolicy::Fatal,
             session_timeout: Time::from_millis(9000),
             leader_imbalance_check_interval: Some(Time::from_millis(300_000)),
             default_replication_factor: 1,

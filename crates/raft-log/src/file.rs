@@ -12,10 +12,6 @@ pub enum Step {
     Omitted,
 }
 
-impl Step {
-    pub const PERFORMED: Self = Self::Done;
-}
-
 /// Why a file could not be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
@@ -85,7 +81,7 @@ pub fn replace(
     content: &Bytes,
     cleanup: impl Into<TempFileCleanup>,
 ) -> Result<(), DiskError> {
-    replace_with_optional_sync(disk, path, content, cleanup.into(), Step::PERFORMED)
+    replace_with_optional_sync(disk, path, content, cleanup.into(), Step::Done)
 }
 
 /// Like [`replace`], but can skip the sync of the new file, which may then be empty after a power loss (KAFKA-16541).
@@ -99,7 +95,7 @@ pub(crate) fn replace_with_optional_sync(
     let temporary = format!("{path}.tmp");
     disk.create(&temporary)?;
     disk.append(&temporary, content)?;
-    if sync == Step::PERFORMED {
+    if sync == Step::Done {
         disk.sync(&temporary)?;
     }
     match rename_over(disk, &temporary, path) {

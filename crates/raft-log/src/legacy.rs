@@ -152,7 +152,7 @@ pub fn write_with_optional_sync(
     }
     disk.create(&temporary)?;
     disk.append(&temporary, content)?;
-    if sync == Step::PERFORMED {
+    if sync == Step::Done {
         disk.sync(&temporary)?;
     }
     match disk.rename(&temporary, &target) {

@@ -36,19 +36,19 @@ pub struct SafetySteps {
 impl SafetySteps {
     /// No step is omitted.
     pub const ALL: SafetySteps = SafetySteps {
-        sync_new_names: Step::PERFORMED,
-        sync_epochs: Step::PERFORMED,
-        sync_snapshots: Step::PERFORMED,
-        verify_snapshots: Step::PERFORMED,
-        keep_old_segments: Step::PERFORMED,
-        require_first_snapshot: Step::PERFORMED,
-        sync_snapshot_names: Step::PERFORMED,
-        cut_torn_ends: Step::PERFORMED,
-        start_at_snapshot: Step::PERFORMED,
-        keep_first_snapshot: Step::PERFORMED,
-        keep_first_segment: Step::PERFORMED,
-        note_epochs: Step::PERFORMED,
-        complete_epochs: Step::PERFORMED,
-        find_divergence: Step::PERFORMED,
+        sync_new_names: Step::Done,
+        sync_epochs: Step::Done,
+        sync_snapshots: Step::Done,
+        verify_snapshots: Step::Done,
+        keep_old_segments: Step::Done,
+        require_first_snapshot: Step::Done,
+        sync_snapshot_names: Step::Done,
+        cut_torn_ends: Step::Done,
+        start_at_snapshot: Step::Done,
+        keep_first_snapshot: Step::Done,
+        keep_first_segment: Step::Done,
+        note_epochs: Step::Done,
+        complete_epochs: Step::Done,
+        find_divergence: Step::Done,
     };
 }

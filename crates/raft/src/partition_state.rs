@@ -232,7 +232,7 @@ impl PartitionState {
         self.voters.truncate_new_entries(end_offset);
         self.kraft_versions.truncate_new_entries(end_offset);
         match rule {
-            VotersAfterTruncation::FROM_TRUNCATION_OFFSET => {
+            VotersAfterTruncation::ReadFromTheCut => {
                 self.next_offset = self.next_offset.min(end_offset);
             }
             VotersAfterTruncation::ReadFromTheOldEnd => {}
@@ -374,7 +374,7 @@ mod tests {
     /// Kafka loops forever on such a log (`maybeLoadLog` in `4.4:raft/…/internals/KRaftControlRecordStateMachine.java`).
     #[test]
     fn a_gap_before_an_empty_segment_is_an_endless_read() {
-        let mut fixture = Fixture::new(VotersAfterTruncation::FROM_TRUNCATION_OFFSET);
+        let mut fixture = Fixture::new(VotersAfterTruncation::ReadFromTheCut);
         fixture.append_records(1, 3);
         let mut disk = fixture.disk;
         let name = "/metadata/00000000000000000100.log";
@@ -399,7 +399,7 @@ mod tests {
         fn matches_a_full_replay_of_the_log(
             steps in proptest::collection::vec((0..6_u8, 1..=255_u8, 0..30_i64), 1..40),
         ) {
-            let mut fixture = Fixture::new(VotersAfterTruncation::FROM_TRUNCATION_OFFSET);
+            let mut fixture = Fixture::new(VotersAfterTruncation::ReadFromTheCut);
             let mut voters_by_offset: Vec<Option<u8>> = Vec::new();
             let mut batch_starts: Vec<usize> = Vec::new();
             for (epoch, (kind, bits, offset)) in (1..).zip(steps) {
@@ -438,7 +438,7 @@ mod tests {
     fn kafka_misses_voters_appended_after_a_truncation() {
         for (rule, expected) in [
             (VotersAfterTruncation::ReadFromTheOldEnd, voters(0b111)),
-            (VotersAfterTruncation::FROM_TRUNCATION_OFFSET, voters(0b011)),
+            (VotersAfterTruncation::ReadFromTheCut, voters(0b011)),
         ] {
             let mut fixture = Fixture::new(rule);
             fixture.append_records(1, 5);

@@ -300,7 +300,7 @@ impl Replica {
         self.check_voter("Candidate")?;
         let attempts = match (&self.role, self.shared.rules.raft.pre_vote) {
             (State::Prospective(state), _) => state.attempts,
-            (_, PreVote::ENABLED) => {
+            (_, PreVote::Asked) => {
                 return Err(self.transition_error("Candidate", "without a pre-vote"));
             }
             (State::Leader(_), PreVote::Absent) => {

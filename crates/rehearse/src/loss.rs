@@ -29,12 +29,7 @@ pub enum LossCause {
     /// This node leads without the records, so every other log will be truncated to match it.
     NotOnLeader(NodeId),
     /// Truncated: there is no leader, and the logs that held the records have removed them.
-    Cut,
-}
-
-impl LossCause {
-    /// The preferred name for [`Self::Cut`].
-    pub const TRUNCATED: Self = Self::Cut;
+    Truncated,
 }
 
 pub(super) type LogsByNode = BTreeMap<NodeId, LogBatches>;

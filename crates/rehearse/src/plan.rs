@@ -154,14 +154,9 @@ pub struct NodeChanges {
 pub enum StartOrder {
     /// Random order: each node starts at a random time within three seconds, as real servers do.
     #[default]
-    ByChance,
+    Random,
     /// An explicit sequence. Nodes that are not listed start with the last ones.
     Given(Vec<StartEvent>),
-}
-
-impl StartOrder {
-    /// The preferred alias for [`Self::ByChance`].
-    pub const RANDOM: Self = Self::ByChance;
 }
 
 /// One entry of an explicit start order.
@@ -311,7 +306,7 @@ impl Plan {
         Plan {
             nodes,
             edits: Vec::new(),
-            order: StartOrder::ByChance,
+            order: StartOrder::Random,
             steps: Vec::new(),
             quirks: BugOverrides::default(),
             seed: 1,

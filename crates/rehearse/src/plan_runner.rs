@@ -78,7 +78,7 @@ impl<'a> PlanRunner<'a> {
         let releases = configured.nodes.iter();
         let releases = releases.map(|node| (node.id(), node.release));
         let preamble = declarations.into_iter().map(Command::Declaration).collect();
-        let supervision = Supervision::RESTART_KILLED;
+        let supervision = Supervision::RestartKilled;
         PlanRunner::with_cluster(
             plan,
             Cluster::from_run(run, preamble, releases.collect(), supervision),
@@ -262,13 +262,13 @@ impl<'a> PlanRunner<'a> {
         let down: Vec<NodeId> = down.filter(|id| !self.stopped.contains(id)).collect();
         let (mut elapsed, mut delays) = (Time::ZERO, BTreeMap::new());
         match order {
-            &StartOrder::RANDOM if down.len() > 1 => {
+            &StartOrder::Random if down.len() > 1 => {
                 let purpose = format!("pauses between starts at {now}");
                 let mut pauses = self.run().world().fork_rng(&purpose);
                 let mut pause = || Time::from_micros(pauses.below(START_SPREAD.as_micros()));
                 delays = down.iter().map(|id| (*id, pause())).collect();
             }
-            &StartOrder::RANDOM => {}
+            &StartOrder::Random => {}
             StartOrder::Given(entries) => {
                 for entry in entries {
                     match entry {

@@ -12,8 +12,6 @@ pub enum BugProperty {
     OutsideFaultModel,
     /// The fix changes the schedule even of runs that do not reach the bug.
     ChangesMostRuns,
-    /// The bug depends on which records share a `MetadataDelta`. Most runs with clients would trigger it, so most profiles disable it.
-    DependsOnDelta,
     /// The bug needs a transaction of several batches, which random runs write only if all such bugs are fixed, or one is injected.
     NeedsSplitTransaction,
     /// The bug is the behaviour of its rule, so a rule set or a rule change that selects this behaviour adds the bug to a release.

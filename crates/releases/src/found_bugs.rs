@@ -231,7 +231,6 @@ known_bugs! {
         sets: safeguards.deletion_clears_new_configs = Safeguard::Missing,
         affects: between(Release::V3_8_1, Release::Kip1170),
         source: "metadata/src/main/java/org/apache/kafka/image/ConfigurationsDelta.java; docs/findings/config-of-a-deleted-topic.md",
-        properties: [DependsOnDelta],
         workaround: "After deleting a topic, wait for a new .checkpoint file on a node before it restarts \
             (metadata.log.max.snapshot.interval.ms, by default 1 hour).",
     }
@@ -242,7 +241,6 @@ known_bugs! {
         sets: safeguards.deletion_keeps_other_users = Safeguard::Missing,
         affects: &Release::ALL,
         source: "metadata/src/main/java/org/apache/kafka/image/ScramDelta.java; docs/findings/lost-scram-users.md",
-        properties: [DependsOnDelta],
         workaround: "After deleting a SCRAM user, wait for a new .checkpoint file on a node before it restarts \
             (metadata.log.max.snapshot.interval.ms, by default 1 hour).",
     }

@@ -67,7 +67,7 @@ known_bugs! {
     /// elections together and split the votes again.
     KAFKA_18345 = "KAFKA-18345" {
         harm: Low "Repeated split votes can leave the cluster without an active controller for a long time.",
-        sets: raft.election_backoff = ElectionBackoff::WITHOUT_JITTER,
+        sets: raft.election_backoff = ElectionBackoff::SoonTheSame,
         affects: &[Release::V3_7_2, Release::V3_8_1, Release::V3_9_0, Release::V3_9_1, Release::V4_0_0],
         source: "3.9.1, 4.0.0:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         properties: [ChangesMostRuns],
@@ -160,7 +160,6 @@ known_bugs! {
         sets: safeguards.deleted_topic_leaves_delta = Safeguard::Missing,
         affects: between(Release::V4_0_0, Release::V4_1_2),
         source: "metadata/src/main/java/org/apache/kafka/image/TopicsDelta.java; docs/findings/KAFKA-19497.md",
-        properties: [DependsOnDelta],
         workaround: "After changing the cluster's min.insync.replicas, wait for a new .checkpoint file on a node before it restarts \
             (metadata.log.max.snapshot.interval.ms, by default 1 hour).",
     }

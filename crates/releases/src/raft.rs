@@ -318,10 +318,6 @@ behaviours! {
     }
 }
 
-impl PreVote {
-    pub const ENABLED: Self = Self::Asked;
-}
-
 rules! {
     /// Rules of raft.
     RaftRules, "raft" {
@@ -458,14 +454,4 @@ rules! {
         lost_fetch_snapshot: LostFetchSnapshot = Fails;
             "3.7:raft/src/main/java/org/apache/kafka/raft/RaftUtil.java";
     }
-}
-
-impl VotersAfterTruncation {
-    /// The preferred name for [`Self::ReadFromTheCut`].
-    pub const FROM_TRUNCATION_OFFSET: Self = Self::ReadFromTheCut;
-}
-
-impl ElectionBackoff {
-    /// The preferred name for [`Self::SoonTheSame`]: once the backoff reaches its maximum, it has no jitter.
-    pub const WITHOUT_JITTER: Self = Self::SoonTheSame;
 }

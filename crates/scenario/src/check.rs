@@ -432,7 +432,7 @@ fn check_admin_request(request: &ClientAction, span: &Span) -> CheckResult {
         | AmendBrokers(_)
         | StartBroker(..)
         | StopBroker(_)
-        | ClientAction::INJECT_EXCEPTION => reject(
+        | ClientAction::InjectException => reject(
             span,
             "an admin client cannot send this",
             "leave out `admin`",

@@ -120,7 +120,7 @@ impl Command {
                 // These only control the simulation.
                 !matches!(
                     *request,
-                    StartBroker(..) | StopBroker(_) | ClientAction::INJECT_EXCEPTION
+                    StartBroker(..) | StopBroker(_) | ClientAction::InjectException
                 )
             }
             Command::Action(

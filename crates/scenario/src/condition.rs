@@ -35,7 +35,7 @@ impl Condition {
     /// The condition that all these facts hold.
     pub fn all(facts: impl IntoIterator<Item = Fact>) -> Self {
         let clause = |fact| Clause {
-            sense: Polarity::POSITIVE,
+            sense: Polarity::Positive,
             fact,
         };
         Condition {
@@ -47,7 +47,7 @@ impl Condition {
     #[doc(hidden)]
     pub fn requires_stable(&self) -> bool {
         let is_stable =
-            |clause: &Clause| clause.fact == Fact::Stable && clause.sense == Polarity::POSITIVE;
+            |clause: &Clause| clause.fact == Fact::Stable && clause.sense == Polarity::Positive;
         self.clauses.iter().any(is_stable)
     }
 
@@ -66,16 +66,9 @@ impl From<Fact> for Condition {
 /// Whether the fact of a clause must hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Polarity {
-    Holds,
+    Positive,
     /// `no …`
-    HoldsNot,
-}
-
-impl Polarity {
-    /// The preferred alias for [`Self::Holds`].
-    pub const POSITIVE: Self = Self::Holds;
-    /// The preferred alias for [`Self::HoldsNot`].
-    pub const NEGATIVE: Self = Self::HoldsNot;
+    Negative,
 }
 
 /// A constraint on a count, an offset or an epoch.
@@ -137,12 +130,12 @@ pub enum Fact {
     /// This node leads this epoch, and no node leads a higher one.
     Leads(Spanned<NodeId>, i32),
     /// `ready`: a controller is active and has committed a metadata.version.
-    Working,
+    Ready,
     /// `advanced`: one of these nodes is active, and its high watermark is above this offset.
     MovedOn(Nodes, i64),
     /// `converged`: all nodes run, follow the same leader in the same epoch, and have the same log end offset. All records are
     /// committed.
-    InStep,
+    Converged,
     /// The voter set of the leader is committed and contains this node.
     Voter(Spanned<NodeId>),
     /// Like `Voter`, and the voter has an endpoint at this port.
@@ -169,9 +162,9 @@ pub enum Fact {
     /// The number of partitions in this state matches, in the committed metadata of the active controller.
     Partitions(PartitionState, Count),
     /// `quiescent`: there is no activity except timers and no-op records.
-    Quiet,
+    Quiescent,
     /// `requests-completed`: every admin request has a response.
-    Answered,
+    RequestsCompleted,
     /// The highest epoch of any running node matches.
     Epoch(Count),
     /// The log end offset matches.
@@ -215,15 +208,6 @@ pub enum Fact {
 }
 
 impl Fact {
-    /// The preferred alias for [`Self::InStep`].
-    pub const CONVERGED: Self = Self::InStep;
-    /// The preferred alias for [`Self::Quiet`].
-    pub const QUIESCENT: Self = Self::Quiet;
-    /// The preferred alias for [`Self::Working`].
-    pub const READY: Self = Self::Working;
-    /// The preferred alias for [`Self::Answered`].
-    pub const REQUESTS_COMPLETED: Self = Self::Answered;
-
     /// One of `nodes` is active, and its high watermark is above `offset`.
     pub fn advanced(nodes: Nodes, offset: i64) -> Self {
         Self::MovedOn(nodes, offset)

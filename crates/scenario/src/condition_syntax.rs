@@ -29,7 +29,7 @@ pub(crate) fn condition(input: &mut Input<'_>) -> ParseResult<Condition> {
 
 fn clause(input: &mut Input<'_>) -> ParseResult<Clause> {
     let polarity =
-        opt(keyword("no")).map(|no| no.map_or(Polarity::POSITIVE, |_| Polarity::NEGATIVE));
+        opt(keyword("no")).map(|no| no.map_or(Polarity::Positive, |_| Polarity::Negative));
     (polarity, fact)
         .map(|(polarity, fact)| Clause {
             sense: polarity,
@@ -101,10 +101,10 @@ impl GroupParser {
 
 fn cluster_facts(input: &mut Input<'_>) -> ParseResult<Fact> {
     alt((
-        after_either(["ready", "working"], empty).value(Fact::READY),
-        after_either(["converged", "in-step"], empty).value(Fact::CONVERGED),
-        after_either(["quiescent", "quiet"], empty).value(Fact::QUIESCENT),
-        after_either(["requests-completed", "answered"], empty).value(Fact::REQUESTS_COMPLETED),
+        after_either(["ready", "working"], empty).value(Fact::Ready),
+        after_either(["converged", "in-step"], empty).value(Fact::Converged),
+        after_either(["quiescent", "quiet"], empty).value(Fact::Quiescent),
+        after_either(["requests-completed", "answered"], empty).value(Fact::RequestsCompleted),
         keyword("stable").value(Fact::Stable),
         keyword("writable").value(Fact::Writable),
         keyword("leader-unchanged").value(Fact::LeaderUnchanged),

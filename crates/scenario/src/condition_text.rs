@@ -11,8 +11,8 @@ impl fmt::Display for Condition {
         for (i, clause) in self.clauses.iter().enumerate() {
             let separator = if i == 0 { "" } else { " and " };
             let negation = match clause.polarity() {
-                Polarity::POSITIVE => "",
-                Polarity::NEGATIVE => "no ",
+                Polarity::Positive => "",
+                Polarity::Negative => "no ",
             };
             write!(f, "{separator}{negation}")?;
             clause.fact.fmt(f)?;
@@ -59,12 +59,12 @@ impl fmt::Display for Fact {
             Fact::Claimed(node) => write!(f, "claimed{}", prefixed_node(" ", node)),
             Fact::Leader(node) => write!(f, "leader{}", prefixed_node(" ", node)),
             Fact::Leads(id, epoch) => write!(f, "leads {id} epoch {epoch}"),
-            &Fact::READY => f.write_str("ready"),
+            Fact::Ready => f.write_str("ready"),
             Fact::MovedOn(nodes, offset) => {
                 write!(f, "advanced {nodes} beyond {offset}")
             }
             Fact::CaughtUp(nodes) => write!(f, "caught-up {}", group(nodes)),
-            &Fact::CONVERGED => f.write_str("converged"),
+            Fact::Converged => f.write_str("converged"),
             Fact::Voter(id) => write!(f, "voter {id}"),
             Fact::VoterAt(id, port) => write!(f, "voter {id} port {port}"),
             Fact::NonVoter(id) => write!(f, "non-voter {id}"),
@@ -80,8 +80,8 @@ impl fmt::Display for Fact {
             Fact::Unfenced(nodes) => write!(f, "unfenced {}", group(nodes)),
             Fact::Fenced(nodes) => write!(f, "fenced {}", group(nodes)),
             Fact::Partitions(state, count) => write!(f, "partitions {} {count}", state.name()),
-            &Fact::QUIESCENT => f.write_str("quiescent"),
-            &Fact::REQUESTS_COMPLETED => f.write_str("requests-completed"),
+            Fact::Quiescent => f.write_str("quiescent"),
+            Fact::RequestsCompleted => f.write_str("requests-completed"),
             Fact::Epoch(count) => write!(f, "epoch {count}"),
             Fact::LogEnd(count, node) => write!(f, "log-end {count}{}", on(node)),
             Fact::Committed(count, node) => write!(f, "committed {count}{}", on(node)),

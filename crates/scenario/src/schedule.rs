@@ -93,8 +93,8 @@ impl Scenario {
                 }
                 Command::Timing(Timing::RunUntil(condition, ..)) => {
                     is_idle = condition.clauses.iter().any(|clause| {
-                        clause.polarity() == Polarity::POSITIVE
-                            && [Fact::Stable, Fact::Writable, Fact::QUIESCENT]
+                        clause.polarity() == Polarity::Positive
+                            && [Fact::Stable, Fact::Writable, Fact::Quiescent]
                                 .contains(&clause.fact)
                     });
                 }
@@ -132,7 +132,7 @@ fn is_fault(command: &Command) -> bool {
         Command::Action(Action::Process(action)) => !matches!(action, ProcessAction::Start(..)),
         Command::Action(Action::Client(action)) => matches!(
             *action,
-            ClientAction::StopBroker(_) | ClientAction::INJECT_EXCEPTION
+            ClientAction::StopBroker(_) | ClientAction::InjectException
         ),
         Command::Action(Action::Network(_) | Action::Machine(_))
         | Command::Timing(Restart(..) | Upgrade(..) | Roll(..) | MakeLeader(..)) => true,

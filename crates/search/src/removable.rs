@@ -84,7 +84,7 @@ pub(super) fn is_fault(action: &Action) -> bool {
         Action::Machine(machine) => !matches!(
             machine,
             MachineAction::Clock(_, ClockChange::Steady)
-                | MachineAction::Disk(_, DiskState::HEALTHY)
+                | MachineAction::Disk(_, DiskState::Healthy)
         ),
         Action::Disk(_) | Action::Client(_) => false,
     }

@@ -36,7 +36,7 @@ use crate::InputFiles;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SweepOutcome {
     /// Nothing fails the run. It may have a violation that is expected or accepted.
-    Held,
+    Passed,
     /// An invariant was violated that the scenario does not expect to be violated.
     Violated(Failure),
     /// An expectation of the scenario did not hold. Each number in the message is replaced with `#`.
@@ -271,7 +271,7 @@ fn classify(judgement: &Judgement) -> SweepRun {
         return SweepRun::new(violated, violation.to_string());
     }
     let Some(failure) = judgement.failed_lines().next() else {
-        return SweepRun::new(SweepOutcome::PASSED, "held".to_owned());
+        return SweepRun::new(SweepOutcome::Passed, "held".to_owned());
     };
     let message = without_time(&failure.message);
     let unmet = SweepOutcome::Unmet(without_numbers(message));
@@ -279,11 +279,8 @@ fn classify(judgement: &Judgement) -> SweepRun {
 }
 
 impl SweepOutcome {
-    /// The preferred alias for [`Self::Held`].
-    pub const PASSED: Self = Self::Held;
-
     /// Whether the scenario failed under the injected fault.
     pub fn is_failure(&self) -> bool {
-        !matches!(self, SweepOutcome::Held | SweepOutcome::Unacknowledged)
+        !matches!(self, SweepOutcome::Passed | SweepOutcome::Unacknowledged)
     }
 }

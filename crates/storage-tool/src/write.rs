@@ -47,7 +47,7 @@ impl FormatPlan {
             let content = legacy::to_bytes(&self.bootstrap_records, || values.now_ms())
                 .expect(PLAN_INVARIANT);
             let sync = match self.legacy_file_sync {
-                Safeguard::Present => Step::PERFORMED,
+                Safeguard::Present => Step::Done,
                 Safeguard::Missing => Step::Omitted,
             };
             legacy::write_with_optional_sync(disk, dir, &content, sync)?;

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Exit {
     /// 0: success. Every expectation and invariant held.
-    Held,
+    Success,
     /// 130: Ctrl-C ended the command early, and all finished runs passed.
     Interrupted,
     /// 1: an invariant violation, a failed expectation, a refused storage format, or a corrupt file.
@@ -16,13 +16,10 @@ pub enum Exit {
 }
 
 impl Exit {
-    /// Success; the preferred alias of [`Exit::Held`].
-    pub const SUCCESS: Exit = Exit::Held;
-
     /// Returns `Failed` if the count `failures` is not zero, and success otherwise.
     pub fn failed_if(failures: u64) -> Self {
         if failures == 0 {
-            Exit::SUCCESS
+            Exit::Success
         } else {
             Exit::Failed
         }
@@ -31,7 +28,7 @@ impl Exit {
     /// Returns `BadInput` if the count of `unreadable` inputs is not zero, and success otherwise.
     pub fn bad_input_if(unreadable: u64) -> Self {
         if unreadable == 0 {
-            Exit::SUCCESS
+            Exit::Success
         } else {
             Exit::BadInput
         }
@@ -42,13 +39,13 @@ impl Exit {
         if is_incomplete {
             Exit::Interrupted
         } else {
-            Exit::SUCCESS
+            Exit::Success
         }
     }
 
     pub fn code(self) -> u8 {
         match self {
-            Exit::SUCCESS => 0,
+            Exit::Success => 0,
             Exit::Failed => 1,
             Exit::BadInput => 2,
             Exit::Interrupted => 130,
@@ -68,7 +65,7 @@ mod tests {
 
     #[test]
     fn the_worst_status_wins() {
-        assert_eq!(Exit::failed_if(0).max(Exit::bad_input_if(0)), Exit::SUCCESS);
+        assert_eq!(Exit::failed_if(0).max(Exit::bad_input_if(0)), Exit::Success);
         assert_eq!(Exit::failed_if(3).max(Exit::bad_input_if(0)), Exit::Failed);
         assert_eq!(
             Exit::failed_if(3).max(Exit::bad_input_if(1)),

@@ -59,7 +59,7 @@ pub(super) fn handle_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         return Some(Exit::Interrupted);
     }
     if quit_pending && matches!(key.code, KeyCode::Char('q' | 'y')) {
-        return Some(Exit::SUCCESS);
+        return Some(Exit::Success);
     }
     match &mut stepper.mode {
         Mode::Main => return handle_main_view_key(stepper, key),
@@ -152,7 +152,7 @@ fn handle_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Ex
             "the changes are not saved: w writes them, q quits without them"
                 .clone_into(&mut stepper.message);
         }
-        'q' => return Some(Exit::SUCCESS),
+        'q' => return Some(Exit::Success),
         _ => "? shows the keys".clone_into(&mut stepper.message),
     }
     None

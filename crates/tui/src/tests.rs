@@ -258,7 +258,7 @@ fn control_c_and_q_quit() {
     press(&mut stepper, KeyCode::Char(':'));
     assert_eq!(handle_key(&mut stepper, control_c), Some(Exit::Interrupted));
     press(&mut stepper, KeyCode::Esc);
-    assert_eq!(press(&mut stepper, KeyCode::Char('q')), Some(Exit::SUCCESS));
+    assert_eq!(press(&mut stepper, KeyCode::Char('q')), Some(Exit::Success));
 }
 
 #[test]
@@ -273,14 +273,14 @@ fn quitting_with_unsaved_changes_needs_confirmation() {
         assert_eq!(press(&mut stepper, KeyCode::Char('q')), None);
         assert_eq!(
             press(&mut stepper, KeyCode::Char(confirmation)),
-            Some(Exit::SUCCESS)
+            Some(Exit::Success)
         );
     }
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("changed.scenario");
     submit(&mut stepper, 'w', file.to_str().unwrap());
     assert!(std::fs::read_to_string(&file).unwrap().contains("crash 1"));
-    assert_eq!(press(&mut stepper, KeyCode::Char('q')), Some(Exit::SUCCESS));
+    assert_eq!(press(&mut stepper, KeyCode::Char('q')), Some(Exit::Success));
     press(&mut stepper, KeyCode::Char('z'));
     assert_eq!(
         press(&mut stepper, KeyCode::Char('q')),

@@ -81,7 +81,7 @@ impl Operator<'_> {
         for registration in workload::broker_reregistrations(&self.cluster.run) {
             self.cluster.perform(registration);
         }
-        self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)
+        self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)
     }
 
     pub(crate) fn execute(&mut self, step: Step) -> Option<()> {
@@ -160,7 +160,7 @@ impl Operator<'_> {
             .map(|id| **id);
         let node = selector(voter.expect("a quorum has a voter"));
         self.cluster.perform(ClientAction::DescribeFeatures(node));
-        self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
+        self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)?;
         self.cluster.audit();
         Some(())
     }
@@ -178,7 +178,7 @@ impl Operator<'_> {
         self.store_configs(configs)?;
         for _ in 0..if self.goal.setup.has_clients { 8 } else { 0 } {
             self.send_client_request();
-            self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
+            self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)?;
         }
         let has_history = |run: &Run, id: NodeId| {
             let process = run.world().machine(id).and_then(world::Machine::process);

@@ -82,7 +82,7 @@ impl Clients {
             }
             7 => self.pick_topic().map(ClientAction::DeleteTopic),
             11 if self.injects_exceptions && self.rng.chance(1, 5) => {
-                Some(ClientAction::INJECT_EXCEPTION)
+                Some(ClientAction::InjectException)
             }
             _ => self.pick_topic().map(|topic| ClientAction::SetTopicConfig {
                 topic,

@@ -36,16 +36,9 @@ struct Leadership {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Supervision {
     /// All processes that exited, for any reason.
-    OfAll,
+    RestartAll,
     /// Only killed processes. Processes that exited on their own or were stopped stay down.
-    OfTheKilled,
-}
-
-impl Supervision {
-    /// The preferred alias for [`Self::OfAll`].
-    pub const RESTART_ALL: Self = Self::OfAll;
-    /// The preferred alias for [`Self::OfTheKilled`].
-    pub const RESTART_KILLED: Self = Self::OfTheKilled;
+    RestartKilled,
 }
 
 /// Schedules the actions of a random run: process restarts (the supervisor), faults, and admin and client requests.
@@ -220,8 +213,8 @@ impl Director {
                     MachineAction::Clock(Nodes::single(machine.id()), ClockChange::Steady);
                 self.act_at(now, no_drift);
             }
-            if machine.disk().disk_state() != DiskState::HEALTHY {
-                let repair = MachineAction::Disk(Nodes::single(machine.id()), DiskState::HEALTHY);
+            if machine.disk().disk_state() != DiskState::Healthy {
+                let repair = MachineAction::Disk(Nodes::single(machine.id()), DiskState::Healthy);
                 self.act_at(now, repair);
             }
             if machine.process().is_none() {
@@ -367,8 +360,8 @@ impl Director {
     fn needs_restart(&self, machine: &Machine) -> bool {
         match (self.supervision, machine.down_reason()) {
             (_, None) => false,
-            (Supervision::OfAll, Some(_)) => machine.starts() > 0,
-            (Supervision::OfTheKilled, Some(down)) => down.was_killed(),
+            (Supervision::RestartAll, Some(_)) => machine.starts() > 0,
+            (Supervision::RestartKilled, Some(down)) => down.was_killed(),
         }
     }
 

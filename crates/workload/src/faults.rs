@@ -10,32 +10,18 @@ use crate::fault_kind::{FaultKind, KINDS, UnknownFault, parse_kind};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultTiming {
     /// At random times, and also shortly after a node became leader or its controller became active.
-    AtStages,
+    AfterElections,
     /// At random times.
-    AtAnyTime,
-}
-
-impl FaultTiming {
-    /// The preferred alias for [`Self::AtStages`].
-    pub const AFTER_ELECTIONS: Self = Self::AtStages;
-    /// The preferred alias for [`Self::AtAnyTime`].
-    pub const RANDOM: Self = Self::AtAnyTime;
+    Random,
 }
 
 /// Whether a run is limited to faults from which a correct cluster must recover (docs/random-testing.md).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultContract {
     /// Within the contract: only a minority can lose unsynced data, and those nodes never crash between an append and its sync.
-    Kept,
+    Within,
     /// Outside the contract: every node can lose unsynced data, so the cluster is not required to recover.
-    Left,
-}
-
-impl FaultContract {
-    /// The preferred alias for [`Self::Kept`].
-    pub const WITHIN: Self = Self::Kept;
-    /// The preferred alias for [`Self::Left`].
-    pub const OUTSIDE: Self = Self::Left;
+    Outside,
 }
 
 /// The random fault generator of one run.
@@ -102,15 +88,15 @@ impl Faults {
         ids.truncate(if can_lose_data { minority } else { 0 });
         let max_interval_ms = *rng.pick(&[300, 1_500, 4_000]).expect("not empty");
         let timing = match timing {
-            FaultTiming::AFTER_ELECTIONS if rng.chance(3, 4) => FaultTiming::AFTER_ELECTIONS,
-            _ => FaultTiming::RANDOM,
+            FaultTiming::AfterElections if rng.chance(3, 4) => FaultTiming::AfterElections,
+            _ => FaultTiming::Random,
         };
         Faults {
             kinds,
             max_interval_ms,
             timing,
             lossy_nodes: ids.into_iter().collect(),
-            contract: FaultContract::WITHIN,
+            contract: FaultContract::Within,
             rng,
         }
     }
@@ -124,7 +110,7 @@ impl Faults {
         if kinds.iter().all(|(kind, _)| *kind != FaultKind::PowerLoss) {
             // Without power losses, every node can crash at any disk operation.
             ids.clear();
-        } else if plan.contract == FaultContract::WITHIN {
+        } else if plan.contract == FaultContract::Within {
             ids.truncate((ids.len() - 1) / 2);
         }
         Faults {
@@ -137,7 +123,7 @@ impl Faults {
         }
     }
 
-    /// Enables a random subset of the weighted fault kinds, with [`FaultTiming::AFTER_ELECTIONS`].
+    /// Enables a random subset of the weighted fault kinds, with [`FaultTiming::AfterElections`].
     pub fn weighted(
         rng: Rng,
         ids: Vec<NodeId>,
@@ -151,8 +137,8 @@ impl Faults {
         let plan = FaultPlan::new(
             &weights,
             max_interval_ms,
-            FaultTiming::AFTER_ELECTIONS,
-            FaultContract::WITHIN,
+            FaultTiming::AfterElections,
+            FaultContract::Within,
         );
         let plan = plan.expect("a built-in profile names known faults");
         Faults::from_plan(rng, ids, &plan)
@@ -169,9 +155,9 @@ impl Faults {
         Faults {
             kinds,
             max_interval_ms: u64::MAX,
-            timing: FaultTiming::RANDOM,
+            timing: FaultTiming::Random,
             lossy_nodes: lossy_node.into_iter().collect(),
-            contract: FaultContract::WITHIN,
+            contract: FaultContract::Within,
             rng,
         }
     }
@@ -181,9 +167,9 @@ impl Faults {
         Faults {
             kinds: vec![(FaultKind::Isolate, "isolation")],
             max_interval_ms: u64::MAX,
-            timing: FaultTiming::AFTER_ELECTIONS,
+            timing: FaultTiming::AfterElections,
             lossy_nodes: BTreeSet::new(),
-            contract: FaultContract::WITHIN,
+            contract: FaultContract::Within,
             rng,
         }
     }
@@ -224,7 +210,7 @@ impl Faults {
 
     /// Picks the delay of a fault on a node that has just become leader or active; `None` if no fault is to be injected.
     pub(crate) fn fault_delay_after_election(&mut self) -> Option<Time> {
-        let has_fault = self.timing == FaultTiming::AFTER_ELECTIONS && self.rng.chance(1, 2);
+        let has_fault = self.timing == FaultTiming::AfterElections && self.rng.chance(1, 2);
         has_fault.then(|| Time::from_micros(self.rng.below(40_000)))
     }
 }
@@ -237,10 +223,10 @@ impl fmt::Display for Faults {
             return f.write_str("no faults");
         }
         write!(f, "faults: {}", names.join(", "))?;
-        if self.timing == FaultTiming::AFTER_ELECTIONS {
+        if self.timing == FaultTiming::AfterElections {
             f.write_str("; some come just after an election or an activation")?;
         }
-        if self.contract == FaultContract::OUTSIDE {
+        if self.contract == FaultContract::Outside {
             f.write_str("; outside of the fault contract, so only safety is checked")?;
         }
         Ok(())

@@ -90,9 +90,9 @@ impl Faults {
                 .machines()
                 .all(|machine| machine.rules().raft.voter_records != VoterRecords::Unsupported),
             risk: match self.contract {
-                FaultContract::OUTSIDE => UnsyncedRisk::Both,
-                FaultContract::WITHIN if self.lossy_nodes.contains(&id) => UnsyncedRisk::PowerLoss,
-                FaultContract::WITHIN => UnsyncedRisk::Crash,
+                FaultContract::Outside => UnsyncedRisk::Both,
+                FaultContract::Within if self.lossy_nodes.contains(&id) => UnsyncedRisk::PowerLoss,
+                FaultContract::Within => UnsyncedRisk::Crash,
             },
         };
         let (start_actions, end_actions) = match kind {
@@ -188,7 +188,7 @@ impl FaultParams {
             _ if self.coin_flip => DiskState::Full,
             _ => DiskState::ReadOnly,
         };
-        Some((vec![disk(state)], vec![disk(DiskState::HEALTHY)]))
+        Some((vec![disk(state)], vec![disk(DiskState::Healthy)]))
     }
 
     /// Makes the clock jump or drift. Returns `None` instead of setting back a clock that is still behind, which would delay recovery.

@@ -20,6 +20,6 @@ impl Cluster {
     }
 
     pub fn await_controller(&mut self) -> Option<Time> {
-        self.eventually(Fact::READY, CLUSTER_RECOVERS)
+        self.eventually(Fact::Ready, CLUSTER_RECOVERS)
     }
 }

@@ -42,7 +42,7 @@ impl Cluster {
     pub fn request(&mut self, request: ClientAction) -> Option<()> {
         self.act(request);
         self.run_for(Time::ZERO);
-        let has_response = |run: &engine::run::Run| run.holds(&Fact::REQUESTS_COMPLETED.into());
+        let has_response = |run: &engine::run::Run| run.holds(&Fact::RequestsCompleted.into());
         self.run_until(ADMIN_TIMEOUT, has_response).then_some(())
     }
 }

@@ -177,7 +177,7 @@ impl Cluster {
     /// Creates a cluster by running `preamble`. A killed node is restarted only if it was started with [`Self::start`].
     pub fn from_preamble(preamble: Vec<Command>) -> Self {
         let run = run_preamble(&preamble);
-        Cluster::from_run(run, preamble, [].into(), Supervision::RESTART_KILLED)
+        Cluster::from_run(run, preamble, [].into(), Supervision::RestartKilled)
     }
 }
 

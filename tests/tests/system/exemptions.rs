@@ -11,7 +11,7 @@ use crate::support::{read_repo_file, run_captured};
 fn checks_of(path: &str) -> Value {
     let path = repository::root().join(path).display().to_string();
     let (exit, out, errors) = run_captured(&["run", "--json", &path]);
-    assert_eq!(exit, Exit::SUCCESS, "{path}: {errors}");
+    assert_eq!(exit, Exit::Success, "{path}: {errors}");
     serde_json::from_str::<Value>(&out).unwrap()["scenarios"][0]["checks"].take()
 }
 

@@ -83,7 +83,7 @@ fn a_seed_exported_as_a_scenario_has_the_same_hash() {
             "seed {seed}"
         );
         assert_eq!(
-            (exit == Exit::SUCCESS, replay_exit == Exit::SUCCESS),
+            (exit == Exit::Success, replay_exit == Exit::Success),
             (bug_args.is_empty(), bug_args.is_empty())
         );
     }
@@ -98,7 +98,7 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     let (exit, printed) = explore(&[
         "--to", "4.4.0", "--steps", steps, "--seeds", "1", "--write", &file,
     ]);
-    assert_eq!(exit, Exit::SUCCESS, "{printed}");
+    assert_eq!(exit, Exit::Success, "{printed}");
     assert_contains(&printed, "<- known bug");
     assert_contains(&printed, "first-level-too-old");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];
@@ -141,7 +141,7 @@ fn a_failure_is_written_once_and_attributed_to_its_known_bug() {
 fn passing_seeds_exit_with_zero() {
     let line = "--profile quorum --new-only --seeds 1..5 --json";
     let (exit, printed) = explore(&line.split(' ').collect::<Vec<_>>());
-    assert_eq!(exit, Exit::SUCCESS, "{printed}");
+    assert_eq!(exit, Exit::Success, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
     assert_eq!(document["ran"], 4);
     assert_eq!(document["passed_count"], 4);
@@ -175,7 +175,7 @@ fn a_table_has_a_line_for_each_fault_situation_and_cluster_setup() {
     let parallel = explore_table(&[&selection[..], &["--jobs", "2"]].concat());
     assert_eq!(serial, parallel);
     let (exit, lines) = serial;
-    assert_eq!(exit, Exit::SUCCESS, "{lines:#?}");
+    assert_eq!(exit, Exit::Success, "{lines:#?}");
     let split = lines
         .iter()
         .filter(|line| line.starts_with("4.3.1,4.4.0 5 dynamic split 2 0 "));
@@ -271,7 +271,7 @@ fn bench_reports_the_totals_of_its_runs() {
         let (first, second) = (workload.run(1, 3), workload.run(2, 3));
         let (exit, stdout) =
             run_without_warnings(&["bench", workload.name(), "--runs", "2", "--json"]);
-        assert_eq!(exit, Exit::SUCCESS);
+        assert_eq!(exit, Exit::Success);
         let report: serde_json::Value = serde_json::from_str(&stdout).expect("the output is JSON");
         let sums = [
             ("events", first.events + second.events),
@@ -303,7 +303,7 @@ fn rule_coverage_does_not_depend_on_the_number_of_jobs() {
         let line = "explore --profile tiny --kafka 4.4.0 --seeds 1..9 --no-failures --rules";
         let command_line = split_args(line, &["--jobs", jobs, "--coverage", &file]);
         let (exit, printed, stderr) = run_captured(&command_line);
-        assert_eq!(exit, Exit::SUCCESS, "{stderr}");
+        assert_eq!(exit, Exit::Success, "{stderr}");
         assert_contains(&printed, "  known bug: MISSING-EPOCHS\n");
         assert!(!printed.contains("raft.pre_vote = "), "{printed}");
         std::fs::read_to_string(&file).expect("the file was written")
@@ -321,7 +321,7 @@ fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
         let line = format!("explore --profile tiny --kafka 4.4.0 --seeds 2 {options}");
         let command_line = split_args(&line, &["--failures", folder, "--coverage", &file]);
         let (exit, _, printed) = run_captured(&command_line);
-        assert_eq!(exit, Exit::SUCCESS, "{printed}");
+        assert_eq!(exit, Exit::Success, "{printed}");
         let coverage_tsv = std::fs::read_to_string(&file).expect("the file was written");
         coverage_tsv.contains("\n1\trule\traft.pre_vote = ")
     });
@@ -334,7 +334,7 @@ fn coverage_counts_do_not_overflow() {
     let max_count_row = format!("{}\taction\theal\n", u64::MAX);
     let file = tmp.write("reached.tsv", &max_count_row);
     let (exit, _, printed) = explore_resumed(&tmp, "1..6");
-    assert_eq!(exit, Exit::SUCCESS, "{printed}");
+    assert_eq!(exit, Exit::Success, "{printed}");
     let coverage_tsv = std::fs::read_to_string(&file).expect("the file exists");
     assert!(coverage_tsv.contains(&max_count_row), "{coverage_tsv}");
 }
@@ -343,7 +343,7 @@ fn coverage_counts_do_not_overflow() {
 fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
     let tmp = Workdir::new();
     let (exit, first, _) = explore_resumed(&tmp, "1..6");
-    assert_eq!(exit, Exit::SUCCESS);
+    assert_eq!(exit, Exit::Success);
     assert_starts_with(
         &first,
         "passed: Kafka 4.4.0, profile tiny: no failure in 5 seeds\n",
@@ -355,7 +355,7 @@ fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
         "passed: Kafka 4.4.0, profile tiny: no failure in 3 seeds\n",
     );
     let (exit, _, printed) = explore_resumed(&tmp, "1..9");
-    assert_eq!(exit, Exit::SUCCESS);
+    assert_eq!(exit, Exit::Success);
     assert_contains(&printed, "ran all of these seeds");
     assert_contains(&tmp.read("reached.tsv"), "8\taction\theal\n");
     tmp.write("reached.tsv", "eight\n");
@@ -392,7 +392,7 @@ fn a_profile_can_be_a_file() {
         "voters = [1]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\nstop = 1\n";
     let file = tmp.write("mine.toml", text);
     let (exit, printed) = explore(&["--profile", &file, "--kafka", "4.4.0", "--seeds", "1..4"]);
-    assert_eq!(exit, Exit::SUCCESS, "{printed}");
+    assert_eq!(exit, Exit::Success, "{printed}");
     tmp.write("mine.toml", text.replace("[1]", "[50]"));
     let (exit, _, printed) = run_captured(&["explore", "--profile", &file, "--kafka", "4.4.0"]);
     assert_eq!(exit, Exit::BadInput);
@@ -406,7 +406,7 @@ fn only_safety_is_checked_outside_the_fault_model() {
     let profile = "voters = [3]\nfaults-for = [\"10s\", \"20s\"]\nlongest-pause = \"1s\"\npower-fails-everywhere = true\n\n[faults]\npower-loss = 1\n";
     let file = folder.write("outside.toml", profile);
     let (exit, printed) = explore(&["--profile", &file, "--seeds", "2", "--verbose"]);
-    assert_eq!(exit, Exit::SUCCESS, "{printed}");
+    assert_eq!(exit, Exit::Success, "{printed}");
     assert_contains(&printed, "outside of the fault contract");
     // Only the first election, before any fault, must succeed.
     assert_eq!(printed.matches("else LIVE-1").count(), 1, "{printed}");

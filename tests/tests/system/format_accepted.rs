@@ -64,7 +64,7 @@ fn format_writes_the_same_bytes_as_kafka_storage() {
         let mut args = vec!["format", "-c", &config, "-t", CLUSTER, "--kafka", release];
         args.extend(list(&recorded["args"]).iter().map(text));
         let (exit, _, err) = run_captured(&args);
-        assert_eq!(exit, Exit::SUCCESS, "{err}");
+        assert_eq!(exit, Exit::Success, "{err}");
 
         let mut written_files = serde_json::Map::new();
         for (name, path) in files_below(&folder.path().join("data")) {

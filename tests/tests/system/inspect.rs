@@ -26,7 +26,7 @@ fn json_report(path: &Path) -> Value {
     let (exit, out, err) = inspect(&[&path.display().to_string(), "--json"]);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
     let damaged = elements(&report["files"]).any(|file| file["damage"] != json!([]));
-    let expected = if damaged { Exit::Failed } else { Exit::SUCCESS };
+    let expected = if damaged { Exit::Failed } else { Exit::Success };
     assert_eq!((exit, err.as_str()), (expected, ""), "{}", path.display());
     report
 }
@@ -117,7 +117,7 @@ fn damaged_archives_give_a_report_or_a_clear_error() {
                 let (exit, out, err) = inspect(&[&copy, "--brief"]);
                 match exit {
                     // The flip may hit a gzip header byte that no checksum covers.
-                    Exit::SUCCESS => {
+                    Exit::Success => {
                         assert!(
                             damage_kind == "flipped" && err.is_empty(),
                             "{damage_kind} at {index}: {out}"
@@ -164,7 +164,7 @@ fn diff_compares_two_directories() {
         case("a-static-f4.3.1-s4.3.1"),
     );
     let (exit, out, _) = inspect(&[&first, "--diff", &first]);
-    assert_eq!(exit, Exit::SUCCESS);
+    assert_eq!(exit, Exit::Success);
     assert_contains(&out, "no difference");
     let (exit, out, _) = inspect(&[&first, "--diff", &other, "--json"]);
     assert_eq!(exit, Exit::Failed);
@@ -255,7 +255,7 @@ fn diff_ignores_record_order_in_checkpoints() {
     for ((cluster, name), files) in &checkpoints {
         for pair in files.windows(2) {
             let actual = diff_checkpoints(name, &pair[0].content, &pair[1].content);
-            let expected = (Exit::SUCCESS, "same-records".to_owned());
+            let expected = (Exit::Success, "same-records".to_owned());
             assert_eq!(actual, expected, "{cluster} {name}");
             pairs += 1;
         }
@@ -303,7 +303,7 @@ fn an_invalid_last_offset_delta_is_reported_as_damage() {
     let intact = fs::read(&path).expect("the log exists");
     let path = path.to_str().expect("a temporary folder is UTF-8");
     let (exit, intact_output, _) = inspect(&[path, "--brief"]);
-    assert_eq!(exit, Exit::SUCCESS, "{intact_output}");
+    assert_eq!(exit, Exit::Success, "{intact_output}");
     let offsets = |text: &str| {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let (_, rest) = text.rsplit_once(", offsets ").expect("offsets are printed");

@@ -49,7 +49,7 @@ fn simulated_file_hashes(
     let copy = folder.write(&format!("{scenario}.scenario"), lines.collect::<String>());
     let output_dir = folder.arg("kept");
     let (exit, out, _) = run_captured(&["run", &copy, "--kafka", release, "--keep", &output_dir]);
-    assert_eq!(exit, Exit::SUCCESS, "{out}");
+    assert_eq!(exit, Exit::Success, "{out}");
 
     let mut nodes: BTreeMap<String, BTreeMap<String, String>> = BTreeMap::new();
     for (name, path) in files_below(&Path::new(&output_dir).join(scenario)) {
@@ -126,7 +126,7 @@ fn real_kafka_continued_the_simulated_log() {
 fn the_scenarios_pass() {
     let folder = tests_dir().join("opened-by-kafka").display().to_string();
     let (exit, out, _) = run_captured(&["run", &folder]);
-    assert_eq!(exit, Exit::SUCCESS, "{out}");
+    assert_eq!(exit, Exit::Success, "{out}");
 }
 
 /// The table in `docs/generated/opened-by-kafka.md` must match the fixtures. `UPDATE_EXPECT=1` regenerates it.
@@ -175,7 +175,7 @@ fn the_keep_option_does_not_overwrite_files() {
         .display()
         .to_string();
     let run = || run_captured(&["run", &scenario, "--keep", &output_dir]).0;
-    assert_eq!(run(), Exit::SUCCESS);
+    assert_eq!(run(), Exit::Success);
     let config = folder.write("dynamic/node-1/server.properties", "mine");
     assert_eq!(run(), Exit::BadInput);
     assert_eq!(fs::read_to_string(&config).unwrap(), "mine");

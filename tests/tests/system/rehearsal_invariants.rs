@@ -43,7 +43,7 @@ fn a_violation_caused_by_an_injected_bug_is_reported() {
     let rehearse = ["rehearse", "--verbose", "-c", config, "--on", "4.4.0"];
 
     let (exit, printed, _) = run_captured(&rehearse);
-    assert_eq!(exit, Exit::SUCCESS, "{printed}");
+    assert_eq!(exit, Exit::Success, "{printed}");
     assert_contains(&printed, "6 bootstrap records from the zero checkpoint");
     assert_contains(&printed, "\nhash ");
 
@@ -97,7 +97,7 @@ fn directories_of_healthy_clusters_violate_nothing() {
         let expected = if WITHOUT_METADATA_VERSION.contains(&case.id().as_str()) {
             Exit::Failed
         } else {
-            Exit::SUCCESS
+            Exit::Success
         };
         assert_eq!(exit, expected, "{}, {label}: {printed}", case.id());
     });

@@ -11,7 +11,7 @@ use crate::support::run_captured;
 #[test]
 fn releases_md_matches_the_output_of_explain() {
     let (exit, out, err) = run_captured(&["explain", "--page"]);
-    assert_eq!((exit, err.as_str()), (Exit::SUCCESS, ""));
+    assert_eq!((exit, err.as_str()), (Exit::Success, ""));
     assert_data_eq!(
         out,
         Data::read_from(&repository::root().join("docs/generated/releases.md"), None).raw()
@@ -21,7 +21,7 @@ fn releases_md_matches_the_output_of_explain() {
 #[test]
 fn the_manual_defines_every_invariant_as_explain_does() {
     let (exit, out, err) = run_captured(&["explain", "invariants", "--json"]);
-    assert_eq!(exit, Exit::SUCCESS, "{err}");
+    assert_eq!(exit, Exit::Success, "{err}");
     let page = std::fs::read_to_string(repository::root().join("docs/invariants.md")).unwrap();
     for kind in [CheckKind::Promise, CheckKind::Conformance] {
         let document: serde_json::Value = serde_json::from_str(&out).unwrap();

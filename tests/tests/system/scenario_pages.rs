@@ -149,7 +149,7 @@ fn check_scenario(block: &Block, number: usize) -> (Result<(), String>, String) 
     ));
     let file = TempFile::new(&path, &block.text);
     let (exit, out, err) = run_captured(&["run", &file.name()]);
-    let result = if exit == Exit::SUCCESS {
+    let result = if exit == Exit::Success {
         Ok(())
     } else {
         Err(format!("{out}{err}"))

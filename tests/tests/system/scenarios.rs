@@ -51,7 +51,7 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
     let check_scenario = |(index, path): (usize, &PathBuf)| {
         let (exit, encoded_run) = run(path, &["--wire", "on"]);
         let name = path.display();
-        if exit != Exit::SUCCESS {
+        if exit != Exit::Success {
             return Some(format!("{name} fails: {encoded_run:#}"));
         }
         if !is_long(path) && encoded_run["events"].as_u64().unwrap() > MAX_SHORT_EVENTS {
@@ -100,14 +100,14 @@ fn every_scenario_has_a_description_a_source_and_a_title() {
 fn a_known_bug_reproduces_only_on_affected_releases() {
     let scenario = repository::root().join("simulations/museum/KAFKA-20839.scenario");
     for (options, expected_exit) in [
-        (&["--kafka", "3.9.1"][..], Exit::SUCCESS),
-        (&["--kafka", "4.0.0"], Exit::SUCCESS),
-        (&["--kafka", "4.0.2"], Exit::SUCCESS),
+        (&["--kafka", "3.9.1"][..], Exit::Success),
+        (&["--kafka", "4.0.0"], Exit::Success),
+        (&["--kafka", "4.0.2"], Exit::Success),
         (&["--kafka", "4.1.2"], Exit::Failed),
         (&["--kafka", "4.4.0"], Exit::Failed),
         (
             &["--kafka", "4.4.0", "--with", "KAFKA-20839"],
-            Exit::SUCCESS,
+            Exit::Success,
         ),
         (&["--without", "KAFKA-20839"], Exit::Failed),
     ] {

@@ -55,7 +55,7 @@ fn feature_dependencies_matches_kafka_storage() {
             "-f",
             &feature,
         ]);
-        assert_eq!(exit, Exit::SUCCESS, "{feature}");
+        assert_eq!(exit, Exit::Success, "{feature}");
         let printed = out.split_whitespace().collect::<Vec<_>>().join(" ");
         assert_eq!(
             printed,

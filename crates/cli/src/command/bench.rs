@@ -187,7 +187,7 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
             console.out.flush()?;
         }
     }
-    Ok(Exit::SUCCESS)
+    Ok(Exit::Success)
 }
 
 fn measure((benchmark, voters): (Benchmark, u64), runs: u64, repetitions: u64) -> Measurement {

@@ -101,7 +101,7 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
     // Standard output may be the archive.
     let text = Layout::new(Style::Plain).summary(&summary(&report));
     console.err.write_all(text.as_bytes())?;
-    Ok(Exit::SUCCESS)
+    Ok(Exit::Success)
 }
 
 /// Makes the file of `--output - > FILE` as private as that of `--output FILE`.

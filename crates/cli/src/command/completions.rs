@@ -21,5 +21,5 @@ pub fn run(
     let mut script = Vec::new();
     clap_complete::generate(args.shell, root, "kraftsim", &mut script);
     console.out.write_all(&script)?;
-    Ok(Exit::SUCCESS)
+    Ok(Exit::Success)
 }

@@ -57,7 +57,7 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
         }
     }
     if error_count == 0 {
-        return Ok(Exit::SUCCESS);
+        return Ok(Exit::Success);
     }
     let error = Diagnosis::new(format!(
         "the schedule has no valid command in {error_count} of its lines"
@@ -85,7 +85,7 @@ fn summary(judgement: &Judgement) -> Summary {
     let summary = match problems.first() {
         None => headline(
             RunResult::Passed,
-            Exit::SUCCESS,
+            Exit::Success,
             "no invariant was violated",
         )
         .with(Block::note(

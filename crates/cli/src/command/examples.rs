@@ -74,7 +74,7 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
             let files = with_data_files(&select(names)?);
             write(dir, &files)?;
             console.print(&written_summary(dir, &files), Detail::Brief)?;
-            Ok(Exit::SUCCESS)
+            Ok(Exit::Success)
         }
     }
 }
@@ -193,7 +193,7 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
         });
         let examples = rows.collect();
         files::json::print(console, &Document { examples })?;
-        return Ok(Exit::SUCCESS);
+        return Ok(Exit::Success);
     }
     let sample = format!("This includes the sample cluster in {SAMPLE_DIR}/three-controllers.");
     let mut summary = Summary::section(counted(files.len() as u64, "example"))
@@ -210,7 +210,7 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
         summary.push(Table::of_rows(rows));
     }
     console.print(&summary, Detail::Brief)?;
-    Ok(Exit::SUCCESS)
+    Ok(Exit::Success)
 }
 
 fn write_error(error: &io::Error) -> Diagnosis {

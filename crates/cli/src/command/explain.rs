@@ -71,7 +71,7 @@ enum Topic {
 pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandError> {
     if args.page {
         write!(console.out, "{}", markdown::page())?;
-        return Ok(Exit::SUCCESS);
+        return Ok(Exit::Success);
     }
     let topic = match (args.subject.as_deref(), args.other) {
         (Some(first), Some(other)) => {
@@ -92,7 +92,7 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
             console.print(&page, args.output.detail())?;
         }
     }
-    Ok(Exit::SUCCESS)
+    Ok(Exit::Success)
 }
 
 fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {

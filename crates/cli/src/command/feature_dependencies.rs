@@ -44,7 +44,7 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
             super::format::refuse(console, "refused", &reason.to_string())?;
             Ok(Exit::Failed)
         }
-        Ok(()) => Ok(Exit::SUCCESS),
+        Ok(()) => Ok(Exit::Success),
     }
 }
 

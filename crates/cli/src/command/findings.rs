@@ -124,7 +124,7 @@ impl Answer<'_> {
         let unused = unused.map(|text| format!("; {text}")).unwrap_or_default();
         let text = format!("{}{text}{unused}", whole(self.file));
         let mut summary = headline(self.result, self.exit, text);
-        if (self.result, self.exit) == (RunResult::Passed, Exit::SUCCESS) && !is_clean {
+        if (self.result, self.exit) == (RunResult::Passed, Exit::Success) && !is_clean {
             (summary.tone, summary.label) = (summary::Tone::Warning, "warning".to_owned());
         }
         summary

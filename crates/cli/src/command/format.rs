@@ -272,7 +272,7 @@ fn print(
             }
         }
     }
-    Ok(Exit::SUCCESS)
+    Ok(Exit::Success)
 }
 
 fn print_records(plan: &FormatPlan, console: &mut Console) -> Result<(), CommandError> {

@@ -22,7 +22,7 @@ pub fn run(
         Some(name) => subcommand(&root, name)?,
     };
     clap_mangen::Man::new(command).render(&mut *console.out)?;
-    Ok(Exit::SUCCESS)
+    Ok(Exit::Success)
 }
 
 fn subcommand(root: &clap::Command, name: &str) -> Result<clap::Command, terminal::Diagnosis> {

@@ -32,5 +32,5 @@ pub fn run(args: &RandomUuidArgs, console: &mut Console) -> Result<Exit, Command
         OutputFormat::Json => files::json::print(console, &Document { uuid })?,
         OutputFormat::Text => writeln!(console.out, "{uuid}")?,
     }
-    Ok(Exit::SUCCESS)
+    Ok(Exit::Success)
 }

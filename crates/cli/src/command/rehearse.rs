@@ -73,7 +73,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
     let verdicts = runs.verdicts(&cluster.inputs);
     // A failed step skips the later ones, which might need the jars. So unused jars are an error only if the rehearsal succeeded.
-    if exit_status(&verdicts[0]) == Exit::SUCCESS {
+    if exit_status(&verdicts[0]) == Exit::Success {
         builds.check_jars_ran()?;
     }
     let mut summary = answer::summary(&cluster, &runs, &verdicts);
@@ -166,7 +166,7 @@ pub(super) fn report_interruption(console: &mut Console) -> Result<Exit, Command
 
 pub(super) fn exit_status(verdict: &Verdict) -> Exit {
     match verdict.exit_status() {
-        0 => Exit::SUCCESS,
+        0 => Exit::Success,
         130 => Exit::Interrupted,
         _ => Exit::Failed,
     }

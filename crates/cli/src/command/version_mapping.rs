@@ -65,5 +65,5 @@ pub fn run(args: &VersionMappingArgs, console: &mut Console) -> Result<Exit, Com
             }
         }
     }
-    Ok(Exit::SUCCESS)
+    Ok(Exit::Success)
 }

@@ -69,7 +69,7 @@ fn effect(command: &Command, all: &BTreeSet<NodeId>) -> Option<(&'static str, bo
             (RESUME, false, each(&nodes.0))
         }
         Command::Action(Action::Machine(MachineAction::Disk(nodes, state))) => {
-            (WORKS, *state != DiskState::Works, each(&nodes.0))
+            (WORKS, *state != DiskState::Healthy, each(&nodes.0))
         }
         _ => return None,
     })

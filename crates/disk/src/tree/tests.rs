@@ -26,8 +26,8 @@ fn selected_entries_are_read() {
         write_file(&mut disk, path, b"12");
     }
     let mut policy = |candidate: &Candidate| match candidate.path {
-        "x" => ReadPolicy::IGNORE,
-        "d/c" => ReadPolicy::NAME_ONLY,
+        "x" => ReadPolicy::Ignore,
+        "d/c" => ReadPolicy::NameOnly,
         "a" => ReadPolicy::File,
         _ => ReadPolicy::Whole,
     };

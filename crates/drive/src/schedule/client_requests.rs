@@ -182,7 +182,7 @@ impl<'a> Fields<'a> {
 fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> {
     let prefix = match rules.raft.pre_vote {
         PreVote::Absent => "candidate", // Kafka renamed these fields when it added pre-vote.
-        PreVote::ENABLED => "replica",
+        PreVote::Asked => "replica",
     };
     let cluster_id = body.cluster_id()?;
     let voter_id = body.voter_id()?;

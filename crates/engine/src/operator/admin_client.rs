@@ -134,7 +134,7 @@ impl<H: Host> Operator<'_, H> {
 
     fn await_response(&mut self, deadline: Time) -> Result<bool, H::Error> {
         let timeout = self.pacing.response_timeout.min(self.time_until(deadline));
-        let is_completed = Fact::REQUESTS_COMPLETED.into();
+        let is_completed = Fact::RequestsCompleted.into();
         self.host.wait(&is_completed, timeout, Purpose::Response)
     }
 

@@ -122,7 +122,7 @@ impl<H: Host> Operator<'_, H> {
             brokers.retain(|fact| !matches!(fact, Fact::InIsr(_)));
         }
         let (facts, purpose) = match self.pacing.recovery {
-            Recovery::CaughtUp => (vec![Fact::CaughtUp(nodes), Fact::READY], Purpose::CatchUp),
+            Recovery::CaughtUp => (vec![Fact::CaughtUp(nodes), Fact::Ready], Purpose::CatchUp),
             Recovery::InStages | Recovery::InStagesWithoutAddress => {
                 if !(self.wait(Fact::Writable, Purpose::Quorum)? && self.await_catch_up(ids)?) {
                     return Ok(false);
@@ -146,7 +146,7 @@ impl<H: Host> Operator<'_, H> {
         let on = |id: &NodeId| Some(Spanned::unspanned(NodeSelector::Number(*id)));
         let committed = ids.iter().map(|id| Fact::Committed(offset, on(id)));
         let is_idle = match self.pacing.recovery {
-            Recovery::InStagesWithoutAddress => Fact::QUIESCENT,
+            Recovery::InStagesWithoutAddress => Fact::Quiescent,
             _ => Fact::CaughtUp(Nodes::from_ids(ids.to_vec())),
         };
         self.wait(Condition::all(committed.chain([is_idle])), Purpose::CatchUp)

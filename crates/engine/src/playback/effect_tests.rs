@@ -51,7 +51,7 @@ fn an_unknown_condition_does_not_pass() {
     );
     let text = format!("{PREAMBLE}never {offline}\ncrash all\nrun 1s\n");
     let result = outcome(&text);
-    assert_eq!(result.verdict(), Verdict::PASSED);
+    assert_eq!(result.verdict(), Verdict::Passed);
     assert_eq!(line_numbers(&text, &result.warnings), [7]);
 }
 
@@ -136,7 +136,7 @@ fn an_assertion_permits_only_the_matching_rejection() {
 fn a_request_that_another_release_refuses_fails() {
     let text = "version 5\nenvironment ideal\ncontrollers 1\nformat 1 metadata-version 4.0-IV3\nstart 1\nrun until quiet within 10s\n\
                 upgrade-feature metadata.version 4.3-IV0\nrun until answered within 10s\n";
-    assert_eq!(outcome(text).verdict(), Verdict::PASSED);
+    assert_eq!(outcome(text).verdict(), Verdict::Passed);
     let older = with_options(text, &on_release(Release::V4_1_2));
     assert_eq!(line_numbers(text, &older.failures), [6]);
     assert!(older.ineffective[0].is_refusal());
@@ -265,11 +265,11 @@ fn a_roll_ends_at_a_node_that_does_not_come_back() {
 
 #[test]
 fn a_transcript_is_absent_or_complete() {
-    assert_eq!(outcome(PREAMBLE).verdict(), Verdict::PASSED);
+    assert_eq!(outcome(PREAMBLE).verdict(), Verdict::Passed);
     let recorded = parse(PREAMBLE)
         .unwrap()
         .bless(PREAMBLE, &outcome(PREAMBLE).printed);
-    assert_eq!(outcome(&recorded).verdict(), Verdict::PASSED);
+    assert_eq!(outcome(&recorded).verdict(), Verdict::Passed);
     assert_eq!(outcome(&format!("{recorded}crash 2\n")).mismatches.len(), 1);
 }
 
@@ -287,7 +287,7 @@ fn a_saved_scenario_has_the_same_run_and_only_the_prefixes_that_it_needs() {
     };
     assert_eq!(
         prefixes(Refusals::Allowed),
-        (vec![false, false, true, true, false], Verdict::PASSED)
+        (vec![false, false, true, true, false], Verdict::Passed)
     );
     assert_eq!(
         prefixes(Refusals::AsWritten),

@@ -14,7 +14,7 @@ impl ScenarioAgent {
     /// Marks the process exits that a satisfied condition refers to as expected, so that they do not fail the run.
     pub(super) fn expect_exits(&mut self, run: &Run, condition: &Condition) {
         for clause in &condition.clauses {
-            if let (Polarity::POSITIVE, Fact::Exited(nodes, text)) =
+            if let (Polarity::Positive, Fact::Exited(nodes, text)) =
                 (clause.polarity(), clause.fact.unquantified())
             {
                 for id in run.select_all(nodes) {

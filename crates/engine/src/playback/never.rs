@@ -54,7 +54,7 @@ impl NeverAssertion {
             self.unknown_time_and_reason = (self.unknown_time_and_reason.0 + now.since(since), why);
         }
         if self.pitfall.is_none() {
-            self.pitfall = weak_assertion_warning(run, condition, Polarity::POSITIVE, &self.span);
+            self.pitfall = weak_assertion_warning(run, condition, Polarity::Positive, &self.span);
         }
         for count in &mut self.exact_counts {
             count.observe(run);
@@ -124,7 +124,7 @@ fn fencing_hint(run: &Run, condition: &Condition) -> &'static str {
             .any(|broker| broker.id() == id && broker.state() < BrokerState::Running)
     };
     for clause in &condition.clauses {
-        if let (Polarity::POSITIVE, Fact::Fenced(nodes)) =
+        if let (Polarity::Positive, Fact::Fenced(nodes)) =
             (clause.polarity(), clause.fact.unquantified())
             && run.select_all(nodes).into_iter().any(is_starting)
         {

@@ -18,7 +18,7 @@ fn passing(version: u32, lines: &str) -> ScenarioOutcome {
     let outcome = outcome(&text(version, lines));
     assert_eq!(
         outcome.verdict(),
-        Verdict::PASSED,
+        Verdict::Passed,
         "{lines}: {}",
         outcome.judgement
     );
@@ -189,7 +189,7 @@ fn a_migrated_file_keeps_its_run() {
         let [before, after] = [&old, &new].map(|text| outcome(text));
         assert_eq!(
             (after.hash, after.verdict()),
-            (before.hash, Verdict::PASSED),
+            (before.hash, Verdict::Passed),
             "{new}"
         );
     }

@@ -82,14 +82,9 @@ pub struct Mismatch {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// The scenario passed: it had no failed expectation, unexpected violation or output mismatch.
-    Held,
+    Passed,
     /// An expectation or an invariant did not hold, or the output differs.
     Failed,
-}
-
-impl Verdict {
-    /// The preferred alias for [`Self::Held`].
-    pub const PASSED: Self = Self::Held;
 }
 
 impl ScenarioOutcome {
@@ -117,7 +112,7 @@ impl ScenarioOutcome {
     pub fn verdict(&self) -> Verdict {
         let passed = self.expectations_hold() && self.mismatches.is_empty();
         if passed {
-            Verdict::PASSED
+            Verdict::Passed
         } else {
             Verdict::Failed
         }

@@ -148,7 +148,7 @@ pub(super) fn weak_assertion_warning(
         trimmed_log_warning(run, &clause.fact).or_else(|| {
             if clause.polarity() == forbidden {
                 // A `never` watches its counts over the whole run.
-                let is_negated = forbidden == Polarity::NEGATIVE;
+                let is_negated = forbidden == Polarity::Negative;
                 implicit_all_warning(run, &clause.fact)
                     .or_else(|| is_negated.then(|| exceeded_count_warning(run, &clause.fact))?)
             } else {
@@ -177,7 +177,7 @@ fn implicit_all_warning(run: &Run, fact: &Fact) -> Option<String> {
 
 fn no_quorum_warning(run: &Run, fact: &Fact) -> Option<String> {
     let controller = match fact.unquantified() {
-        &Fact::READY | Fact::Active(None) => run.active_process()?,
+        Fact::Ready | Fact::Active(None) => run.active_process()?,
         Fact::Active(Some(node)) => {
             let selected = run.select(node.value).into_iter();
             let processes = selected.filter_map(|id| run.process(id));
@@ -195,8 +195,8 @@ fn no_quorum_warning(run: &Run, fact: &Fact) -> Option<String> {
 }
 
 fn stray_voter_warning(run: &Run, fact: &Fact) -> Option<String> {
-    let condition = Condition::from(Fact::QUIESCENT);
-    let id = (*fact == Fact::QUIESCENT && run.holds(&condition)).then(|| run.stray_voter())??;
+    let condition = Condition::from(Fact::Quiescent);
+    let id = (*fact == Fact::Quiescent && run.holds(&condition)).then(|| run.stray_voter())??;
     Some(format!(
         "`{}` is true, but voter {id} can reach the leader and does not follow it, so an election may come; ask for `stable`",
         condition.without_secrets()

@@ -187,7 +187,7 @@ impl Requirements {
         for clause in condition
             .clauses
             .iter()
-            .filter(|clause| clause.polarity() == Polarity::POSITIVE)
+            .filter(|clause| clause.polarity() == Polarity::Positive)
         {
             let refusals = match clause.fact.unquantified() {
                 Fact::Response(_) => Vec::from_iter(run.last_refusal()),

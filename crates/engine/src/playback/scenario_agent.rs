@@ -360,7 +360,7 @@ impl ScenarioAgent {
     }
 
     pub(super) fn on_condition_met(&mut self, run: &mut Run, condition: &Condition, span: &Span) {
-        let pitfall = weak_assertion_warning(run, condition, Polarity::NEGATIVE, span);
+        let pitfall = weak_assertion_warning(run, condition, Polarity::Negative, span);
         self.warnings
             .extend(pitfall.filter(|warning| !self.warnings.contains(warning)));
         self.collect_effects(run);

@@ -65,7 +65,7 @@ fn a_valid_scenario_passes_and_is_deterministic() {
     );
     assert_eq!(first.mismatches.len(), 1);
     let with_expected_output = parse(&text).unwrap().bless(&text, &first.printed);
-    assert_eq!(outcome(&with_expected_output).verdict(), Verdict::PASSED);
+    assert_eq!(outcome(&with_expected_output).verdict(), Verdict::Passed);
 }
 
 fn without_times(failures: &[Problem]) -> Vec<&str> {

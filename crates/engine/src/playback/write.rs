@@ -82,7 +82,7 @@ impl Executor<'_, '_> {
         self.agent
             .save_state(&mut self.run, SavePoint::PartOfAction);
         let condition: Condition = match until {
-            WriteUntil::Committed => Fact::REQUESTS_COMPLETED.into(),
+            WriteUntil::Committed => Fact::RequestsCompleted.into(),
             WriteUntil::Logged => {
                 let on = Spanned::unspanned(NodeSelector::Number(active));
                 Fact::LogEnd(Count::AtLeast(end), Some(on)).into()

@@ -23,7 +23,7 @@ impl Run {
         if !self.spec.is_strict {
             return None;
         }
-        if *admin_request == AdminRequest::Controller(ControllerRequest::INJECT_EXCEPTION) {
+        if *admin_request == AdminRequest::Controller(ControllerRequest::MeetBug) {
             self.observer.record_injected_error(node);
         }
         let process = self.process(node)?;

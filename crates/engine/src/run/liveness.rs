@@ -122,7 +122,7 @@ impl Run {
         };
         let suggests_down = condition.clauses.iter().any(|clause| {
             match (clause.polarity(), clause.fact.unquantified()) {
-                (Polarity::POSITIVE, Fact::Exited(nodes, _)) => {
+                (Polarity::Positive, Fact::Exited(nodes, _)) => {
                     self.select_all(nodes).into_iter().any(was_stopped)
                 }
                 _ => false,
@@ -353,7 +353,7 @@ impl Run {
             Breach::ClockBehind { unmet }
         } else if self.active().is_none() {
             Breach::NoActiveController { unmet }
-        } else if !self.holds(&Fact::READY.into()) {
+        } else if !self.holds(&Fact::Ready.into()) {
             Breach::NoVersionCommitted { unmet }
         } else if condition.clauses.iter().any(needs_stopped_node) {
             Breach::NodeStopped { unmet }

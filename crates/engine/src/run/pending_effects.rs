@@ -103,7 +103,7 @@ impl Run {
 
     pub(super) fn expect_disk_state(&mut self, nodes: &Nodes, id: NodeId, state: DiskState) {
         let baseline = self.degraded_operations(id);
-        if state != DiskState::HEALTHY {
+        if state != DiskState::Healthy {
             self.expect_effect_on(nodes, id, Expectation::DiskState(id, baseline));
         }
     }

@@ -104,7 +104,7 @@ impl Run {
                 | ProcessAction::CrashAt(nodes, point)
                 | ProcessAction::Ignore(nodes, point),
             ) if is_read(point) && any_real(self.select_all(nodes)) => Some("a fault at a read"),
-            Action::Client(ClientAction::INJECT_EXCEPTION)
+            Action::Client(ClientAction::InjectException)
                 if any_real(self.leader().into_iter().collect()) =>
             {
                 Some("an injected error of the controller")

@@ -100,7 +100,7 @@ impl Run {
         let request = request.filter(|request| {
             !matches!(
                 request,
-                &&ControllerRequest::INJECT_EXCEPTION | ControllerRequest::UnregisterController(_)
+                ControllerRequest::MeetBug | ControllerRequest::UnregisterController(_)
             )
         });
         let (now, number) = (self.now(), self.world.next_request_number());

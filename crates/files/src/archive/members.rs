@@ -161,14 +161,14 @@ impl MemberReader<'_> {
             .clone()
             .ok()
             .or(is_topic_data.then_some(EntryKind::File { size: 0 }));
-        let policy = candidate_kind.map_or(ReadPolicy::IGNORE, |kind| {
+        let policy = candidate_kind.map_or(ReadPolicy::Ignore, |kind| {
             (self.select)(&Candidate {
                 path: &path,
                 kind,
-                via: Via::DIRECT,
+                via: Via::Direct,
             })
         });
-        if is_topic_data && policy == ReadPolicy::IGNORE {
+        if is_topic_data && policy == ReadPolicy::Ignore {
             return Ok(std::mem::replace(&mut self.last_partition, folder.to_owned()) != folder);
         }
         match (entry_kind, self.seen_entries.get(&path)) {
@@ -192,14 +192,14 @@ impl MemberReader<'_> {
     fn admit(&mut self, path: String, kind: EntryKind, policy: ReadPolicy) -> Option<ReadFile> {
         let tree = &mut self.pass.tree;
         match (policy, kind) {
-            (ReadPolicy::IGNORE, _) | (ReadPolicy::NAME_ONLY, EntryKind::Directory) => {}
+            (ReadPolicy::Ignore, _) | (ReadPolicy::NameOnly, EntryKind::Directory) => {}
             (ReadPolicy::Refused(reason), _) => tree.add_skipped(path, reason),
             (ReadPolicy::Whole, EntryKind::Directory) => tree.add_directory(path),
             (_, EntryKind::Directory) => {
                 tree.add_skipped(path, "a directory, not a regular file");
             }
             (_, EntryKind::Special(special)) => tree.add_skipped(path, special),
-            (ReadPolicy::NAME_ONLY | ReadPolicy::Openable, EntryKind::File { size }) => {
+            (ReadPolicy::NameOnly | ReadPolicy::Openable, EntryKind::File { size }) => {
                 tree.add(ReadFile::without_content(path, size));
             }
             _ if path.split('/').count() > MAX_DEPTH => {

@@ -251,7 +251,7 @@ fn partitions_do_not_count_against_the_unpacked_size() {
         let archive = tar_of(&[(name, &vec![0; 100_000])]);
         let input = decompress(Compression::Plain, archive.as_slice());
         run_pass(input, 10_000, 0, &mut Budget::default(), &mut |_| {
-            ReadPolicy::IGNORE
+            ReadPolicy::Ignore
         })
         .tree
         .into_complete_files()

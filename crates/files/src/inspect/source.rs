@@ -94,10 +94,10 @@ fn prescan(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
     let _ = read_tree(&mut disk, root, &mut Budget::default(), &mut |entry| {
         entries += usize::from(!topics.should_skip(entry) && !is_partition_name(entry.name()));
         match (entry.kind, entry.via) {
-            (EntryKind::Directory, Via::DIRECT) if entries <= MAX_INSPECTED_ENTRIES => {
+            (EntryKind::Directory, Via::Direct) if entries <= MAX_INSPECTED_ENTRIES => {
                 ReadPolicy::Whole
             }
-            _ => ReadPolicy::IGNORE,
+            _ => ReadPolicy::Ignore,
         }
     });
     if entries > MAX_INSPECTED_ENTRIES {
@@ -218,7 +218,7 @@ fn read_policy(
     in_use: &mut Vec<String>,
 ) -> ReadPolicy {
     if topics.should_skip(entry) {
-        return ReadPolicy::IGNORE;
+        return ReadPolicy::Ignore;
     }
     let name = entry.name();
     match (entry.kind, FileKind::from_name(name)) {
@@ -227,9 +227,9 @@ fn read_policy(
             Via::Link if name != METADATA_LOG_DIR_NAME => {
                 ReadPolicy::Refused("a symbolic link to a directory, which is not followed")
             }
-            Via::Link | Via::DIRECT => ReadPolicy::Whole,
+            Via::Link | Via::Direct => ReadPolicy::Whole,
         },
-        (EntryKind::File { .. }, FileKind::Unknown) => ReadPolicy::NAME_ONLY,
+        (EntryKind::File { .. }, FileKind::Unknown) => ReadPolicy::NameOnly,
         (EntryKind::File { .. }, FileKind::Lock) => {
             if !root.is_empty() {
                 in_use.push(describe_lock(&path::join(root, path::parent(entry.path))));

@@ -6,14 +6,9 @@ use crate::ApplyError;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultPolicy {
     /// Fatal: the process exits. Controllers use this policy.
-    EndsProcess,
+    Fatal,
     /// The fault is logged and the thread continues. The loader of a broker uses this policy.
     Logged,
-}
-
-impl FaultPolicy {
-    /// The preferred alias for [`Self::EndsProcess`].
-    pub const FATAL: Self = Self::EndsProcess;
 }
 
 /// Why metadata could not be loaded or published.

@@ -176,7 +176,7 @@ impl Loader {
     fn handle_fault(&mut self, fault: LoadingFault) -> Result<(), LoadingFault> {
         self.cache.detach();
         match self.config.fault_policy {
-            FaultPolicy::FATAL => {
+            FaultPolicy::Fatal => {
                 self.closed = true;
                 self.queue.clear();
                 Err(fault)
@@ -233,7 +233,7 @@ impl Loader {
     ) -> Result<&'a [Batch], LoadingFault> {
         let mut rest = commit;
         // Only loaders with fatal faults use the cache. Other loaders can stop mid-batch and continue, which is not cacheable.
-        while self.config.fault_policy == FaultPolicy::FATAL
+        while self.config.fault_policy == FaultPolicy::Fatal
             && let Some((count, bytes)) = self.cache.shared_prefix(rest)
         {
             // The flush between commits also changes the state, so the key includes whether the batches start a commit.
@@ -265,7 +265,7 @@ impl Loader {
         let policy = self.config.fault_policy;
         let mut logged_faults = Vec::new();
         let mut on_fault = |fault| match policy {
-            FaultPolicy::FATAL => Err(fault),
+            FaultPolicy::Fatal => Err(fault),
             FaultPolicy::Logged => {
                 logged_faults.push(fault);
                 Ok(())

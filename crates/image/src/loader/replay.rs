@@ -69,7 +69,7 @@ impl LoadedSnapshot {
                             reason,
                         };
                         match policy {
-                            FaultPolicy::FATAL => return Err(fault),
+                            FaultPolicy::Fatal => return Err(fault),
                             FaultPolicy::Logged => logged_faults.push(fault),
                         }
                     }

@@ -34,7 +34,7 @@ impl Fixture {
     }
 
     fn controller(release: Release) -> Self {
-        Self::new(release, FaultPolicy::FATAL)
+        Self::new(release, FaultPolicy::Fatal)
     }
 
     /// A 4.4 controller that has published its first image, at offset 0.

@@ -125,7 +125,7 @@ fn is_in_scope(request: &ControllerRequest) -> bool {
             | ControllerRequest::UnregisterController(_)
             | ControllerRequest::UpdateFeatures(_)
             | ControllerRequest::WriteRecords(_)
-            | &ControllerRequest::INJECT_EXCEPTION
+            | ControllerRequest::MeetBug
     )
 }
 

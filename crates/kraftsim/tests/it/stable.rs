@@ -164,7 +164,7 @@ fn nothing_changes_once_a_run_is_stable() {
             }
             let run = run_until(&outcome.script, end).unwrap();
             if early_count == 0 {
-                let changes = changes_after(run.clone(), Fact::QUIESCENT);
+                let changes = changes_after(run.clone(), Fact::Quiescent);
                 early_count += changes.map_or(0, |changes| changes.len());
             }
             let Some(changes) = changes_after(run, Fact::Stable) else {

@@ -100,7 +100,7 @@ impl CollectArchive {
             if is_collect_archive {
                 ReadPolicy::Whole
             } else {
-                ReadPolicy::IGNORE
+                ReadPolicy::Ignore
             }
         };
         let result = archive::open(Path::new(file), &mut Budget::default(), &mut select);
@@ -265,7 +265,7 @@ impl Content {
         let via = if directory.has_links {
             Via::Link
         } else {
-            Via::DIRECT
+            Via::Direct
         };
         let mut select = |path: &str, kind| select(&Candidate { path, kind, via });
         let folders = self.folders.iter().map(|folder| &folder.name);

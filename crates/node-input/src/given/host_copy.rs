@@ -95,7 +95,7 @@ impl HostCopy {
         let (mut logs, mut log_files) = (MetadataLogs::new(), Vec::new());
         let mut index_entry = |entry: &Candidate| {
             let Some(path) = archive::strip_subdir(entry.path, &subdir) else {
-                return ReadPolicy::IGNORE;
+                return ReadPolicy::Ignore;
             };
             record_directories(&mut directories, path, entry.kind);
             if entry.kind != EntryKind::Directory && may_hold_records(path) {
@@ -108,7 +108,7 @@ impl HostCopy {
             let is_meta = entry.name() == meta_properties::FILE_NAME;
             match entry.kind {
                 EntryKind::File { size } if is_meta && size <= MAX_CONFIG_BYTES => ReadPolicy::File,
-                _ => ReadPolicy::IGNORE,
+                _ => ReadPolicy::Ignore,
             }
         };
         // Listing uses a separate budget, so that the caller's budget remains available for file contents.
@@ -321,9 +321,9 @@ impl HostCopy {
                 select(&directory.dir, entry),
                 entry.via,
             ) {
-                (ReadPolicy::IGNORE, _) => ReadPolicy::IGNORE,
+                (ReadPolicy::Ignore, _) => ReadPolicy::Ignore,
                 (_, Via::Link) => ReadPolicy::Refused(SYMLINK_SKIP_REASON),
-                (policy, Via::DIRECT) => policy,
+                (policy, Via::Direct) => policy,
             })
         };
         located_dirs.iter().map(read).collect()
@@ -358,9 +358,9 @@ fn read_archive(
 ) -> Vec<Result<TreeContents, DiskError>> {
     let mut policy = |path: &str, kind: EntryKind| {
         containing_directory(path, subdir, located_dirs).map_or(
-            ReadPolicy::IGNORE,
+            ReadPolicy::Ignore,
             |(index, path)| {
-                let via = Via::DIRECT;
+                let via = Via::Direct;
                 select(&located_dirs[index].dir, &Candidate { path, kind, via })
             },
         )

@@ -32,7 +32,7 @@ pub(super) fn record_folders(root: &str, is_searched: impl Fn(&str) -> bool) -> 
     let is_below_root = |link: &str| resolve(&path::join(root, link)).starts_with(resolve(root));
     let mut folders = BTreeSet::new();
     let mut visit = |entry: &Candidate| match (entry.kind, entry.via) {
-        (EntryKind::Directory, Via::Link) if is_below_root(entry.path) => ReadPolicy::IGNORE,
+        (EntryKind::Directory, Via::Link) if is_below_root(entry.path) => ReadPolicy::Ignore,
         (EntryKind::Directory, Via::Link) => ReadPolicy::Refused("a link"),
         (EntryKind::Directory, _) if is_searched(entry.path) => ReadPolicy::Whole,
         (EntryKind::Special(Special::Unreachable(_) | Special::NameNotUtf8), _) => {
@@ -40,9 +40,9 @@ pub(super) fn record_folders(root: &str, is_searched: impl Fn(&str) -> bool) -> 
         }
         (EntryKind::File { .. }, _) if may_hold_records(&path::join(root, entry.path)) => {
             folders.insert(path::parent(entry.path).to_owned());
-            ReadPolicy::IGNORE
+            ReadPolicy::Ignore
         }
-        _ => ReadPolicy::IGNORE,
+        _ => ReadPolicy::Ignore,
     };
     let mut disk = ReadOnlyDisk::new(StdDisk::new());
     match read_tree(&mut disk, root, &mut Budget::default(), &mut visit) {

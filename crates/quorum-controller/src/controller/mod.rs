@@ -224,7 +224,7 @@ impl Controller {
         let kind = event.kind();
         match (self.run_event(now, event, raft), self.config.fatal_faults) {
             (Ok(()), _) => Ok(kind),
-            (Err(fault), FaultPolicy::FATAL) => {
+            (Err(fault), FaultPolicy::Fatal) => {
                 tracing::error!("meets a fatal fault: {fault}");
                 self.halted = true;
                 Err(fault)

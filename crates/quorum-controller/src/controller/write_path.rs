@@ -249,7 +249,7 @@ impl Controller {
                 done(ControllerResult::atomic(records.clone()))
             }
             // Fault injection: simulates an unexpected exception in the event handler.
-            &ControllerRequest::INJECT_EXCEPTION => {
+            ControllerRequest::MeetBug => {
                 let text = "the controller meets a bug".to_owned();
                 return Err(WriteFailure::Unexpected(text));
             }

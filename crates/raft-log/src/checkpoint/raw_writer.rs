@@ -70,7 +70,7 @@ impl RawSnapshotWriter {
     pub fn freeze(self, disk: &mut dyn Disk) -> Result<String, DiskError> {
         let final_path = path::join(&self.dir, &snapshot_file_name(self.id));
         let steps = self.steps;
-        if steps.sync_snapshots == Step::PERFORMED {
+        if steps.sync_snapshots == Step::Done {
             disk.sync(&self.part_path)?;
         }
         disk.set_read_only(&self.part_path)?;
@@ -81,7 +81,7 @@ impl RawSnapshotWriter {
             }
             result => result?,
         }
-        if steps.sync_snapshot_names == Step::PERFORMED {
+        if steps.sync_snapshot_names == Step::Done {
             disk.sync_dir(&self.dir)?;
         }
         Ok(final_path)

@@ -79,7 +79,7 @@ impl MetadataLog {
         let mut epochs_changed = Changed::No;
         // `note_epochs` is the update of the leader epoch cache. It is omitted only to inject a bug.
         let batches_to_cache = match self.config.steps.note_epochs {
-            Step::PERFORMED => batches,
+            Step::Done => batches,
             Step::Omitted => &[],
         };
         for batch in batches_to_cache {
@@ -169,7 +169,7 @@ impl MetadataLog {
             disk.sync(&self.path(&segment.file_name()))?;
         }
         // The name of a new segment is durable only after a sync of the directory.
-        if has_new_segment && self.config.steps.sync_new_names == Step::PERFORMED {
+        if has_new_segment && self.config.steps.sync_new_names == Step::Done {
             disk.sync_dir(&self.dir)?;
         }
         self.recovery_point = self.end_offset;

@@ -162,7 +162,7 @@ impl MetadataLog {
             let valid_bytes = segment.size();
             let lost_bytes = reader.remaining().len() as u64;
             // Truncate the invalid tail, unless an injected bug disables this step.
-            if self.config.steps.cut_torn_ends == Step::PERFORMED {
+            if self.config.steps.cut_torn_ends == Step::Done {
                 disk.truncate(&path, valid_bytes)?;
             }
             self.recovery.push(RecoveryStep::TruncatedSegment {
@@ -199,7 +199,7 @@ impl MetadataLog {
     }
 
     fn reconcile_epochs(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
-        if self.config.steps.complete_epochs == Step::PERFORMED {
+        if self.config.steps.complete_epochs == Step::Done {
             self.rebuild_missing_epochs();
         }
         let _ = self.epochs.truncate_from_end(self.end_offset);
@@ -272,7 +272,7 @@ impl MetadataLog {
             }
         }
         let (start_offset, latest) = (self.start_offset, self.snapshots.last().copied());
-        if self.config.steps.require_first_snapshot == Step::PERFORMED
+        if self.config.steps.require_first_snapshot == Step::Done
             && start_offset > 0
             && latest.is_none_or(|id| id.offset < start_offset)
         {

@@ -226,7 +226,7 @@ impl MetadataLog {
         let diverges = end.epoch != epoch || end.offset < offset;
         // An injected bug omits `find_divergence`. Only an offset beyond the log end is then reported as diverging.
         let reports_divergence =
-            self.config.steps.find_divergence == Step::PERFORMED || offset > self.end_offset;
+            self.config.steps.find_divergence == Step::Done || offset > self.end_offset;
         if diverges && reports_divergence {
             return result(Validity::Diverging, end);
         }

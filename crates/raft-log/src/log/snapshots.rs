@@ -86,7 +86,7 @@ impl MetadataLog {
             Ok(bytes) => {
                 let checkpoint = Checkpoint::new(&path, id, bytes);
                 Ok(Some(match self.config.steps.verify_snapshots {
-                    Step::PERFORMED => checkpoint,
+                    Step::Done => checkpoint,
                     Step::Omitted => checkpoint.unverified(),
                 }))
             }
@@ -159,17 +159,17 @@ impl MetadataLog {
         // `Step::Omitted` disables a safety rule, to inject a bug that deletes too much.
         let steps = self.config.steps;
         let start = match steps.start_at_snapshot {
-            Step::PERFORMED => id.offset,
+            Step::Done => id.offset,
             Step::Omitted => self.high_watermark,
         };
         let start = match steps.keep_old_segments {
-            Step::PERFORMED => start,
+            Step::Done => start,
             Step::Omitted => start.max(self.expired_segments_end_offset(now_ms)),
         };
         let deleted_segment_count = self.advance_log_start(disk, start, now_ms)?;
         let snapshot_count = self.snapshots.len();
         let first_kept = match steps.keep_first_snapshot {
-            Step::PERFORMED => id,
+            Step::Done => id,
             Step::Omitted => OffsetAndEpoch::new(id.offset + 1, id.epoch),
         };
         self.remove_snapshots_before(disk, first_kept, now_ms)?;
@@ -202,7 +202,7 @@ impl MetadataLog {
         self.write_epochs(disk, changed)?;
         let mut deleted_count = 0;
         let delete_before = match self.config.steps.keep_first_segment {
-            Step::PERFORMED => self.start_offset,
+            Step::Done => self.start_offset,
             Step::Omitted => self.end_offset,
         };
         while self

@@ -204,7 +204,7 @@ impl Follower {
         shared.fetched_snapshot = Some(id);
         let rule = shared.rules.raft.voters_after_truncation;
         // Discard the voter history of the replaced log, in releases that reread the voters from the truncation offset.
-        if rule == VotersAfterTruncation::FROM_TRUNCATION_OFFSET {
+        if rule == VotersAfterTruncation::ReadFromTheCut {
             shared.partition.truncate_new_entries(0, rule);
         }
         shared.partition.update_state(&mut shared.log, cx.disk)?;

@@ -191,7 +191,7 @@ fn safety_steps(rules: &Rules) -> SafetySteps {
         if is_omitted {
             Step::Omitted
         } else {
-            Step::PERFORMED
+            Step::Done
         }
     };
     let step = |rule: Safeguard| omit_if(!rule.is_present());

@@ -127,7 +127,7 @@ impl Candidate {
         let (rules, draws) = (&shared.rules.raft, &mut shared.draws);
         let backoff_ms = match (rules.election_backoff, rules.election_loss) {
             // The cap has no jitter, so after a few lost elections all candidates back off for the same time.
-            (ElectionBackoff::WITHOUT_JITTER, _) => {
+            (ElectionBackoff::SoonTheSame, _) => {
                 (100 * draws.next_int(2 << lost_elections.min(20))).min(max_ms)
             }
             (ElectionBackoff::Jittered, loss) => {

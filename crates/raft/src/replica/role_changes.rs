@@ -39,7 +39,7 @@ impl Replica {
 
     pub(super) fn start_election(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         match self.shared.rules.raft.pre_vote {
-            PreVote::ENABLED => {
+            PreVote::Asked => {
                 let has_won_pre_vote = self.become_prospective(cx)?;
                 if has_won_pre_vote {
                     return self.transition_to_candidate(cx);

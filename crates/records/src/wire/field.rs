@@ -138,7 +138,7 @@ pub fn read_tagged_field<T: Wire>(
     Ok(true)
 }
 
-/// Visits one field, unless it is hidden (`Exposure::HIDDEN`), absent from the version, or tagged and set to its default.
+/// Visits one field, unless it is hidden (`Exposure::Hidden`), absent from the version, or tagged and set to its default.
 pub fn visit_field<T: Wire>(
     value: &T,
     schema: &FieldSchema,
@@ -146,7 +146,7 @@ pub fn visit_field<T: Wire>(
     layout: Layout,
     visitor: &mut dyn Visitor,
 ) {
-    let is_omitted = schema.exposure == Exposure::HIDDEN
+    let is_omitted = schema.exposure == Exposure::Hidden
         || !schema.is_in(layout.version)
         || (schema.tag.is_some() && *value == default());
     if is_omitted {

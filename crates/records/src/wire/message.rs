@@ -215,7 +215,7 @@ macro_rules! __message {
     (@exposure) => { $crate::wire::Exposure::Public };
     (@exposure ignorable) => { $crate::wire::Exposure::Public };
     (@exposure secret) => { $crate::wire::Exposure::Secret };
-    (@exposure hidden) => { $crate::wire::Exposure::HIDDEN };
+    (@exposure hidden) => { $crate::wire::Exposure::Hidden };
 }
 
 pub use __message as message;

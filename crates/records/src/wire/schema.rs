@@ -32,17 +32,14 @@ pub enum Exposure {
     Public,
     Secret,
     /// Hidden from visitors. Callers print such a value (the version of a control record, for example) beside the other fields.
-    Beside,
+    Hidden,
 }
 
 impl Exposure {
-    /// The preferred alias for [`Self::Beside`].
-    pub const HIDDEN: Self = Self::Beside;
-
     pub(super) fn secrecy(self) -> Secrecy {
         match self {
             Exposure::Secret => Secrecy::Secret,
-            Exposure::Public | Exposure::Beside => Secrecy::Public,
+            Exposure::Public | Exposure::Hidden => Secrecy::Public,
         }
     }
 }

@@ -285,7 +285,7 @@ fn lost_fields(record: &MetadataRecord, version: i16) -> Vec<&'static str> {
         .schema()
         .fields
         .iter()
-        .filter(|field| field.since > version && field.exposure != Exposure::HIDDEN)
+        .filter(|field| field.since > version && field.exposure != Exposure::Hidden)
         .map(|field| field.name)
         .filter(|name| value_of(&actual, name) != value_of(&with_defaults, name))
         .collect()

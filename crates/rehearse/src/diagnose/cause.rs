@@ -11,9 +11,9 @@ pub enum Cause {
     NoMetadataVersion,
     StartedTooEarly,
     /// The logs of the nodes differ, so an election may lose records.
-    LogsApart,
+    LogsDiffer,
     /// Unclassified: only the error message of the process is known.
-    OwnWords,
+    Unclassified,
     Configuration,
     LogElsewhere,
     OtherNodeId,
@@ -30,11 +30,6 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// The standard name for [`Self::OwnWords`].
-    pub const UNCLASSIFIED: Self = Self::OwnWords;
-    /// The standard name for [`Self::LogsApart`].
-    pub const LOGS_DIFFER: Self = Self::LogsApart;
-
     /// Only the first eleven causes, because the length is part of this public type. [`Cause::all`] yields every cause.
     pub const ALL: [Cause; 11] = [
         Cause::NoVoterKnown,
@@ -46,8 +41,8 @@ impl Cause {
         Cause::UnsupportedMetadataVersion,
         Cause::NoMetadataVersion,
         Cause::StartedTooEarly,
-        Cause::LogsApart,
-        Cause::OwnWords,
+        Cause::LogsDiffer,
+        Cause::Unclassified,
     ];
 
     pub fn all() -> impl Iterator<Item = Cause> {

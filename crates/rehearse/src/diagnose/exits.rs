@@ -88,7 +88,7 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
             let why = "its log holds metadata records but no metadata.version, since a controller was interrupted at its first activation";
             (Cause::NoMetadataVersion, why.into(), Some(&log))
         }
-        Reason::Other => (Cause::UNCLASSIFIED, down.to_string(), None),
+        Reason::Other => (Cause::Unclassified, down.to_string(), None),
     };
     let finding = exit_finding(cause, &why).with_evidence(evidence.cloned());
     Some(finding.with_procedures(recovery_procedures(quorum, machine, facts, down)))
@@ -205,7 +205,7 @@ fn directory_finding(
                 .with_procedures(rewrite_meta_properties(quorum, machine, dir))
         }
         DirectoryRefusal::DuplicateDirectoryId { first, second, .. } => {
-            exit_finding(Cause::UNCLASSIFIED, &error)
+            exit_finding(Cause::Unclassified, &error)
                 .with_procedures(remove(second))
                 .with_procedures(remove(first))
         }

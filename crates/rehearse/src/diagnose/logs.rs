@@ -63,7 +63,7 @@ pub(super) fn log_difference_findings(plan: &Plan, inventory: &Inventory) -> Vec
     let descriptions = inventory.differences().into_iter();
     descriptions
         .map(|description| {
-            Finding::new(Cause::LOGS_DIFFER, description)
+            Finding::new(Cause::LogsDiffer, description)
                 .with_procedures(copies.drain(..).flat_map(|(_, procedures)| procedures))
         })
         .collect()

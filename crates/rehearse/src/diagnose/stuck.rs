@@ -143,5 +143,5 @@ pub(crate) fn resignation_finding(world: &World) -> Option<Finding> {
         which resigned once; if it does repeat, change that broker's number of partitions";
     controllers
         .any(quorum_controller::Controller::has_failed_empty_append)
-        .then(|| Finding::new(Cause::UNCLASSIFIED, description))
+        .then(|| Finding::new(Cause::Unclassified, description))
 }

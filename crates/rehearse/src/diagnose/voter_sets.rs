@@ -40,7 +40,7 @@ pub(super) fn split_quorum(quorum: &Quorum<'_>, plan: &Plan) -> (Vec<Finding>, V
     };
     match find(false) {
         certain if certain.is_empty() => (Vec::new(), find(true)),
-        certain if plan.order == StartOrder::RANDOM => (certain, Vec::new()),
+        certain if plan.order == StartOrder::Random => (certain, Vec::new()),
         certain => (Vec::new(), certain),
     }
 }

@@ -229,7 +229,7 @@ pub(crate) fn losses(
     for (node, batches) in before {
         let (reference, cause) = match leader {
             Some(leader) => (leader, LossCause::NotOnLeader(leader)),
-            None => (*node, LossCause::TRUNCATED),
+            None => (*node, LossCause::Truncated),
         };
         // Within a run, the invariants check that each snapshot has the committed records below it.
         let Some(first) = logs

@@ -49,7 +49,7 @@ pub(super) fn collect(
     // A broker exits if a damaged checkpoint takes its only directory offline, and the finding about that file says more.
     let damaged = &inventory.partitions.anomalies.damaged;
     let is_consequence = |finding: &Finding| {
-        finding.cause == Cause::UNCLASSIFIED
+        finding.cause == Cause::Unclassified
             && damaged.iter().any(|(id, ..)| finding.node == Some(*id))
     };
     findings.extend(
@@ -81,7 +81,7 @@ pub(super) fn collect(
     findings.extend(lost_messages(inputs, baseline, &findings));
     if findings
         .iter()
-        .all(|other| other.cause == Cause::LOGS_DIFFER)
+        .all(|other| other.cause == Cause::LogsDiffer)
     {
         findings.extend(stray_folders(baseline));
     }
@@ -120,7 +120,7 @@ pub(super) fn sorted_findings(
     let logs_matter = logs_matter(verdict, baseline);
     let mut shown = diagnose::deduplicate(findings);
     if is_lag_harmless(verdict, baseline) {
-        shown.retain(|finding| finding.cause != Cause::LOGS_DIFFER);
+        shown.retain(|finding| finding.cause != Cause::LogsDiffer);
     }
     // If nodes exit one after the other, each run reports too few voters on a different node, which is only a consequence.
     let is_too_few = |finding: &Finding| finding.cause == Cause::TooFewVoters;
@@ -130,9 +130,9 @@ pub(super) fn sorted_findings(
         shown.retain(|finding| !is_too_few(finding));
     }
     shown.sort_by_key(|finding| match finding.cause {
-        Cause::LOGS_DIFFER if logs_matter => 1,
+        Cause::LogsDiffer if logs_matter => 1,
         Cause::ReplicaBehind | Cause::ReplicasGone => 1,
-        Cause::LOGS_DIFFER | Cause::UNCLASSIFIED => 2,
+        Cause::LogsDiffer | Cause::Unclassified => 2,
         Cause::TooFewVoters => 3,
         _ => 0,
     });

@@ -156,7 +156,7 @@ pub(super) fn majority_behind(inputs: &Inputs, results: &RunResults) -> Option<P
     let facts = results.groups().first()?.example.phases[0].facts.as_ref()?;
     let behind = inputs.lagging_voters(&facts.voters);
     let is_possible =
-        inputs.plans[0].order == StartOrder::RANDOM && behind.len() > facts.voters.len() / 2;
+        inputs.plans[0].order == StartOrder::Random && behind.len() > facts.voters.len() / 2;
     is_possible.then_some(ProblemKind::MajorityBehind(behind))
 }
 

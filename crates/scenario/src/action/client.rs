@@ -62,7 +62,7 @@ pub enum ClientAction {
     /// `describe-features NODE`: prints the finalized features according to this node.
     DescribeFeatures(Spanned<NodeSelector>),
     /// `inject-error` (alias `meet-bug`): injects an unexpected exception into the active controller.
-    MeetBug,
+    InjectException,
     /// `describe-quorum`: prints the state of the quorum according to the leader.
     DescribeQuorum,
     /// Any other request that changes the metadata (not Kafka's Metadata API), or one of the above with further options.
@@ -73,11 +73,6 @@ pub enum ClientAction {
         /// A directory id, or its placeholder.
         directory: Spanned<String>,
     },
-}
-
-impl ClientAction {
-    /// The preferred name of [`Self::MeetBug`], the `inject-error` command.
-    pub const INJECT_EXCEPTION: Self = Self::MeetBug;
 }
 
 /// The allowed direction of a feature change.

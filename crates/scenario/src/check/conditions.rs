@@ -58,14 +58,14 @@ impl Checker {
             }
             Fact::Partitions(..)
             | Fact::Response(_)
-            | &Fact::QUIESCENT
-            | &Fact::REQUESTS_COMPLETED
+            | Fact::Quiescent
+            | Fact::RequestsCompleted
             | Fact::Epoch(_)
-            | &Fact::READY
+            | Fact::Ready
             | Fact::Stable
             | Fact::Writable
             | Fact::LeaderUnchanged
-            | &Fact::CONVERGED => Ok(()),
+            | Fact::Converged => Ok(()),
         }
     }
 }

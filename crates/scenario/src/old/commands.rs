@@ -122,7 +122,7 @@ impl File {
                 // The nodes of a single role have this order anyway.
                 roll.is_leader_last |= self.version < 4 && roll.nodes.0.len() > 1;
                 if self.version < 3 && self.has_brokers {
-                    roll.until.get_or_insert_with(|| Fact::READY.into());
+                    roll.until.get_or_insert_with(|| Fact::Ready.into());
                 }
             }
             Command::Action(Action::Disk(DiskAction::BackUp { is_synced_only, .. })) => {

@@ -63,8 +63,8 @@ pub(super) fn condition() -> Gen<Condition> {
         nodes().prop_map(Fact::Registered),
         nodes().prop_map(Fact::Unfenced),
         nodes().prop_map(Fact::Fenced),
-        Just(Fact::QUIESCENT),
-        Just(Fact::REQUESTS_COMPLETED),
+        Just(Fact::Quiescent),
+        Just(Fact::RequestsCompleted),
         count().prop_map(Fact::Epoch),
         (count(), on()).prop_map(|(count, on)| Fact::LogEnd(count, on)),
         (count(), on()).prop_map(|(count, on)| Fact::Committed(count, on)),
@@ -80,9 +80,9 @@ pub(super) fn condition() -> Gen<Condition> {
     ];
     let more_facts = prop_oneof![
         (id(), any::<i32>()).prop_map(|(id, epoch)| Fact::Leads(id, epoch)),
-        Just(Fact::READY),
+        Just(Fact::Ready),
         (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::advanced(nodes, offset)),
-        Just(Fact::CONVERGED),
+        Just(Fact::Converged),
         Just(Fact::Stable),
         Just(Fact::Writable),
         Just(Fact::LeaderUnchanged),
@@ -99,7 +99,7 @@ pub(super) fn condition() -> Gen<Condition> {
         (select(PartitionState::NAMES.to_vec()), count())
             .prop_map(|((_, state), count)| Fact::Partitions(state, count)),
     ];
-    let polarity = select(vec![Polarity::POSITIVE, Polarity::NEGATIVE]);
+    let polarity = select(vec![Polarity::Positive, Polarity::Negative]);
     let quantifier = option::of(select(vec![Quantifier::Any, Quantifier::All]));
     let fact =
         (quantifier, prop_oneof![facts, more_facts]).prop_map(

@@ -206,7 +206,7 @@ fn machine() -> Gen<MachineAction> {
         Just(DiskState::Full),
         Just(DiskState::ReadOnly),
         time().prop_map(DiskState::Slow),
-        Just(DiskState::HEALTHY),
+        Just(DiskState::Healthy),
     ];
     prop_oneof![
         (nodes(), change).prop_map(|(nodes, change)| MachineAction::Clock(nodes, change)),
@@ -248,7 +248,7 @@ fn client() -> Gen<ClientAction> {
         release().prop_map(ClientAction::RegisterBrokers),
         release().prop_map(ClientAction::AmendBrokers),
         Just(ClientAction::DescribeQuorum),
-        Just(ClientAction::INJECT_EXCEPTION),
+        Just(ClientAction::InjectException),
         node().prop_map(ClientAction::DescribeFeatures),
         id().prop_map(|id| ClientAction::BrokerHeartbeat(id.value)),
         (any_text(), 1..9u32).prop_map(|(name, partitions)| ClientAction::CreateTopic {

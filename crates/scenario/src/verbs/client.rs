@@ -97,7 +97,7 @@ fn other_request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let topic = || text("a topic");
     alt((
         request,
-        after_either(["inject-error", "meet-bug"], empty).value(ClientAction::INJECT_EXCEPTION),
+        after_either(["inject-error", "meet-bug"], empty).value(ClientAction::InjectException),
         after("start-broker", (node_number, opt(after("on", release))))
             .map(|(id, release)| ClientAction::StartBroker(id.value, release)),
         after("stop-broker", node_number).map(|id| ClientAction::StopBroker(id.value)),
@@ -155,7 +155,7 @@ impl fmt::Display for ClientAction {
                 write!(f, "start-broker {id} on {release}")
             }
             ClientAction::StopBroker(id) => write!(f, "stop-broker {id}"),
-            &ClientAction::INJECT_EXCEPTION => f.write_str("meet-bug"),
+            ClientAction::InjectException => f.write_str("meet-bug"),
             ClientAction::Metadata(request) => request.fmt(f),
             ClientAction::UpdateFeature {
                 feature,

@@ -37,7 +37,7 @@ fn disk_state(input: &mut Input<'_>) -> ParseResult<DiskState> {
         keyword("full").value(DiskState::Full),
         keyword("read-only").value(DiskState::ReadOnly),
         after("slow", time).map(DiskState::Slow),
-        keyword("works").value(DiskState::HEALTHY),
+        keyword("works").value(DiskState::Healthy),
     ))
     .parse_next(input)
 }

@@ -137,7 +137,7 @@ impl ExhaustiveSearch {
             .machines()
             .map(|machine| (machine.id(), release(machine)))
             .collect();
-        let mut cluster = Cluster::from_run(run, Vec::new(), releases, Supervision::RESTART_KILLED);
+        let mut cluster = Cluster::from_run(run, Vec::new(), releases, Supervision::RestartKilled);
         cluster.advance(start_time, |run| {
             pending_checks.check_never(run);
             false

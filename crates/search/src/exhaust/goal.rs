@@ -35,17 +35,17 @@ impl Goal {
         let impaired: Vec<NodeId> = ids().filter(is_impaired).collect();
         // `caught-up` alone is not enough: it holds for a node that does not know that it lags.
         let mut facts = vec![
-            Fact::READY,
+            Fact::Ready,
             Fact::CaughtUp(Nodes::all()),
-            Fact::REQUESTS_COMPLETED,
-            Fact::QUIESCENT,
+            Fact::RequestsCompleted,
+            Fact::Quiescent,
         ];
         if !impaired.is_empty() {
             // `stable` leaves out the nodes that cannot reach the leader, and also those that are down.
             facts = vec![
                 Fact::Running(Nodes::all()),
                 Fact::Stable,
-                Fact::REQUESTS_COMPLETED,
+                Fact::RequestsCompleted,
             ];
         } else if run.holds(&Condition::all(facts.clone())) && !run.holds(&Fact::Writable.into()) {
             // The scenario has just taken the majority away, and the leader has not noticed yet.
@@ -61,7 +61,7 @@ impl Goal {
 
     /// Lets paths go on without the processes that have exited.
     pub(super) fn allow_exits(&mut self) {
-        self.settled_after_exit = Some(Condition::all([Fact::Stable, Fact::REQUESTS_COMPLETED]));
+        self.settled_after_exit = Some(Condition::all([Fact::Stable, Fact::RequestsCompleted]));
     }
 
     /// The condition for a settled cluster in this state.

@@ -131,7 +131,7 @@ impl<'a> Playthrough<'a> {
                 Timing::RunFor(self.plan.window_end.since(now)).into(),
             )?;
         }
-        let settled = [Fact::Stable, Fact::REQUESTS_COMPLETED].into_iter();
+        let settled = [Fact::Stable, Fact::RequestsCompleted].into_iter();
         let wait = Wait {
             for_restarts: true,
             condition: Condition::all(settled.filter(|_| self.plan.settles)),

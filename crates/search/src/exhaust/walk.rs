@@ -284,7 +284,7 @@ impl Walk<'_> {
         let now = state.cluster.run.now();
         let length = now.since(std::mem::replace(&mut state.recorded_until, now));
         state.cluster.director.record(Timing::RunFor(length).into());
-        state.require(Fact::READY.into(), "LIVE-1");
+        state.require(Fact::Ready.into(), "LIVE-1");
         state.require(self.goal.settled(&state.cluster.run).clone(), "LIVE-3");
     }
 

@@ -48,7 +48,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
         let version = (oldest >= releases::Release::V3_9_0).then(|| "3.9-IV0".to_owned());
         shape = shape.formatted_by(oldest, version);
     }
-    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
     set_bootstrap_servers(&mut cluster, &mut rng);
     cluster.start_all(|| Time::from_millis(rng.below(500)));
     let faults = Faults::weighted(cluster.rng("faults"), cluster.ids(), &FAULTS, 5_000);

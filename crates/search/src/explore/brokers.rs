@@ -67,7 +67,7 @@ pub(super) fn run_seed(
     let shape = shape
         .with_brokers(&brokers, is_combined)
         .with_settings(&SETTINGS);
-    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.cluster(Supervision::RestartAll);
     cluster.start_all(|| Time::from_millis(rng.below(3_000)));
     let (voters, broker_only): (Vec<NodeId>, Vec<NodeId>) = cluster
         .ids()
@@ -77,7 +77,7 @@ pub(super) fn run_seed(
         cluster.rng("faults"),
         voters,
         fault_weights::BROKERS,
-        FaultTiming::AFTER_ELECTIONS,
+        FaultTiming::AfterElections,
     )
     .allow_data_loss_on(broker_only);
     let description = format!("{shape}; {faults}");
@@ -86,7 +86,7 @@ pub(super) fn run_seed(
         .and_then(|_| await_brokers(&mut cluster));
     if recovered_in.is_some() {
         // Wait until every node has registered, so that the controller can reject upgrades that a node does not support.
-        cluster.eventually(Fact::QUIESCENT, CLUSTER_RECOVERS);
+        cluster.eventually(Fact::Quiescent, CLUSTER_RECOVERS);
         let [topic, key, value] = ["t0", "min.insync.replicas", &rng.range(1, 4).to_string()]
             .map(|text| Spanned::unspanned(text.to_owned()));
         cluster.act(ClientAction::CreateTopic {
@@ -190,9 +190,9 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
                 .and_then(|topic| topic.partition(number));
             let is_replica = partition.is_some_and(|partition| partition.replicas.contains(&id.0));
             let polarity = if is_replica {
-                Polarity::POSITIVE
+                Polarity::Positive
             } else {
-                Polarity::NEGATIVE
+                Polarity::Negative
             };
             let file = FileRef {
                 node: NodeSelector::Number(*id),
@@ -259,7 +259,7 @@ mod tests {
         let shape = shape
             .with_brokers(&[Release::V4_4_0], false)
             .with_settings(&SETTINGS);
-        let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+        let mut cluster = shape.cluster(Supervision::RestartAll);
         cluster.start_all(|| Time::ZERO);
         await_brokers(&mut cluster).unwrap();
         cluster.director.disable_restart(BROKER);

@@ -153,7 +153,7 @@ mod tests {
         let (mut states, mut mixed_clusters) = (BTreeSet::new(), 0);
         for seed in 0..20 {
             let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
-            let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+            let mut cluster = shape.cluster(Supervision::RestartAll);
             prepare(&mut cluster, &shape, seed);
             let state = |machine: &world::Machine| {
                 let has_zero = machine

@@ -91,7 +91,7 @@ impl PlannedDamage {
 
     /// Waits until all nodes have the same log, and injects the damage. Returns the time to catch up; `None` on timeout.
     pub(super) fn inject(mut self, cluster: &mut Cluster) -> Option<Time> {
-        cluster.eventually(Fact::CONVERGED, CLUSTER_RECOVERS)?;
+        cluster.eventually(Fact::Converged, CLUSTER_RECOVERS)?;
         let (victim, committed) = (self.victim, cluster.run.high_watermark());
         match self.kind {
             DiskDamage::Lost => lose_disk(cluster, victim),

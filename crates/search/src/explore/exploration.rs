@@ -265,7 +265,7 @@ impl Exploration {
             shape = shape.with_small_snapshots();
         }
         let shape = shape.with_random_chunk_sizes(&self.rules);
-        let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+        let mut cluster = shape.cluster(Supervision::RestartAll);
         let directory_states = (profile == Profile::Directories)
             .then(|| format!("; {}", directories::prepare(&mut cluster, &shape, seed)));
         let mut start_rng = cluster.rng("pauses between starts");
@@ -273,7 +273,7 @@ impl Exploration {
         let faults = random_faults(
             &cluster,
             fault_weights::FIRST_START,
-            FaultTiming::AFTER_ELECTIONS,
+            FaultTiming::AfterElections,
         );
         let description = format!("{shape}{}; {faults}", directory_states.unwrap_or_default());
         let mut rng = cluster.rng("length of the faults");
@@ -291,9 +291,9 @@ impl Exploration {
             .with_random_snapshots(&self.rules)
             .with_random_idle_interval()
             .with_random_chunk_sizes(&self.rules);
-        let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+        let mut cluster = shape.cluster(Supervision::RestartAll);
         let mut recovered_in = situation.run(&mut cluster);
-        let mut faults = random_faults(&cluster, fault_weights::QUORUM, FaultTiming::RANDOM);
+        let mut faults = random_faults(&cluster, fault_weights::QUORUM, FaultTiming::Random);
         if situation == Situation::DiskLost {
             faults = faults.without_data_loss();
         }
@@ -313,14 +313,10 @@ impl Exploration {
             .with_observers(1, &self.rules)
             .with_random_snapshots(&self.rules)
             .with_random_chunk_sizes(&self.rules);
-        let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+        let mut cluster = shape.cluster(Supervision::RestartAll);
         cluster.start_all(|| Time::ZERO);
-        let faults = random_faults(
-            &cluster,
-            fault_weights::QUORUM,
-            FaultTiming::AFTER_ELECTIONS,
-        )
-        .limit_data_loss_to_one_node();
+        let faults = random_faults(&cluster, fault_weights::QUORUM, FaultTiming::AfterElections)
+            .limit_data_loss_to_one_node();
         let mut description = format!("{shape}; {faults}");
         let mut recovered_in = cluster.await_controller();
         if recovered_in.is_some() {

@@ -26,7 +26,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape) -> SeedOutcome {
         ("metadata.log.max.record.bytes.between.snapshots", bytes),
         ("metadata.max.retention.bytes", "1"),
     ]);
-    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
     cluster.start_all(|| Time::ZERO);
     let recovered_in = cluster.await_controller().and_then(|_| {
         cluster.run_for(Time::from_secs(2));

@@ -47,7 +47,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape) -> SeedOutcome {
     // The tool of a build could format at a level that the model lacks.
     let oldest = releases.iter().map(|(_, release)| model_of(*release)).min();
     let shape = shape.formatted_by(oldest.expect("a cluster has nodes"), None);
-    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.cluster(Supervision::RestartAll);
     let legacy_files = count_legacy_files(&cluster);
     for (id, release) in &releases {
         cluster.director.set_next_release(*id, model_of(*release));
@@ -86,7 +86,7 @@ fn interrupt_and_recover(
     rng: &mut Rng,
     legacy_files: usize,
 ) -> Option<Time> {
-    cluster.eventually(Fact::CONVERGED, CLUSTER_RECOVERS)?;
+    cluster.eventually(Fact::Converged, CLUSTER_RECOVERS)?;
     let mut ids = cluster.ids();
     rng.shuffle(&mut ids);
     cluster.director.count_fault();

@@ -16,7 +16,7 @@ const VALUE_BYTES: usize = 30_000;
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &Rules) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("large log");
     let shape = shape.with_observer(rules.clone());
-    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
     cluster.start_all(|| Time::ZERO);
     let recovered_in = fill_log(&mut cluster, &mut rng)
         .and_then(|()| restart_observer(&mut cluster, &mut rng))

@@ -48,7 +48,7 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
         .copied()
         .filter(|_| rng.chance(1, 2))
         .collect();
-    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
     cluster.start_all(|| Time::ZERO);
     let mut workload = Workload {
         cluster: &mut cluster,

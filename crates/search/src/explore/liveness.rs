@@ -34,7 +34,7 @@ pub(super) fn check_recovery(cluster: &mut Cluster) -> Option<Time> {
 pub(super) fn heal_and_recover(cluster: &mut Cluster, invariant: Option<&str>) -> Option<Time> {
     cluster.director.end_faults(&cluster.run);
     let start = cluster.run.now();
-    cluster.wait(Fact::READY, LIVENESS_BOUND, invariant)?;
+    cluster.wait(Fact::Ready, LIVENESS_BOUND, invariant)?;
     let next_offset = greater_than(cluster.run.high_watermark());
     cluster.wait(
         Fact::Committed(next_offset, None),
@@ -50,7 +50,7 @@ pub(super) fn send_and_wait(
 ) -> Option<Time> {
     cluster.act(request);
     cluster.run_for(Time::ZERO);
-    cluster.eventually(Fact::REQUESTS_COMPLETED, ALL_CATCH_UP)
+    cluster.eventually(Fact::RequestsCompleted, ALL_CATCH_UP)
 }
 
 pub(super) fn greater_than(offset: i64) -> Count {
@@ -149,7 +149,7 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
         .iter()
         .map(|node| Fact::Committed(offset, Some(node.clone())));
     let facts = std::iter::once(Fact::CaughtUp(nodes.clone())).chain(committed);
-    let caught_up = Condition::all(facts.chain([Fact::REQUESTS_COMPLETED]));
+    let caught_up = Condition::all(facts.chain([Fact::RequestsCompleted]));
     cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_CATCH_UP))
 }
 
@@ -169,7 +169,7 @@ pub(super) fn finish_run(
 /// Lets fetches that were lost before the faults ended time out. Returns the leader if its followers have caught up with it.
 fn settled_leader(cluster: &mut Cluster) -> Option<NodeId> {
     cluster.run_for(Time::from_secs(5));
-    cluster.eventually(Condition::all([Fact::READY, Fact::CONVERGED]), ALL_CATCH_UP)?;
+    cluster.eventually(Condition::all([Fact::Ready, Fact::Converged]), ALL_CATCH_UP)?;
     cluster.run.leader()
 }
 
@@ -225,11 +225,11 @@ mod tests {
         for (servers, is_stranded) in [("node-1:9093", false), ("node-7:9093", true)] {
             let rules = Release::V4_4_0.rules();
             let shape = ClusterShape::plain(1, QuorumKind::Dynamic, 1, &rules).with_observer(rules);
-            let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+            let mut cluster = shape.cluster(Supervision::RestartAll);
             let key = "controller.quorum.bootstrap.servers";
             cluster.declare(workload::set_config(Some(NodeId(2)), key, servers));
             cluster.act(parse_action("start 1"));
-            assert!(cluster.try_wait(Fact::READY, Time::from_secs(5)));
+            assert!(cluster.try_wait(Fact::Ready, Time::from_secs(5)));
             assert!(cluster.machine(NodeId(2)).last_process().is_none());
             assert_eq!(can_find_leader(&cluster, NodeId(2)), !is_stranded);
         }
@@ -242,7 +242,7 @@ mod tests {
             ("drop end-quorum-epoch-request", Some(PROMPTNESS)),
         ] {
             let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
-            let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+            let mut cluster = shape.cluster(Supervision::RestartAll);
             cluster.start_all(|| Time::ZERO);
             cluster.act(parse_action(fault));
             check_prompt_handover(&mut cluster);

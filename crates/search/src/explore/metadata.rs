@@ -57,7 +57,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
         shape = shape.with_settings(&[("broker.session.timeout.ms", "9000")]);
     }
     let shape = with_random_tasks_and_version(shape, rules, &mut rng);
-    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
     cluster.start_all(|| Time::ZERO);
     let result = run_workload(&mut cluster, &mut rng, loads_snapshot);
     let description = format!(
@@ -212,7 +212,7 @@ fn failover(cluster: &mut Cluster, rng: &mut Rng, request: ClientAction) -> Opti
     match rng.below(4) {
         0 => cluster.act(ProcessAction::Crash(leader)),
         1 => cluster.act(ProcessAction::Crash(Nodes::all())),
-        2 => cluster.act(ClientAction::INJECT_EXCEPTION),
+        2 => cluster.act(ClientAction::InjectException),
         _ => cluster.act(NetworkAction::Isolate(leader)),
     }
     cluster.run_for(Time::from_secs(4));

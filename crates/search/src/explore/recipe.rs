@@ -113,9 +113,9 @@ impl Recipe {
     pub(super) fn plan(&self) -> Result<FaultPlan, RecipeError> {
         self.check_numbers()?;
         let timing = if self.at_activations {
-            FaultTiming::AFTER_ELECTIONS
+            FaultTiming::AfterElections
         } else {
-            FaultTiming::RANDOM
+            FaultTiming::Random
         };
         let pause_ms = self.longest_pause_ms;
         let plan = FaultPlan::new(&self.faults, pause_ms, timing, self.contract);
@@ -138,7 +138,7 @@ impl Recipe {
             shape = shape.with_short_logs(rules);
         }
         shape = shape.with_random_idle_interval();
-        let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+        let mut cluster = shape.cluster(Supervision::RestartAll);
         cluster.start_all(|| Time::ZERO);
         let mut faults = Faults::from_plan(cluster.rng("faults"), cluster.ids(), plan);
         if self.changes {
@@ -146,7 +146,7 @@ impl Recipe {
             faults = faults.limit_data_loss_to_one_node();
         }
         let damage = PlannedDamage::random(&cluster, self.disk_mishaps)
-            .filter(|_| self.contract == FaultContract::WITHIN);
+            .filter(|_| self.contract == FaultContract::Within);
         let mut description = format!("{shape}; {faults}");
         if let Some(damage) = &damage {
             description = format!("{description}; at the end {}", damage.description);
@@ -169,7 +169,7 @@ impl Recipe {
             let (min_ms, max_ms) = self.faults_for_ms;
             cluster.director.begin_faults(now, faults);
             cluster.run_for(Time::from_millis(rng.range(min_ms, max_ms + 1)));
-            if self.contract == FaultContract::OUTSIDE {
+            if self.contract == FaultContract::Outside {
                 cluster.skip(Skip::Liveness);
                 recovered_in = liveness::heal_and_recover(&mut cluster, None);
                 return SeedOutcome::of(cluster, seed, description, recovered_in);

@@ -25,7 +25,7 @@ pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
         return;
     }
     cluster.run_for(SETTLE_TIME);
-    if cluster.eventually(Fact::CONVERGED, ALL_CATCH_UP).is_none() {
+    if cluster.eventually(Fact::Converged, ALL_CATCH_UP).is_none() {
         return;
     }
     let Some(leader) = cluster.run.leader() else {

@@ -77,13 +77,13 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
     let recovered_in = cluster
         .violations()
         .is_empty()
-        .then(|| cluster.wait(Fact::READY, ELECTION_BOUND, Some(CLUSTER_RECOVERS)))
+        .then(|| cluster.wait(Fact::Ready, ELECTION_BOUND, Some(CLUSTER_RECOVERS)))
         .flatten();
     let commit_time = recovered_in.and_then(|_| {
         cluster.director.end_faults(&cluster.run);
         if is_one_release && rng.chance(3, 4) {
             maintenance::run(&mut cluster, &mut rng)?;
-            cluster.wait(Fact::READY, ELECTION_BOUND, Some(CLUSTER_RECOVERS))?;
+            cluster.wait(Fact::Ready, ELECTION_BOUND, Some(CLUSTER_RECOVERS))?;
         }
         liveness::await_catch_up(&mut cluster)?;
         liveness::check_prompt_commit(&mut cluster)
@@ -128,7 +128,7 @@ fn default_format(cluster: &Cluster, shape: &ClusterShape, tool: Release) -> For
 
 /// A running cluster in which the last node had another cluster id. The operator has noticed that, and has formatted it again.
 fn with_foreign_node(shape: &ClusterShape, tool: Release) -> Cluster {
-    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.cluster(Supervision::RestartAll);
     let id = *cluster.ids().last().expect("a cluster has nodes");
     let correct = Format {
         nodes: Nodes::single(id),
@@ -150,7 +150,7 @@ fn with_foreign_node(shape: &ClusterShape, tool: Release) -> Cluster {
 
 /// Formats with random options for the `kafka-storage` of release `tool`. Uses the defaults if eight attempts give no usable quorum.
 fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
-    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.cluster(Supervision::RestartAll);
     let mut default_format = default_format(&cluster, shape, tool);
     let default_voters = default_format.voters;
     try_wrong_options(&mut cluster, &default_format, rng);
@@ -237,7 +237,7 @@ fn randomize_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format 
 fn cluster_on_release(shape: ClusterShape, release: Release, bugs: &BugOverrides) -> Cluster {
     let mut cluster = shape
         .with_first_release(release)
-        .cluster(Supervision::RESTART_ALL);
+        .cluster(Supervision::RestartAll);
     bugs.declarations()
         .for_each(|declaration| cluster.declare(declaration));
     cluster
@@ -289,7 +289,7 @@ fn with_slow_links(shape: ClusterShape, rng: &mut Rng) -> Cluster {
     ];
     let mut cluster = shape
         .with_settings(&settings)
-        .cluster(Supervision::RESTART_ALL);
+        .cluster(Supervision::RestartAll);
     let delay = Time::from_millis(rng.range(120, 210));
     for from in cluster.ids() {
         for to in cluster.others(from) {

@@ -43,7 +43,7 @@ impl Situation {
             cut_links(cluster, &order, INITIAL_CUTS_3_NODES, INITIAL_CUTS_5_NODES);
         }
         cluster.start_all(|| Time::ZERO);
-        let has_leader = Condition::all([Fact::READY, Fact::Leader(None)]);
+        let has_leader = Condition::all([Fact::Ready, Fact::Leader(None)]);
         cluster.eventually(has_leader, CLUSTER_RECOVERS)?;
         let leader = cluster.run.leader()?;
         match self {
@@ -170,7 +170,7 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
 
 /// Replaces the disk of a random node. All nodes first catch up, so that losing the node's records and vote is safe.
 fn replace_random_disk(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> Option<Time> {
-    cluster.eventually(Fact::CONVERGED, CLUSTER_RECOVERS)?;
+    cluster.eventually(Fact::Converged, CLUSTER_RECOVERS)?;
     let ids = cluster.ids();
     let victim = rng.pick(&ids).copied().unwrap_or(leader);
     let committed = cluster.run.high_watermark();
@@ -182,7 +182,7 @@ fn replace_random_disk(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> 
 /// Waits until the quorum works and the log of node `id` has grown past `offset`.
 pub(super) fn await_log_past(cluster: &mut Cluster, id: NodeId, offset: i64) -> Option<Time> {
     let caught_up = Condition::all([
-        Fact::READY,
+        Fact::Ready,
         Fact::Running(Nodes::single(id)),
         Fact::LogEnd(greater_than(offset), Some(selector(id))),
     ]);

@@ -85,7 +85,7 @@ fn start_cluster(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> (Cluste
     if is_pedantic && !rules.iter().any(has_lasting_bugs) {
         shape = shape.pedantic_for_new_defects(&releases);
     }
-    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
     set_bootstrap_servers(&mut cluster, rng);
     cluster.start_all(|| Time::from_millis(rng.below(300)));
     (cluster, shape)

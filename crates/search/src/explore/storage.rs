@@ -55,7 +55,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     let mut rng = Rng::from_seed(seed).fork("storage");
     let settings = rng.pick(&SETTINGS).expect("the list is not empty");
     let shape = shape.with_settings(settings).with_random_chunk_sizes(rules);
-    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.cluster(Supervision::RestartAll);
     cluster.start_all(|| Time::ZERO);
     let mut description = format!("{shape}, {}={}", settings[0].0, settings[0].1);
     let mut recovered_in = cluster.await_controller();
@@ -110,7 +110,7 @@ fn inject_errors(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     for _ in 0..rng.range(2, 10) {
         cluster.await_controller()?;
         cluster.run_for(Time::from_millis(rng.range(500, 4_000)));
-        cluster.act(ClientAction::INJECT_EXCEPTION);
+        cluster.act(ClientAction::InjectException);
         cluster.run_for(Time::from_millis(100));
     }
     Some(())
@@ -124,7 +124,7 @@ fn idle(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 
 /// Picks a follower whose data the other nodes can replace; `None` if there is no such follower.
 fn pick_redundant_follower(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
-    cluster.eventually(Fact::CONVERGED, ALL_CATCH_UP)?;
+    cluster.eventually(Fact::Converged, ALL_CATCH_UP)?;
     let has_original_disks = leader_voters(&cluster.run)?.0.iter().all(|voter| {
         let actual = cluster
             .machine(voter.id)

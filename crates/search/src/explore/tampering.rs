@@ -18,9 +18,9 @@ const FIRST_SEGMENT: &str = "00000000000000000000.log";
 
 fn running_cluster(seed: u64) -> Cluster {
     let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
-    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.cluster(Supervision::RestartAll);
     cluster.start_all(|| Time::ZERO);
-    let elapsed = cluster.wait(Fact::READY, Time::from_secs(12), None);
+    let elapsed = cluster.wait(Fact::Ready, Time::from_secs(12), None);
     assert!(elapsed.is_some());
     cluster.run_for(Time::from_secs(3));
     cluster
@@ -115,7 +115,7 @@ fn a_diverged_image_is_reported() {
 fn long_running_cluster() -> Cluster {
     let shape = ClusterShape::plain(1, QuorumKind::Static, 2, &Release::V4_4_0.rules());
     let shape = shape.with_settings(&[("metadata.log.max.snapshot.interval.ms", "250000")]);
-    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.cluster(Supervision::RestartAll);
     cluster.start_all(|| Time::ZERO);
     cluster.run_for(Time::from_secs(1_200));
     cluster

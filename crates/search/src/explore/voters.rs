@@ -34,7 +34,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
             ("metadata.max.idle.interval.ms", "0"),
         ]);
     }
-    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
+    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
     set_bootstrap_servers(&mut cluster, &mut rng);
     for id in cluster.run.spec().observers.clone() {
         if rng.chance(1, 4) {
@@ -76,7 +76,7 @@ fn replace_a_disk(cluster: &mut Cluster) -> Option<()> {
         return Some(());
     };
     // The fault model lets a voter lose its disk only while the others have all its records.
-    if !cluster.try_wait(Fact::CONVERGED, Time::from_secs(5)) {
+    if !cluster.try_wait(Fact::Converged, Time::from_secs(5)) {
         return Some(());
     }
     cluster.director.count_fault();

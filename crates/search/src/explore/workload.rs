@@ -93,7 +93,7 @@ impl Workload {
             ClusterShape::plain(seed, QuorumKind::Dynamic, voters, &Release::V4_4_0.rules())
         };
         let start_cluster = || {
-            let mut cluster = shape(voters).forked_cluster(Supervision::RESTART_ALL);
+            let mut cluster = shape(voters).forked_cluster(Supervision::RestartAll);
             cluster.start_all(|| Time::ZERO);
             cluster
         };
@@ -105,7 +105,7 @@ impl Workload {
         match self {
             Workload::Activate3 => {
                 let mut cluster = start_cluster();
-                let settled = Condition::all([Fact::READY, Fact::Registered(Nodes::all())]);
+                let settled = Condition::all([Fact::Ready, Fact::Registered(Nodes::all())]);
                 cluster.wait(
                     settled,
                     Time::from_secs(12),
@@ -119,7 +119,7 @@ impl Workload {
                 let run = |situation: Situation| {
                     let voters = situation.default_sizes().first().copied().unwrap_or(3);
                     let shape = shape(voters).with_settings(&RAFT_SIMULATION_SETTINGS);
-                    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
+                    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
                     cluster.run.change_rules(|rules| {
                         rules.max_fetch_wait_ms = RAFT_SIMULATION_FETCH_WAIT_MS;
                     });

@@ -52,7 +52,7 @@ impl Stage {
             _ => Nodes::from_ids(ids),
         };
         Some(match self {
-            Stage::Writable => Condition::all([Fact::READY, Fact::Writable]),
+            Stage::Writable => Condition::all([Fact::Ready, Fact::Writable]),
             Stage::Unfenced => Fact::Unfenced(nodes).into(),
             Stage::CaughtUp => {
                 // `Fact::CaughtUp` also holds for a node with a stale high watermark, so require the current one too.

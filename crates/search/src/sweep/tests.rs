@@ -11,7 +11,7 @@ use super::*;
 fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPoint, SweepTrial)> {
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    assert_eq!(*sweep.without.outcome(), SweepOutcome::PASSED, "{text}");
+    assert_eq!(*sweep.without.outcome(), SweepOutcome::Passed, "{text}");
     let points = sweep.points.iter().filter(|point| is_selected(point));
     points
         .map(|point| (point.clone(), sweep.trial(point, sweep.options())))

@@ -119,8 +119,8 @@ impl Operator<'_> {
     }
 
     pub(super) fn send_alone(&mut self, request: ClientAction) -> Option<()> {
-        self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
+        self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)?;
         self.cluster.perform(request);
-        self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)
+        self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)
     }
 }

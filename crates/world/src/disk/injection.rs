@@ -51,7 +51,7 @@ impl SimDisk {
                 return Err(DiskError::Crash);
             }
         }
-        if self.disk_state != DiskState::HEALTHY {
+        if self.disk_state != DiskState::Healthy {
             if let DiskState::Slow(latency) = self.disk_state {
                 self.disk_latency += latency;
                 self.degraded_operations += 1;

@@ -22,7 +22,7 @@ impl Disk for SimDisk {
                     size: self.files.get(id).map_or(0, |file| file.written.size()),
                 },
             },
-            via: Via::DIRECT,
+            via: Via::Direct,
         });
         Ok(entries.collect())
     }
@@ -208,7 +208,7 @@ impl Disk for SimDisk {
     fn writes_may_fail(&self) -> bool {
         !self.faults.is_empty()
             || self.crash_at_operation.is_some()
-            || self.disk_state != DiskState::HEALTHY
+            || self.disk_state != DiskState::Healthy
     }
 
     fn reads_may_fail(&self) -> bool {

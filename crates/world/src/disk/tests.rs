@@ -152,7 +152,7 @@ fn a_full_disk_writes_partially_and_rejects_new_files() {
     assert!(disk.create("/d/new").is_err());
     assert_eq!(disk.peek("/d/log").unwrap(), "old.1234");
     disk.remove("/d/log").unwrap();
-    disk.set_disk_state(DiskState::HEALTHY);
+    disk.set_disk_state(DiskState::Healthy);
     disk.create("/d/new").unwrap();
     disk.set_disk_state(DiskState::ReadOnly);
     assert!(disk.remove("/d/new").is_err() && disk.read("/d/new").is_ok());

@@ -70,7 +70,7 @@ fn a_natural_scenario_survives_any_single_fault() {
         let text = generator::scenario(seed);
         let (scenario, files) = (parse(&text).unwrap(), InputFiles::new());
         let sweep = Sweep::with_options(&scenario, &files, &options(None)).unwrap();
-        assert_eq!(*sweep.without.outcome(), SweepOutcome::PASSED, "{text}");
+        assert_eq!(*sweep.without.outcome(), SweepOutcome::Passed, "{text}");
         assert_eq!(sweep.unmet_liveness_property(), None, "{text}");
         // A whole sweep has thousands of runs, so each seed takes other ones.
         let counts = by_tier([1, 3, 1], [2, 20, 6], [4, 60, 16]);
@@ -91,7 +91,7 @@ fn a_natural_scenario_survives_any_single_fault() {
                 if !causes.is_empty() && causes.iter().all(|cause| KnownBug::named(cause).is_err())
                 {
                     finding_count += 1;
-                } else if *trial.run.outcome() != SweepOutcome::PASSED {
+                } else if *trial.run.outcome() != SweepOutcome::Passed {
                     let description = format!(
                         "seed {seed}, {point}: {}\n{}",
                         trial.run.text, trial.scenario

@@ -20,7 +20,7 @@ const BOOTSTRAP: &str =
 fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPoint, SweepTrial)> {
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    assert_eq!(*sweep.without.outcome(), SweepOutcome::PASSED, "{text}");
+    assert_eq!(*sweep.without.outcome(), SweepOutcome::Passed, "{text}");
     let points = sweep.points.iter().filter(|point| is_selected(point));
     points
         .map(|point| (point.clone(), sweep.judge(point)))
@@ -41,7 +41,7 @@ fn every_point_injects_its_fault() {
     let (scenario, files) = (parse(BOOTSTRAP).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
     let baseline = &sweep.without;
-    assert_eq!(*baseline.outcome(), SweepOutcome::PASSED);
+    assert_eq!(*baseline.outcome(), SweepOutcome::Passed);
     let is_crash = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
     let crashes = sweep.points.iter().filter(is_crash).count();
     assert!(

@@ -267,7 +267,7 @@ mod tests {
         assert_eq!(
             silent_causes,
             [
-                Cause::UNCLASSIFIED,
+                Cause::Unclassified,
                 Cause::ReplicasGone,
                 Cause::UnsafeRestart
             ]

@@ -152,7 +152,7 @@ impl Findings<'_> {
         let exit = jars::check_jars_ran(args, summary).map_or(Exit::BadInput, |()| self.exit());
         let has_loss = !rule_sets::losses(args, summary).is_empty();
         match (self.result(), status) {
-            (result, _) if exit != Exit::SUCCESS => {
+            (result, _) if exit != Exit::Success => {
                 headline(result.unwrap_or_default(), exit, text)
             }
             // Against a baseline, only what the patch adds matters.

@@ -197,7 +197,7 @@ fn json_document<'a>(findings: &Findings<'a>, trace: Option<Trace<'a>>) -> Docum
         jars: jars::document(args, summary),
         failed_earlier: earlier_failures,
         other_revisions: ledger.foreign_searches(),
-        passed: findings.exit() == Exit::SUCCESS && jars::check_jars_ran(args, summary).is_ok(),
+        passed: findings.exit() == Exit::Success && jars::check_jars_ran(args, summary).is_ok(),
         result: findings.result().map(RunResult::name),
         results: summary.results,
         known_bugs_hit: known_bugs_document(&args.known_bugs(summary)),

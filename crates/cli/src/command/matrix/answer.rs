@@ -61,7 +61,7 @@ fn status(losses: usize, verdicts: &Verdicts, exit: Exit) -> Summary {
         _ => records,
     };
     // A server can prefer the wrong one of two files without violating an invariant, but that is no success.
-    if losses > 0 && exit == Exit::SUCCESS && worst < RunResult::KnownBug {
+    if losses > 0 && exit == Exit::Success && worst < RunResult::KnownBug {
         return Summary::new(Tone::Warning, "warning", text);
     }
     headline(worst, exit, text)

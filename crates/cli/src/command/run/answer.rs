@@ -140,7 +140,7 @@ impl Answer<'_> {
             .iter()
             .filter(|report| outage(report).is_some())
             .count();
-        if reports.len() > 1 && dead > 0 && states.is_none() && self.exit == Exit::SUCCESS {
+        if reports.len() > 1 && dead > 0 && states.is_none() && self.exit == Exit::Success {
             parts.push(format!("no controller is active at the end of {dead}"));
         }
         if self.unreadable_count > 0 {
@@ -336,7 +336,7 @@ fn row(report: &RunReport, findings: &[Finding], run: Option<usize>) -> [Cell; 2
     let exit = match report.status() {
         RunStatus::Failed => Exit::Failed,
         RunStatus::Interrupted => Exit::Interrupted,
-        RunStatus::Passed | RunStatus::Shared => Exit::SUCCESS,
+        RunStatus::Passed | RunStatus::Shared => Exit::Success,
     };
     let mut verdict = headline(report.result(), exit, "");
     mark_outage(&mut verdict, report);

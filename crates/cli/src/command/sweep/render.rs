@@ -208,7 +208,7 @@ pub(super) fn document(
         runs_with_repeated_request: results.retrying_runs,
         interrupted: results.counts().total() < results.planned,
         rules_not_consulted: unused_rules,
-        passed: exit == Exit::SUCCESS,
+        passed: exit == Exit::Success,
         result: results.result().name(),
         results: occurring(results.counts()),
         known_bugs_hit: known_bugs_document(&results.known_bugs),

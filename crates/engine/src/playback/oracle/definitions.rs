@@ -85,8 +85,8 @@ impl<'a> Reference<'a> {
     pub(super) fn value(&self, condition: &Condition) -> Value {
         let clauses = condition.clauses.iter();
         and(clauses.map(|clause| match clause.polarity() {
-            Polarity::POSITIVE => self.fact(&clause.fact),
-            Polarity::NEGATIVE => not(self.fact(&clause.fact)),
+            Polarity::Positive => self.fact(&clause.fact),
+            Polarity::Negative => not(self.fact(&clause.fact)),
         }))
     }
 
@@ -106,7 +106,7 @@ impl<'a> Reference<'a> {
                     leaders().any(|node| (node.id(), node.epoch()) == (id.value, *epoch));
                 Some(leads_epoch && leaders().all(|node| node.epoch() <= *epoch))
             }
-            &Fact::READY => Some(self.running().filter(|node| is_active(node)).any(|node| {
+            Fact::Ready => Some(self.running().filter(|node| is_active(node)).any(|node| {
                 committed_image(node)
                     .is_some_and(|image| image.features().metadata_version().is_some())
             })),
@@ -118,8 +118,8 @@ impl<'a> Reference<'a> {
             Fact::CaughtUp(nodes) => self.each(nodes, |machine| {
                 Some(machine.node().is_some_and(|node| self.is_caught_up(node)))
             }),
-            &Fact::CONVERGED => Some(self.is_converged()),
-            &Fact::QUIESCENT => Some(self.is_quiescent()),
+            Fact::Converged => Some(self.is_converged()),
+            Fact::Quiescent => Some(self.is_quiescent()),
             Fact::Voter(id) => self.is_voter(id.value),
             Fact::VoterAt(id, port) => self.is_voter(id.value).map(|_| {
                 let voters = self.leader().map(|node| node.replica().voters());
@@ -141,7 +141,7 @@ impl<'a> Reference<'a> {
                 *count,
                 count_partitions(self.active_image()?, *state),
             )),
-            &Fact::REQUESTS_COMPLETED => Some(self.run.world().pending_admin_requests() == 0),
+            Fact::RequestsCompleted => Some(self.run.world().pending_admin_requests() == 0),
             Fact::Response(code) => Some(self.response()? == code),
             Fact::Epoch(count) => Some(count_matches(
                 *count,

@@ -130,7 +130,7 @@ fn changes_state(command: &Command) -> bool {
                     ProcessAction::Disarm(_)
                         | ProcessAction::LoseUnsynced(_, PowerLoss { at: None, .. })
                 )
-                | Action::Machine(MachineAction::Disk(_, DiskState::HEALTHY))
+                | Action::Machine(MachineAction::Disk(_, DiskState::Healthy))
         ),
         _ => false,
     }

@@ -68,7 +68,7 @@ fn each_obstacle_prevents_a_commit() {
     for fault in harmless.iter().chain(&obstacles) {
         let scenario = parse(&format!("{start};{fault}").replace(';', "\n")).unwrap();
         let (run, is_complete) = attempt(&scenario, &Options::default(), &mut no_files).unwrap();
-        assert!(is_complete && run.holds(&Fact::READY.into()), "{fault}");
+        assert!(is_complete && run.holds(&Fact::Ready.into()), "{fault}");
         let results = [
             run.holds(&Fact::Writable.into()),
             commit_time(&run).is_some(),

@@ -96,8 +96,8 @@ impl Run {
 
     fn evaluate_clause(&self, clause: &Clause, reason: &mut Reason<'_>) -> Truth {
         match clause.polarity() {
-            Polarity::POSITIVE => self.evaluate_fact(&clause.fact, reason),
-            Polarity::NEGATIVE => !self.evaluate_fact(&clause.fact, reason),
+            Polarity::Positive => self.evaluate_fact(&clause.fact, reason),
+            Polarity::Negative => !self.evaluate_fact(&clause.fact, reason),
         }
     }
 
@@ -123,13 +123,13 @@ impl Run {
                 self.is_unfenced_and_in_isr(machine, reason)
             }),
             Fact::Leads(id, epoch) => self.leads(id.value, *epoch, reason).into(),
-            &Fact::READY => self.is_ready(reason).into(),
+            Fact::Ready => self.is_ready(reason).into(),
             Fact::MovedOn(nodes, offset) => self.has_advanced(nodes, *offset, reason),
             Fact::CaughtUp(nodes) => self.check_each(nodes, reason, |machine, reason| {
                 self.is_caught_up(machine, reason).into()
             }),
-            &Fact::CONVERGED => self.is_converged(reason).into(),
-            &Fact::QUIESCENT => self.is_quiescent(reason).into(),
+            Fact::Converged => self.is_converged(reason).into(),
+            Fact::Quiescent => self.is_quiescent(reason).into(),
             Fact::Voter(id) => self.is_voter(id.value, reason),
             Fact::VoterAt(id, port) => self.is_voter_at(id.value, *port, reason),
             Fact::NonVoter(id) => !self.is_voter(id.value, reason),
@@ -155,7 +155,7 @@ impl Run {
                 self.is_fenced(machine, reason)
             }),
             Fact::Partitions(state, count) => self.check_partition_count(*state, *count, reason),
-            &Fact::REQUESTS_COMPLETED => self.all_requests_completed(reason).into(),
+            Fact::RequestsCompleted => self.all_requests_completed(reason).into(),
             Fact::Epoch(count) => self.check_epoch(*count, reason),
             Fact::LogEnd(count, on) => self.has_log_end(*count, on, reason),
             Fact::Committed(count, on) => self.check_high_watermark(*count, on, reason),

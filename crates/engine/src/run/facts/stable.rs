@@ -239,7 +239,7 @@ impl<'a> WritableCluster<'a> {
         let timeout = millis(node.config().server().quorum.fetch_timeout_ms);
         self.run.now() >= self.run.last_fault_at + timeout + ROUND_TRIP_MARGIN
             || !(machine.is_paused()
-                || machine.disk().disk_state() != DiskState::HEALTHY
+                || machine.disk().disk_state() != DiskState::Healthy
                 || is_impaired(id, leader)
                 || is_impaired(leader, id)
                 || self.round_trip(node).is_none())

@@ -48,7 +48,7 @@ impl Run {
             .keys()
             .rev()
             .take_while(|number| Some(**number) > last_open_number);
-        let expectation_for = if *action == ClientAction::INJECT_EXCEPTION {
+        let expectation_for = if *action == ClientAction::InjectException {
             Expectation::InjectedError
         } else {
             Expectation::Response
@@ -135,7 +135,7 @@ impl Run {
             | ClientAction::SetTopicConfig { .. }
             | ClientAction::DescribeFeatures(_)
             | ClientAction::StopBroker(_)
-            | &ClientAction::INJECT_EXCEPTION => {
+            | ClientAction::InjectException => {
                 stateless_request(action).map(AdminRequest::Controller)
             }
             ClientAction::UpdateFeature {
@@ -385,7 +385,7 @@ fn stateless_request(action: &ClientAction) -> Option<ControllerRequest> {
             };
             ControllerRequest::AlterConfigs((&change).into())
         }
-        &ClientAction::INJECT_EXCEPTION => ControllerRequest::INJECT_EXCEPTION,
+        ClientAction::InjectException => ControllerRequest::MeetBug,
         _ => return None,
     })
 }

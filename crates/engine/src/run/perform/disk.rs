@@ -138,7 +138,7 @@ impl Run {
             disk.sync_all();
         }
         disk.disarm();
-        disk.set_disk_state(DiskState::HEALTHY);
+        disk.set_disk_state(DiskState::Healthy);
         disk.recover();
         disk
     }

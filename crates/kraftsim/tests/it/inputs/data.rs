@@ -39,7 +39,7 @@ fn sparse_files_and_hard_links_are_read_from_archives() {
                 if names.contains(entry.path) {
                     ReadPolicy::File
                 } else {
-                    ReadPolicy::IGNORE
+                    ReadPolicy::Ignore
                 }
             });
             let files = result.unwrap().unwrap().1.into_complete_files().unwrap();

@@ -118,7 +118,7 @@ pub(super) fn explained(arguments: &[&str]) -> Option<String> {
     let (mut out, mut err) = (Vec::new(), Vec::new());
     let line = ["kraftsim", "explain"].iter().chain(arguments).copied();
     let exit = kraftsim::run(line, &mut Console::new(&mut out, &mut err, Style::Plain));
-    (exit == Exit::SUCCESS).then(|| String::from_utf8(out).unwrap())
+    (exit == Exit::Success).then(|| String::from_utf8(out).unwrap())
 }
 
 /// The Rust code in a file or a folder below `crates`.

@@ -61,7 +61,7 @@ impl ControllerApi {
             ControllerRequest::UnregisterController(_) => Self::UnregisterController,
             ControllerRequest::RegisterController(_)
             | ControllerRequest::WriteRecords(_)
-            | &ControllerRequest::INJECT_EXCEPTION => return None,
+            | ControllerRequest::MeetBug => return None,
         })
     }
 
@@ -148,7 +148,7 @@ impl ControllerMessage {
             }),
             ControllerRequest::RegisterController(_)
             | ControllerRequest::WriteRecords(_)
-            | &ControllerRequest::INJECT_EXCEPTION => return None,
+            | ControllerRequest::MeetBug => return None,
         };
         message.reduce(version).ok()?;
         Some(message)

@@ -324,7 +324,7 @@ fn a_fully_cleaned_log_restarts_at_its_checkpoint() {
 #[test]
 fn epochs_that_the_file_lacks_are_read_from_the_log() {
     for (complete_epochs, expected) in [
-        (Step::PERFORMED, vec![(1, 0), (3, 2)]),
+        (Step::Done, vec![(1, 0), (3, 2)]),
         (Step::Omitted, vec![(3, 3)]),
     ] {
         let mut config = LogConfig::default();

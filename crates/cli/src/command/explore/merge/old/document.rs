@@ -79,7 +79,7 @@ struct PathResults<'a> {
 
 pub(super) fn of<'a>(stored: &'a Stored, others: &'a [Stored]) -> Document<'a> {
     let (file, summary) = (&stored.merged.file, &stored.merged.file.summary);
-    let has_passed = |stored: &Stored| stored.exit() == Exit::SUCCESS;
+    let has_passed = |stored: &Stored| stored.exit() == Exit::Success;
     let judged = summary
         .seed_count()
         .saturating_sub(file.pending().len() as u64);
