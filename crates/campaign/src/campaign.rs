@@ -22,6 +22,7 @@ pub struct Campaign {
 }
 
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "a campaign has one")]
 enum Kind {
     Faults(Slots),
     Upgrades(GeneratedPaths),

@@ -57,7 +57,7 @@ impl Ledger {
         let defers_failed_seeds = files.resume.is_some() && files.writes_failures;
         let resume_file = files
             .resume
-            .map(|(folder, key)| ResumeFile::read(&folder, key));
+            .map(|(folder, key)| ResumeFile::read(&folder, &key));
         let coverage = files
             .coverage
             .map(|path| CoverageFile::read(&path).map(|file| (path, file)));

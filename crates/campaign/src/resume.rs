@@ -39,7 +39,7 @@ pub(super) struct ResumeFile {
 }
 
 impl ResumeFile {
-    pub(super) fn read(failures_dir: &Path, key: String) -> Result<Self, Diagnosis> {
+    pub(super) fn read(failures_dir: &Path, key: &str) -> Result<Self, Diagnosis> {
         let path = failures_dir.join(FILE_NAME);
         let ranges = read_ranges(&path)?;
         let key = format!("{key} revision {REVISION}");

@@ -107,10 +107,10 @@ impl<'a> Execution<'a> {
             bugs,
             states,
             executed,
+            cluster,
             aftermath,
             released,
             summary,
-            cluster,
         }
     }
 

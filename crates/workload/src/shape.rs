@@ -12,10 +12,6 @@ use crate::environment::random_environment;
 
 /// The topology and configuration of a generated cluster: its quorum, its nodes and their releases.
 #[derive(Clone, Debug)]
-#[expect(
-    clippy::struct_excessive_bools,
-    reason = "they are independent declarations"
-)]
 pub struct ClusterShape {
     pub(crate) quorum: QuorumKind,
     /// The controllers: first the initial voters, then the observers.

@@ -23,7 +23,7 @@ pub fn main() -> Result<(), Box<dyn std::error::Error>> {
     cluster.crash("1")?;
     let policy = Policy::default().accepting(Some(AcceptedBugs::named(["KAFKA-18106"])));
     assert!(cluster.judge(policy).passed());
-    assert!(kraftsim::judge(&cluster.scenario().to_string())?.passed());
+    assert!(kraftsim::judge(cluster.scenario())?.passed());
 
     let rules = "base = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
     assert_ne!(kraftsim::rule_set(rules)?, Release::V4_4_0);

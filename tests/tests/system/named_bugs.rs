@@ -45,7 +45,7 @@ fn a_search_for_new_failures_fixes_every_bug_that_the_user_has_not_selected() {
     let bug = KnownBug::KAFKA_18106;
     let custom = "4.4.0+replication.new_incarnation=UncleanWithElrRecords";
     let custom = custom.parse().unwrap();
-    assert_eq!(Vec::from_iter(rules(custom).active_bugs()), [bug]);
+    assert_eq!(rules(custom).active_bugs().collect::<Vec<_>>(), [bug]);
 }
 
 #[test]

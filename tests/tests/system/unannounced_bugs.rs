@@ -11,7 +11,6 @@ use invariants::known_failures::KnownFailure;
 use kraftsim::property::{Checker, Generator, UpgradePath};
 use kraftsim_tests::bug_search::read_searches;
 use kraftsim_tests::museum::{RESULTS, search_target};
-use kraftsim_tests::tier;
 use rayon::prelude::*;
 use releases::{KNOWN_BUGS, KnownBug, Release};
 use scenario::{Scenario, parse};

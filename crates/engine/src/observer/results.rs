@@ -26,10 +26,6 @@ pub(crate) struct InjectedFaults {
 
 /// Everything that the observer has collected in a run: the journal, the activations and the violations.
 #[derive(Clone, Debug, Default)]
-#[expect(
-    clippy::struct_excessive_bools,
-    reason = "they are independent options"
-)]
 pub(super) struct Results {
     pub(super) invariants: Invariants,
     pub(super) journal: Vec<JournalEntry>,

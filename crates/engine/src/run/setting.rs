@@ -186,11 +186,10 @@ impl ClusterSpec {
             Declaration::Title(_)
             | Declaration::Shows(_)
             | Declaration::Version(_)
-            | Declaration::Accept(_) => {}
+            | Declaration::Accept(_)
+            | Declaration::Strict => {}
             Declaration::ConnectionErrors => self.connection_errors = true,
             Declaration::Environment(kind) => self.environment = Some(*kind),
-            // It only adds a warning to a scenario.
-            Declaration::Strict => {}
             Declaration::Pedantic => self.is_pedantic = true,
             Declaration::FormatSeed(seed) => self.format_seed = Some(*seed),
             Declaration::Seed(seed) => self.seed = *seed,

@@ -28,12 +28,12 @@ fn mask_node(masker: &mut Masker, input: &mut InputNode) {
     });
     let files = files.map(|file| (file.name.to_owned(), file.content()));
     for (file, original) in files.collect::<Vec<_>>() {
-        let masked = masker.mask_bytes(&file, &original);
-        if masked != original {
+        let content = masker.mask_bytes(&file, &original);
+        if content != original {
             for found in input.found.iter_mut().filter(|one| one.content == original) {
-                found.content = masked.clone();
+                found.content = content.clone();
             }
-            disk.put(&file, masked);
+            disk.put(&file, content);
         }
     }
 }

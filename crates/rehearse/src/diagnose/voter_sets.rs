@@ -21,7 +21,9 @@ const LAST_FORMATTED_OFFSET: i64 = 2;
 /// chosen the order of the starts, whose effect the runs show.
 pub(super) fn split_quorum(quorum: &Quorum<'_>, plan: &Plan) -> (Vec<Finding>, Vec<Finding>) {
     let formatted = quorum.facts.values();
-    let formatted = Vec::from_iter(formatted.filter_map(|facts| separate_quorum(quorum, facts)));
+    let formatted: Vec<_> = formatted
+        .filter_map(|facts| separate_quorum(quorum, facts))
+        .collect();
     if !formatted.is_empty() {
         return (formatted, Vec::new());
     }

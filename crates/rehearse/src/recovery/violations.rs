@@ -42,7 +42,7 @@ impl Search<'_> {
     ) -> Result<(), Rejection> {
         let rerun = |plan: &Plan| run_once(&self.inputs.inventory, schedule, plan, running);
         for run in results.groups().iter().map(|group| &group.example) {
-            let losses = Vec::from_iter(run.phases.iter().flat_map(|phase| &phase.losses));
+            let losses: Vec<_> = run.phases.iter().flat_map(|phase| &phase.losses).collect();
             for violation in &run.violations {
                 if self.is_expected(schedule, violation)
                     || is_announced_loss(&losses, &violation.breach)

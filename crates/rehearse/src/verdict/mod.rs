@@ -191,12 +191,11 @@ impl<'a> Verdict<'a> {
         let has_warning = self.has(|kind| kind.status() == Status::Warning);
         let has_failed = self.has(|kind| match kind {
             // A known bug alone can fail these, and the problems that cause this have their own result.
-            ProblemKind::Unmet(Requirement::Healthy, _) => false,
+            ProblemKind::Unmet(Requirement::Healthy, _) | ProblemKind::Stranded(_) => false,
             ProblemKind::Unmet(Requirement::NoKnownBug, _) => {
                 self.attribution.result == RunResult::Passed
             }
             ProblemKind::Unmet(Requirement::Passed, _) => has_warning,
-            ProblemKind::Stranded(_) => false,
             kind => kind.status() >= Status::Unhealthy && !kind.is_violation(),
         });
         if has_failed || self.attribution.result == RunResult::Failed {

@@ -28,7 +28,7 @@ impl Inputs {
     }
 
     /// A line that the search adds to the scenario. Its command need not have an effect.
-    pub(super) fn added_line(&self, command: Command) -> Statement {
+    pub(super) fn added_line(command: Command) -> Statement {
         let mut statement = Statement::new(command);
         if statement.command.value.allows_try() {
             statement.demand.value = ExpectedOutcome::Any;
@@ -38,7 +38,7 @@ impl Inputs {
 
     /// The scenario, followed by these commands.
     pub(super) fn scenario_with(&self, commands: Vec<Command>) -> Scenario {
-        let added = commands.into_iter().map(|command| self.added_line(command));
+        let added = commands.into_iter().map(Self::added_line);
         let mut scenario = self.scenario.clone();
         scenario.lines.extend(added.map(ScenarioLine::Statement));
         scenario

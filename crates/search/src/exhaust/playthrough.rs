@@ -241,7 +241,7 @@ impl<'a> Playthrough<'a> {
     ) -> Result<(), Problem> {
         self.added.push((self.next_step, command.clone()));
         cluster
-            .execute_statement(&self.inputs.added_line(command), false)
+            .execute_statement(&Inputs::added_line(command), false)
             .map(drop)
     }
 
@@ -360,9 +360,7 @@ impl<'a> Playthrough<'a> {
         let mut added = self.added.iter().peekable();
         for index in 0..=self.next_step {
             while let Some((_, command)) = added.next_if(|(before, _)| *before == index) {
-                lines.push(ScenarioLine::Statement(
-                    self.inputs.added_line(command.clone()),
-                ));
+                lines.push(ScenarioLine::Statement(Inputs::added_line(command.clone())));
             }
             let step = self.plan.steps[..self.next_step].get(index);
             lines.extend(step.map(|step| ScenarioLine::Statement(step.statement.clone())));

@@ -121,7 +121,6 @@ fn the_model_names_a_cause_only_for_the_same_node_and_subject() {
         expected: 3,
     };
     let with_another_value = Violation {
-        what: breach.to_string(),
         breach,
         ..violation
     };
@@ -138,7 +137,6 @@ fn the_offset_of_a_differing_record_may_differ_from_the_model_but_not_the_record
         let (offset, difference) = (9_999, difference.to_owned());
         let breach = Breach::RecordDiffers { offset, difference };
         Violation {
-            what: breach.to_string(),
             breach,
             ..modelled.clone()
         }

@@ -89,7 +89,7 @@ impl Operator<'_> {
 
     /// In half of the runs, the other voters are down too, and return later.
     fn reformat_majority(&mut self) -> Option<()> {
-        let mut voters = Vec::from_iter(self.goal.voters.iter().copied());
+        let mut voters: Vec<_> = self.goal.voters.iter().copied().collect();
         self.rng.shuffle(&mut voters);
         let majority = voters.len() / 2 + 1;
         if self.rng.chance(1, 2) {

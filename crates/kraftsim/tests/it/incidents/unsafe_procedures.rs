@@ -79,7 +79,9 @@ fn voter_sets_are_named_only_if_both_sides_can_win() {
 fn a_procedure_that_hits_a_known_bug_is_offered_only_if_the_bug_is_accepted() {
     let incident = Incident::new("seed-114");
     let recording = super::read_recording("seed-114").unwrap();
-    let arguments = Vec::from_iter(super::strings(&recording["arguments"])).join(" ");
+    let arguments = super::strings(&recording["arguments"])
+        .collect::<Vec<_>>()
+        .join(" ");
     let diagnose = |options| incident.json(&format!("diagnose --seeds 2 {arguments}{options}"));
     let accepted = diagnose(" --accept KAFKA-18106");
     assert_eq!(accepted["procedures"][0]["kind"], "move-aside");

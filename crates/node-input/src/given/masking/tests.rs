@@ -209,6 +209,7 @@ fn the_legacy_file_is_readable_despite_a_wrong_checksum() {
 }
 
 /// From each byte: the offsets of a valid batch that begins there. And how a reader from the first byte ends.
+#[expect(clippy::type_complexity, reason = "it is only compared")]
 fn findings(file: &Bytes) -> (Vec<(usize, i64, i64)>, Option<(u64, Damage)>) {
     let batches = (0..file.len()).filter_map(|at| {
         let batch = read_batches("", file, at as u64).next()?.ok()?;
@@ -258,8 +259,8 @@ fn a_file_can_be_larger_than_the_window() {
     let large = batch(0, &[config("retention.ms", &"1".repeat(30_000))]);
     let part = [large, secret_batch(1)].concat();
     let mut masker = Masker::new(Masking::WithoutChecksums).unwrap();
-    let masked = masker.mask_bytes(SEGMENT, &part.repeat(1_200));
-    assert!(masked == mask(SEGMENT, &part).repeat(1_200));
+    let content = masker.mask_bytes(SEGMENT, &part.repeat(1_200));
+    assert!(content == mask(SEGMENT, &part).repeat(1_200));
 }
 
 #[test]

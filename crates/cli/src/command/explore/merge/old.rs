@@ -230,8 +230,8 @@ impl Stored {
             let name = format!("seed-{seed}-{:08x}", digest.value() >> 32);
             let file = args.failures.join(&name).join(SCENARIO_NAME);
             if !file.is_file() {
-                let fill = |folder: &NewFolder| folder.file(SCENARIO_NAME, text.as_bytes());
-                NewFolder::create_filled(&args.failures, &name, fill).map_err(|error| {
+                let write = |folder: &NewFolder| folder.file(SCENARIO_NAME, text.as_bytes());
+                NewFolder::create_filled(&args.failures, &name, write).map_err(|error| {
                     Diagnosis::new("a failure cannot be written")
                         .at(args.failures.display().to_string())
                         .found(error.to_string())
