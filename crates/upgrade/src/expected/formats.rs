@@ -1,8 +1,8 @@
 //! The `format` commands that Kafka's documentation supports, and the releases that can run on their directories.
 
 use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
-use releases::Release;
 use releases::storage::BootstrapFile;
+use releases::{KnownBug, Release};
 
 use super::{ExpectedState, check_level, require};
 use crate::format::FormatOptions;
@@ -87,6 +87,10 @@ impl ExpectedState {
             Unsupported::Level(tool, FeatureLevel::new(METADATA_VERSION, version)),
         )?;
         check_level(tool, METADATA_VERSION, version)?;
+        require(
+            !(self.setup.has_wildcard_listener && KnownBug::KAFKA_18281.is_in(tool)),
+            Unsupported::NotApplicable("this tool refuses a listener on 0.0.0.0 (KAFKA-18281)"),
+        )?;
         if self.has_bootstrap_servers {
             check_level(tool, KRAFT_VERSION, 1)?;
             let level = features

@@ -36,7 +36,10 @@ impl Operator<'_> {
     pub(super) fn start_process(&mut self, id: NodeId, release: Release) {
         let run = &self.cluster.run;
         let is_restart = self.cluster.machine(id).starts() > 0 && !run.is_up(id);
-        let has_script = self.goal.setup.has_maintenance && self.aftermath.is_none();
+        // With KAFKA-18281, the tool would refuse a wildcard listener before the server can.
+        let has_script = self.goal.setup.has_maintenance
+            && !self.goal.setup.has_wildcard_listener
+            && self.aftermath.is_none();
         if has_script && is_restart && self.rng.chance(1, 2) {
             let adds_disk = self.is_without_fault
                 && !run.has_role(id, ProcessRole::Broker)

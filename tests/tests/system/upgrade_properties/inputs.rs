@@ -379,3 +379,16 @@ fn paths_have_observers_older_releases_and_isolated_leaders() {
         assert!(texts.iter().any(has_items), "{items:?}");
     }
 }
+
+#[test]
+fn a_tool_that_refuses_the_listener_formats_no_node() {
+    let cluster = "on 3.8.1; voters 1; history None; wildcard-listener; maintenance";
+    for seed in 1..=4 {
+        let path = UpgradePath::parse(seed, &format!("{cluster}; roll 3.9.0")).unwrap();
+        let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
+        assert_eq!(verdict.hazards()[0].name, "KAFKA-18281");
+    }
+    let text = format!("{cluster}; early-upgrade 3.9.0 BeforeStart; format by 3.9.0");
+    let result = UpgradePath::parse(1, &text);
+    assert!(matches!(result, Err(Error::UnsupportedCluster(_))));
+}
