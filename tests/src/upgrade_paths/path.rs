@@ -96,7 +96,6 @@ impl Path {
             Declaration::Release(self.start),
             Declaration::Quorum(self.quorum),
             Declaration::Environment(EnvironmentKind::LAN),
-            Declaration::Strict,
         ];
         declarations.extend(bugs.declarations());
         if !observers.is_empty() {

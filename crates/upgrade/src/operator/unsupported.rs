@@ -179,10 +179,17 @@ impl Operator<'_> {
     fn excuse_exits(&mut self, is_excused: impl Fn(&ProcessExit) -> bool) -> Option<()> {
         let aftermath = self.aftermath.as_mut()?;
         let exits = self.cluster.run.observer().invariants().process_exits();
-        for exit in exits.iter().skip(aftermath.exits.len()) {
-            let violation = &exit.violation;
-            let (node, reason) = (violation.node.zip(violation.breach.exit_reason()))
-                .filter(|_| is_excused(exit))?;
+        let new_exits = exits[aftermath.exits.len()..].to_vec();
+        for exit in &new_exits {
+            let (node, reason) = (exit.violation.node).zip(exit.violation.breach.exit_reason())?;
+            if !is_excused(exit) {
+                // A start that Kafka refuses by design is no failure by itself.
+                if exit.is_refused_start && exit.justification.is_some() {
+                    let is_running = Fact::Running(Nodes::single(node));
+                    self.cluster.expect(is_running, "LIVE-3");
+                }
+                return None;
+            }
             aftermath.exits.push(reason);
             if !self.cluster.run.is_up(node) {
                 let has_exited = Fact::Exited(Nodes::single(node), None).into();
