@@ -7,7 +7,7 @@ use engine::describe::nodes;
 use records::{NodeId, Uuid};
 
 use super::cause::Cause;
-use super::directories::resync;
+use super::directories::{mismatched_node_id, resync};
 use super::facts::{NodeFacts, Position};
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::Quorum;
@@ -92,8 +92,11 @@ impl Election<'_> {
             let Some(voter) = self.quorum.facts.get(id) else {
                 return self.counts_absent;
             };
+            // Kafka does not start on the disk of another node.
+            let owner = self.quorum.world.machine(**id).and_then(mismatched_node_id);
             // A sole voter elects itself whenever it starts.
             (!self.late.contains(id) || voters.len() == 1)
+                && owner.is_none()
                 && **id != rival.node
                 && controllers.contains(id)
                 && voter.cluster_id == candidate.cluster_id

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::nodes;
+use engine::judge::RunResult;
 use records::{NodeId, Uuid};
 
 use super::rejection::findings_of;
@@ -63,9 +64,9 @@ pub(super) fn collect(
     findings.extend(inputs.check.warnings.clone());
     findings.extend(verdict.problems.iter().filter_map(setting_of_runs));
     // Without a leader no run shows a loss, but a procedure that restores the quorum can cause one.
-    if baseline.loses_metadata()
-        || (!logs_agree && verdict.status() >= Status::Unhealthy && !inventory.is_new_cluster())
-    {
+    let is_broken =
+        verdict.status() >= Status::Unhealthy && verdict.result() != Some(RunResult::KnownBug);
+    if baseline.loses_metadata() || (!logs_agree && is_broken && !inventory.is_new_cluster()) {
         findings.extend(diagnose::causes_of_loss(plan, inventory));
     }
     findings.extend(fenced_brokers(verdict, baseline));

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::{self, counted};
+use engine::judge::RunResult;
 use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::diagnose::{Cause, Finding, NodeFacts};
@@ -180,10 +181,16 @@ fn recovery(diagnosis: &Diagnosis) -> Vec<Block> {
         "do not stop a running node before you have done what the finding about its restart says",
     );
     let Some(procedure) = diagnosis.procedures.first() else {
+        let is_only_bug = diagnosis.verdict.result() == Some(RunResult::KnownBug)
+            && withholding_reason(diagnosis).is_none();
         let backup =
             "back up all nodes before any start or change; `--procedure 0` prints the commands";
         return match first {
             Some(text) => vec![Block::step(TO_DO, text)],
+            None if is_only_bug => {
+                let text = "the cluster works, but a start hits a known bug: follow its workaround or fix below, or accept it";
+                vec![Block::step(TO_DO, text)]
+            }
             None => vec![
                 Block::step(TO_DO, no_procedure_message(diagnosis)),
                 Block::step("backup", backup),

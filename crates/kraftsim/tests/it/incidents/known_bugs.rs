@@ -95,6 +95,7 @@ fn a_known_bug_fails_unless_it_is_accepted_by_name() {
             let text = String::from_utf8(output.stdout).unwrap();
             assert_contains(&text, harm);
             assert_contains(&text, part);
+            assert!(!text.contains("no safe recovery procedure"), "{text}");
         }
     }
 }

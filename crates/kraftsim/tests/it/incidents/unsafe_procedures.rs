@@ -74,6 +74,15 @@ fn voter_sets_are_named_only_if_both_sides_can_win() {
     }
 }
 
+/// Node 7 is node 1 with another `node.id`, and lists itself as a voter.
+#[test]
+fn a_node_that_cannot_start_is_no_second_leader() {
+    let recording = super::read_recording("seed-1135").unwrap();
+    let arguments = Vec::from_iter(super::strings(&recording["arguments"])).join(" ");
+    let document = Incident::new("seed-1135").json(&format!("rehearse --seeds 1 {arguments}"));
+    assert_eq!(status_of_voter_sets(&document), None);
+}
+
 /// The brokers were killed, and 3.9.2 lets their new processes keep the leaderships.
 #[test]
 fn a_procedure_that_hits_a_known_bug_is_offered_only_if_the_bug_is_accepted() {
