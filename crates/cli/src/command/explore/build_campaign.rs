@@ -135,7 +135,7 @@ impl ExploreArgs {
 ///
 /// # Panics
 ///
-/// If `profile` is `latest` or `upgrade`.
+/// If `profile` is `latest`.
 pub(crate) fn exploration_for_profile(
     profile: &ProfileKind,
     releases: &[Release],
