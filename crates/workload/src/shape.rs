@@ -118,11 +118,11 @@ impl ClusterShape {
         shape
     }
 
-    /// The `log.dirs` of each node that has several directories.
+    /// The `log.dirs` of each node that has several directories. A combined node has one, because the check of its replicas looks there.
     pub(crate) fn log_dirs(&self) -> impl Iterator<Item = (NodeId, &'static str)> {
         let mut rng = Rng::from_seed(self.seed).fork("log.dirs");
         self.releases()
-            .filter(|_| self.has_several_directories)
+            .filter(|_| self.has_several_directories && !self.is_combined)
             .filter_map(move |(id, _)| Some((id, *rng.pick(&LOG_DIRS)?)))
     }
 
@@ -441,6 +441,7 @@ mod tests {
                 ClusterShape::random(seed, &[3], (&rules, &BugOverrides::default()), (None, None));
             layouts.extend(shape.log_dirs().map(|(_, directories)| directories));
             multi_dir_count += shape.log_dirs().take(1).count();
+            assert_eq!(shape.with_brokers(&[], true).log_dirs().count(), 0);
         }
         assert_eq!(layouts, LOG_DIRS.into());
         assert!((5..25).contains(&multi_dir_count), "{multi_dir_count}");
