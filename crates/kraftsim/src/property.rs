@@ -8,6 +8,7 @@
 //! use kraftsim::property::{Checker, Fault, RunResult, UpgradePath};
 //!
 //! let path = UpgradePath::builder(Release::V3_9_2)
+//!     .without_clients()
 //!     .roll(Release::V4_4_0)
 //!     .with_fault(Fault::Crash)
 //!     .finalize()

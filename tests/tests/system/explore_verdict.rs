@@ -169,7 +169,7 @@ fn a_snapshot_that_no_node_has_loaded_is_checked() {
 
 #[test]
 fn upgrade_paths_check_the_configs_that_enabling_elr_writes() {
-    let line = "--from 3.9.2 --voters 1 --seeds 1..7";
+    let line = "--from 3.9.2 --seeds 1..9";
     assert_explore_exit(line, 0);
     let output = explore(&format!("{line} --with MUTANT-UPGRADE-WITHOUT-MIN-ISR"));
     output.assert_code(1);

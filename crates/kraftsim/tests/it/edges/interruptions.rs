@@ -178,7 +178,7 @@ mod signals {
         for (command, report_file) in [
             ("sweep alive.scenario --only crashes", "alive.html"),
             (
-                "explore --from 4.3.1 --voters 1 --seeds 1 --with MUTANT-EPOCHS-NOT-NOTED --no-failures",
+                "explore --from 4.3.1 --seeds 1 --with MUTANT-EPOCHS-NOT-NOTED --no-failures",
                 "upgrade.html",
             ),
         ] {

@@ -41,7 +41,7 @@ fn an_upgrade_is_a_checklist() {
 
 #[test]
 fn a_failed_upgrade_begins_with_its_failure() {
-    let line = "explore --from 3.9.2 --to 4.4.0 --seeds 4 --with MUTANT-UPGRADE-WITHOUT-MIN-ISR --no-failures";
+    let line = "explore --from 3.9.2 --to 4.4.0 --seeds 5 --with MUTANT-UPGRADE-WITHOUT-MIN-ISR --no-failures";
     snapshot(&folder(), "explore-upgrade-failed", line, 1);
 }
 
