@@ -23,9 +23,9 @@ use scenario::condition::Fact;
 use crate::format::EarlyUpgrade;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::stage::Stage;
-use crate::step::{FeatureLevel, Mistake, RollOrder, Step};
+use crate::step::{FeatureLevel, Mistake, RollOrder, Step, UnsupportedStep};
 use crate::unsupported::{MAX_BROKERS, MAX_CONTROLLERS, Unsupported};
-use crate::unsupported_step::{UnsupportedOperation, UnsupportedStep};
+use crate::unsupported_step::UnsupportedOperation;
 use workload::supports;
 
 /// The state of a cluster in which every step so far had its documented effect.

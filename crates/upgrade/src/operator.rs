@@ -6,8 +6,6 @@ mod mistakes;
 mod touches;
 mod unsupported;
 
-pub(crate) use unsupported::Aftermath;
-
 use config::ProcessRole;
 use determinism::{Rng, Time};
 use engine::operator::{self, Host, Moment, Pacing, Purpose, Recovery, VoterChange};
@@ -22,13 +20,15 @@ use scenario::{Action, Condition, Spanned};
 
 use crate::expected::{ExpectedState, INVALID_UPDATE};
 use crate::path::History;
-use crate::step::{FeatureLevel, RollOrder, Step};
+use crate::step::{FeatureLevel, RollOrder, Step, UnsupportedStep};
 use crate::stored_config::StoredConfig;
-use crate::unsupported_step::UnsupportedStep;
+use crate::unsupported_step::Aftermath;
 use crate::{preamble, workload};
 use ::workload::{Cluster, selector, update_feature};
 
 const TIMEOUT: Time = Pacing::UPGRADE_PATH.timeout;
+/// The limit of each wait after an unsupported step. It outlasts every fault.
+const PATIENCE: Time = Time::from_secs(20);
 /// Isolated leaders can prevent progress for any time, so the fault ends when it has held up a wait for this long.
 const MAX_ISOLATION_TIME: Time = Time::from_secs(20);
 
@@ -382,7 +382,7 @@ impl Host for Operator<'_> {
             self.end_leader_isolation();
         }
         if self.aftermath.is_some() {
-            let timeout = timeout.min(unsupported::PATIENCE);
+            let timeout = timeout.min(PATIENCE);
             return Ok(self.cluster.try_wait(condition.clone(), timeout));
         }
         let invariant = match purpose {

@@ -10,9 +10,8 @@ use releases::Release;
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
 use crate::format::{EarlyUpgrade, FormatOptions};
-use crate::step::{Fault, Step};
+use crate::step::{Fault, Step, UnsupportedStep};
 use crate::stored_config::StoredConfig;
-use crate::unsupported_step::UnsupportedStep;
 use workload::FIRST_BROKER;
 
 /// A cluster and the steps of its upgrade. It includes its seed, so the same path always has the same run.

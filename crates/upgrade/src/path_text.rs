@@ -16,9 +16,8 @@ use crate::builder::UpgradePathBuilder;
 use crate::error::Error;
 use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::path::{Brokers, History, Setup, UpgradePath};
-use crate::step::{Fault, FeatureLevel, Mistake, RollOrder, Step};
+use crate::step::{Fault, FeatureLevel, Mistake, RollOrder, Step, UnsupportedStep};
 use crate::stored_config::{Scope, StoredConfig};
-use crate::unsupported_step::UnsupportedStep;
 
 const ORDERS: &[RollOrder] = &[
     RollOrder::LeaderLast,

@@ -8,8 +8,6 @@ use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use scenario::action::RELEASE_VERSION;
 
-use crate::unsupported_step::UnsupportedStep;
-
 /// One operation of Kafka's upgrade guide. It is complete when every node has caught up and a write was acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -62,6 +60,26 @@ pub enum Mistake {
     AddVoter(NodeId),
     /// Removes a voter of a static quorum, or a controller that was retired.
     RemoveVoter(NodeId),
+}
+
+/// A step that Kafka does not support, and does not reliably refuse. A path has at most one, and only rolls and restarts can follow it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum UnsupportedStep {
+    /// The first start, on a release that cannot use the formatted directories. It takes the place of [`Step::Start`].
+    FirstStart,
+    /// A roll to a release that cannot run on the finalized levels or on the directories. It stops at a node that does not recover.
+    Roll(Release, RollOrder),
+    /// The same with a shutdown of all nodes.
+    Restart(Release),
+    /// An upgrade of `kraft.version` on a release that has the feature, but cannot change it.
+    UpgradeKRaftVersion,
+    /// The removal of the only voter of a dynamic quorum.
+    RemoveLastVoter,
+    /// Stops a majority of the voters, and starts them with empty disks.
+    ReformatMajority,
+    /// Kills the leader, and starts it with an empty disk before the others have elected another.
+    ReformatLeader,
 }
 
 /// The order of the nodes in a roll.
@@ -255,6 +273,20 @@ impl fmt::Display for Step {
             Step::AddVoter(id) => write!(f, "add observer {id} to the voters"),
             Step::RemoveVoter(id) => write!(f, "remove voter {id}, and keep it running"),
             Step::Unsupported(step) => write!(f, "{step}, which is not supported"),
+        }
+    }
+}
+
+impl fmt::Display for UnsupportedStep {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::FirstStart => Step::Start.fmt(f),
+            Self::Roll(release, order) => Step::Roll(release, order).fmt(f),
+            Self::Restart(release) => Step::Restart(release).fmt(f),
+            Self::UpgradeKRaftVersion => f.write_str("upgrade kraft.version to 1"),
+            Self::RemoveLastVoter => f.write_str("remove the last voter"),
+            Self::ReformatMajority => f.write_str("reformat a majority of the voters"),
+            Self::ReformatLeader => f.write_str("kill the leader, and reformat it at once"),
         }
     }
 }

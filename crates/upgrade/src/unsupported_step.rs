@@ -1,35 +1,10 @@
-//! The steps that Kafka's documentation rules out, and the states in which each may leave a cluster
+//! The operations that Kafka's documentation rules out, and the states in which each may leave a cluster
 //! (`4.4:docs/getting-started/upgrade.md`, `4.4:docs/operations/kraft.md`). `docs/upgrade-properties.md` has the table.
-
-use std::fmt;
 
 use invariants::{ExitJustification, ProcessExit};
 use node::ExitReason;
-use releases::Release;
 
-use crate::step::RollOrder;
-
-/// A step that Kafka does not support, and does not reliably refuse. A path has at most one, and only rolls and restarts can follow it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum UnsupportedStep {
-    /// The first start, on a release that cannot use the formatted directories. It takes the place of [`Step::Start`](crate::Step::Start).
-    FirstStart,
-    /// A roll to a release that cannot run on the finalized levels or on the directories. It stops at a node that does not recover.
-    Roll(Release, RollOrder),
-    /// The same with a shutdown of all nodes.
-    Restart(Release),
-    /// An upgrade of `kraft.version` on a release that has the feature, but cannot change it.
-    UpgradeKRaftVersion,
-    /// The removal of the only voter of a dynamic quorum.
-    RemoveLastVoter,
-    /// Stops a majority of the voters, and starts them with empty disks.
-    ReformatMajority,
-    /// Kills the leader, and starts it with an empty disk before the others have elected another.
-    ReformatLeader,
-}
-
-/// What is wrong with an [`UnsupportedStep`]. It decides which outcomes are expected.
+/// What is wrong with an [`UnsupportedStep`](crate::UnsupportedStep). It decides which outcomes are expected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum UnsupportedOperation {
@@ -141,16 +116,19 @@ impl ClusterState {
     }
 }
 
-impl fmt::Display for UnsupportedStep {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match *self {
-            Self::FirstStart => crate::Step::Start.fmt(f),
-            Self::Roll(release, order) => crate::Step::Roll(release, order).fmt(f),
-            Self::Restart(release) => crate::Step::Restart(release).fmt(f),
-            Self::UpgradeKRaftVersion => f.write_str("upgrade kraft.version to 1"),
-            Self::RemoveLastVoter => f.write_str("remove the last voter"),
-            Self::ReformatMajority => f.write_str("reformat a majority of the voters"),
-            Self::ReformatLeader => f.write_str("kill the leader, and reformat it at once"),
-        }
+/// What an unsupported step and the steps after it have done to the cluster.
+#[derive(Clone, Debug)]
+pub(crate) struct Aftermath {
+    /// The worst state after any of these steps; `None` until one has ended in an allowed state.
+    pub(crate) state: Option<ClusterState>,
+    /// The reasons of the exits that the step excuses. They are the first of the run, because any other exit ends it.
+    pub(crate) exits: Vec<ExitReason>,
+    pub(crate) was_refused: bool,
+}
+
+impl Aftermath {
+    /// Whether `state` is no worse than this one. Which kind of outage occurs depends on the timing.
+    pub(crate) fn covers(&self, state: ClusterState) -> bool {
+        (self.state).is_none_or(|own| state <= own || own >= ClusterState::NodesDown)
     }
 }

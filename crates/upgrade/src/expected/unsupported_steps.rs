@@ -6,8 +6,9 @@ use workload::supports;
 
 use super::{ExpectedState, require};
 use crate::path::{Brokers, History, Setup};
+use crate::step::UnsupportedStep;
 use crate::unsupported::Unsupported;
-use crate::unsupported_step::{UnsupportedOperation, UnsupportedStep};
+use crate::unsupported_step::UnsupportedOperation;
 
 fn applies(holds: bool, requirement: &'static str) -> Result<(), Unsupported> {
     require(holds, Unsupported::NotApplicable(requirement))

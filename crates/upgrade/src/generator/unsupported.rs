@@ -9,8 +9,7 @@ use super::draft::pick;
 use crate::expected::ExpectedState;
 use crate::format::FormatOptions;
 use crate::path::{Brokers, History, UpgradePath};
-use crate::step::{RollOrder, Step};
-use crate::unsupported_step::UnsupportedStep;
+use crate::step::{RollOrder, Step, UnsupportedStep};
 
 /// One step of each kind, in random order. `releases` has those to which the nodes can be switched.
 pub(super) fn candidates(releases: &[Release], rng: &mut Rng) -> Vec<UnsupportedStep> {

@@ -4,7 +4,6 @@ use determinism::Time;
 use engine::operator::Purpose;
 use engine::run::Run;
 use invariants::ProcessExit;
-use node::ExitReason;
 use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::KRAFT_VERSION;
@@ -18,32 +17,13 @@ use workload::{remove_voter, update_feature};
 use super::Operator;
 use crate::expected::ExpectedState;
 use crate::preamble;
-use crate::step::Step;
-use crate::unsupported_step::{ClusterState, UnsupportedOperation, UnsupportedStep};
+use crate::step::{Step, UnsupportedStep};
+use crate::unsupported_step::{Aftermath, ClusterState, UnsupportedOperation};
 
-/// The limit of each wait after an unsupported step. It outlasts every fault.
-pub(super) const PATIENCE: Time = Time::from_secs(20);
 /// Long enough for every node to replay what it has fetched, and to exit over it.
 const SETTLING_TIME: Time = Time::from_secs(3);
 /// Long enough for a few elections.
 const ELECTION_TIME: Time = Time::from_secs(8);
-
-/// What an unsupported step and the steps after it have done to the cluster.
-#[derive(Clone, Debug)]
-pub(crate) struct Aftermath {
-    /// The worst state after any of these steps; `None` until one has ended in an allowed state.
-    pub(crate) state: Option<ClusterState>,
-    /// The reasons of the exits that the step excuses. They are the first of the run, because any other exit ends it.
-    pub(crate) exits: Vec<ExitReason>,
-    was_refused: bool,
-}
-
-impl Aftermath {
-    /// Whether `state` is no worse than this one. Which kind of outage occurs depends on the timing.
-    fn covers(&self, state: ClusterState) -> bool {
-        (self.state).is_none_or(|own| state <= own || own >= ClusterState::NodesDown)
-    }
-}
 
 fn violation_count(run: &Run) -> usize {
     run.observer().invariants().results().violations().len()
