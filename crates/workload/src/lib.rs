@@ -15,7 +15,6 @@ mod faults;
 mod injected_fault;
 mod liveness;
 pub mod maintenance;
-mod metadata_changes;
 mod metadata_requests;
 mod preamble;
 mod request_forms;
