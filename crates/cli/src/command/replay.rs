@@ -1,12 +1,12 @@
 //! `kraftsim replay`: reruns a scenario with another Kafka release, set of known bugs or kraftsim build, and shows the first difference.
 
 mod old;
+mod trace;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use determinism::Time;
 use disk::regular;
 use engine::describe::counted;
 use engine::playback::Options;
@@ -21,6 +21,7 @@ use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use world::TraceOptions;
 
+use self::trace::{LineMessage, RunTrace, TraceEvent};
 use super::run;
 use super::run::document::{FORMAT_VERSION, Include, document};
 use super::run::report::{RunReport, with_text};
@@ -58,39 +59,6 @@ pub struct ReplayArgs {
     /// Show the passwords in commands
     #[arg(long)]
     show_secrets: bool,
-}
-
-/// The parts of a run that are compared. The field names match the output of `kraftsim run --trace --json`.
-#[derive(Debug, Deserialize)]
-struct RunTrace {
-    /// A digest of the commands of the scenario.
-    scenario: String,
-    /// Whether only the events can be compared, because the recording has an older format.
-    #[serde(skip)]
-    is_old: bool,
-    hash: String,
-    trace: Vec<TraceEvent>,
-    warnings: Vec<LineMessage>,
-    failures: Vec<LineMessage>,
-}
-
-#[derive(Clone, Debug, Deserialize, Serialize)]
-struct TraceEvent {
-    at_us: u64,
-    node: Option<i32>,
-    #[serde(rename = "what")]
-    message: String,
-    #[serde(default)]
-    kind: String,
-    #[serde(default)]
-    release: Option<String>,
-}
-
-/// A message about a scenario line: a command had no effect, or an expectation failed.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
-struct LineMessage {
-    line: usize,
-    message: String,
 }
 
 /// The output of `kraftsim run --trace --json`.
@@ -342,27 +310,4 @@ fn release_differences(first: &[TraceEvent], second: &[TraceEvent]) -> Vec<Strin
         .collect();
     let describe = |(left, right)| format!("{left} in the first run, {right} in the second");
     pairs.into_iter().map(describe).collect()
-}
-
-impl TraceEvent {
-    /// Whether the events are equal, ignoring the release on which a process starts. [`release_differences`] reports that separately.
-    fn matches(&self, other: &TraceEvent) -> bool {
-        (self.at_us, self.node) == (other.at_us, other.node)
-            && (is_same_output(&self.message, &other.message)
-                || self.release.is_some() && other.release.is_some())
-    }
-
-    fn describe_difference(&self, other: &TraceEvent) -> &'static str {
-        if (self.node, &self.message) == (other.node, &other.message) {
-            "differs in its time"
-        } else if (self.at_us, self.node) == (other.at_us, other.node) {
-            "differs in its text"
-        } else {
-            "is another one"
-        }
-    }
-
-    fn with_time(&self) -> String {
-        format!("at {}: {}", Time::from_micros(self.at_us), self.message)
-    }
 }

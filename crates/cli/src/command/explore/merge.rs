@@ -61,6 +61,18 @@ pub struct MergeArgs {
     pub output: OutputArgs,
 }
 
+impl MergeArgs {
+    fn outputs(&self) -> old::Outputs<'_> {
+        old::Outputs {
+            format: self.output.format(),
+            detail: terminal::Detail::verbose_if(self.verbose),
+            failures: (!self.no_failures).then_some(self.failures.as_path()),
+            coverage: self.coverage.as_deref(),
+            report: self.report.as_deref(),
+        }
+    }
+}
+
 fn report_problems(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, CommandError> {
     for problem in problems {
         console.notify(&problem.to_string())?;
@@ -83,7 +95,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     check_different(&[("--report", &merge.report), ("--coverage", &merge.coverage)])?;
     crate::report_file::check(merge.report.as_deref())?;
     if files.iter().any(|(_, file)| file.is_of_other_revision()) {
-        return old::report(merge, files, console);
+        return old::report(&merge.outputs(), files, console);
     }
     let merged = campaign::shard::merge(&files).expect("a file is required");
     if !merged.problems.is_empty() {
@@ -123,7 +135,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     }
     args.check_jars()?;
     if !build_matches.contains(&Some(true)) {
-        return old::report(merge, files, console);
+        return old::report(&merge.outputs(), files, console);
     }
     let files_of_other_builds = files
         .iter()

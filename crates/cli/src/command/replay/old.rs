@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{RunTrace, TraceEvent};
+use super::trace::{RunTrace, TraceEvent};
 
-/// Marks the run as old, and derives what 0.1.0 did not record: the kinds that [`RunTrace::trace_options`] needs, and the releases.
+/// Marks the run as old, and derives what 0.1.0 did not record: the kinds that tell the detail of the trace, and the releases.
 pub(super) fn complete(run: &mut RunTrace) {
     run.is_old = true;
     for event in run.trace.iter_mut().filter(|event| event.kind.is_empty()) {
@@ -29,12 +29,12 @@ pub(super) fn make_comparable(recorded: &mut RunTrace, replayed: &mut RunTrace) 
             comparable.map(|text| event.message = text).is_some()
         });
     }
-    // An old recording omits the violations of newer checks. Each violation that it has must still occur.
-    let violations = recorded.trace.iter().filter(|event| is_violation(event));
-    let mut expected = violations.peekable();
-    replayed.trace.retain(|event| {
-        !is_violation(event) || expected.next_if(|old| old.matches(event)).is_some()
-    });
+    // There are more checks today, and some report earlier. Each invariant that was violated must still be violated.
+    let violations = replayed.trace.iter().filter(|event| is_violation(event));
+    let reported: BTreeSet<String> = violations.map(|event| event.message.clone()).collect();
+    for run in [&mut *recorded, &mut *replayed] {
+        run.trace.retain(|event| !reported.contains(&event.message));
+    }
     // The wording of these messages has changed, so only their lines count.
     let (warnings, failures) = (&recorded.warnings, &recorded.failures);
     let is_new = |line| warnings.iter().chain(failures).all(|old| old.line != line);

@@ -2,57 +2,43 @@
 
 mod answer;
 mod document;
+mod stored;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
-use campaign::shard::{Merged, ShardFile, ShardProblem};
-use campaign::{Ledger, LedgerFiles, PathFailure};
-use determinism::Digest;
-use engine::describe::{escape_unprintable, shell};
-use engine::judge::{Acceptance, KnownBugsHit, RunResult};
-use files::new_folder::{NewFolder, check_folder};
-use serde_json::Value;
-use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
+use campaign::shard::ShardFile;
+use campaign::{Ledger, LedgerFiles};
+use terminal::{CommandError, Console, Detail, Exit};
 
-use super::MergeArgs;
-use crate::command::explore::jars::seeds_with_real_nodes;
+use self::stored::split_into_campaigns;
 use crate::command::run::html::HtmlOptions;
-use crate::output::join;
 use crate::output_args::OutputFormat;
 
-const SCENARIO_NAME: &str = "original.scenario";
-
-/// The stored results of one campaign.
-struct Stored {
-    merged: Merged,
-    /// The files to which the stored scenarios were written, by seed.
-    scenarios: BTreeMap<u64, PathBuf>,
-}
-
-/// The upgrade paths that fail in the same way.
-struct FailedPaths<'a> {
-    /// `None` for known causes, and in the earliest shards, which have no groups.
-    failure: Option<&'a PathFailure>,
-    causes: &'a [String],
-    seeds: u64,
-    first_seed: u64,
+/// What to print, and which files to write.
+pub(super) struct Outputs<'a> {
+    pub(super) format: OutputFormat,
+    pub(super) detail: Detail,
+    pub(super) failures: Option<&'a Path>,
+    pub(super) coverage: Option<&'a Path>,
+    pub(super) report: Option<&'a Path>,
 }
 
 pub(super) fn report(
-    args: &MergeArgs,
+    outputs: &Outputs<'_>,
     files: Vec<(PathBuf, ShardFile)>,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let mut campaigns = split_into_campaigns(files);
     let mut ledger_files = LedgerFiles::default();
-    ledger_files.coverage.clone_from(&args.coverage);
+    ledger_files.coverage = outputs.coverage.map(Path::to_owned);
     let mut ledger = Ledger::open(ledger_files, BTreeSet::new())?;
     // Write errors are returned only after the results have been printed.
-    let written = campaigns
-        .iter_mut()
-        .filter(|_| !args.no_failures)
-        .try_for_each(|stored| stored.write_scenarios(args));
+    let written = outputs.failures.map_or(Ok(()), |folder| {
+        campaigns
+            .iter_mut()
+            .try_for_each(|stored| stored.write_scenarios(folder))
+    });
     let (first, others) = campaigns.split_first().expect("a file is required");
     let has_failed = campaigns.iter().any(|stored| stored.exit() == Exit::Failed);
     let exit = if has_failed {
@@ -61,187 +47,17 @@ pub(super) fn report(
         first.exit()
     };
     let answer = answer::of(first).with_all(others.iter().map(answer::of));
-    match args.output.format() {
+    match outputs.format {
         OutputFormat::Json => files::json::print(console, &document::of(first, others))?,
-        OutputFormat::Text => console.print(&answer, Detail::verbose_if(args.verbose))?,
+        OutputFormat::Text => console.print(&answer, outputs.detail)?,
     }
     written?;
     for stored in &campaigns {
         ledger.record_merged(&stored.merged.file.summary);
     }
     ledger.finish(true)?;
-    if let Some(path) = &args.report {
+    if let Some(path) = outputs.report {
         HtmlOptions::answering(&answer).save(path, &[])?;
     }
     Ok(exit)
-}
-
-/// The campaign of most files comes first, and has the other files among its problems.
-fn split_into_campaigns(mut files: Vec<(PathBuf, ShardFile)>) -> Vec<Stored> {
-    let mut campaigns = Vec::new();
-    while let Some(mut merged) = campaign::shard::merge(&files) {
-        files.retain(|(path, _)| {
-            let mut problems = merged.problems.iter();
-            problems
-                .any(|problem| matches!(problem, ShardProblem::Foreign(other, _) if other == path))
-        });
-        if !campaigns.is_empty() {
-            let is_own = |problem: &ShardProblem| !matches!(problem, ShardProblem::Foreign(..));
-            merged.problems.retain(is_own);
-        }
-        let scenarios = BTreeMap::new();
-        campaigns.push(Stored { merged, scenarios });
-    }
-    campaigns
-}
-
-impl Stored {
-    fn option(&self, key: &str) -> &Value {
-        &self.merged.file.options[key]
-    }
-
-    /// The values of an option, which is stored as one text or as a list.
-    fn values(&self, key: &str) -> Vec<&str> {
-        let option = self.option(key);
-        let list = option.as_array().into_iter().flatten();
-        list.chain([option]).filter_map(Value::as_str).collect()
-    }
-
-    fn program(&self) -> String {
-        format!("kraftsim {}", join(&self.merged.writers, " and "))
-    }
-
-    /// Why the stored results are no verdict on the whole campaign.
-    fn gaps(&self) -> Vec<String> {
-        let mut gaps: Vec<_> = self
-            .merged
-            .problems
-            .iter()
-            .map(ToString::to_string)
-            .collect();
-        let releases = ["kafka", "from", "to"].map(|key| self.values(key)).concat();
-        let has_jars = (releases.iter()).any(|list| list.contains(crate::jars_args::PREFIX));
-        if !self.values("baseline").is_empty() {
-            gaps.push("uncompared: the comparison with the baseline needs runs".to_owned());
-        } else if has_jars && seeds_with_real_nodes(&self.merged.file.summary) == 0 {
-            gaps.push("untested: no seed had a real node".to_owned());
-        }
-        gaps
-    }
-
-    fn exit(&self) -> Exit {
-        match self.merged.file.summary.failed {
-            0 if !self.gaps().is_empty() => Exit::BadInput,
-            failed => Exit::failed_if(failed),
-        }
-    }
-
-    fn result(&self) -> Option<RunResult> {
-        let result = self.merged.file.summary.result();
-        result.filter(|_| self.exit() != Exit::BadInput)
-    }
-
-    fn failed_paths(&self) -> Vec<FailedPaths<'_>> {
-        let summary = &self.merged.file.summary;
-        let results = summary.failures.iter();
-        let paths = results.filter_map(|result| Some((result.seed, result.path.as_ref()?)));
-        let has_paths = paths.clone().next().is_some();
-        let group = |failure, causes, seeds, first_seed| FailedPaths {
-            failure,
-            causes,
-            seeds,
-            first_seed,
-        };
-        let new = summary.new_paths.iter();
-        let new = new
-            .map(|(failure, count)| group(Some(failure), &[][..], count.times, count.first_seed));
-        let ungrouped = paths.filter(|(_, path)| path.new_failure.is_none() && !path.is_rejected);
-        let ungrouped = ungrouped.map(|(seed, _)| group(None, &[], 1, seed));
-        let known = summary.failed_for.iter().filter(|_| has_paths);
-        let known = known.map(|(causes, count)| group(None, causes, count.times, count.first_seed));
-        new.chain(ungrouped).chain(known).collect()
-    }
-
-    fn known_bugs(&self) -> KnownBugsHit {
-        let (summary, named) = (&self.merged.file.summary, self.values("accept"));
-        let accepted = summary.excused.iter().map(|(name, _)| {
-            let is_named = named.iter().any(|other| [name, "all"].contains(other));
-            if is_named || self.option("new-only") == true {
-                (name, Acceptance::Explicitly)
-            } else {
-                (name, Acceptance::ByDefault)
-            }
-        });
-        let others = summary.failed_for.iter().flat_map(|(names, _)| names);
-        let others = others.chain(
-            summary
-                .distinct
-                .iter()
-                .flat_map(|failure| &failure.violation.known_bugs),
-        );
-        let others = others.map(|name| {
-            if self.values("with").contains(&name.as_str()) {
-                (name, Acceptance::Injected)
-            } else {
-                (name, Acceptance::NotAccepted)
-            }
-        });
-        let bugs = accepted.chain(others);
-        bugs.filter(|(name, _)| releases::harm(name).is_some())
-            .collect()
-    }
-
-    /// The command of the campaign without its seeds, for the release that wrote it.
-    fn command(&self) -> String {
-        let mut command = "kraftsim explore".to_owned();
-        for (key, value) in self.merged.file.options.as_object().into_iter().flatten() {
-            // The paths of `--from` and `--to` were stored under the name of another profile.
-            let is_implied = value == "upgrade" && !self.values("from").is_empty();
-            let flag = shell::word(&format!("--{key}"));
-            if value == true {
-                command = format!("{command} {flag}");
-            } else if key != "profile-file" && !is_implied {
-                for text in self.values(key) {
-                    command = format!("{command} {flag} {}", shell::word(text));
-                }
-            }
-        }
-        escape_unprintable(&command).into_owned()
-    }
-
-    /// The command that repeats a seed: its scenario, or else the seed itself in the release that ran it.
-    fn repeat_command(&self, seed: u64) -> String {
-        match self.scenarios.get(&seed) {
-            Some(file) => format!("kraftsim run {}", shell::path(file)),
-            None => format!(
-                "{} --seeds {seed}  # with {}",
-                self.command(),
-                self.program()
-            ),
-        }
-    }
-
-    /// Writes a folder for each stored scenario. Its name has a digest of the text, so an existing one has the same scenario.
-    fn write_scenarios(&mut self, args: &MergeArgs) -> Result<(), Diagnosis> {
-        for (seed, text) in &self.merged.file.scenarios {
-            check_folder(&args.failures, "--failures")?;
-            let mut digest = Digest::new();
-            digest.write_bytes(text.as_bytes());
-            let name = format!("seed-{seed}-{:08x}", digest.value() >> 32);
-            let file = args.failures.join(&name).join(SCENARIO_NAME);
-            if !file.is_file() {
-                let write = |folder: &NewFolder| folder.file(SCENARIO_NAME, text.as_bytes());
-                NewFolder::create_filled(&args.failures, &name, write).map_err(|error| {
-                    Diagnosis::new("a failure cannot be written")
-                        .at(args.failures.display().to_string())
-                        .found(error.to_string())
-                        .advice(
-                            "name another folder with --failures, or write none with --no-failures",
-                        )
-                })?;
-            }
-            self.scenarios.insert(*seed, file);
-        }
-        Ok(())
-    }
 }

@@ -5,7 +5,7 @@ use determinism::Time;
 use engine::describe::{counted, escape_unprintable};
 use summary::{Block, Summary, Table};
 
-use super::Stored;
+use super::stored::Stored;
 use crate::command::checks::skip_blocks;
 use crate::command::explore::describe_counts;
 use crate::command::explore::meaning::meaning;

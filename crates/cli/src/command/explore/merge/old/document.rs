@@ -11,7 +11,7 @@ use serde::Serialize;
 use serde_json::Value;
 use terminal::Exit;
 
-use super::Stored;
+use super::stored::Stored;
 use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::command::checks;
 use crate::command::explore::meaning::NO_INVARIANT;
