@@ -295,10 +295,7 @@ fn public_types_and_functions_with_arguments_are_documented() {
         "#[derive(Debug)] pub struct A; impl A { pub const fn b(_: u8) {} pub fn c(&self) {} }";
     assert_eq!(UndocumentedItems::find_in(sample), ["A", "b"]);
     let mut undocumented = Vec::new();
-    for (name, text) in sources()
-        .iter()
-        .filter(|(name, _)| !is_test_file(name) && !name.contains("/src/compat"))
-    {
+    for (name, text) in sources().iter().filter(|(name, _)| !is_test_file(name)) {
         undocumented.extend(
             UndocumentedItems::find_in(text)
                 .iter()

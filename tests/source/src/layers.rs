@@ -185,12 +185,6 @@ fn only_listed_crates_use_restricted_libraries() {
 }
 
 #[test]
-fn no_check_reaches_itself_through_compat() {
-    let modules = ModuleGraph::from_crate(&root().join("crates/invariants/src"));
-    assert_eq!(modules.file_cycles(), [].into());
-}
-
-#[test]
 fn modules_have_no_cycles() {
     let has_modules = |package: &Package| package.name != "simulations";
     let mut cycles = Vec::new();

@@ -4,6 +4,7 @@
 
 mod bug_names;
 mod features;
+mod history;
 mod hygiene;
 mod layers;
 mod module_graph;

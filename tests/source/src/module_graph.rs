@@ -71,19 +71,14 @@ impl ModuleGraph {
     }
 
     /// The groups of modules that depend on each other. A folder also counts as one module, together with all its files.
-    /// `compat` is exempt, because it keeps the API of earlier kraftsim versions working.
     pub(crate) fn cycles(&self) -> Vec<Vec<String>> {
-        let mut uses = self.uses.clone();
-        uses.retain(|current, _| !current.starts_with(&["compat".to_owned()]));
-        let graph = ModuleGraph { uses };
         let max_depth = self.uses.keys().map(Vec::len).max().unwrap_or(0);
-        let cycles =
-            (1..=max_depth).flat_map(|depth| graph.collapsed_to_depth(depth).file_cycles());
+        let cycles = (1..=max_depth).flat_map(|depth| self.collapsed_to_depth(depth).file_cycles());
         cycles.collect::<BTreeSet<_>>().into_iter().collect()
     }
 
-    /// The groups of files that depend on each other, including those of `compat`.
-    pub(crate) fn file_cycles(&self) -> BTreeSet<Vec<String>> {
+    /// The groups of files that depend on each other.
+    fn file_cycles(&self) -> BTreeSet<Vec<String>> {
         let mut cycles = BTreeSet::new();
         for current in self.uses.keys() {
             let reached = self.reachable_from(current);

@@ -102,11 +102,7 @@ pub(super) fn blocks(summary: &Summary) -> Vec<Block> {
     }
     if changes.seeds < summary.seed_count() {
         let seeds = counted(summary.seed_count() - changes.seeds, "seed");
-        let reason = if changes.problems.is_empty() {
-            "an earlier kraftsim has run them".to_owned()
-        } else {
-            join(&changes.problems, "; ")
-        };
+        let reason = join(&changes.problems, "; ");
         blocks.push(Block::warning(format!(
             "changed lines were not measured in {seeds}: {reason}"
         )));
