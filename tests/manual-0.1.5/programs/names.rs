@@ -13,12 +13,12 @@ use kraftsim::{
 };
 
 pub fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let text = "controllers 1\nformat 1\nstart 1\nrun until active\n";
+    let text = "controllers 1\nformat 1\nstart 1\nrun until active within 10s\n";
     assert!(kraftsim::judge(text)?.passed());
     assert!(kraftsim::play(text)?.events > 0);
 
     let mut cluster = Cluster::described("controllers 1\n")?;
-    cluster.execute("format 1\nstart 1\nrun until active")?;
+    cluster.execute("format 1\nstart 1\nrun until active within 10s")?;
     assert_eq!(cluster.leader(), Some(NodeId(1)));
     cluster.crash("1")?;
     let policy = Policy::default().accepting(Some(AcceptedBugs::named(["KAFKA-18106"])));

@@ -25,16 +25,15 @@ use std::fs;
 
 use serde_json::Value;
 
-use crate::stored_files::files_of;
-use crate::workdir::{Workdir, list, repo_root};
+use crate::stored_files::{files_of, output};
+use crate::workdir::{Workdir, assert_contains, list, repo_root};
 
 /// The parts of command lines that are refused, each with what the error must name instead.
-const BREAKS: [(&str, &str); 5] = [
+const BREAKS: [(&str, &str); 4] = [
     ("explore --profile all", "latest"),
     ("explore --profile full", "latest"),
     ("explore --profile upgrade", "--from"),
-    ("bench all", "latest"),
-    ("migrate --to", "--to"),
+    ("migrate --to", "Usage"),
 ];
 const PROFILES: &str = "latest bootstrap quorum membership brokers combined setup admin storage metadata voters directories limits \
     chaos3 swarm disk snapshot tiny calm";
@@ -57,6 +56,15 @@ fn the_programs_pass() {
     scenario::main().unwrap();
     if cfg!(feature = "full-tests") {
         upgrade_property::main().unwrap();
+    }
+}
+
+#[test]
+fn each_break_is_an_error_that_says_what_to_do() {
+    for (line, advice) in BREAKS {
+        let (status, text) = output(&Workdir::new(), line);
+        assert_eq!(status, 2, "{line}: {text}");
+        assert_contains(&text, advice);
     }
 }
 

@@ -53,7 +53,8 @@ fn scenarios_keep_their_events_transcripts_and_verdicts() {
     for release in RELEASES {
         let rows: Vec<_> = runs.iter().filter(|row| row[0] == release).collect();
         let names: Vec<&str> = rows.iter().map(|row| &*row[1]).collect();
-        let document = files_of(release).json(&format!("run {}", names.join(" ")));
+        let files = files_of(release);
+        let document = files.json(&format!("run {}", names.join(" ")));
         assert_eq!(list(&document["scenarios"]).len(), rows.len(), "{release}");
         for (row, run) in rows.iter().zip(list(&document["scenarios"])) {
             let is_of_row = |entry: &&Vec<String>| {
@@ -66,6 +67,13 @@ fn scenarios_keep_their_events_transcripts_and_verdicts() {
                     "{release}\t{}\t{found}\t(listed: {listed})",
                     row[1]
                 ));
+            }
+            // A file without a `version` line can be read as current. The line must then restore its run.
+            let text = files.read(&row[1]);
+            if found.contains("events") && !text.lines().any(|line| line.starts_with("version ")) {
+                files.write(&row[1], format!("version 1\n{text}"));
+                let run = &files.json(&format!("run {}", row[1]))["scenarios"][0];
+                assert!(!change(row, run).contains("events"), "{row:?}");
             }
         }
     }
