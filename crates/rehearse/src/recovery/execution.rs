@@ -12,11 +12,14 @@ use records::NodeId;
 use releases::Release;
 use scenario::action::{ClientAction, MetadataRequest};
 
+use super::schedule::Schedule;
 use super::step::{Condition, ProcedureStep};
 use crate::facts::has_running_leader;
 use crate::plan::{Edit, Plan, StartEvent, StartOrder};
 use crate::plan_runner::PlanRunner;
 use crate::quiet::time_to_register;
+use crate::run::rehearse_with_operator;
+use crate::{Inventory, Rehearsal};
 
 struct Execution<'a, 'b> {
     runner: &'a mut PlanRunner<'b>,
@@ -29,6 +32,18 @@ struct Execution<'a, 'b> {
     elected: Vec<(String, i32)>,
     /// The end offset of each node's newest snapshot at the time of the last request.
     snapshot_ends: BTreeMap<NodeId, i64>,
+}
+
+/// One run of a procedure, beside the nodes `running`.
+pub(super) fn run_once(
+    inventory: &Inventory,
+    schedule: &Schedule,
+    plan: &Plan,
+    running: &[NodeId],
+) -> Rehearsal {
+    rehearse_with_operator(plan, inventory, schedule.placement.clone(), &|runner| {
+        execute(runner, running, &schedule.steps)
+    })
 }
 
 /// Brings up the running nodes of the plan and `running`, and executes the steps until one fails. Returns whether all succeeded.

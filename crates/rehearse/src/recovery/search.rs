@@ -268,10 +268,13 @@ impl Search<'_> {
         let is_safe = is_harmless(trial) && (keeps_running || !schedule.has_stages());
         let others: Vec<NodeId> = all().filter(|id| !affected.contains(id)).collect();
         let is_unharmed = |results: RunResults| {
-            let (runs, mut known) = ((schedule, &schedule.plan, &*others), <_>::default());
+            let (runs, mut known) = (
+                (schedule, &schedule.plan, &*others),
+                KnownViolations::default(),
+            );
             is_healthy(&results)
                 && is_harmless(&Trial::of(&results))
-                && self.check_violations(runs, &results, &mut known).is_ok()
+                && known.add(self.inputs, runs, &results).is_ok()
                 && known.rejection().is_none()
         };
         // For the nodes that are known to run, the search has decided that already.

@@ -2,14 +2,13 @@
 
 use records::NodeId;
 
-use super::execution::execute;
+use super::execution::run_once;
 use super::rejection::Rejection;
 use super::schedule::{BrokerDelay, RunningNodes, Schedule};
 use super::search::{Search, VerifiedProcedure, cost, is_harmless, is_healthy};
 use super::violations::KnownViolations;
 use crate::diagnose::{Assumption, Finding, ProcedureKind, RecoveryProcedure, Trial};
-use crate::run::rehearse_with_operator;
-use crate::{Edit, Inventory, Plan, Rehearsal, RunResults};
+use crate::{Edit, Plan, RunResults};
 
 impl Search<'_> {
     /// Returns the procedure if it improves the cluster. The nodes in `started_twice` may exit at their first start.
@@ -155,13 +154,13 @@ impl Search<'_> {
         }
         let mut trial = Trial::of(&results);
         let mut violations = KnownViolations::default();
-        self.check_violations((schedule, &schedule.plan, &[]), &results, &mut violations)?;
+        violations.add(self.inputs, (schedule, &schedule.plan, &[]), &results)?;
         if !self.logs_agree && !trial.loses_metadata() {
             for Plan { order, .. } in procedure.with_each_majority_first(self.plan()) {
                 let mut plan = schedule.plan.clone();
                 plan.order = order;
                 let run = run(&plan, 1)?;
-                self.check_violations((schedule, &plan, &[]), &run, &mut violations)?;
+                violations.add(self.inputs, (schedule, &plan, &[]), &run)?;
                 let majority_trial = Trial::of(&run);
                 if majority_trial.always_has_leader() || majority_trial.loses_metadata() {
                     results.endings.extend(run.endings);
@@ -202,15 +201,4 @@ impl Search<'_> {
             run_once(inventory, schedule, &plan, running)
         })
     }
-}
-
-pub(super) fn run_once(
-    inventory: &Inventory,
-    schedule: &Schedule,
-    plan: &Plan,
-    running: &[NodeId],
-) -> Rehearsal {
-    rehearse_with_operator(plan, inventory, schedule.placement.clone(), &|runner| {
-        execute(runner, running, &schedule.steps)
-    })
 }

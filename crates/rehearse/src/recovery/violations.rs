@@ -2,11 +2,10 @@
 
 use invariants::{Breach, Symptom, Violation};
 
+use super::execution::run_once;
 use super::rejection::Rejection;
 use super::schedule::Schedule;
-use super::search::Search;
-use super::verification::run_once;
-use crate::verdict::Causes;
+use crate::verdict::{Causes, Inputs};
 use crate::{Loss, Plan, PlannedNode, RunResults};
 
 /// The invariant that an unexpected exit violates.
@@ -29,55 +28,53 @@ impl KnownViolations {
         bugs.dedup();
         Some(Rejection::KnownBugs(id, bugs))
     }
-}
 
-impl Search<'_> {
-    /// Adds the violations of `results` to `known`, or fails for one that no known bug explains. `plan` and `running` are the
+    /// Adds the violations of `results`, or fails for one that no known bug explains. `plan` and `running` are the
     /// arguments of those runs.
-    pub(super) fn check_violations(
-        &self,
+    pub(super) fn add(
+        &mut self,
+        inputs: &Inputs,
         (schedule, plan, running): (&Schedule, &Plan, &[records::NodeId]),
         results: &RunResults,
-        known: &mut KnownViolations,
     ) -> Result<(), Rejection> {
-        let rerun = |plan: &Plan| run_once(&self.inputs.inventory, schedule, plan, running);
+        let rerun = |plan: &Plan| run_once(&inputs.inventory, schedule, plan, running);
         for run in results.groups().iter().map(|group| &group.example) {
             let losses: Vec<_> = run.phases.iter().flat_map(|phase| &phase.losses).collect();
             for violation in &run.violations {
-                if self.is_expected(schedule, violation)
+                if is_expected(inputs, schedule, violation)
                     || is_announced_loss(&losses, &violation.breach)
                 {
                     continue;
                 }
-                let causes = Causes::of(&self.inputs.accepted, (plan, &rerun), run, violation);
+                let causes = Causes::of(&inputs.accepted, (plan, &rerun), run, violation);
                 if !causes.are_known() {
                     return Err(Rejection::Violation(violation.id));
                 }
                 if !causes.are_accepted() {
-                    known.unaccepted.get_or_insert(violation.id);
+                    self.unaccepted.get_or_insert(violation.id);
                 }
-                let (bugs, mut listed) = (causes.names(), known.all.iter());
+                let (bugs, mut listed) = (causes.names(), self.all.iter());
                 if !listed.any(|(others, other)| *others == bugs && other.id == violation.id) {
-                    known.all.push((bugs, violation.clone()));
+                    self.all.push((bugs, violation.clone()));
                 }
             }
         }
         Ok(())
     }
+}
 
-    /// Whether the procedure announces the violation as a first start that exits, or only its simulation has it.
-    fn is_expected(&self, schedule: &Schedule, violation: &Violation) -> bool {
-        let exits_once = |id| {
-            let mut twice = schedule.started_twice.iter();
-            twice.any(|node| schedule.plan.renumbered(*node) == id)
-        };
-        // The runs begin after the stop of the running nodes, and so lack the controlled shutdowns that fence their brokers. Only
-        // an active controller grants those, and it has fenced the killed brokers already.
-        let is_leader = |node: &PlannedNode| node.running_state().is_some_and(|it| it.is_leader);
-        let are_fenced = !schedule.stopped.is_empty() && self.plan().nodes.iter().any(is_leader);
-        violation.id == EXIT && violation.node.is_some_and(exits_once)
-            || are_fenced && violation.breach.symptom() == Symptom::ReplacedBrokerStays
-    }
+/// Whether the procedure announces the violation as a first start that exits, or only its simulation has it.
+fn is_expected(inputs: &Inputs, schedule: &Schedule, violation: &Violation) -> bool {
+    let exits_once = |id| {
+        let mut twice = schedule.started_twice.iter();
+        twice.any(|node| schedule.plan.renumbered(*node) == id)
+    };
+    // The runs begin after the stop of the running nodes, and so lack the controlled shutdowns that fence their brokers. Only
+    // an active controller grants those, and it has fenced the killed brokers already.
+    let is_leader = |node: &PlannedNode| node.running_state().is_some_and(|it| it.is_leader);
+    let are_fenced = !schedule.stopped.is_empty() && inputs.plans[0].nodes.iter().any(is_leader);
+    violation.id == EXIT && violation.node.is_some_and(exits_once)
+        || are_fenced && violation.breach.symptom() == Symptom::ReplacedBrokerStays
 }
 
 /// Whether the violation concerns only given records whose loss the procedure reports. A record that the run has committed can have
