@@ -54,6 +54,8 @@ impl Operator<'_> {
     /// Runs the fault-free preparation of a step. A disk is erased only after the other nodes hold every committed record.
     pub(crate) fn prepare(&mut self, step: Step) -> Option<()> {
         if self.aftermath.is_some() {
+            // Otherwise an exit at the first instant of this step would count for the previous one.
+            self.cluster.run_for(Time::from_millis(1));
             return Some(());
         }
         self.draw_leader(step)?;

@@ -239,7 +239,7 @@ fn a_format_during_an_outage_explains_later_symptoms_too() {
         "{judgement}"
     );
     let one_disk =
-        kraftsim::judge(&commands.replace("format 1 2 again", "format 1 again")).unwrap();
+        kraftsim::judge(&commands.replace("format 1 2 again", "format 2 again")).unwrap();
     assert!(one_disk.passed(), "{one_disk}");
 }
 
