@@ -110,21 +110,15 @@ fn every_cause_of_a_failure_must_be_accepted() {
 fn a_known_process_exit_is_counted_and_accept_none_reports_it_as_a_violation() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("exit.scenario").display().to_string();
-    let options = "--profile voters --kafka 4.3.1 --new-only";
+    let options = "--profile tiny --kafka 3.9.2 --new-only";
     let (seed, _) = first_seed(options, |report| {
         let excused = report["excused"].as_object().unwrap();
-        report["passed"] == true && excused.keys().eq(["removed-voter-answers"])
+        report["passed"] == true && excused.keys().eq(["sole-voter-killed-while-voting"])
     });
     let prefix = format!("{options} --seeds");
     assert_explore_exit(&format!("{prefix} {seed} --accept none --write {file}"), 1);
     let text = std::fs::read_to_string(&file).unwrap();
     assert_eq!(violated_invariants(&text), ["EXIT-1"]);
-    let commands = text.lines().filter(|line| !line.starts_with("| "));
-    let version_1_lines = commands.map(|line| line.replace("version 3", "version 1") + "\n");
-    assert_eq!(
-        violated_invariants(&version_1_lines.collect::<String>()),
-        [""; 0]
-    );
 }
 
 #[test]

@@ -79,7 +79,11 @@ fn accept_decides_only_the_status_of_matrix() {
 
 #[test]
 fn a_seed_with_an_accepted_bug_has_not_passed() {
-    let seed = "--profile tiny --kafka 3.9.2 --seeds 20";
+    let options = "--profile tiny --kafka 3.9.2";
+    let (seed, _) = kraftsim_tests::bug_search::first_seed(options, |report| {
+        report["passed"] == true && report["result"] == "known-bug"
+    });
+    let seed = format!("{options} --seeds {seed}");
     for (option, expected, acceptance) in [
         ("", 0, "by-default"),
         ("--accept all", 0, "explicitly"),
