@@ -219,12 +219,10 @@ pub(crate) fn output_line(line: &str) -> String {
 /// Prints the scenario in the current version of the language. The expected output of another version is left out.
 impl fmt::Display for Scenario {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        print(
-            f,
-            &self.lines,
-            0,
-            crate::old::earlier_version(self).is_none(),
-        )
+        let is_current = self.statements().all(|statement| {
+            !matches!(statement.command.value, Command::Declaration(Declaration::Version(version)) if version != VERSION)
+        });
+        print(f, &self.lines, 0, is_current)
     }
 }
 

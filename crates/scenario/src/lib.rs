@@ -32,6 +32,7 @@ mod furthest_failure;
 mod grammar;
 mod invariant_ids;
 pub mod limits;
+mod lines;
 mod metadata_syntax;
 pub mod moment;
 mod names;

@@ -2,7 +2,6 @@
 
 use releases::Release;
 
-use super::version_of;
 use crate::action::{Action, Declaration, DiskAction, EnvironmentKind, NetworkAction};
 use crate::condition::{Fact, Quantifier};
 use crate::quantifier::{is_ambiguous, with_quantifier};
@@ -51,6 +50,13 @@ pub(super) fn convert(scenario: &mut Scenario, version: u32) {
     }
     file.convert_lines(&mut scenario.lines);
     declare(scenario, defaults);
+}
+
+pub(super) fn version_of(statement: &Statement) -> Option<u32> {
+    match statement.command.value {
+        Command::Declaration(Declaration::Version(version)) => Some(version),
+        _ => None,
+    }
 }
 
 fn formats_with_default_tool(statements: &[&Statement]) -> bool {

@@ -5,15 +5,15 @@
 //! ones: [`comparable_output`] reduces both to what they have in common.
 
 mod commands;
-#[cfg(test)]
-mod tests;
 mod transcript;
 
+use commands::version_of;
 pub use transcript::{comparable_line, comparable_output};
 
 use crate::action::Declaration;
 use crate::limits::VERSION;
-use crate::{Command, ExpectedOutcome, Problem, Scenario, ScenarioLine, Statement, parse};
+use crate::lines::parse_as_written;
+use crate::{Command, ExpectedOutcome, Problem, Scenario, ScenarioLine, Statement};
 
 /// Marks the line that [`as_version_1`] appends.
 const INFERRED: &str = " inferred from the transcript";
@@ -31,13 +31,6 @@ pub(crate) fn convert(scenario: &mut Scenario) {
     }
     if let Some(version) = earlier_version(scenario) {
         commands::convert(scenario, version);
-    }
-}
-
-fn version_of(statement: &Statement) -> Option<u32> {
-    match statement.command.value {
-        Command::Declaration(Declaration::Version(version)) => Some(version),
-        _ => None,
     }
 }
 
@@ -71,7 +64,7 @@ pub fn with_version_line(text: &str) -> String {
         Some(written) => (written, 1),
         None => (text, VERSION),
     };
-    match parse(text) {
+    match parse_as_written(text) {
         Ok(scenario) if lacks_version(&scenario) => {
             scenario.with_first_line(text, &format!("version {version}"))
         }

@@ -1,4 +1,5 @@
-use super::*;
+use crate::old::{as_version_1, comparable_output, earlier_version, with_version_line};
+use crate::parse;
 
 /// The scenario in the current language. `;` separates the lines.
 fn converted(lines: &str) -> String {
