@@ -206,8 +206,8 @@ fn the_program_and_the_library_generate_the_same_paths() {
     let path = generator.generate(1).unwrap();
     assert_eq!(generator.latest().generate(1).unwrap(), path);
     let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
-    for profile in ["", "--profile latest"] {
-        let line = format!("explore {profile} --from 4.3.1 --to 4.4.0 --no-failures --seeds 1");
+    for profile in ["", " --profile latest"] {
+        let line = format!("explore{profile} --from 4.3.1 --to 4.4.0 --no-failures --seeds 1");
         run_line(&line).assert_out(0, &format!("{:016x}", verdict.hash));
     }
 }
