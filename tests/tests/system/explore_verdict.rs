@@ -110,7 +110,7 @@ fn every_cause_of_a_failure_must_be_accepted() {
 fn a_known_process_exit_is_counted_and_accept_none_reports_it_as_a_violation() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("exit.scenario").display().to_string();
-    let options = "--profile tiny --kafka 3.9.2 --new-only";
+    let options = "--profile tiny --kafka 3.9.2";
     let (seed, _) = first_seed(options, |report| {
         let excused = report["excused"].as_object().unwrap();
         report["passed"] == true && excused.keys().eq(["sole-voter-killed-while-voting"])
