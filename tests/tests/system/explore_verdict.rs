@@ -123,11 +123,12 @@ fn a_known_process_exit_is_counted_and_accept_none_reports_it_as_a_violation() {
 
 #[test]
 fn a_skipped_liveness_check_of_a_voter_change_is_counted() {
-    let (_, report) = first_seed("--profile membership --kafka 3.9.2 --new-only", |report| {
-        report["skipped"]["LIVE-1/address-update"]["seeds"] == 1
-    });
-    assert_eq!(report["passed"], true);
-    assert_eq!(report["skipped"]["LIVE-1/voter-change"]["seeds"], 1);
+    let options =
+        "--profile membership --kafka 3.9.2 --quorum dynamic --new-only --with STALE-VOTER-ADDRESS";
+    for skip in ["LIVE-1/address-update", "LIVE-1/voter-change"] {
+        let (_, report) = first_seed(options, |report| report["skipped"][skip]["seeds"] == 1);
+        assert_eq!(report["passed"], true, "{skip}");
+    }
 }
 
 #[test]
