@@ -18,7 +18,7 @@ use serde_json::Value;
 
 use super::header::{Quorum, header, join_ids, quorum_setting, quoted};
 use super::player::StepResult;
-use super::recording::Recording;
+use super::recording::{Recording, is_of_recorded_bug};
 use super::snapshot_model::apply_record;
 use super::{features, tools};
 use crate::recorded::histories::{FormatNodes, Nodes, Operation, RecordedAction, Tool, Wait};
@@ -199,7 +199,8 @@ impl Replay<'_, '_, '_> {
                 .observer()
                 .invariants()
                 .violations()
-                .first()
+                .iter()
+                .find(|violation| !is_of_recorded_bug(violation))
                 .map(ToString::to_string);
             if let Some(description) = difference.or(violation) {
                 return Ok(Some(format!(

@@ -13,7 +13,7 @@ use super::header::header;
 use super::log::{Entry, Log};
 use super::player::Player;
 use super::processes;
-use super::recording::{Recording, is_injected, updates_features};
+use super::recording::{Recording, is_injected, is_of_recorded_bug, updates_features};
 use crate::agree::ExitCounts;
 use crate::recorded::Record;
 use crate::recorded::histories::Operation;
@@ -197,24 +197,23 @@ pub fn compare_against(recording: &Recording, oracle: &Recording) -> HistoryVerd
 }
 
 /// Adds an `expect violation` line for each violated invariant. Returns a difference for each violation, except BOOT-1 after an
-/// interrupted activation: real Kafka has that bug too.
+/// interrupted activation: real Kafka has that bug too. The exits that follow it are compared with the recorded processes.
 fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
-    let violated = player
-        .session
-        .run()
-        .observer()
-        .invariants()
-        .violations()
-        .iter();
-    let ids: BTreeSet<&'static str> = violated.map(|violation| violation.id).collect();
-    if ids.is_empty() {
-        return Vec::new();
-    }
     let interrupts_activation = player
         .recording
         .actions()
         .iter()
         .any(|entry| matches!(entry.action.operation, Operation::InterruptActivation(_)));
+    let violations = player.session.run().observer().invariants().violations();
+    let ids: BTreeSet<&'static str> = violations
+        .iter()
+        .filter(|violation| !is_of_recorded_bug(violation))
+        .map(|violation| violation.id)
+        .filter(|id| !interrupts_activation || *id != "EXIT-1")
+        .collect();
+    if ids.is_empty() {
+        return Vec::new();
+    }
     let mut differences = Vec::new();
     player
         .session

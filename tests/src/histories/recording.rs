@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use invariants::{Symptom, Violation};
 use records::NodeId;
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -200,6 +201,14 @@ pub(super) fn is_injected(batch: &Batch, updates_features: bool) -> bool {
         Some(_) => false,
     };
     !is_generated
+}
+
+/// Whether a violation is the symptom of a bug that the recorded clusters have too: MISSING-EPOCHS or KAFKA-19522.
+pub(super) fn is_of_recorded_bug(violation: &Violation) -> bool {
+    matches!(
+        violation.breach.symptom(),
+        Symptom::EpochsIncomplete | Symptom::FencedLeaderElected
+    )
 }
 
 #[cfg(test)]

@@ -22,14 +22,14 @@ fn one_voter_survives_every_crash_in_each_state_of_kip_1170() {
                 &format!("--kafka {release} --json"),
             );
             let report: serde_json::Value = serde_json::from_str(&output.out).unwrap();
-            let verdict = if (state, release) == (3, "4.3.1") {
-                "known-bug"
+            let (code, verdict) = if (state, release) == (3, "4.3.1") {
+                (1, "known-bug")
             } else {
-                "passed"
+                (0, "passed")
             };
             assert_eq!(
                 (output.code, &report["verdict"]),
-                (0, &verdict.into()),
+                (code, &verdict.into()),
                 "{state} {release}"
             );
         }

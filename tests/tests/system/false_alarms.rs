@@ -282,7 +282,8 @@ fn these_failures_have_their_cause() {
     ];
     for (name, symptom, cause) in expected {
         let causes = causes_of(&format!("causes/{name}"));
-        assert_eq!(causes.first(), Some(&(symptom, vec![cause])), "{name}");
+        let found = causes.iter().find(|(other, _)| *other == symptom);
+        assert_eq!(found, Some(&(symptom, vec![cause])), "{name}");
     }
 }
 

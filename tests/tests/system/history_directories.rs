@@ -419,9 +419,11 @@ fn broken_promises(batches: &[Batch]) -> (Vec<invariants::Symptom>, BTreeSet<&'s
         );
     }
     let summary = invariants.check_summary();
+    // LIN-2 needs the requests, which a log does not have.
     let symptoms = summary
         .violations()
         .iter()
+        .filter(|violation| violation.id != "LIN-2")
         .map(|violation| violation.breach.symptom());
     (symptoms.collect(), summary.checked)
 }
@@ -440,6 +442,10 @@ fn real_logs_keep_the_promises() {
             );
         }
     }
+    // These clusters were recorded to show KAFKA-20839.
+    broken.retain(|(case, symptom)| {
+        !(case.starts_with("l6-") && *symptom == invariants::Symptom::RecordBeforeVersion)
+    });
     assert_eq!(broken, BTreeSet::new());
     for id in [
         "BRK-4", "BRK-6", "DIR-1", "ELR-1", "ELR-2", "FEAT-3", "FEAT-4", "META-1", "META-2",
