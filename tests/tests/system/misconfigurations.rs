@@ -35,9 +35,9 @@ impl Workdir {
     }
 }
 
-fn rehearse(configs: &[String], release: &str) -> String {
+fn rehearse(configs: &[String], release: &str, code: u8) -> String {
     let output = run_with_configs(&["rehearse", "--on", release], configs);
-    output.assert_code(0);
+    output.assert_code(code);
     output.out + &output.err
 }
 
@@ -51,7 +51,7 @@ fn a_node_of_another_cluster_is_reported() {
     for (config, cluster) in configs.iter().zip([CLUSTER, CLUSTER, OTHER_CLUSTER]) {
         run_format(config, cluster, "4.1.2").assert_code(0);
     }
-    let printed = rehearse(&configs, "4.1.2");
+    let printed = rehearse(&configs, "4.1.2", 0);
     let reason = "node 3 has no leader, because its cluster id differs from that of nodes 1 and 2";
     assert_contains(&printed, reason);
     assert!(!printed.contains("node 3 is a follower"), "{printed}");
@@ -66,7 +66,7 @@ fn an_unreachable_voter_is_reported() {
     for config in &configs {
         run_format(config, CLUSTER, "4.0.1").assert_code(0);
     }
-    let printed = rehearse(&configs, "4.0.1");
+    let printed = rehearse(&configs, "4.0.1", 1);
     let reason = "voter 2 is expected at c2.example:9094, and no configuration given has a controller listener there";
     assert_contains(&printed, reason);
     let sole_config = fixture.write_voter_config(
@@ -74,7 +74,7 @@ fn an_unreachable_voter_is_reported() {
         "listeners=CONTROLLER://c1.example:9093",
         "1@c1.example:9093,2@c2.example:9093,3@c3.example:9093",
     );
-    let printed = rehearse(&[sole_config], "4.0.1");
+    let printed = rehearse(&[sole_config], "4.0.1", 1);
     let reason = "1 of 3 voters is given and running, and 2 are needed";
     assert_contains(&printed, reason);
 }
@@ -89,7 +89,7 @@ fn voters_with_mapped_ports_elect_a_leader() {
     for config in &configs {
         run_format(config, CLUSTER, "4.1.2").assert_code(0);
     }
-    let printed = rehearse(&configs, "4.1.2");
+    let printed = rehearse(&configs, "4.1.2", 0);
     assert!(
         printed.contains("; assumed: ")
             && printed
@@ -165,7 +165,7 @@ fn a_misspelled_property_is_reported_and_ignored_as_in_kafka() {
     let misspelled = format!("{lines}{custom_properties}metadata.max.idle.intreval.ms=0\n");
     let line = misspelled.lines().count();
     fs::write(&config, misspelled).unwrap();
-    let printed = rehearse(std::slice::from_ref(&config), "4.4.0");
+    let printed = rehearse(std::slice::from_ref(&config), "4.4.0", 0);
     assert_contains(&printed, "a controller is active at the end");
     assert_eq!(printed.matches("warning").count(), 1, "{printed}");
     let expected = format!(

@@ -13,6 +13,14 @@ use serde_json::Value;
 
 use crate::support::{elements, list, read_json, split_args};
 
+/// The cases whose procedure hits this bug of 3.9.2, so that `diagnose` offers it only if the bug is accepted.
+const HIT_KAFKA_18106: [&str; 4] = [
+    "corrupt-checkpoints",
+    "corrupt-segment",
+    "lost-disk-static",
+    "static-majority-lost",
+];
+
 /// Unpacks the files of a broken cluster, makes the paths in its configs absolute, and returns a `--config` option for each node.
 fn unpack_cluster(archive: &Path, folder: &Path) -> Vec<String> {
     tar::Archive::new(GzDecoder::new(fs::File::open(archive).unwrap()))
@@ -55,6 +63,10 @@ fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
             &["--on", release, "--now", now],
         );
         args.extend(configs.iter().map(String::as_str));
+        let case = path.parent().unwrap();
+        if HIT_KAFKA_18106.iter().any(|hit| case.ends_with(hit)) {
+            args.push("--accept=KAFKA-18106");
+        }
         let output = run_cli(&args);
         assert_eq!(output.code, 1, "{name}: {output:?}");
         let report = output.json();

@@ -36,8 +36,7 @@ fn a_violation_caused_by_an_injected_bug_is_reported() {
     let scenario = folder.write("died-twice.scenario", CRASHED_TWICE);
     let output_dir = folder.join("kept");
     let setup = ["run", &scenario, "--keep", output_dir.to_str().unwrap()];
-    // The scenario lists no expected output, so the run fails. It still saves the node's directory, which is all this test needs.
-    assert_eq!(run_captured(&setup).0, Exit::Failed);
+    assert_eq!(run_captured(&setup).0, Exit::Success);
     let config = output_dir.join("died-twice/node-1/server.properties");
     let config = config.to_str().unwrap();
     let rehearse = ["rehearse", "--verbose", "-c", config, "--on", "4.4.0"];

@@ -126,6 +126,12 @@ impl Inventory {
         Self::with_segments(plan, &Segments::new())
     }
 
+    /// Whether a metadata log that a node opens has a valid record at `offset`.
+    pub(crate) fn has_record_at(&self, offset: i64) -> bool {
+        let mut logs = self.sources.iter();
+        logs.any(|log| log.is_configured && log.contiguous_end_offset(offset) > offset)
+    }
+
     /// Like [`Self::of`], with the log end offsets of the partition folders.
     pub fn with_segments(plan: &Plan, segments: &Segments) -> Self {
         let mut copies = CopySummaries {

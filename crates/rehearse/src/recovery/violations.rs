@@ -40,9 +40,16 @@ impl KnownViolations {
         let rerun = |plan: &Plan| run_once(&inputs.inventory, schedule, plan, running);
         for run in results.groups().iter().map(|group| &group.example) {
             let losses: Vec<_> = run.phases.iter().flat_map(|phase| &phase.losses).collect();
+            // A controller must become active on such a log before a procedure can give it a metadata.version.
+            let lacks_version = run
+                .violations
+                .iter()
+                .any(|violation| is_given_damage(inputs, &losses, &violation.breach));
             for violation in &run.violations {
                 if is_expected(inputs, schedule, violation)
                     || is_announced_loss(&losses, &violation.breach)
+                    || is_given_damage(inputs, &losses, &violation.breach)
+                    || lacks_version && violation.breach.symptom() == Symptom::ActiveWithoutVersion
                 {
                     continue;
                 }
@@ -92,6 +99,17 @@ fn is_announced_loss(losses: &[&Loss], breach: &Breach) -> bool {
     };
     let mut losses = losses.iter();
     losses.any(|loss| (loss.offsets.0..=loss.offsets.1).contains(&offset) && loss.epoch == epoch)
+}
+
+/// Whether the violation is that a given record precedes every metadata.version. No procedure that keeps the record can change that.
+fn is_given_damage(inputs: &Inputs, losses: &[&Loss], breach: &Breach) -> bool {
+    let Breach::RecordBeforeVersion { offset, .. } = *breach else {
+        return false;
+    };
+    let is_lost = losses
+        .iter()
+        .any(|loss| (loss.offsets.0..=loss.offsets.1).contains(&offset));
+    !is_lost && inputs.inventory.has_record_at(offset)
 }
 
 #[cfg(test)]

@@ -27,7 +27,8 @@ impl<'a> Archives<'a> {
         let folder = Workdir::new();
         let text = history.lines.join("\n");
         folder.write("past.scenario", &text);
-        let output = folder.run("run past.scenario --keep kept");
+        // A restart after log retention leaves the first offsets of a segment without their epochs, also in real Kafka.
+        let output = folder.run("run past.scenario --keep kept --accept MISSING-EPOCHS");
         assert!(output.status.success(), "{text}\n{output:?}");
         for id in history.nodes() {
             folder.run_ok(&format!(
