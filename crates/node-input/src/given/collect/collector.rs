@@ -98,8 +98,8 @@ impl Collector {
             configured_count,
             masking: match checksums {
                 _ if secrets == Secrets::Shown => Masking::None,
-                Checksums::Stored => Masking::WithChecksums,
-                Checksums::Omitted => Masking::WithoutChecksums,
+                Checksums::Stored => Masking::Hashed,
+                Checksums::Omitted => Masking::Blank,
             },
         })
     }
@@ -395,8 +395,8 @@ mod tests {
     #[test]
     fn an_open_file_is_copied_if_it_grows_and_unreadable_if_it_shrinks() {
         let changes = [("node.id=1\nversion=1", (1, 0)), ("node", (0, 1))];
-        let cases = [Masking::None, Masking::WithChecksums]
-            .map(|masking| changes.map(|change| (masking, change)));
+        let cases =
+            [Masking::None, Masking::Hashed].map(|masking| changes.map(|change| (masking, change)));
         for (masking, (new_content, expected)) in cases.concat() {
             let (temp, mut out) = (tempfile::tempdir().unwrap(), Vec::new());
             let (dirs, file) = (

@@ -33,9 +33,9 @@ pub enum Masking {
     #[default]
     None,
     /// A secret keeps its length and a checksum of up to 16 bits, which shows that it has changed or was lost.
-    WithChecksums,
+    Hashed,
     /// A secret keeps only its length.
-    WithoutChecksums,
+    Blank,
 }
 
 /// Masks the files of one or more nodes.
@@ -44,7 +44,7 @@ pub(super) struct Masker(RecordMasker);
 impl Masker {
     /// `None` if nothing is to be masked.
     pub(super) fn new(masking: Masking) -> Option<Self> {
-        let has_checksums = masking == Masking::WithChecksums;
+        let has_checksums = masking == Masking::Hashed;
         (masking != Masking::None).then(|| Masker(RecordMasker::new(has_checksums)))
     }
 

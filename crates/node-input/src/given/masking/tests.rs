@@ -24,7 +24,7 @@ fn mask_as(masking: Masking, file: &str, content: &[u8]) -> Bytes {
 }
 
 fn mask(file: &str, content: &[u8]) -> Bytes {
-    mask_as(Masking::WithoutChecksums, file, content)
+    mask_as(Masking::Blank, file, content)
 }
 
 fn encoded(record: impl Into<MetadataRecord>) -> Vec<u8> {
@@ -97,20 +97,17 @@ fn only_secret_values_of_configs_change() {
         ("key.of.a.plugin", "FAKE", "****"),
         (url, "https://u:FAKE@h/p", "https://******@h/p"),
     ] {
-        assert_eq!(
-            masked_value(Masking::WithoutChecksums, name, value),
-            expected
-        );
+        assert_eq!(masked_value(Masking::Blank, name, value), expected);
     }
 }
 
 #[test]
 fn a_checksum_tells_two_passwords_apart_and_can_be_removed() {
-    let masked = |value| masked_value(Masking::WithChecksums, "ssl.key.password", value);
+    let masked = |value| masked_value(Masking::Hashed, "ssl.key.password", value);
     assert_ne!(masked("old-FAKE"), masked("new-FAKE"));
     assert_eq!(masked("old-FAKE").matches('*').count(), 4);
     assert_eq!(masked("FAKE").matches('*').count(), 2);
-    let with_checksums = mask_as(Masking::WithChecksums, SEGMENT, &secret_batch(0));
+    let with_checksums = mask_as(Masking::Hashed, SEGMENT, &secret_batch(0));
     assert_ne!(with_checksums, mask(SEGMENT, &secret_batch(0)));
     assert_eq!(
         mask(SEGMENT, &with_checksums),
@@ -258,7 +255,7 @@ fn a_whole_batch_with_a_wrong_length_does_not_become_a_torn_one() {
 fn a_file_can_be_larger_than_the_window() {
     let large = batch(0, &[config("retention.ms", &"1".repeat(30_000))]);
     let part = [large, secret_batch(1)].concat();
-    let mut masker = Masker::new(Masking::WithoutChecksums).unwrap();
+    let mut masker = Masker::new(Masking::Blank).unwrap();
     let content = masker.mask_bytes(SEGMENT, &part.repeat(1_200));
     assert!(content == mask(SEGMENT, &part).repeat(1_200));
 }
@@ -295,7 +292,7 @@ proptest! {
             file[at] = byte;
         }
         let original = Batch::parse("", &sealed(file).into()).unwrap();
-        let masked = Masker::new(Masking::WithoutChecksums).unwrap().mask_bytes(SEGMENT, original.bytes());
+        let masked = Masker::new(Masking::Blank).unwrap().mask_bytes(SEGMENT, original.bytes());
         let masked = Batch::parse("", &masked).unwrap();
         prop_assert_eq!((masked.size(), masked.is_valid_data()), (original.size(), original.is_valid_data()));
     }
