@@ -162,7 +162,7 @@ fn a_saved_config_points_to_the_saved_directories() {
     for name in ["zoë", "日本 😀"] {
         let scenario = format!("{name}.scenario");
         folder.write(&scenario, text);
-        assert_eq!(run_and_keep(&folder, &scenario, "Kö").code, 1, "{name}");
+        assert_eq!(run_and_keep(&folder, &scenario, "Kö").code, 0, "{name}");
         let config = folder.arg(&format!("Kö/{name}/node-1/server.properties"));
         assert!(fs::read(&config).unwrap().is_ascii(), "{name}");
         let info = run_cli(&["info", "-c", &config, "--kafka", "4.4.0"]);
@@ -197,12 +197,12 @@ fn blessing_respects_permissions_and_hard_links() {
 #[test]
 fn blessing_follows_a_symlink_and_leaves_no_temp_file() {
     let folder = Workdir::new();
-    let scenario = folder.write("a.scenario", "controllers 1\nformat 1\n");
+    let scenario = folder.write("a.scenario", "version 5\ncontrollers 1\nformat 1\n| x\n");
     let link = folder.join("link.scenario");
     symlink("a.scenario", &link).unwrap();
     let output = run_cli(&["run", link.to_str().unwrap()]);
     for expected in [
-        ":2: format 1",
+        ":3: format 1",
         "lines with + were printed",
         "+ node 1: formatted",
         "kraftsim run --bless ",

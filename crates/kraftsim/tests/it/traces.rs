@@ -45,7 +45,7 @@ fn a_failed_wait_names_the_last_error_but_its_transcript_does_not() {
         let dir = with_scenario(&format!("{FOREIGN_NODE}run until {wait}\n"));
         let result = result(&dir, "--transcript");
         let error = &result["last_errors"][0];
-        assert_eq!((&error["line"], &error["node"]), (&6.into(), &3.into()));
+        assert_eq!((&error["line"], &error["node"]), (&7.into(), &3.into()));
         assert_eq!(error["error"], "INCONSISTENT_CLUSTER_ID");
         let names_it = |text: &Value| text.as_str().unwrap().contains("INCONSISTENT_CLUSTER_ID");
         assert!(names_it(&result["failures"][0]["message"]));
@@ -74,6 +74,9 @@ fn a_trace_shows_each_fencing_and_restart_once() {
          crash 11\nrun until stable\nrestart 2\nstart 11 on 4.4.0\nrun until stable\n",
     );
     let (trace, transcript) = (printed(&dir, "--trace"), printed(&dir, "--transcript"));
+    for line in ["broker 11 is fenced", "node 2 restarts on 4.3.1\n"] {
+        assert_eq!(transcript.matches(line).count(), 1, "{line}\n{transcript}");
+    }
     for line in [
         "broker 11 is fenced",
         "broker 11 is no longer fenced",
@@ -81,7 +84,6 @@ fn a_trace_shows_each_fencing_and_restart_once() {
         "node 11 restarts on 4.4.0, after running 4.3.1\n",
     ] {
         assert_eq!(trace.matches(line).count(), 1, "{line}\n{trace}");
-        assert!(!transcript.contains(line), "{line}");
     }
 }
 

@@ -17,7 +17,8 @@ fn a_shard_is_saved_despite_a_stale_temp_file_with_the_same_pid() {
         assert!(output.status.success(), "{output:?}");
     }
     dir.run_ok("merge 1.json 2.json");
-    assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 2);
+    // The two shards, and the two files that are not kraftsim's to remove.
+    assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 4);
 }
 
 #[test]
@@ -44,7 +45,7 @@ fn a_refused_format_is_printed_without_its_consequences() {
     let text = "version 5\nenvironment ideal\ncontrollers 1\nobservers 4\nformat all\nstart all\nrun 1s\nexpect running 4\n";
     dir.write("a.scenario", text);
     let printed = String::from_utf8(dir.run("run a.scenario").stdout).unwrap();
-    assert_eq!(printed.matches(" a.scenario:4: ").count(), 1, "{printed}");
+    assert_eq!(printed.matches(" a.scenario:5: ").count(), 1, "{printed}");
     assert_eq!(printed.matches("to fix").count(), 1, "{printed}");
     assert!(
         printed.contains("`format 4 no-initial-controllers`"),

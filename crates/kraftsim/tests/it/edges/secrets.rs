@@ -111,25 +111,27 @@ const REHEARSE_OUTPUT_FLAGS: [&str; 4] = [
 #[test]
 fn scenario_commands_are_redacted() {
     let dir = Workdir::new();
-    let settings = lines_per_key(|key| format!("set {key} \"{MARKER}\"\n"));
+    let settings = lines_per_key(|key| format!("try set {key} \"{MARKER}\"\n"));
     let requests = lines_per_key(|key| {
         let pair = format!("{key} \"{MARKER}\"");
         format!(
-            "alter-config broker 11 set {pair}\nalter-config cluster append {pair}\nset-topic-config t {pair}\n\
-             create-topic u config {pair}\nwhen active alter-config broker 11 set {pair}\nrun 100ms\n"
+            "try alter-config broker 11 set {pair}\ntry alter-config cluster append {pair}\ntry set-topic-config t {pair}\n\
+             try create-topic u config {pair}\ntry when active alter-config broker 11 set {pair}\nrun 100ms\n"
         )
     });
     let start =
         "format all\nstart all\nrun until unfenced brokers within 30s\ncreate-topic t\nrun 1s\n";
-    let late_request = format!("at 1h alter-config broker 11 set ssl.key.password \"{MARKER}\"\n");
+    let late_request =
+        format!("try at 1h alter-config broker 11 set ssl.key.password \"{MARKER}\"\n");
     dir.write(
         "a.scenario",
         format!(
             "controllers 1\nbrokers 11\n{settings}{start}{requests}{late_request}log 1\nimage 1\n"
         ),
     );
+    assert_no_leak(&dir, "run a.scenario", &[""]);
     for flags in [
-        "",
+        " --transcript",
         " --json --trace",
         " --trace --log ALL",
         " --kafka 4.4.0 --report page.html",
