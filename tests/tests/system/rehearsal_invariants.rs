@@ -68,6 +68,17 @@ const WITHOUT_METADATA_VERSION: [&str; 3] = [
     "l6-stuck-3.9.2-repair",
 ];
 
+/// Whether no controller can become active on this copy with the first release of its recording.
+fn has_no_leader(case: &str, label: &str) -> bool {
+    match case {
+        // No node knows a voter.
+        "l3-kraftversion-3.9.2" | "l3-kraftversion-4.0.2" => label == "final",
+        // The later copies have a metadata.version that 3.9.2 does not support.
+        "l4-upgrade-static" => label != "at-3.9.2",
+        _ => false,
+    }
+}
+
 /// `tests/lived` has labelled copies of real clusters' directories. Rehearses a start from each copy, on the release of its recording.
 #[test]
 fn directories_of_healthy_clusters_violate_nothing() {
@@ -88,12 +99,21 @@ fn directories_of_healthy_clusters_violate_nothing() {
         let spec: Spec = recorded::read(&case.folder().join("spec.json")).unwrap();
         let (_tmp, configs) = unpack_saved(case.folder(), label);
         let mut args = split_args(
-            "rehearse --seeds 2 --now 2026-11-30",
+            "rehearse --json --seeds 2 --now 2026-11-30",
             &["--on", &spec.version],
         );
         args.extend(configs.iter().flat_map(|config| ["-c", config]));
         let (exit, printed, _) = run_captured(&args);
-        let expected = if WITHOUT_METADATA_VERSION.contains(&case.id().as_str()) {
+        let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
+        let lacks_version = WITHOUT_METADATA_VERSION.contains(&case.id().as_str());
+        let violations = document["all_violations"].as_array().unwrap();
+        assert_eq!(
+            !violations.is_empty(),
+            lacks_version,
+            "{}, {label}: {printed}",
+            case.id()
+        );
+        let expected = if lacks_version || has_no_leader(&case.id(), label) {
             Exit::Failed
         } else {
             Exit::Success
