@@ -7,13 +7,13 @@ use releases::Release;
 use crate::support::{assert_bad_input, assert_contains, run_scenario};
 
 #[test]
-fn ineffective_input_gets_a_warning() {
-    for (command, warning) in [
+fn ineffective_input_fails() {
+    for (command, reason) in [
         ("cut 1 1", "there is no link between these nodes"),
         ("break 1 1", "there is no link between these nodes"),
         (
             "limit 1 to 3 to 0 bytes per second",
-            "0 bytes per second count as 1; `cut` stops all messages",
+            "no message used these links during the fault",
         ),
         ("drop any next 0", "nothing is dropped"),
         ("delay any by 0s", "nothing is delayed"),
@@ -22,19 +22,16 @@ fn ineffective_input_gets_a_warning() {
             "clock 1 forward 0s",
             "a clock jumps by at least 1ms: nothing changes",
         ),
-        ("split 1 2 | 2 3", "node 2 stands on both sides of a split"),
+        ("split 1 2 | 2 3", "node 2 is on both sides of the split"),
         ("swap 2 2", "both are the disk of node 2: nothing changes"),
         (
             "clone 2 to 2",
             "both are the disk of node 2: nothing changes",
         ),
     ] {
-        let output = run_scenario(
-            &format!("controllers 1 2 3\n{command}\n| warning: {warning}\n"),
-            &[],
-        );
-        assert_eq!(output.code, 0, "{command}: {output:?}");
-        assert_contains(&output.out, &format!("warning: {warning}"));
+        let output = run_scenario(&format!("controllers 1 2 3\n{command}\n"), &["--json"]);
+        assert_eq!(output.code, 1, "{command}: {output:?}");
+        assert_contains(&output.out, &format!("has no effect: {reason}"));
     }
     let output = run_scenario(
         "controllers 1 2\ntry drop any number 1\ntry cut 1 2\n",
@@ -84,7 +81,7 @@ fn the_command_limit_applies_after_expanding_repeats() {
     let run_repeat = |times: u64, body: &str| {
         run_scenario(&format!("controllers 1\nrepeat {times}\n{body}end\n"), &[])
     };
-    assert_eq!(run_repeat(99_000, "heal\n").code, 0);
+    assert_eq!(run_repeat(99_000, "try heal\n").code, 0);
     assert_eq!(run_repeat(50_001, "heal\nheal\n").code, 2);
     assert_eq!(run_repeat(4_000_000_000, "").code, 2);
 }

@@ -460,7 +460,7 @@ fn an_xz_archive_can_be_loaded() {
         archive.display()
     );
     let scenario = folder.write("a.scenario", text);
-    let output = run_cli(&["run", &scenario]);
-    assert_contains(&output.out, "files");
+    let output = run_cli(&["run", &scenario, "--transcript"]);
+    assert_contains(&output.out, "node 1: 11 files");
     assert!(output.err.is_empty(), "{output:?}");
 }

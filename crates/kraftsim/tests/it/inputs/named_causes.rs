@@ -135,7 +135,8 @@ fn changed_static_voters_on_3_7_have_a_procedure() {
          cp -R k/ending-1/node-*/data-* .; sed -i '/voters/s/$/,3@c3:9093/' 1.properties 2.properties");
     let document = diagnose(
         &case,
-        "--on 3.7.2 -c 1.properties -c 2.properties",
+        // On this release, the run of the procedure violates CB-1 through that bug.
+        "--on 3.7.2 --accept KAFKA-17333 -c 1.properties -c 2.properties",
         "unhealthy",
     );
     assert_eq!(causes(&document)[0], "other-voters");
