@@ -56,6 +56,8 @@ pub(super) struct Responses {
     injected_records: Vec<MetadataRecord>,
     /// The first epoch with an observed leader. Earlier records were written before the run, so their requests are unknown.
     first_epoch: Option<i32>,
+    /// The log end of that leader when it was first observed. A copy of a running leader has earlier records of its own epoch.
+    first_log_end: i64,
     /// The static `min.insync.replicas` of the servers that received a feature update.
     static_min_isr: BTreeSet<i32>,
     /// Every voter set that a node has appended, committed or not, with its offset.
@@ -122,7 +124,12 @@ impl Responses {
             }
             Observed::Leads(epoch) => {
                 self.last_led_epochs.insert(observation.node, epoch);
-                self.first_epoch.get_or_insert(epoch);
+                if self.first_epoch.is_none() {
+                    self.first_epoch = Some(epoch);
+                    if let Some(log) = logs.replica(observation.node) {
+                        self.first_log_end = log.end_offset();
+                    }
+                }
             }
             _ => {}
         }
@@ -377,7 +384,8 @@ impl Responses {
             self.voters_offset = Some(batch.last_offset());
         }
         self.needs_no_request = model.state.level(METADATA_VERSION) == 0
-            || Some(self.last_committed_epoch) < self.first_epoch;
+            || Some(self.last_committed_epoch) < self.first_epoch
+            || batch.next_offset() <= self.first_log_end;
         let enables_elr = batch.metadata().iter().any(|entry| {
             matches!(&entry.record, MetadataRecord::FeatureLevel(feature)
                 if feature.name == ELR && feature.feature_level > 0)

@@ -63,6 +63,8 @@ fn the_written_scenario_of_a_running_cluster_repeats_its_run() {
     let rehearsal = dir.json(&format!(
         "rehearse {ALL} --seeds 1 --roll 4.4.0 --write out"
     ));
+    let scenario = dir.read("out/ending-1.scenario");
+    assert!(!scenario.contains("expect violation"), "{scenario}");
     let run = dir.json("run out/ending-1.scenario");
     assert!(
         run.to_string()
@@ -216,8 +218,8 @@ fn lost_ranges_name_only_the_nodes_that_have_them() {
 
 #[test]
 fn a_survivor_that_has_voted_for_itself_is_started_twice() {
-    let diagnosis =
-        cluster("survivor").json("diagnose host-1.tar.gz --on 3.9.2 --seeds 2 --jobs 1");
+    let diagnosis = cluster("survivor")
+        .json("diagnose host-1.tar.gz --on 3.9.2 --seeds 2 --jobs 1 --accept KAFKA-18106");
     assert_eq!(diagnosis["procedures"][0]["kind"], "shrink-quorum");
     let commands = list(&diagnosis["procedures"][0]["commands"]).iter();
     let starts = commands.filter(|it| it["action"] == "start");
