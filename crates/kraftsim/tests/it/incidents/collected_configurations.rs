@@ -313,7 +313,10 @@ fn what_an_archive_leaves_out_is_not_checked() {
     for (options, has_checksums) in [("", true), ("--no-checksums", false)] {
         let (archive, note) = collect(&Workdir::new(), &format!("{BASE}{wrong_password}"), options);
         assert_eq!(
-            [archive.contains("checksum"), note.contains("checksum")],
+            [
+                archive.contains("redacted-checksum"),
+                note.contains("checksum")
+            ],
             [has_checksums; 2]
         );
     }
@@ -321,7 +324,7 @@ fn what_an_archive_leaves_out_is_not_checked() {
     assert!(
         !collect(&Workdir::new(), &format!("{BASE}{client}"), "")
             .0
-            .contains("checksum")
+            .contains("redacted-checksum")
     );
 }
 
