@@ -6,9 +6,7 @@ use crate::support::outcome_of;
 
 /// Whether all expectations and invariants hold.
 fn passes(header: &str, commands: &str) -> bool {
-    let outcome = outcome_of(&format!(
-        "version 5\nenvironment ideal\n{header}\n{commands}\n"
-    ));
+    let outcome = outcome_of(&format!("version 5\n{header}\n{commands}\n"));
     outcome.expectations_hold() && outcome.violations.is_empty()
 }
 

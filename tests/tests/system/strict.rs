@@ -52,7 +52,7 @@ fn a_stall_is_distinguished_from_an_unsatisfiable_wait_condition() {
 fn a_busy_loop_is_paused_and_reported() {
     let violations_with = |setting: &str, start: &str| {
         let text = format!(
-            "controllers 1 2 3\nstrict\nset {setting}\nset controller.quorum.retry.backoff.ms 0\nformat all\n{start}\nrun 1min\n"
+            "version 5\nenvironment ideal\ncontrollers 1 2 3\nset {setting}\nset controller.quorum.retry.backoff.ms 0\nformat all\n{start}\nrun 1min\n"
         );
         let violations = outcome_of(&text).violations.into_iter();
         violations
@@ -106,13 +106,14 @@ fn a_topic_loaded_from_a_snapshot_can_be_changed() {
         let file = folder.write(name, text);
         run_cli(&[&["run", "--verbose", &file], options].concat()).out
     };
-    let first = "controllers 1\nset metadata.log.max.record.bytes.between.snapshots 1\nformat all\nstart all\nrun 1s\n\
+    let first = "version 5\nenvironment ideal\ncontrollers 1\nset metadata.log.max.record.bytes.between.snapshots 1\n\
+                 format all\nstart all\nrun 1s\n\
                  repeat 2\nbroker-heartbeat 11\nrun 1s\nend\ncreate-topic t\nrun 1s\nset-topic-config t retention.ms 5\nrun 2s\n\
                  stop 1\nremove 1:__cluster_metadata-0/00000000000000000000.log\n";
     scenario("first.scenario", first, &["--keep", &folder.arg("kept")]);
-    let text = "controllers 1\nload 1 from kept/first/node-1\nstart all\nrun 2s\nset-topic-config t retention.ms 5\nrun 1s\n\
+    let text = "version 5\nenvironment ideal\ncontrollers 1\nload 1 from kept/first/node-1\nstart all\nrun 2s\nset-topic-config t retention.ms 5\nrun 1s\n\
                 delete-topic t\nrun 1s\n";
-    let out = scenario("second.scenario", text, &[]);
+    let out = scenario("second.scenario", text, &["--transcript"]);
     assert!(
         out.contains("`delete-topic t`: NONE") && !out.contains("violates"),
         "{out}"
@@ -122,5 +123,11 @@ fn a_topic_loaded_from_a_snapshot_can_be_changed() {
         text,
         &["--with", "MUTANT-ANSWER-BEFORE-COMMIT"],
     );
-    assert!(mutant_output.contains("violates LIN-1"), "{mutant_output}");
+    let mut violated = mutant_output
+        .lines()
+        .filter_map(|line| line.split_once("violates "));
+    assert!(
+        violated.any(|(_, ids)| ids.contains("LIN-1")),
+        "{mutant_output}"
+    );
 }

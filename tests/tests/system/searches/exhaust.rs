@@ -10,8 +10,8 @@ use search::exhaust::{
 
 const ONE_NODE: &str = "controllers 1\nformat 1\n";
 /// Both followers get the first records in the same instant.
-const THREE_NODES: &str = "controllers 1 2 3\nset 1 controller.quorum.election.timeout.ms 100\nformat all\nstart all\n\
-                     run until quiet within 10s\nrun until log-end at-least 14 within 1s\nrun 4ms\n";
+const THREE_NODES: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 100\n\
+                     format all\nstart all\nrun until quiet within 10s\nrun until log-end at-least 14 within 1s\nrun 4ms\n";
 
 fn bounds(crashes: u32, drops: u32) -> Bounds {
     let mut bounds = Bounds::default();

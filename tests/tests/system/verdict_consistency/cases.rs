@@ -2,7 +2,7 @@
 #![cfg(feature = "full-tests")]
 
 use invariants::{ExitJustification, StrictProperty};
-use kraftsim::judge::{CheckResult, NotChecked, Status};
+use kraftsim::judge::{CheckResult, NotChecked};
 use kraftsim_tests::cli::run_cli;
 use serde_json::{Value, json};
 
@@ -23,27 +23,13 @@ fn run_counts(sweep: &Value) -> [u64; 2] {
 }
 
 #[test]
-fn an_unexpected_exit_is_a_warning_in_version_2_and_fails_in_version_3() {
-    let file = ScenarioFile::new(&format!(
-        "version 5\nenvironment ideal\n{THREE_VOTERS}{ROLLBACK}"
-    ));
-    assert_eq!(
-        file.cross_checked_verdict()
-            .with_status(Status::Warning)
-            .count(),
-        1
-    );
-    assert_eq!(
-        ["run", "run --deny-warnings"].map(|line| file.run_json(line).0),
-        [0, 1]
-    );
-    assert!(
-        !ScenarioFile::new(&format!(
-            "version 5\nenvironment ideal\n{THREE_VOTERS}{ROLLBACK}"
-        ))
-        .cross_checked_verdict()
-        .passed()
-    );
+fn an_unexpected_exit_fails_in_every_version() {
+    for header in ["version 2", "version 5\nenvironment ideal"] {
+        let file = ScenarioFile::new(&format!("{header}\n{THREE_VOTERS}{ROLLBACK}"));
+        assert_eq!(file.run_json("run").0, 1, "{header}");
+    }
+    let text = format!("version 5\nenvironment ideal\n{THREE_VOTERS}{ROLLBACK}");
+    assert!(!ScenarioFile::new(&text).cross_checked_verdict().passed());
 }
 
 #[test]
@@ -242,7 +228,7 @@ fn a_dropped_request_has_its_own_row_in_a_sweep() {
                     row["unjudged_lines"]
                 ])
             ),
-            (0, json!([2, [8], {"10": 1}])),
+            (0, json!([2, [9], {"11": 1}])),
             "{sweep}"
         );
     }
@@ -285,7 +271,7 @@ fn exhaust_says_which_nodes_it_starts_and_which_lines_it_moves() {
     assert_eq!((file.run_json("run").0, status), (1, 0));
     assert_eq!(
         json!([report["started_nodes"], report["moved_lines"]]),
-        json!([[2, 3], [8]])
+        json!([[2, 3], [9]])
     );
 }
 

@@ -76,7 +76,7 @@ pub(super) fn scenarios(
         &[
             "version 3",
             "version 3",
-            "version 5\nenvironment ideal\nstrict",
+            "version 5\nenvironment ideal",
             "version 2",
         ][..],
     );
