@@ -145,7 +145,12 @@ fn run_via_cluster(scenario: &Scenario, policy: Policy) -> Judgement {
         }
         .to_string()
     };
-    let mut cluster = Cluster::described(&text(header)).unwrap();
+    // A scenario can leave its kind of quorum to a later `format`, which a cluster has not seen when it is created.
+    let mut header = text(header);
+    if !header.contains("\nquorum ") && text(commands).contains(" initial-controllers") {
+        header.push_str("quorum dynamic\n");
+    }
+    let mut cluster = Cluster::described(&header).unwrap();
     for line in commands.chunks(1) {
         // The error can be ignored, because the judgement also records a failed line.
         let _ = cluster.execute(&text(line));

@@ -46,7 +46,7 @@ fn a_settled_scenario_is_searched_from_its_last_change() {
                 report["unacknowledged_paths"]
             ])
         ),
-        (0, json!([6, "passed", 0]))
+        (0, json!([7, "passed", 0]))
     );
     assert!(report["paths"].as_u64() > Some(3), "{report}");
     assert_outcomes_repeat(&report);
@@ -60,7 +60,7 @@ fn what_depends_on_a_lost_response_is_not_judged() {
             status,
             json!([report["unacknowledged_lines"], report["unjudged_lines"]])
         ),
-        (0, json!([[6], [8]]))
+        (0, json!([[7], [9]]))
     );
     // This line does not depend on the request.
     let text = format!("{ONE_VOTER}{ADD_USER}\n{CHECK_USER}expect epoch at-most 1\n");
@@ -74,7 +74,7 @@ fn a_line_that_fails_after_a_fault_is_written_as_a_scenario() {
     ));
     let written = file.folder.arg("found.scenario");
     let (status, report) = file.run_json(&format!(
-        "exhaust --drops 0 --from-line 6 --write '{written}'"
+        "exhaust --drops 0 --from-line 7 --write '{written}'"
     ));
     assert_eq!(
         (file.run_json("run").0, status, &report["verdict"]),
@@ -93,7 +93,7 @@ fn a_scenario_that_fails_by_itself_fails_the_search() {
     ] {
         let (status, report) = exhaust(
             &format!("{ONE_VOTER}admin {ADD_USER}\n{lines}"),
-            "--from-line 6",
+            "--from-line 7",
         );
         assert_eq!((status, &report["paths"]), (1, &json!(1)), "{lines}");
     }
@@ -105,7 +105,7 @@ fn a_scenario_that_expects_a_violation_is_searched_from_its_last_change() {
     let (status, report) = exhaust(&text, "--crashes 0");
     assert_eq!(
         (status, json!([report["from_line"], report["verdict"]])),
-        (0, json!([4, "as-expected"]))
+        (0, json!([5, "as-expected"]))
     );
 }
 
@@ -148,15 +148,15 @@ fn shrink_says_whether_more_effort_could_help() {
 fn inserted_commands_do_not_shift_the_line_of_an_error() {
     let file = ScenarioFile::new(&format!("{ONE_VOTER}no such command\n"));
     let path = file.folder.arg("input.scenario");
-    let output = kraftsim_tests::cli::run_cli(&["shrink", &path, "--insert", "5:run 1s; run 2s"]);
-    output.assert_err(2, "input.scenario:6");
+    let output = kraftsim_tests::cli::run_cli(&["shrink", &path, "--insert", "6:run 1s; run 2s"]);
+    output.assert_err(2, "input.scenario:7");
 }
 
 #[test]
 fn a_line_without_a_command_is_bad_usage() {
     let text = format!("{ONE_VOTER}\n# A comment.\nrepeat 2\n  restart 1\nend\nrun until stable\n");
-    assert_eq!(exhaust(&text, "--crashes 0 --from-line 8").0, 0);
-    for line in ["0", "x", "6", "7", "9", "12", "99999999999999999999"] {
+    assert_eq!(exhaust(&text, "--crashes 0 --from-line 9").0, 0);
+    for line in ["0", "x", "7", "8", "10", "13", "99999999999999999999"] {
         assert_eq!(
             exhaust(&text, &format!("--from-line {line}")).0,
             2,
@@ -196,7 +196,7 @@ fn a_known_bug_has_one_result_whatever_is_accepted() {
         ),
         (
             &whole,
-            "exhaust --crashes 0 --from-line 4",
+            "exhaust --crashes 0 --from-line 5",
             "",
             1,
             "not-accepted",
@@ -236,7 +236,7 @@ fn a_known_bug_has_one_result_whatever_is_accepted() {
 fn a_search_goes_on_past_an_accepted_bug() {
     for (lines, options, id) in [
         ("", "", "BOOT-1"),
-        ("run until stable\n", "--from-line 4", "LOG-1"),
+        ("run until stable\n", "--from-line 5", "LOG-1"),
     ] {
         let text = format!("{LOSES_USER}{lines}");
         let (status, report) = exhaust(&text, &format!("--accept all {options}"));
@@ -271,7 +271,7 @@ fn later_lines_do_not_fail_because_of_the_killed_node() {
         "stop 3\nrun until stable\nexpect down 3\nexpect running 1 2\n".to_owned(),
         "repeat 2\n  restart leader\n  run until stable\n  expect running all\nend\n".to_owned(),
     ] {
-        let (status, report) = exhaust(&format!("{THREE_VOTERS}{lines}"), "--from-line 6");
+        let (status, report) = exhaust(&format!("{THREE_VOTERS}{lines}"), "--from-line 7");
         assert_eq!(
             (status, &report["verdict"]),
             (0, &json!("passed")),
@@ -283,18 +283,24 @@ fn later_lines_do_not_fail_because_of_the_killed_node() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_search_from_a_line_finds_the_loss_of_an_acknowledged_change() {
-    // The strict checks of version 3 would find this mutant without any fault.
-    let text = format!("{THREE_VOTERS}admin {ADD_USER}\n{CHECK_USER}");
-    let file = ScenarioFile::new(&text.replace("version 3", "version 2"));
+    // The invariants find this mutant without any fault. With those violations expected, only the lost user fails a path.
+    let expected = ["LIN-2", "LIN-4", "META-4"].map(|id| format!("expect violation {id}\n"));
+    let file = ScenarioFile::new(&format!(
+        "{THREE_VOTERS}admin {ADD_USER}\nadmin register-broker 11\n{CHECK_USER}{}",
+        expected.concat()
+    ));
     let (written, mutant) = (
         file.folder.arg("found.scenario"),
         "--with MUTANT-ANSWER-BEFORE-COMMIT",
     );
     let (status, report) = file.run_json(&format!(
-        "exhaust --drops 0 --from-line 6 --accept all {mutant} --write '{written}'"
+        "exhaust --drops 0 --from-line 7 --accept all {mutant} --write '{written}'"
     ));
     assert_eq!((status, &report["verdict"]), (1, &json!("failed")));
-    assert!(report["results"]["passed"].as_u64() > Some(1), "{report}");
+    assert!(
+        report["results"]["as-expected"].as_u64() > Some(1),
+        "{report}"
+    );
     assert_eq!(
         run_json_command(&format!("kraftsim run '{written}' {mutant}")).0,
         1
