@@ -48,7 +48,9 @@ impl Hosts {
                 printf '#!/bin/sh\necho %s >>calls\n' $tool >bin/kafka-$tool.sh; chmod +x bin/kafka-$tool.sh
             done",
         );
-        let options = format!("--on {release} --now 2026-12-28 --seeds 1 --jobs 1");
+        // The procedures restart killed brokers, which hits a known bug of 3.9.2.
+        let options =
+            format!("--on {release} --now 2026-12-28 --seeds 1 --jobs 1 --accept KAFKA-18106");
         Hosts { dir, options }
     }
 
