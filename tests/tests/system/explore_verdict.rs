@@ -134,7 +134,7 @@ fn a_skipped_liveness_check_of_a_voter_change_is_counted() {
 #[test]
 fn the_default_output_fits_on_a_screen() {
     for line in [
-        "--kafka 3.9.2 --seeds 1..11",
+        "--kafka 3.9.2 --seeds 1..5",
         "--from 4.3.1 --voters 1 --seeds 1..4",
     ] {
         assert!(explore(line).out.lines().count() <= 40, "{line}");

@@ -136,7 +136,7 @@ fn a_report_repeats_the_warnings_and_what_was_not_checked() {
     folder.write("failing.scenario", format!("{passing}expect down 1\n"));
     folder.write(
         "warning.scenario",
-        "controllers 1\nformat 1\nstart 1\nstart 1\n",
+        "version 5\ncontrollers 1\nformat 1\nstart 1\nrepeat 0\nrun 1s\nend\n",
     );
     for command in [
         "run @passing.scenario",

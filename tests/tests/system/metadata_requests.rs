@@ -233,7 +233,7 @@ fn most_requests_of_the_metadata_profile_are_checked() {
     for seed in 1..=10 {
         let outcome = exploration.run_seed(seed);
         let text = outcome.scenario().to_string();
-        sent_count += text.matches("run until answered").count() as u64;
+        sent_count += text.matches("run until requests-completed").count() as u64;
         let replay = attempt(&outcome.scenario(), &Options::default(), &mut |_| {
             Err(String::new())
         });
@@ -261,7 +261,7 @@ fn a_run_warns_about_skipped_checks() {
     assert!(warned_lines("strict", "broker-heartbeat 11").is_empty());
     assert!(warned_lines("strict", "register-broker 12\nregister-broker 13").is_empty());
     let unknown_config = "create-topic a on 11 config remote.storage.enable true";
-    assert_eq!(warned_lines("strict", unknown_config), [8, 6]);
+    assert_eq!(warned_lines("strict", unknown_config), [6]);
     let manual_heartbeat = "broker-heartbeat 11\nrun 1s\nexpect partitions offline 0";
     assert_eq!(warned_lines("", manual_heartbeat), [10]);
     assert!(warned_lines("brokers 21", manual_heartbeat).is_empty());

@@ -68,7 +68,7 @@ fn explore_uses_only_static_quorums_before_3_9() {
 #[test]
 fn a_leader_of_3_7_restarts_in_a_mixed_quorum() {
     let folder = Workdir::new();
-    let commands = "controllers 1 2 3\nrelease 3.7.2\nquorum static\nformat all\nstart all\nrun 10s\nrestart all\nrun 10s\n\
+    let commands = "controllers 1 2 3\nenvironment ideal\nrelease 3.7.2\nwithout KAFKA-17333\nquorum static\nformat all\nstart all\nrun 10s\nrestart all\nrun 10s\n\
                     upgrade 1 to 4.4.0\nrun 10s\nupgrade 2 to 3.8.1\nrun until quiet within 20s\n";
     let path = folder.write("restart.scenario", commands);
     run_cli(&["run", "--bless", &path]).assert_code(0);

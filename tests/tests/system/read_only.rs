@@ -62,7 +62,7 @@ fn a_missing_directory_requires_the_unformatted_flag() {
     assert_contains(&output.err, "--unformatted 1");
 
     let output = run_cli(&unformatted);
-    output.assert_code(0);
+    output.assert_code(1);
     let document = output.json();
     assert_eq!(document["phases"][0]["outcome"], "exited");
     assert!(document["phases"][0]["nodes"]["1"]["refusal"].is_string());

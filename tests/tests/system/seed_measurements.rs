@@ -30,7 +30,7 @@ fn the_figures_are_those_of_the_single_runs_for_any_number_of_jobs() {
     let result = measurements(&text, &["--seeds", "5", "--jobs", "1"]);
     assert_eq!(
         result["waits"][1],
-        json!({"line": 7, "command": "run until writable within 20s", "time_us": expected})
+        json!({"line": 8, "command": "run until writable within 20s", "time_us": expected})
     );
     assert_eq!(result["unwritable_us"], expected);
     let most = |key: &str| result[key]["max"].as_u64().unwrap();
@@ -46,7 +46,7 @@ fn a_line_inside_repeat_has_one_row_for_all_its_executions() {
     let text = format!("{START}repeat 3\nroll\nrun 1s\nend\nstop leader\n");
     let result = measurements(&text, &["--seeds", "2"]);
     let rows = elements(&result["waits"]).map(|row| json!([row["line"], row["time_us"]["count"]]));
-    assert_eq!(rows.collect::<Value>(), json!([[5, 2], [7, 6], [10, 2]]));
+    assert_eq!(rows.collect::<Value>(), json!([[6, 2], [8, 6], [11, 2]]));
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn timeouts_do_not_improve_the_figures() {
     let printed = run_scenario(&text, &["--seeds", "20"]).out;
     let row = printed
         .lines()
-        .find(|line| line.starts_with("line 7: "))
+        .find(|line| line.starts_with("line 8: "))
         .unwrap();
     assert_contains(row, &format!("3500ms 20 {failed} "));
     assert!(row.ends_with("unfinished"), "{row}");
@@ -106,7 +106,7 @@ fn the_report_has_the_printed_figures() {
     let folder = Workdir::new();
     folder.write("a.scenario", START);
     let printed = folder.run("run @a.scenario --seeds 4 --report @a.html").out;
-    let label = "line 5: run until writable within 20s";
+    let label = "line 6: run until writable within 20s";
     let cells = printed.lines().find_map(|line| line.strip_prefix(label));
     let mut cells: Vec<_> = cells.unwrap().split_whitespace().collect();
     // The text leaves out a column of zeros.

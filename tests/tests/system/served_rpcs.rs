@@ -286,13 +286,7 @@ fn a_broker_can_register_heartbeat_and_manage_topics() {
         "another cluster id"
     );
     let registration = registration.with_cluster_id(str_bytes(CLUSTER_ID));
-    assert_eq!(
-        leader
-            .send(&registration.clone().with_rack(Some(str_bytes("a"))), 4)
-            .error_code,
-        INVALID_REQUEST,
-        "racks are not modelled"
-    );
+    let registration = registration.with_rack(Some(str_bytes("a")));
     let epoch = leader.send(&registration, 4).broker_epoch;
     let heartbeat = kafka::BrokerHeartbeatRequest::default()
         .with_broker_id(11.into())

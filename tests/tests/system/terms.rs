@@ -36,13 +36,14 @@ fn every_name_is_explained() {
 }
 
 #[test]
-fn a_violation_has_older_names_only_in_json() {
-    let line =
-        "explore --profile bootstrap --with MUTANT-BOOTSTRAP-WITHOUT-END --seeds 1 --no-failures";
-    let args: Vec<_> = line.split(' ').collect();
-    let (_, out, _) = run_captured(&args);
-    assert!(out.contains("`ready`") && !out.contains("working"), "{out}");
-    assert!(json(&args).to_string().contains("`working`"));
+fn a_violation_has_the_standard_names_of_conditions() {
+    let text = "controllers 1\nformat 1\nrun until working within 1s else LIVE-1\n";
+    let json = crate::support::run_scenario(text, &["--json"]).json();
+    let violations = json["scenarios"][0]["violations"].to_string();
+    assert!(
+        violations.contains("`ready`") && !violations.contains("working"),
+        "{violations}"
+    );
 }
 
 #[test]

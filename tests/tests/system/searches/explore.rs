@@ -176,15 +176,22 @@ fn a_bug_is_reported_only_for_seeds_that_it_affects() {
     let bugs = BugOverrides { with, without };
     let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], bugs).unwrap();
     let rules = exploration.active_rules();
-    // The bug needs a dynamic quorum.
+    // The bug needs a node that has no static voters.
     for (quorum, hits_the_bug) in [(QuorumKind::Static, false), (QuorumKind::Dynamic, true)] {
         let selection = Selection {
             voters: Some(3),
             quorum: Some(quorum),
             ..Selection::default()
         };
-        let (runs, seed) = (exploration.clone().with_selection(selection), 1);
-        let outcome = runs.unwrap().run_seed(seed);
+        let runs = exploration.clone().with_selection(selection).unwrap();
+        let has_observers = |outcome: &search::explore::SeedOutcome| {
+            outcome.scenario().to_string().contains("\nobservers ")
+        };
+        let outcome = (1..=50)
+            .map(|seed| runs.run_seed(seed))
+            .find(|outcome| !has_observers(outcome))
+            .unwrap();
+        let seed = outcome.seed;
         let effective_rules = outcome.effective_rules(&rules);
         let has = |name: &str| {
             effective_rules

@@ -241,8 +241,7 @@ fn a_search_finds_a_target_that_ignores_its_bootstrap_records() {
 #[test]
 fn the_summary_separates_the_hazards_of_the_upgrade() {
     let line = "explore --from 3.9.2 --to 4.4.0 --seeds 1..6 --no-failures --json --steps";
-    let steps =
-        "on 3.9.2; level 4; touch-records; upgrade metadata.version=3.9-IV0; replace 2; roll 4.4.0";
+    let steps = "on 3.9.2; level 4; history Metadata; touch-records; upgrade metadata.version=3.9-IV0; replace 2; roll 4.4.0";
     let report = run_cli(&split_args(line, &[steps])).json();
     let hazards = report["hazards"].as_array().unwrap().iter();
     let hazards: Vec<_> = hazards

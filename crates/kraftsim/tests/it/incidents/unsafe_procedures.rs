@@ -78,7 +78,9 @@ fn voter_sets_are_named_only_if_both_sides_can_win() {
 #[test]
 fn a_node_that_cannot_start_is_no_second_leader() {
     let recording = super::read_recording("seed-1135").unwrap();
-    let arguments = Vec::from_iter(super::strings(&recording["arguments"])).join(" ");
+    let arguments = super::strings(&recording["arguments"])
+        .collect::<Vec<_>>()
+        .join(" ");
     let document = Incident::new("seed-1135").json(&format!("rehearse --seeds 1 {arguments}"));
     assert_eq!(status_of_voter_sets(&document), None);
 }
