@@ -4,7 +4,7 @@
 
 use kraftsim::judge::Policy;
 use kraftsim::releases::controller::EmptyLogTest;
-use kraftsim::{Cluster, Problem, QuorumKind, Release, Rules};
+use kraftsim::{Cluster, EnvironmentKind, Problem, QuorumKind, Release, Rules};
 
 /// Node 1 becomes leader, but its records are truncated. Node 2 takes over and crashes. Node 1 is then re-elected without a restart.
 const COMMANDS: &str = "
@@ -32,7 +32,7 @@ fn apply_proposal(rules: &mut Rules) {
 }
 
 fn run_scenario(proposal: Option<fn(&mut Rules)>) -> Result<Vec<String>, Problem> {
-    let mut cluster = Cluster::strict(1, 3, QuorumKind::Static)?;
+    let mut cluster = Cluster::strict_in(EnvironmentKind::Ideal, 1, 3, QuorumKind::Static)?;
     if let Some(change) = proposal {
         cluster.propose(change);
     }

@@ -65,12 +65,10 @@ fn invariants_without_input_are_not_reported_as_checked() {
         [].into()
     );
     let checked = summary_of(DYNAMIC).checked;
-    for id in ["BOOT-2", "CB-2", "DUR-1", "LOG-2"] {
+    for id in ["BOOT-2", "CB-2", "DUR-1", "EXIT-1", "LOG-2"] {
         assert!(checked.contains(id), "{id}");
     }
-    for id in [
-        "BRK-1", "BRK-3", "EXIT-1", "LIN-1", "LIVE-1", "SNAP-1", "SNAP-4",
-    ] {
+    for id in ["BRK-1", "BRK-3", "LIN-1", "LIVE-1", "SNAP-1", "SNAP-4"] {
         assert!(!checked.contains(id), "{id}");
     }
 }

@@ -48,7 +48,7 @@ fn a_passing_scenario_is_not_shrunk() {
 
 #[test]
 fn waits_are_replaced_by_timestamps() {
-    let text = "controllers 1 2 3\nrelease 4.4.0\nwith KAFKA-15489\nformat all\nstart all\n\
+    let text = "environment ideal\ncontrollers 1 2 3\nrelease 4.4.0\nwith KAFKA-15489\nformat all\nstart all\n\
                 run until quiet within 30s\nisolate leader\nrun 30s\n";
     let text = run_shrink(&parse(text).expect("the scenario parses"), 50_000)
         .scenario

@@ -194,6 +194,6 @@ mod tests {
         let outcome = outcome.expect("it runs");
         assert_eq!(response["hash"], format!("{:016x}", outcome.hash));
         assert_eq!(outcome.mismatches, []);
-        assert!(saved.contains("\nwith KAFKA-20839\n") && !saved.contains("without"));
+        assert!(saved.contains("with KAFKA-20839\n") && !saved.contains("without"));
     }
 }

@@ -68,7 +68,7 @@ const REHEARSE: [Section; 4] = [
             ("data", "A copy of a node's directories"),
             ("on", "The release that the nodes run now"),
         ],
-        advanced: "image unformatted new-cluster cluster-id now live-copies assume with without rule",
+        advanced: "image unformatted new-cluster cluster-id now live-copies assume accept with without rule",
     },
     Section {
         heading: "Steps, in the order of the command line",

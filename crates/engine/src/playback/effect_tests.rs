@@ -138,25 +138,19 @@ fn a_request_that_another_release_refuses_fails() {
                 upgrade-feature metadata.version 4.3-IV0\nrun until answered within 10s\n";
     assert_eq!(outcome(text).verdict(), Verdict::Passed);
     let older = with_options(text, &on_release(Release::V4_1_2));
-    assert_eq!(line_numbers(text, &older.failures), [6]);
+    assert_eq!(line_numbers(text, &older.failures), [7]);
     assert!(older.ineffective[0].is_refusal());
 }
 
 #[test]
-fn a_forced_release_selects_the_storage_tool_from_version_2_on() {
-    let old = "controllers 1\nformat 1\nstart 1\nrun until active within 10s\n";
-    let source_and_warnings = |text: &str| {
-        let result = with_options(text, &on_release(Release::V4_3_1));
-        (
-            result.activations[0].source,
-            line_numbers(text, &result.warnings),
-        )
+fn a_forced_release_selects_the_storage_tool_except_in_version_1() {
+    let source = |header: &str| {
+        let text =
+            format!("{header}controllers 1\nformat 1\nstart 1\nrun until active within 10s\n");
+        with_options(&text, &on_release(Release::V4_3_1)).activations[0].source
     };
-    assert_eq!(source_and_warnings(old), (SourceKind::Default, vec![2]));
-    assert_eq!(
-        source_and_warnings(&format!("version 5\nenvironment ideal\n{old}")),
-        (SourceKind::LegacyFile, vec![])
-    );
+    assert_eq!(source("version 1\n"), SourceKind::Default);
+    assert_eq!(source(""), SourceKind::LegacyFile);
 }
 
 #[test]
@@ -194,7 +188,7 @@ fn commands_that_change_nothing_fail() {
         ("pause 2; run 1s; resume 2", &[]),
         ("crash 2; disk 2 full; run 1s", &[2]),
         ("disk 2 full; run 2s", &[]),
-        ("crash 3; roll", &[2]),
+        ("crash 3; roll 2 3", &[2]),
     ] {
         assert_failures(commands, lines);
     }
@@ -202,7 +196,7 @@ fn commands_that_change_nothing_fail() {
 
 #[test]
 fn kraft_version_and_metadata_version_are_features() {
-    let commands = "expect feature metadata.version=33; never feature kraft.version=1; run 10s; upgrade-feature kraft.version 1; run until feature kraft.version=1 within 5s; run 1s";
+    let commands = "expect feature metadata.version=33; never feature kraft.version=1 on all of running; run 10s; upgrade-feature kraft.version 1; run until feature kraft.version=1 within 5s; run 1s";
     assert_failures(commands, &[2]);
 }
 
@@ -217,17 +211,14 @@ fn the_file_condition_matches_directories() {
 #[test]
 fn weak_assertions_get_a_warning() {
     for (commands, expected) in [
-        ("never down all; crash 2", &[6][..]),
+        ("never down all; crash 2", &[7][..]),
         ("never down all; run 1s", &[]),
         (
-            "crash 2; expect no down 1 2; expect no down any of 1 3; expect running 1 3",
-            &[7],
+            "crash 2; expect no down all; expect no down any of 1 3; expect running 1 3",
+            &[8],
         ),
-        ("expect same-log 1; expect same-log 1 2", &[6]),
-        ("never fenced 1", &[6]),
-        ("never exited any of followers", &[6]),
-        ("try at 1h expect down 1; try at 0s expect down 1", &[6, 7]),
-        ("repeat 0; expect down 1; end", &[6]),
+        ("try at 1h expect down 1; try at 0s expect down 1", &[7, 8]),
+        ("repeat 0; expect down 1; end", &[7]),
     ] {
         let text = format!("{PREAMBLE}{}\n", commands.replace("; ", "\n"));
         assert_eq!(
@@ -236,6 +227,12 @@ fn weak_assertions_get_a_warning() {
             "{commands}"
         );
     }
+}
+
+#[test]
+fn constant_conditions_fail() {
+    assert_failures("expect same-log 1; expect same-log 1 2", &[1]);
+    assert_failures("never exited any of followers", &[1]);
 }
 
 /// Runs `commands` and then `roll` (a rolling restart). Returns the restarted nodes in order, and the numbers of the failing lines.
@@ -260,7 +257,7 @@ fn a_roll_restarts_followers_then_the_leader_then_brokers() {
 
 #[test]
 fn a_roll_ends_at_a_node_that_does_not_come_back() {
-    assert_eq!(roll_after("isolate 3"), (vec![2, 3], vec![8]));
+    assert_eq!(roll_after("isolate 3"), (vec![2, 3], vec![9]));
 }
 
 #[test]

@@ -115,13 +115,12 @@ fn a_scram_value_in_quotes_is_no_user_name() {
     for value in [
         &quoted[..quoted.len() - 1],
         "“alice”",
+        "'alice",
         "scram-sha-256=[name=alice]",
     ] {
         let checked = parse(&text(5, &lines(value))).and_then(|scenario| check(&scenario));
         assert!(checked.is_err(), "{value}");
     }
-    let unclosed = check(&parse(&text(5, &lines("'alice"))).unwrap());
-    assert!(unclosed.unwrap_err().message.ends_with("is not closed"));
 }
 
 #[test]

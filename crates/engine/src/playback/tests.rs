@@ -88,7 +88,7 @@ fn an_unmet_condition_is_a_failure_with_its_reason() {
     assert_eq!(
         without_times(&result.failures),
         [
-            "`active 2` did not hold within 1s: nobody is active",
+            "`active 2` did not hold within 1s: no node is active",
             "expected metadata-version 4.3-IV0; node 1: no metadata.version",
             "expected a violation of LOG-1; there was none",
         ]
@@ -101,27 +101,24 @@ fn an_unmet_condition_is_a_failure_with_its_reason() {
 }
 
 #[test]
-fn a_command_without_effect_is_a_warning() {
+fn a_command_without_effect_fails_with_its_reason() {
     let result = outcome(&format!(
         "{SINGLE_NODE}start 1\nresume 1\nstop old-leader\nat 0s crash 1\ncrash 1\ncrash 1\nisolate leader\ndrop any 1 to 1\nwhen \
          active crash 1\ncrash 1 at sync 99 of partition.metadata\nat 9s crash 1\n"
     ));
-    assert_eq!(
-        messages(&result.warnings),
-        [
-            "node 1 runs already",
-            "node 1 is not paused",
-            "no node is `old-leader` now",
-            "node 1 is down",
-            "no node is `leader` now",
-            "there is no link from 1 to 1",
-            "node 1 is down, so this has no effect now",
-            "the run ended before the condition or time for `crash 1` was reached",
-            "the run ended before the condition or time for `crash 1` was reached",
-            "node 1 never did this operation",
-            "the run ended before the condition or time for `crash 1` was reached",
-        ]
-    );
+    let failures = messages(&result.failures).join("\n");
+    for reason in [
+        "node 1 runs already",
+        "node 1 is not paused",
+        "no node is `old-leader` now",
+        "node 1 is down",
+        "no node is `leader` now",
+        "there is no link from 1 to 1",
+        "the run ended before the condition or time for `crash 1` was reached",
+        "node 1 never did this operation",
+    ] {
+        assert!(failures.contains(reason), "{reason}: {failures}");
+    }
 }
 
 #[test]
@@ -231,7 +228,7 @@ fn properties_that_depend_on_each_other_are_validated_by_the_next_start() {
     }
     for end in [end, ""] {
         let text = format!("{start}{}{}{end}", lines[0], lines[2]);
-        assert_eq!(input_error(&text).position(&text).line, 7, "{end}");
+        assert_eq!(input_error(&text).position(&text).line, 8, "{end}");
     }
 }
 

@@ -210,7 +210,7 @@ fn the_controller_may_choose_only_a_possible_placement() {
         (TEST_ID, &[[1, 2]][..], "missing"),
         (TEST_ID, &[[1, 1], [2, 1]], "different usable"),
         (TEST_ID, &[[1, 3], [2, 1]], "fenced"),
-        (TEST_ID, &[[1, 2], [1, 2]], "take turns"),
+        (TEST_ID, &[[1, 2], [1, 2]], "round-robin"),
         (Uuid::ZERO, &[[1, 2], [2, 1]], "reserved"),
     ] {
         assert!(

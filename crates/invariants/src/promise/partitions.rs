@@ -287,7 +287,7 @@ mod tests {
         };
         assert_eq!((error(1, &[1, 2]), error(-1, &[3])), (None, None));
         for (leader, isr, expected_text) in [
-            (1, &[1, 4][..], "no replica"),
+            (1, &[1, 4][..], "not a replica"),
             (1, &[1, 1], "twice"),
             (2, &[1], "not in its ISR"),
             (3, &[3], "leader is fenced"),

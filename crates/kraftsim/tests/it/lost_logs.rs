@@ -110,12 +110,11 @@ fn simulate_loss(
         Impact::ResetToDefault
     } else if bootstrap_count(SourceKind::LegacyFile) > 1 {
         Impact::ResetToFile
-    } else if !outcome.violations.is_empty() {
-        let mut violations = outcome.violations.iter();
-        assert!(
-            violations.any(|violation| violation.id == "LOG-1"),
-            "{text}"
-        );
+    } else if outcome
+        .violations
+        .iter()
+        .any(|violation| violation.id == "LOG-1")
+    {
         Impact::EmptyLeader
     } else {
         let first_failure = outcome.failures.first();

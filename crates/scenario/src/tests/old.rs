@@ -15,24 +15,24 @@ fn converted(lines: &str) -> String {
 fn each_version_gets_the_lines_that_keep_its_run() {
     const HEADER: &str = "controllers 1 2 3;brokers 3;set node.id 1";
     const BODY: &str =
-        "format all;roll 1 2;back-up 1 as a;resolve leader to nothing;admin describe-features";
+        "format all;roll 1 2;back-up 1 as a;resolve leader to nothing;admin describe-features 1";
     let of = |version: u32| converted(&format!("version {version};{HEADER};{BODY}"));
     assert_eq!(of(5), format!("version 5;{HEADER};{BODY}"));
     assert_eq!(of(4), of(5));
     assert_eq!(
         of(3),
         "version 5;environment ideal;controllers 1 2 3;brokers 3;set node.id 1;format all;roll 1 2 leader-last;back-up 1 as a;\
-         resolve leader to nothing except-itself;admin describe-features"
+         resolve leader to nothing except-itself;admin describe-features 1"
     );
     assert_eq!(
         of(2),
         "version 5;environment ideal;controllers 1 2 3;brokers 3;try set node.id 1;format all;roll 1 2 leader-last until ready;\
-         back-up 1 as a synced-only;resolve leader to nothing except-itself;admin describe-features"
+         back-up 1 as a synced-only;resolve leader to nothing except-itself;admin describe-features 1"
     );
     assert_eq!(
         of(1),
         "version 5;environment ideal;release 4.4.0;controllers 1 2 3;brokers 3;try set node.id 1;try format all;\
-         try roll 1 2 leader-last until ready;try back-up 1 as a synced-only;try resolve leader to nothing except-itself;admin describe-features"
+         try roll 1 2 leader-last until ready;try back-up 1 as a synced-only;try resolve leader to nothing except-itself;admin describe-features 1"
     );
 }
 

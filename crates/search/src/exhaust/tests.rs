@@ -93,7 +93,7 @@ fn an_unhealed_scenario_fault_is_a_counterexample_without_deviations() {
 fn a_stalled_node_in_an_idle_cluster_is_a_counterexample() {
     let violation = |setting: &str, fault: &str, drops| {
         let text = format!(
-            "controllers 1 2 3\n{setting}\nformat all\nstart all\nrun until quiet within 20s\n{fault}\n"
+            "environment ideal\ncontrollers 1 2 3\n{setting}\nformat all\nstart all\nrun until quiet within 20s\n{fault}\n"
         );
         let window = determinism::Time::from_millis(600);
         let search = search(&text, drops_within(drops, window));
@@ -105,7 +105,7 @@ fn a_stalled_node_in_an_idle_cluster_is_a_counterexample() {
     assert_eq!(
         violation(
             without_no_ops,
-            "drop any 3 to 1\ndrop any 3 to 2\ndrop any 1 to 3\ndrop any 2 to 3",
+            "try drop any 3 to 1\ntry drop any 3 to 2\ntry drop any 1 to 3\ntry drop any 2 to 3",
             0
         ),
         Some("LIVE-3")
@@ -127,14 +127,9 @@ fn a_path_ends_only_when_the_last_follower_has_the_records() {
 }
 
 #[test]
-fn a_fault_without_effect_is_a_warning() {
-    let warnings = |rest| {
-        search(&format!("{ONE_NODE}{rest}"), bounds(0, 0))
-            .warnings
-            .len()
-    };
-    assert_eq!(warnings(""), 0);
-    assert_eq!(warnings("isolate all\ncrash 1 at append 300 of *.log\n"), 2);
+fn a_fault_without_effect_keeps_the_search_from_starting() {
+    let starts = |rest| try_search(&format!("{ONE_NODE}{rest}"), bounds(0, 0)).is_ok();
+    assert!(starts("") && starts("try isolate all\n") && !starts("isolate all\n"));
 }
 
 #[test]
@@ -185,7 +180,7 @@ fn a_fingerprint_covers_disk_content_and_messages_in_flight() {
         fingerprint_after("crash 3\ncorrupt 3:meta.properties at byte 4\n")
     );
     assert_ne!(
-        fingerprint_after("delay any 2 to 1 by 1ms next 1\nrun 2ms\n"),
+        fingerprint_after("try delay any 2 to 1 by 1ms next 1\nrun 2ms\n"),
         fingerprint_after("run 2ms\n")
     );
 }

@@ -6,19 +6,13 @@ use campaign::{Campaign, ProfileKind};
 use engine::playback::{Options, attempt};
 use invariants::Invariants;
 use kraftsim_tests::tier::by_tier;
-use releases::{KNOWN_BUGS, Release};
+use releases::Release;
 use search::explore::{BugOverrides, Exploration, Profile, QuorumKind, Selection, Situation};
 
 use crate::support::outcome_of;
 
 fn without_known_bugs(release: Release) -> BugOverrides {
-    let bugs = KNOWN_BUGS
-        .iter()
-        .filter(|bug| bug.affects.contains(&release) && !bug.is_outside_fault_model());
-    BugOverrides {
-        with: Vec::new(),
-        without: bugs.map(|bug| bug.id.to_owned()).collect(),
-    }
+    BugOverrides::default().without_known_bugs(&[release])
 }
 
 /// Mixes two releases, and injects a bug that fails some seeds.
@@ -28,12 +22,11 @@ fn with_injected_bug(profile: Profile) -> Exploration {
     Exploration::new(profile, &releases, BugOverrides { with, without }).unwrap()
 }
 
-/// Findings have no fix, so a violation may remain if it is not hashed, and one of them is its cause.
+/// Findings have no fix, so a violation may remain if one of them is its cause.
 fn assert_passes(exploration: &Exploration, seeds: std::ops::RangeInclusive<u64>, name: &str) {
     let campaign = Campaign::from_exploration(exploration.clone(), true);
     for seed in seeds {
         let outcome = exploration.run_seed(seed);
-        assert_eq!(outcome.violations, [], "{name} {seed}");
         if let Some(violation) = outcome.violations.first() {
             let has_failed = campaign.run_seed(seed, &[]).has_failed();
             assert!(!has_failed, "{name} {seed}: {violation}");

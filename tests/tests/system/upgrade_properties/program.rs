@@ -115,7 +115,7 @@ fn a_failed_path_is_shrunk_printed_once_and_written() {
         failure["folder"].as_str().unwrap()
     );
     run_line(&run_shrunk).assert_code(1);
-    run_line(&format!("{run_shrunk} --without {MUTANT}")).assert_code(0);
+    run_line(&format!("{run_shrunk} --without {MUTANT} --accept all")).assert_code(0);
 }
 
 #[test]

@@ -35,7 +35,7 @@ fn commit_time(run: &Run) -> Option<Time> {
 #[test]
 fn each_obstacle_prevents_a_commit() {
     // Node 1 is the leader, and needs node 2 for a majority.
-    let start = "controllers 1 2 3;set 1 controller.quorum.election.timeout.ms 200;format all initial-controllers;start all;\
+    let start = "environment ideal;controllers 1 2 3;set 1 controller.quorum.election.timeout.ms 200;format all initial-controllers;start all;\
         run until quiescent and leader 1 within 10s;kill 3";
     let harmless = [
         "run 1s",
