@@ -25,7 +25,7 @@ pub fn main() -> Result<(), Box<dyn std::error::Error>> {
     assert!(cluster.judge(policy).passed());
     assert!(kraftsim::judge(cluster.scenario())?.passed());
 
-    let rules = "base = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
+    let rules = "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
     assert_ne!(kraftsim::rule_set(rules)?, Release::V4_4_0);
 
     let times = (Time::from_millis(1), Time::from_millis(2));

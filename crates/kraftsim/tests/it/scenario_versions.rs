@@ -9,7 +9,7 @@ const START_WITH_TOPIC: &str = "format all\nstart all\nrun until unfenced broker
 
 /// The exit status of `run`, and what it prints.
 fn run(dir: &Workdir, options: &str) -> (i32, String) {
-    let output = dir.run(&format!("run a.scenario {options}"));
+    let output = dir.run(format!("run a.scenario {options}").trim_end());
     let text = String::from_utf8(output.stdout).unwrap();
     (
         output.status.code().unwrap(),
@@ -27,7 +27,7 @@ fn with_file(text: &str) -> Workdir {
 fn migrate(text: &str, options: &str) -> ([i32; 2], String) {
     let dir = with_file(text);
     let before = run(&dir, "").0;
-    dir.run_ok(&format!("migrate {options} a.scenario"));
+    dir.run_ok(format!("migrate a.scenario {options}").trim_end());
     ([before, run(&dir, "").0], dir.read("a.scenario"))
 }
 

@@ -263,7 +263,7 @@ fn a_new_broker_config_is_applied_when_the_broker_is_rolled() {
 #[cfg(feature = "full-tests")]
 fn a_rehearsal_continues_from_its_own_directories() {
     let mut env = TestEnv::with_brokers("path-002");
-    let line = "rehearse --on 3.9.2 --seeds 1 --require available";
+    let line = "rehearse --on 3.9.2 --seeds 1 --require available --accept KAFKA-18106";
     let output_dir = env.path("kept");
     env.run_with(
         line,

@@ -97,7 +97,11 @@ fn topic_configs_that_an_upgrade_drops_are_a_loss() {
         "step 2",
     ];
     env.check("rehearse --on 3.9.2 --then 4.4.0", 1, &phrases);
-    env.check("rehearse --on 3.9.2 --then 4.1.2", 0, &["metadata is kept"]);
+    env.check(
+        "rehearse --on 3.9.2 --then 4.1.2 --accept KAFKA-18106",
+        0,
+        &["metadata is kept"],
+    );
 }
 
 #[test]

@@ -249,7 +249,11 @@ fn three_hosts() -> TestEnv {
         set_property(config, "advertised.listeners", &broker_listener);
         set_property(config, VOTERS_KEY, voters);
     }
-    env.check("diagnose --on 3.9.2 --seeds 1", 0, &["the quorum works"]);
+    env.check(
+        "diagnose --accept KAFKA-18106 --on 3.9.2 --seeds 1",
+        0,
+        &["the quorum works"],
+    );
     env
 }
 
@@ -264,7 +268,11 @@ fn voter_addresses_must_match_the_controller_listeners() {
             "1@kafka-1:9092,2@kafka-2:9092,3@kafka-3:9092",
         );
     }
-    env.check("diagnose --on 3.9.2 --seeds 1", 1, &["no leader"]);
+    env.check(
+        "diagnose --accept KAFKA-18106 --on 3.9.2 --seeds 1",
+        1,
+        &["no leader"],
+    );
 
     let mut env = three_hosts();
     for (index, host) in [(0, 2), (1, 1)] {
@@ -273,14 +281,22 @@ fn voter_addresses_must_match_the_controller_listeners() {
     }
     // Nodes 1 and 2 have swapped listeners, so each connects to itself when it dials the other.
     env.configs.pop();
-    assert_eq!(env.run("rehearse --on 3.9.2 --require healthy").code, 1);
+    assert_eq!(
+        env.run("rehearse --accept KAFKA-18106 --on 3.9.2 --require healthy")
+            .code,
+        1
+    );
 }
 
 #[test]
 fn a_partition_whose_replicas_all_lack_the_broker_role_is_reported() {
     let env = three_hosts();
     env.shell("sed -i -e 's/=broker,controller/=controller/' -e '/^advertised/d' -e 's/PLAINTEXT:[^,]*,//' ?.properties");
-    env.check("rehearse --on 3.9.2 --seeds 1", 1, &["orders-0"]);
+    env.check(
+        "rehearse --accept KAFKA-18106 --on 3.9.2 --seeds 1",
+        1,
+        &["orders-0"],
+    );
 }
 
 #[test]
@@ -289,7 +305,7 @@ fn logs_that_are_all_torn_may_hide_a_loss() {
     for (index, code) in [(0, 0), (1, 0), (2, 1)] {
         append_torn_batch(&env, index);
         env.check(
-            "rehearse --on 3.9.2 --seeds 2 --require no-loss",
+            "rehearse --accept KAFKA-18106 --on 3.9.2 --seeds 2 --require no-loss",
             code,
             &["incomplete batch"],
         );
@@ -317,7 +333,7 @@ fn every_verdict_reports_that_all_logs_are_torn() {
     assert_output(&run("rehearse --live-copies --require healthy"), 0, &[]);
 
     fs::write(env.log_path(2).join("quorum-state"), "garbage").unwrap();
-    let diagnosis = env.json("diagnose --on 3.9.2 --seeds 2");
+    let diagnosis = env.json("diagnose --accept KAFKA-18106 --on 3.9.2 --seeds 2");
     assert_eq!(diagnosis["procedures"][0]["lossless"], false, "{diagnosis}");
 }
 
@@ -327,7 +343,7 @@ fn an_emptied_log_has_no_epoch() {
     for segment in (0..3).flat_map(|node| files(&env.log_path(node), ".log")) {
         edit_file(&segment, Vec::clear);
     }
-    let output = env.run("rehearse --on 3.9.2 --seeds 1");
+    let output = env.run("rehearse --accept KAFKA-18106 --on 3.9.2 --seeds 1");
     assert_output(&output, 1, &["LOSS", " gone: "]);
     assert!(!output.out.contains("epoch 0"), "{}", output.out);
 }
@@ -346,7 +362,7 @@ fn messages_are_unchecked_if_a_registered_broker_is_missing_from_the_input() {
     }
     env.add_configs("");
     let keep = env.path("kept").display().to_string();
-    let line = "rehearse --on 3.9.2 --seeds 1";
+    let line = "rehearse --accept KAFKA-18106 --on 3.9.2 --seeds 1";
     let first = env.run_with(line, &env.configs, &["--new-cluster", "--keep", &keep]);
     assert_output(&first, 0, &["starts as a new cluster"]);
     let saved_configs = env.shell("find \"$PWD/kept\" -name server.properties | sort");

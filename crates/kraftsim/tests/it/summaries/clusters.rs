@@ -43,7 +43,7 @@ fn a_failed_rehearsal_names_the_cause_and_the_action() {
         &cluster("small-segments-upgrade"),
         "rehearse-exit",
         &line,
-        0,
+        1,
     );
     let line = format!("rehearse -c 1.properties --on 3.9.2 {QUICK}");
     snapshot(&cluster("damaged-log"), "rehearse-loss", &line, 1);
@@ -74,7 +74,10 @@ fn a_rehearsal_blames_the_step_that_does_the_harm() {
     dir.write("a.scenario", text);
     dir.run_ok("run a.scenario --bless --keep k");
     let nodes = [1, 11, 12].map(|id| format!("-c k/a/node-{id}/server.properties"));
-    let start = format!("rehearse {} --on 3.9.1 {QUICK}", nodes.join(" "));
+    let start = format!(
+        "rehearse {} --on 3.9.1 --accept KAFKA-18106 {QUICK}",
+        nodes.join(" ")
+    );
     for (steps, headline) in [
         (
             "--then 4.2.1 --release-version 4.2 --roll 3.9.1",

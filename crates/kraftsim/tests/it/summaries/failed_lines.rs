@@ -68,18 +68,18 @@ fn a_fault_is_blamed_until_all_of_it_has_ended() {
 
 #[test]
 fn inserted_commands_do_not_shift_the_lines_of_the_file() {
-    let insert = ["--insert", "5:run 1s; run 2s"];
+    let insert = ["--insert", "6:run 1s; run 2s"];
     let text = output("run", "expect down 1", &insert);
-    assert_contains(&text, "the expectation in line 6 does not hold");
-    assert_contains(&text, "a.scenario:6: expect down 1");
-    let text = output("run", "run 1s", &["--insert", "6:expect down 1"]);
+    assert_contains(&text, "the expectation in line 7 does not hold");
+    assert_contains(&text, "a.scenario:7: expect down 1");
+    let text = output("run", "run 1s", &["--insert", "7:expect down 1"]);
     assert_contains(&text, "a.scenario (--insert): expect down 1");
     for command in ["run", "shrink"] {
         let text = output(command, "wipe 1", &insert);
-        assert_contains(&text, "a.scenario:6:");
-        assert_contains(&text, "6 | wipe 1");
+        assert_contains(&text, "a.scenario:7:");
+        assert_contains(&text, "7 | wipe 1");
         assert_contains(
-            &output(command, "run 1s", &["--insert", "6:wipe 1"]),
+            &output(command, "run 1s", &["--insert", "7:wipe 1"]),
             "--insert:1:",
         );
     }

@@ -40,7 +40,7 @@ fn a_sweep_blames_no_fault_for_what_fails_anyway() {
 
 #[test]
 fn a_failure_beside_an_accepted_bug_names_that_bug() {
-    let line = "exhaust wait.scenario --from-line 4 --accept all";
+    let line = "exhaust wait.scenario --from-line 5 --accept all";
     snapshot(&scenarios(), "exhaust-after-accepted-bug", line, 1);
 }
 
