@@ -36,7 +36,7 @@ fn migration_preserves_the_meaning_of_each_line() {
     let old = "version 2\ncontrollers 1 2\nset broker.rack a\nset metadata.max.idle.interval.ms 0\nformat all\nstart all\n\
                never down 1 2\nrun until quiet within 60s # quiet\n";
     let new = "version 5\nenvironment ideal\ncontrollers 1 2\ntry set broker.rack a\nset metadata.max.idle.interval.ms 0\nformat all\n\
-               start all\nnever down all of 1 2\nrun until quiescent within 60s # quiet\n";
+               start all\nnever down all of 1 2\nrun until quiescent within 1min # quiet\n";
     assert_eq!(migrate(old, ""), ([0, 0], new.to_owned()));
     assert_eq!(migrate(new, ""), ([0, 0], new.to_owned()));
 }
@@ -100,7 +100,7 @@ fn a_transcript_that_matches_only_as_version_1_keeps_its_run() {
     assert_eq!(hash(&dir), hash(&declared));
     assert!(run(&dir, "").1.contains("matches only as version 1"));
     assert!(kraftsim::judge(&old).unwrap().passed());
-    assert_eq!(run(&with_file(&old.replace("epoch 2", "epoch 9")), "").0, 1);
+    assert_eq!(run(&with_file(&old.replace("epoch 1", "epoch 9")), "").0, 1);
     dir.run_ok("migrate a.scenario");
     assert!(
         dir.read("a.scenario")

@@ -78,17 +78,20 @@ fn a_rehearsal_blames_the_step_that_does_the_harm() {
         "rehearse {} --on 3.9.1 --accept KAFKA-18106 {QUICK}",
         nodes.join(" ")
     );
-    for (steps, headline) in [
+    for (steps, status, headline) in [
         (
             "--then 4.2.1 --release-version 4.2 --roll 3.9.1",
+            1,
             "step 4 cannot roll back to 3.9.1, because step 3 has finalized",
         ),
         (
             "--stop 12 --reformat 11 --start 12",
+            0,
             "step 4 lets an empty replica lead 1 partition (orders-0)",
         ),
     ] {
-        let output = dir.run_ok(&format!("{start} {steps}"));
+        let output = dir.run(&format!("{start} {steps}"));
+        assert_eq!(output.status.code(), Some(status), "{steps}");
         let text = String::from_utf8_lossy(&output.stdout);
         let words: Vec<&str> = text
             .lines()

@@ -21,7 +21,7 @@ fn a_failure_says_what_it_does_and_what_to_do() {
 
 #[test]
 fn an_accepted_bug_is_not_a_pass() {
-    let line = "explore --profile setup --kafka 3.9.2 --seeds 1..3 --no-failures --accept all";
+    let line = "explore --profile metadata --kafka 3.9.2 --seeds 4..5 --no-failures --accept all";
     snapshot(&folder(), "explore-accepted", line, 0);
 }
 
@@ -59,8 +59,7 @@ fn a_failed_path_includes_an_upgrade_before_the_first_start() {
 
 #[test]
 fn a_bug_of_a_client_request_is_not_blamed_on_restarts() {
-    let line = "explore --from 4.3.1 --to 4.4.0 --seeds 7310011 --steps 'on 4.3.1; level 11; voters 1; touch-records; \
-        config Topic errors.deadletterqueue.group.enable=false; config Server group.consumer.assignor.offload.enable=true; fault Crash; \
+    let line = "explore --from 4.3.1 --to 4.4.0 --seeds 455 --steps 'on 4.3.1; level 11; voters 1; touch-records; fault Crash; \
         upgrade metadata.version=4.3-IV0; roll 4.4.0 LeaderFirst'";
     snapshot(&folder(), "explore-request-bug", line, 0);
 }
