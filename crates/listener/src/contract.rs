@@ -34,7 +34,7 @@ pub struct Contract {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Sequence {
     leader: Option<LeaderAndEpoch>,
-    last_committed: Option<i64>,
+    committed: Option<(i64, i64)>,
 }
 
 impl Sequence {
@@ -46,11 +46,12 @@ impl Sequence {
         (!is_news).then_some(ContractViolation::StaleLeaderChange { epoch: new.epoch })
     }
 
-    /// The offsets `first` to `last` must lie after those of the previous commit.
+    /// The offsets `first` to `last` must begin later than the previous commit. The two may overlap, because raft delivers again what a
+    /// listener left unread, as it does after a fatal error (`ListenerContext.onClose` in `4.4:raft/…/KafkaRaftClient.java`).
     pub fn on_commit(&mut self, first: i64, last: i64) -> Option<ContractViolation> {
-        let previous = self.last_committed.replace(last)?;
-        (first <= previous).then_some(ContractViolation::Gap {
-            expected: previous.saturating_add(1),
+        let (previous_first, previous_last) = self.committed.replace((first, last))?;
+        (first <= previous_first).then_some(ContractViolation::Gap {
+            expected: previous_last.saturating_add(1),
             base_offset: first,
         })
     }
@@ -297,7 +298,9 @@ mod tests {
     fn a_commit_must_not_repeat() {
         let mut sequence = Sequence::default();
         assert_eq!(sequence.on_commit(0, 4), None);
-        assert_eq!(sequence.on_commit(5, 5), None);
+        assert_eq!(sequence.on_commit(5, 9), None);
+        assert_eq!(sequence.on_commit(7, 9), None);
+        assert!(sequence.on_commit(7, 9).is_some());
         assert!(sequence.on_commit(0, 4).is_some());
     }
 }
