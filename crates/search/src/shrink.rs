@@ -177,7 +177,8 @@ impl FailingRun {
             hash: trial.run.world().hash(),
             commands_succeeded: trial.failures.is_empty(),
             has_real_node: trial.run.has_real_node(),
-            start_times: trial.began.clone(),
+            // The first statement is the `version` line, which is not part of the script.
+            start_times: trial.began.iter().skip(1).copied().collect(),
         })
     }
 }

@@ -103,12 +103,15 @@ fn an_acknowledged_change_that_is_missing_fails() {
             .collect::<Vec<_>>()
     };
     assert_eq!(sweep("", ""), []);
-    // The mutant violates LIN-4 even without a fault.
+    // The mutant violates these two even without a fault.
     let failed = sweep(
         "with MUTANT-ANSWER-BEFORE-COMMIT",
-        "expect violation LIN-4\n",
+        "expect violation LIN-4\nexpect violation META-4\n",
     );
-    assert!(failed.len() >= 2, "{failed:?}");
+    assert!(
+        matches!(failed[..], [SweepOutcome::Unmet(_), SweepOutcome::Unmet(_)]),
+        "{failed:?}"
+    );
 }
 
 #[test]
@@ -167,12 +170,11 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
     let text = "environment ideal\nrelease 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until ready within 20s\n";
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    let fails_expectation =
-        |point: &&SweepPoint| matches!(sweep.run(point).outcome(), SweepOutcome::Unmet(_));
+    let exits = |point: &&SweepPoint| matches!(sweep.run(point).outcome(), SweepOutcome::Violated(failure) if failure.id == "EXIT-1");
     let fatal_points: Vec<String> = sweep
         .points
         .iter()
-        .filter(fails_expectation)
+        .filter(exits)
         .map(ToString::to_string)
         .collect();
     // A crash is fatal after the node has written its own vote to quorum-state, and before it has recorded its leadership.
