@@ -65,7 +65,7 @@ const START = "version 5\nenvironment ideal\ncontrollers 1 2 3\nset 1 controller
 test("a single run has its own heading, and a change of a disk is among its causes", async (t) => {
   const wipe = "isolate 3\nset-credential alice SCRAM-SHA-256\nrun until response NONE within 10s\ncrash 2\nformat 2 again\ncrash 1\nheal\nstart 2\n";
   const page = await opened(t, reportOf(`${START}${wipe}run until writable within 30s\n`));
-  assert.match(await page.innerText("#result.failed h1"), /^failed:.*given\.scenario/);
+  assert.match(await page.innerText("#result.failed h1"), /^known bug:.*given\.scenario/);
   assert.match(await page.innerText("#summary"), /^✗ failed/);
   assert.match(await page.innerText(".why"), /crash 2[\s\S]*node 2's disk is changed from outside[\s\S]*node 2 is formatted[\s\S]*crash 1/);
 });
@@ -81,7 +81,7 @@ test("a run that passed warns of a safety check that stopped, and of nothing els
 
 test("the times of many seeds are drawn", async (t) => {
   const page = await opened(t, reportOf(`${START}crash leader\nrun until writable within 3500ms\n`, "--seeds", "30"), { width: 400 });
-  const row = page.locator("#times tr", { hasText: "line 8: run until writable" });
+  const row = page.locator("#times tr", { hasText: "line 9: run until writable" });
   const counts = (await row.locator("rect > title").allTextContents()).map((title) => Number(title.split(": ")[1]));
   assert.equal(counts.reduce((sum, count) => sum + count), 30);
   assert.equal(await row.locator(".failed rect").count(), 1);

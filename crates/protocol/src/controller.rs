@@ -66,7 +66,7 @@ pub enum ControllerRequest {
     UnregisterController(NodeId),
     /// Appends these records verbatim to the metadata log. Only the simulator makes this request.
     WriteRecords(Vec<VersionedRecord>),
-    /// Fault injection: the controller's event handler throws an unexpected exception. Prefer the alias [`Self::INJECT_EXCEPTION`].
+    /// Fault injection: the controller's event handler throws an unexpected exception.
     MeetBug,
     /// Like [`Self::CreateTopics`], but also supports topic configs and manual replica assignments.
     CreateConfiguredTopics(CreateTopics),
