@@ -66,7 +66,7 @@ test("a single run has its own heading, and a change of a disk is among its caus
   const wipe = "isolate 3\nset-credential alice SCRAM-SHA-256\nrun until response NONE within 10s\ncrash 2\nformat 2 again\ncrash 1\nheal\nstart 2\n";
   const page = await opened(t, reportOf(`${START}${wipe}run until writable within 30s\n`));
   assert.match(await page.innerText("#result.failed h1"), /^known bug:.*given\.scenario/);
-  assert.match(await page.innerText("#summary"), /^✗ failed/);
+  assert.match(await page.innerText("#summary"), /^✗ known bug, not accepted/);
   assert.match(await page.innerText(".why"), /crash 2[\s\S]*node 2's disk is changed from outside[\s\S]*node 2 is formatted[\s\S]*crash 1/);
 });
 

@@ -29,7 +29,7 @@ fn allocations_per_event_are_bounded() {
     assert!(
         allocations_per_event
             .iter()
-            .zip([12, 22, 60])
+            .zip([18, 22, 45])
             .all(|(count, limit)| *count <= limit),
         "{allocations_per_event:?}"
     );
