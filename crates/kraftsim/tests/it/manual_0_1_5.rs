@@ -145,7 +145,7 @@ fn shortened(mut words: Vec<String>) -> Vec<String> {
 
 #[test]
 fn no_command_line_is_bad_input() {
-    use clap::error::ErrorKind::ValueValidation;
+    use clap::error::ErrorKind::{MissingRequiredArgument, ValueValidation};
     let files = readers_files();
     for line in read("commands.txt").lines().filter(|line| !is_break(line)) {
         let plain = line
@@ -168,10 +168,13 @@ fn no_command_line_is_bad_input() {
         } else if let Err(error) = <cli::cli::Cli as clap::Parser>::try_parse_from(words) {
             // The values that name files or jars cannot be read here.
             let names_file = ["jars", ".toml"].iter().any(|part| line.contains(part));
-            assert!(
-                error.kind() == ValueValidation && names_file,
-                "{line}: {error}"
-            );
+            // The program adds the arguments of a path file before it parses.
+            let is_excused = match error.kind() {
+                ValueValidation => names_file,
+                MissingRequiredArgument => line.contains(" --path "),
+                _ => false,
+            };
+            assert!(is_excused, "{line}: {error}");
         }
     }
 }
