@@ -15,7 +15,7 @@ use crate::Release;
 ///     release 4.4.0
 ///     format all
 ///     start all
-///     run until metadata-version 5.4-IV2 within 10s
+///     run until metadata-version 4.4-IV2 within 10s
 /// ")?;
 /// assert_eq!(outcome.failures, []);
 /// assert_eq!(outcome.violations, []);

@@ -96,7 +96,7 @@ fn the_scenario_view_marks_the_current_and_the_selected_line() {
     let mut stepper = stepper(SCENARIO);
     press(&mut stepper, KeyCode::Char('t'));
     expect![[r"
-         three.scenario:4  format all                 event 1 of 49
+         three.scenario:4  format all                 event 1 of 48
         ── The scenario ────────────────────────────────────────────
             1  # Three controllers become a cluster.
             2  controllers 1 2 3
