@@ -12,7 +12,7 @@
 //!
 //! let campaign = Campaign::from_exploration(Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?, false);
 //! let mut summary = Summary::of(&campaign.run_seed(2, &[]));
-//! summary.merge(Summary::of(&campaign.run_seed(1, &[])))?;
+//! summary.merge(Summary::of(&campaign.run_seed(3, &[])))?;
 //! assert_eq!((summary.seed_count(), summary.results.passed), (2, 2));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```

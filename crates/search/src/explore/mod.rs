@@ -18,9 +18,9 @@
 //! use search::explore::{Exploration, Profile, BugOverrides};
 //!
 //! let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?;
-//! let outcome = exploration.run_seed(1);
+//! let outcome = exploration.run_seed(2);
 //! assert_eq!(outcome.violations, []);
-//! assert_eq!(outcome.hash, exploration.run_seed(1).hash);
+//! assert_eq!(outcome.hash, exploration.run_seed(2).hash);
 //! # Ok::<(), releases::UnknownBug>(())
 //! ```
 
