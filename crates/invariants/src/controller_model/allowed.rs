@@ -284,12 +284,15 @@ impl State {
         let has_enough_brokers =
             brokers.len() >= factor && brokers.values().any(|broker| !broker.is_fenced);
         let is_restricted = |broker: &Broker| broker.in_controlled_shutdown || broker.is_cordoned();
-        // Below metadata.version 3.3-IV3, a controlled shutdown is not recorded in the log.
-        let version = MetadataVersion(self.level(METADATA_VERSION));
-        let shutdowns_are_unlogged = !server
-            .release
-            .features()
-            .supports(version, Capability::InControlledShutdown);
+        // Below metadata.version 3.3-IV3, a controlled shutdown is not recorded in the log. It lasts beyond an upgrade of that level.
+        let unfenced = brokers.iter().filter(|(_, broker)| !broker.is_fenced);
+        let mut levels = unfenced
+            .filter_map(|(id, _)| self.registration_levels.get(id).copied())
+            .chain([self.level(METADATA_VERSION)]);
+        let features = server.release.features();
+        let shutdowns_are_unlogged = levels.any(|level| {
+            !features.supports(MetadataVersion(level), Capability::InControlledShutdown)
+        });
         let configs = self.metadata.check_new_topic(request);
         let codes: Codes = match configs
             .and_then(|configs| topic_configs::check(&configs, server.release))

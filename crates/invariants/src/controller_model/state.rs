@@ -28,6 +28,8 @@ pub(crate) struct State {
     /// `None` until the log contains a voter set.
     pub(crate) voters: Option<BTreeSet<ReplicaKey>>,
     pub(super) controllers: BTreeMap<NodeId, SupportedFeatures>,
+    /// The level of metadata.version at which each broker has registered.
+    pub(super) registration_levels: BTreeMap<i32, i16>,
     topic_names: BTreeMap<Uuid, String>,
     acls: BTreeMap<Uuid, Acl>,
 }
@@ -121,6 +123,8 @@ impl State {
                 metadata
                     .brokers
                     .insert(record.broker_id, Broker::from_record(record));
+                let level = self.levels.get(METADATA_VERSION).copied().unwrap_or(0);
+                self.registration_levels.insert(record.broker_id, level);
             }
             MetadataRecord::UnregisterBroker(record) => {
                 metadata.brokers.remove(&record.broker_id);
