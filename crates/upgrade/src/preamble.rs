@@ -113,6 +113,17 @@ fn first_formats(setup: &Setup) -> (Vec<Action>, Vec<Action>) {
     (actions(earlier), edits)
 }
 
+/// The bytes between snapshots. A fault in a full restart can depose a leader that has replayed only the records after its snapshot.
+/// The rare states there have very few such records, so these paths take snapshots more often.
+fn snapshot_interval(path: &UpgradePath) -> &'static str {
+    let mut faulty_steps = path.steps.iter().filter(|planned| planned.fault.is_some());
+    if faulty_steps.any(|planned| matches!(planned.step, Step::Restart(_))) {
+        "300"
+    } else {
+        "3000"
+    }
+}
+
 /// Creates the path's cluster, with its initial nodes formatted but not started.
 pub(crate) fn cluster(
     path: &UpgradePath,
@@ -165,10 +176,8 @@ pub(crate) fn cluster(
     }
     // These settings trigger snapshots and segment deletion within a minute. With the defaults, that takes up to a week.
     if setup.history >= History::Snapshots {
-        declarations.push(set(
-            "metadata.log.max.record.bytes.between.snapshots",
-            "3000",
-        ));
+        let key = "metadata.log.max.record.bytes.between.snapshots";
+        declarations.push(set(key, snapshot_interval(path)));
     }
     // Roll a segment for each no-op batch, so that the first remaining segment begins at the log start offset.
     if setup.history >= History::DeletedLogStart {

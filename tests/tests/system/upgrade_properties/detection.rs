@@ -113,7 +113,8 @@ fn every_stored_hazard_is_reported_in_five_steps() {
         assert!(Checker::strict().check(&verdict.path).is_err(), "{name}");
         let hazard = verdict.hazards().into_iter().find(|it| it.name == name);
         let has_workaround = hazard.unwrap().workaround.is_some();
-        assert!(has_workaround || name == "KAFKA-20832", "{name}");
+        let has_none = ["KAFKA-20832", "OFFLINE-REPLICA-ELECTED"].contains(&name);
+        assert_eq!(has_workaround, !has_none, "{name}");
         if releases::KnownBug::named(name).is_ok() {
             let checker = Checker::accepting_known_hazards().with_bug(name);
             assert!(checker.check(&verdict.path).is_err(), "{name}");
