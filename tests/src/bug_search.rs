@@ -89,9 +89,6 @@ pub struct Search {
     /// The scenario commands that every hit needs in order to fail.
     #[serde(rename = "needs")]
     pub required_commands: BTreeSet<String>,
-    /// Hits that violate exactly one invariant, keyed by that invariant.
-    #[serde(rename = "alone")]
-    pub single_violations: BTreeMap<String, Hit>,
 }
 
 /// Search results by bug id.
@@ -203,34 +200,18 @@ impl Bug {
                 common_commands.as_ref(),
             ));
         }
-        let single_violations = hits.iter().filter(|hit| hit.invariants.len() == 1);
         Search {
             median: hits.get(ranges / 2).cloned(),
             ranges_with_hit: hits.len(),
             ranges,
             limit: max_runs,
             required_commands: common_commands.unwrap_or_default(),
-            single_violations: single_violations
-                .map(|hit| (hit.invariants[0].clone(), hit.clone()))
-                .collect(),
         }
     }
 
     /// Whether the seed of `hit` still has the run that was recorded.
     pub fn fails_as_recorded(self, hit: &Hit) -> bool {
         self.violated_by(hit) == hit.invariants
-    }
-
-    /// Returns the first run that violates `invariant` and no other, within `max_runs` of `profile`, or else of all profiles.
-    pub fn find_single_violation(
-        self,
-        invariant: &str,
-        profile: &str,
-        max_runs: u64,
-    ) -> Option<Hit> {
-        self.hits(&[profile], 0, max_runs)
-            .chain(self.hits(self.profiles(), 0, max_runs))
-            .find(|hit| hit.invariants == [invariant])
     }
 }
 
@@ -315,7 +296,6 @@ pub fn renew(file: &str, bugs: &[Bug], max_runs: u64) -> Result<Vec<&'static str
         let Some(hit) = old.median.clone() else {
             continue;
         };
-        (old.single_violations).retain(|_, hit| bug.fails_as_recorded(hit));
         if !bug.fails_as_recorded(&hit) {
             let search = bug.search(Some(&hit.profile), 1, max_runs);
             eprintln!("{}: {:?}", bug.id, search.median);

@@ -2,11 +2,10 @@
 
 use std::fmt::Write as _;
 
-use invariants::Invariants;
 use releases::mutant::MutantCategory;
 use releases::{Mutant, Release};
 
-use crate::bug_search::{Bug, Hit, Searches, is_tested_by_mutants, seeds_until_found};
+use crate::bug_search::{Bug, Searches, seeds_until_found};
 
 /// The file that records how many seeds random runs needed to detect each mutant.
 pub const RESULTS: &str = "tests/mutant-seeds.jsonl";
@@ -30,45 +29,6 @@ pub fn mutant_target(mutant: Mutant) -> Bug {
     }
 }
 
-fn tested_invariants() -> impl Iterator<Item = &'static str> {
-    let ids = Invariants::catalogue().into_iter().map(|(id, ..)| id);
-    ids.filter(|id| is_tested_by_mutants(id))
-}
-
-/// Finds a mutant with a recorded run that violates `invariant` and no other. Returns `None` if there is no such run.
-pub fn caught_only_by<'a>(invariant: &str, searches: &'a Searches) -> Option<(Mutant, &'a Hit)> {
-    Mutant::ALL.iter().find_map(|mutant| {
-        Some((
-            *mutant,
-            searches
-                .get(mutant.name())?
-                .single_violations
-                .get(invariant)?,
-        ))
-    })
-}
-
-/// Looks for runs that violate exactly one invariant, for the invariants that have no such run yet. Tries `max_runs` runs per mutant.
-pub fn search_single_violations(searches: &mut Searches, mutants: &[Mutant], max_runs: u64) {
-    for id in tested_invariants() {
-        for mutant in mutants {
-            if caught_only_by(id, searches).is_none()
-                && let Some(search) = searches.get_mut(mutant.name())
-                && let Some(Hit {
-                    invariants,
-                    profile,
-                    ..
-                }) = &search.median
-                && invariants.iter().any(|invariant| invariant == id)
-                && let Some(hit) =
-                    mutant_target(*mutant).find_single_violation(id, profile, max_runs)
-            {
-                search.single_violations.insert(id.to_owned(), hit);
-            }
-        }
-    }
-}
-
 const INTRODUCTION: &str = "\
 # Mutants
 
@@ -85,16 +45,6 @@ first profile that detects a mutant is searched in `--ranges` seed ranges.
 machine. *Ranges* counts the ranges with a detection. *Requires* lists the faults and requests without which none of the detecting runs
 fails. The long tests repeat the run of each row, so they fail if a change hides a mutant. After a change of the random runs,
 `cargo xtask seeds` searches again for the mutants whose seeds have other runs.
-";
-
-const SINGLE_VIOLATIONS_INTRO: &str = "
-## Runs that violate a single invariant
-
-Each run below violates exactly one invariant, which shows that this invariant is not redundant. Other runs with the same mutant can
-violate other invariants too.
-
-| invariant | mutant | profile | seed |
-|---|---|---|---|
 ";
 
 pub fn page(searches: &Searches) -> String {
@@ -117,14 +67,6 @@ pub fn page(searches: &Searches) -> String {
         let rows: String = rows.map(|mutant| row(*mutant, searches)).collect();
         let title = category.title();
         write!(page, "\n## {title}\n{TABLE_HEAD}{rows}").expect("writing to a String cannot fail");
-    }
-    page.push_str(SINGLE_VIOLATIONS_INTRO);
-    for id in tested_invariants() {
-        let run = match caught_only_by(id, searches) {
-            Some((mutant, hit)) => format!("{} | {} | {}", mutant.name(), hit.profile, hit.seed),
-            None => "none was found | |".to_owned(),
-        };
-        writeln!(page, "| {id} | {run} |").expect("writing to a String cannot fail");
     }
     page
 }

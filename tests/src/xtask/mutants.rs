@@ -3,8 +3,8 @@
 use releases::Mutant;
 
 use super::TaskResult;
-use crate::bug_search::{read_searches, search_all, write_searches};
-use crate::mutants::{RESULTS, mutant_target, page, search_single_violations, searched_mutants};
+use crate::bug_search::{read_searches, search_all};
+use crate::mutants::{RESULTS, mutant_target, page, searched_mutants};
 
 /// Prints docs/generated/mutants.md from tests/mutant-seeds.jsonl
 #[derive(clap::Args)]
@@ -18,9 +18,6 @@ pub(super) struct Args {
     /// Search only the mutants whose name contains this
     #[arg(long, value_name = "NAME")]
     only: Vec<String>,
-    /// Then try N runs per mutant to find runs that violate exactly one invariant
-    #[arg(long = "alone", value_name = "N")]
-    single_violation_runs: Option<u64>,
 }
 
 pub(super) fn run(args: &Args) -> TaskResult {
@@ -36,11 +33,7 @@ pub(super) fn run(args: &Args) -> TaskResult {
         let bugs: Vec<_> = selected.iter().copied().map(mutant_target).collect();
         search_all(RESULTS, &bugs, args.ranges.max(1), max_runs)?;
     }
-    let mut searches = read_searches(RESULTS)?;
-    if let Some(limit) = args.single_violation_runs {
-        search_single_violations(&mut searches, &selected, limit);
-        write_searches(RESULTS, &searches)?;
-    }
+    let searches = read_searches(RESULTS)?;
     print!("{}", page(&searches));
     let all_found = searches.values().all(|search| search.median.is_some());
     Ok(all_found || max_runs.is_none())

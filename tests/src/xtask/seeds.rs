@@ -5,7 +5,7 @@ use std::fs;
 use releases::KNOWN_BUGS;
 
 use super::TaskResult;
-use crate::bug_search::{Bug, read_searches, renew, write_searches};
+use crate::bug_search::{Bug, read_searches, renew};
 use crate::repository::root;
 use crate::{museum, mutants};
 
@@ -23,19 +23,16 @@ pub(super) struct Args {
 
 pub(super) fn run(Args { search, only }: &Args) -> TaskResult {
     let is_selected = |bug: &Bug| only.is_empty() || only.iter().any(|name| bug.id.contains(name));
-    let all_mutants = mutants::searched_mutants();
-    let targets = all_mutants.iter().copied().map(mutants::mutant_target);
+    let targets = mutants::searched_mutants()
+        .into_iter()
+        .map(mutants::mutant_target);
     let targets: Vec<Bug> = targets.filter(is_selected).collect();
     let mut missed = renew(mutants::RESULTS, &targets, *search)?;
     let targets = KNOWN_BUGS.iter().map(museum::search_target);
     let targets: Vec<Bug> = targets.filter(is_selected).collect();
     missed.extend(renew(museum::RESULTS, &targets, *search)?);
 
-    let mut searches = read_searches(mutants::RESULTS)?;
-    if only.is_empty() {
-        mutants::search_single_violations(&mut searches, &all_mutants, search / 30);
-        write_searches(mutants::RESULTS, &searches)?;
-    }
+    let searches = read_searches(mutants::RESULTS)?;
     let pages = root().join("docs/generated");
     fs::write(pages.join("mutants.md"), mutants::page(&searches))?;
     let path = pages.join("known-bugs.md");

@@ -73,9 +73,8 @@ fn every_invariant_is_the_only_one_violated_in_the_scenario_of_some_mutant() {
 /// Repeats the seeds that `docs/generated/mutants.md` reports.
 #[cfg(feature = "long-tests")]
 mod random_runs {
-    use invariants::Invariants;
-    use kraftsim_tests::bug_search::{is_tested_by_mutants, read_searches};
-    use kraftsim_tests::mutants::{RESULTS, caught_only_by, mutant_target, searched_mutants};
+    use kraftsim_tests::bug_search::read_searches;
+    use kraftsim_tests::mutants::{RESULTS, mutant_target, searched_mutants};
     use releases::Mutant;
 
     /// Searches a single seed range, so `median` is the first hit (a seed that violates an invariant) of that range.
@@ -101,23 +100,6 @@ mod random_runs {
                 mutant_target(*mutant).violated_by(hit),
                 hit.invariants,
                 "if the random runs have changed, run `cargo xtask seeds`: {name}"
-            );
-        }
-    }
-
-    #[test]
-    fn every_invariant_is_the_only_one_violated_in_some_run() {
-        let searches = read_searches(RESULTS).unwrap();
-        for (id, ..) in Invariants::catalogue()
-            .into_iter()
-            .filter(|(id, ..)| is_tested_by_mutants(id))
-        {
-            let (mutant, hit) = caught_only_by(id, &searches).expect(id);
-            assert_eq!(
-                mutant_target(mutant).violated_by(hit),
-                [id],
-                "{}",
-                mutant.name()
             );
         }
     }

@@ -97,16 +97,9 @@ fn every_mutant_fails_in_every_entry_point() {
 
     let searches = read_searches(RESULTS).unwrap();
     for mutant in searched_mutants() {
-        let search = &searches[mutant.name()];
-        let hits = search
-            .median
-            .iter()
-            .chain(search.single_violations.values());
-        let fastest = hits
-            .min_by_key(|hit| hit.millis / hit.seed_count())
-            .unwrap();
-        let exploration = mutant_target(mutant).exploration(&fastest.profile, Some(mutant.name()));
-        let judgement = cross_check_with_explore(exploration, fastest.seed);
+        let hit = searches[mutant.name()].median.as_ref().unwrap();
+        let exploration = mutant_target(mutant).exploration(&hit.profile, Some(mutant.name()));
+        let judgement = cross_check_with_explore(exploration, hit.seed);
         assert!(
             !judgement.passed() && judgement.causes().is_empty(),
             "{}: {judgement}",
