@@ -5,14 +5,14 @@ use std::path::PathBuf;
 
 use clap::Args;
 use engine::describe::counted;
-use engine::playback::old::with_version_to_migrate;
+use engine::playback::old::with_version_to_reseed;
 use engine::playback::{Options, Refusals};
 use engine::with_expected_violations;
 use files::loader::Loader;
 use files::problems::LocatedProblem;
 use files::scenarios::{self, ScenarioText};
 use scenario::action::Declaration;
-use scenario::{LineColumn, Statement, VERSION, old};
+use scenario::{LineColumn, Scenario, Statement, VERSION, old};
 use summary::{Block, Summary, Tone, whole};
 use terminal::{CommandError, Console, Detail, Exit};
 
@@ -22,7 +22,7 @@ use crate::output::{overwrite, reject};
 
 const AFTER_HELP: &str = "\
 Every command reads older files as they are, so converting them is optional. A converted file has the same run and the same result, \
-also if it fails, and its transcript is renewed. The files are rewritten in place, so keep them under version control and read the diff.\n\n\
+also if it fails, and its transcript gets the current wording. The files are rewritten in place, so keep them under version control and read the diff.\n\n\
 Exit status: 0 all scenarios have the current version; 2 a scenario cannot be read or run.";
 
 const MAX_SEED_TO_TRY: u64 = 100;
@@ -35,8 +35,8 @@ pub struct MigrateArgs {
     /// Scenario files, or directories of them
     #[arg(value_name = "FILE|DIR", required = true)]
     pub paths: Vec<PathBuf>,
-    /// If an expectation fails and no invariant does, look for a seed under which it holds. A file of version 0 can need this,
-    /// because its seed gives another run
+    /// Renew a transcript that differs. If an expectation fails and no invariant does, look for a seed under which it holds. A file
+    /// of version 0 needs this, because its seed gives another run
     #[arg(long)]
     pub reseed: bool,
     /// Add `expect violation` for each violation and exit that fails a file
@@ -96,15 +96,18 @@ pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandErr
 
 /// Converts a scenario; `None` if it has the current version, and no option changes it.
 fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration>, LocatedProblem> {
-    let written =
-        scenario::parse(&source.text).map_err(|problem| LocatedProblem::new(source, problem))?;
+    let parse = |text: &str| {
+        scenario::parse(text)
+            .map_err(|problem| LocatedProblem::new(&with_text(source, text), problem))
+    };
+    let written = parse(&source.text)?;
     let is_current = !old::lacks_version(&written) && old::earlier_version(&written).is_none();
     if is_current && !args.reseed && !args.expect_violations {
         return Ok(None);
     }
     if written.has_jars() && !written.has_transcript() {
         let text = old::with_version_line(&source.text);
-        let text = scenario::parse(&text).map_or(text.clone(), |new| new.rewrite(&text, &[]));
+        let text = parse(&text)?.rewrite(&text, &[]);
         let changes = vec![Block::text("It needs jars, so it has not run.")];
         return Ok((text != source.text).then_some(Migration {
             text,
@@ -114,14 +117,16 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
     }
     let run_text = |text: &str| run_scenario(with_text(source, text), &Options::default());
     let mut loader = Loader::for_scenario(&source.path);
-    let mut before = run_text(&with_version_to_migrate(&source.text, &mut |path| {
-        loader.load(path)
-    }))?;
+    let mut before = run_text(&if args.reseed {
+        with_version_to_reseed(&source.text, &mut |path| loader.load(path))
+    } else {
+        old::with_version_line(&source.text)
+    })?;
     let mut changes = Vec::new();
-    if !before.outcome.mismatches.is_empty() {
+    if args.reseed && !before.outcome.mismatches.is_empty() {
         changes.push(Block::text("Its transcript differed, and is renewed."));
     }
-    if args.reseed && may_depend_on_seed(&before) {
+    if args.reseed && !before.outcome.expectations_hold() && may_depend_on_seed(&before) {
         let passing = (0..=MAX_SEED_TO_TRY).find_map(|seed| {
             let text =
                 (before.scenario).with_declaration(&before.source.text, &Declaration::Seed(seed));
@@ -153,7 +158,10 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
     }
     let mut text = before.file_text_with(Refusals::AsWritten);
     if !written.has_transcript() {
-        text = scenario::parse(&text).map_or(text.clone(), |new| new.bless(&text, &[]));
+        text = parse(&text)?.bless(&text, &[]);
+    } else if !args.reseed {
+        let new = parse(&text)?;
+        text = new.bless(&text, &keeping_differences(&before, &new));
     }
     let run = run_text(&text)?;
     changes.extend(lines_to_review(&before, &run));
@@ -164,16 +172,27 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
     }))
 }
 
+/// The transcript of `new`, but with the old lines wherever they have failed, so that they still do.
+fn keeping_differences(before: &RunReport, new: &Scenario) -> Vec<Vec<String>> {
+    let pairs = before.scenario.statements().zip(new.statements());
+    let output = |(old, new): (&Statement, &Statement)| {
+        let mut mismatches = before.outcome.mismatches.iter();
+        let differs = mismatches.any(|mismatch| mismatch.span == old.command.span);
+        if differs { old } else { new }.expected.value.clone()
+    };
+    pairs.map(output).collect()
+}
+
 /// Another seed would only hide a violation.
 fn may_depend_on_seed(run: &RunReport) -> bool {
-    !run.outcome.expectations_hold() && run.outcome.unexpected_violations().next().is_none()
+    !run.outcome.judgement.passed() && run.outcome.unexpected_violations().next().is_none()
 }
 
 impl Migration {
     fn failing_run(&self) -> Option<&RunReport> {
         self.run
             .as_ref()
-            .filter(|run| !run.outcome.expectations_hold())
+            .filter(|run| !run.outcome.judgement.passed())
     }
 
     fn summary(&self, name: &str, args: &MigrateArgs) -> Summary {

@@ -98,9 +98,14 @@ fn a_transcript_that_matches_only_as_version_1_keeps_its_run() {
     let dir = with_file(&old);
     let hash = |dir: &Workdir| dir.json("run a.scenario")["scenarios"][0]["hash"].clone();
     assert_eq!(hash(&dir), hash(&declared));
-    assert!(run(&dir, "").1.contains("matches only as version 1"));
+    assert!(run(&dir, "").1.contains("is that of version 1"));
     assert!(kraftsim::judge(&old).unwrap().passed());
-    assert_eq!(run(&with_file(&old.replace("epoch 1", "epoch 9")), "").0, 1);
+    let wrong = old.replace("leads epoch 1", "leads epoch 9");
+    assert_eq!(hash(&with_file(&wrong)), hash(&declared));
+    for text in [format!("version 1\n{wrong}"), wrong] {
+        assert_eq!(migrate(&text, "").0, [1, 1]);
+        assert_eq!(migrate(&text, "--reseed").0, [1, 0]);
+    }
     dir.run_ok("migrate a.scenario");
     assert!(
         dir.read("a.scenario")

@@ -86,7 +86,7 @@ pub fn notes(scenario: &Scenario, has_violation: bool) -> Vec<Problem> {
         return vec![Problem::new(0..0, message)];
     };
     let is_inferred = line.command.span.is_empty();
-    let inferred = "there is no `version` line, and the transcript matches only as version 1; `kraftsim migrate` converts the file";
+    let inferred = "there is no `version` line, and the transcript is that of version 1; `kraftsim migrate` converts the file";
     let stricter = "a `version` line turns no check off, so an older file can fail a check that it did not have; \
         to expect such a violation, use `kraftsim migrate --expect-violations`";
     let is_old = earlier_version(scenario).is_some();
