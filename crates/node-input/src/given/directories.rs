@@ -10,6 +10,7 @@ use disk::{ReadOnlyDisk, StdDisk, path};
 use terminal::Diagnosis;
 
 use super::collect_archive::CollectArchive;
+use super::collect_format::VERSION_MEMBER;
 use super::container::mounts::Mount;
 use super::host_copy::{HostCopy, LocatedDir, missing_directory};
 use super::node_source::NodeSource;
@@ -121,6 +122,25 @@ impl Directories {
             copies.extend(unknown.map(|(dir, _)| dir));
         }
         copies
+    }
+
+    /// Refuses a directory within a `collect` archive, packed or not. Without the manifest, its masks would look like other records.
+    pub(super) fn check_is_no_part_of_archive(&self) -> Result<(), Diagnosis> {
+        for dir in self.paths() {
+            let archive = self.location(&dir).and_then(|location| match location {
+                (Some(file), _) => Some(file.to_owned())
+                    .filter(|file| CollectArchive::is_collect_archive(&file.to_string_lossy())),
+                (None, dir) => Some(Path::new(&dir).join("../..").canonicalize().ok()?)
+                    .filter(|root| root.join(VERSION_MEMBER).exists()),
+            });
+            if let Some(archive) = archive {
+                let error = Diagnosis::new("this is only a part of what kraftsim collect wrote");
+                return Err(error
+                    .at(archive.display().to_string())
+                    .advice("name the archive itself, as it was written"));
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn archive(&self) -> Option<&CollectArchive> {

@@ -198,6 +198,7 @@ impl NodesArgs {
             } else {
                 Directories::find(&source, &config, copy.map(|data| data.path.as_str()))?
             };
+            directories.check_is_no_part_of_archive()?;
             nodes.push((source, config, directories));
         }
         known_ids.extend(nodes.iter().map(|(_, config, _)| config.node_id));

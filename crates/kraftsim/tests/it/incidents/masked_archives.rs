@@ -82,6 +82,13 @@ fn secrets_are_masked_and_the_diagnosis_stays_beside_unmasked_nodes() {
     assert_eq!(expected[2], serde_json::json!([]));
     assert_eq!(diagnosis(&dir, &[&masked]), expected);
     assert_eq!(diagnosis(&dir, &[&masked, &blank, &shown]), expected);
+    dir.shell("mkdir unpacked; tar xzf masked.tar.gz -C unpacked");
+    for part in ["unpacked", "masked.tar.gz"] {
+        let line = format!("{DIAGNOSE} {} --data 1={part}/directories/0", config(1));
+        let output = dir.command(&line).output().unwrap();
+        assert_eq!(output.status.code(), Some(2));
+        assert!(String::from_utf8_lossy(&output.stderr).contains("name the archive itself"));
+    }
 }
 
 #[test]
