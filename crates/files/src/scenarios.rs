@@ -144,19 +144,19 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
 }
 
-/// A scenario's file name without its extension; `None` for another file.
-///
-/// Letter case does not matter, and neither does the `.txt` that some editors add: a skipped file would count as passed.
-fn without_extension(name: &str) -> Option<&str> {
-    fn strip<'a>(name: &'a str, extension: &str) -> Option<&'a str> {
-        let (stem, last) = name.rsplit_once('.')?;
-        last.eq_ignore_ascii_case(extension).then_some(stem)
-    }
-    strip(strip(name, "txt").unwrap_or(name), EXTENSION)
+/// Whether a file has the name of a scenario, as an editor, a browser or a file manager may have changed it: a skipped file would count
+/// as passed. Backups, and files with another extension, have not.
+fn is_scenario(path: &str) -> bool {
+    let name = disk::path::file_name(path).to_lowercase();
+    let Some((_, rest)) = name.rsplit_once(&format!(".{EXTENSION}")) else {
+        return false;
+    };
+    let mut extensions = rest.trim_end().split('.').skip(1);
+    !rest.ends_with(['~', '#']) && extensions.all(|extension| ["txt", "rtf"].contains(&extension))
 }
 
 fn read_policy(entry: &Candidate) -> ReadPolicy {
-    let is_scenario = without_extension(entry.path).is_some();
+    let is_scenario = is_scenario(entry.path);
     match (entry.kind, entry.via) {
         (EntryKind::Directory, Via::Direct) => ReadPolicy::Whole,
         (EntryKind::Directory, Via::Link) => {
@@ -182,6 +182,9 @@ mod tests {
             "b.SCENARIO",
             "c.scenario.txt",
             "d.Scenario.TXT",
+            "e.scenario (1)",
+            "f.scenario - Copy.txt.txt",
+            "g.scenario ",
         ];
         let others = ["scenario.txt", "e.txt", "f.scenario.bak", "g.scenario~"];
         let folder = tempfile::tempdir().unwrap();

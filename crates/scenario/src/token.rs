@@ -43,8 +43,7 @@ impl Token {
         };
         let (offset, quote) = foreign_quote(word)?;
         let start = self.span.start + offset;
-        let message =
-            format!("{quote} is not a quote in a scenario, and would be part of the text");
+        let message = "this is not a quote in a scenario, and would be part of the text";
         let advice =
             "remove these quotes, or use straight double quotes (\") around the whole text";
         Some(Problem::new(start..start + quote.len_utf8(), message).with_suggestion(advice))

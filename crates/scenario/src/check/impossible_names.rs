@@ -1,5 +1,6 @@
 //! Rejects a condition about a name that Kafka refuses. With `no` or `never`, it would hold in every run.
 
+use determinism::escape_unprintable;
 use protocol::controller::ResourceKind;
 
 use super::{CheckResult, Checker, reject};
@@ -37,6 +38,14 @@ impl Checker {
                     format!("Kafka cannot have the {kind} {name:?}, so this checks nothing");
                 return reject(span, message, rule);
             }
+            if let Fact::Exists(entity, _) = clause.fact.unquantified()
+                && let Some(name) = free_name(entity)
+                && escape_unprintable(name) != *name
+                && !self.requested_names.contains(name)
+            {
+                let message = format!("the name {name:?} has an invisible character");
+                return reject(span, message, "type the name again");
+            }
         }
         Ok(())
     }
@@ -49,6 +58,15 @@ fn requested_names(request: &MetadataRequest) -> Vec<&String> {
         MetadataRequest::CreateAcl(acl) => vec![&acl.principal, &acl.resource_name],
         MetadataRequest::Flawed(request, _) => requested_names(request),
         _ => Vec::new(),
+    }
+}
+
+/// The name of a user, which can have any character.
+fn free_name(entity: &Entity) -> Option<&str> {
+    match entity {
+        Entity::ScramUser { name, .. } => Some(name),
+        Entity::Acl(acl) => Some(&acl.principal),
+        _ => None,
     }
 }
 

@@ -241,7 +241,7 @@ fn other_quotes_than_straight_double_ones_are_refused() {
         ("title “A write”", 7, '“'),
     ] {
         let error = error_for(&format!("controllers 1\n{line}\n"));
-        let start = format!("s:2:{column}: {quote} is not a quote");
+        let start = format!("s:2:{column}: this is not a quote");
         assert!(error.starts_with(&start), "{error}");
         assert!(error.contains("straight double quotes"), "{error}");
     }
@@ -283,4 +283,10 @@ fn a_condition_cannot_name_what_kafka_refuses_unless_the_scenario_requests_it() 
             check(&parse(&text).expect(&text)).expect(&text);
         }
     }
+}
+
+#[test]
+fn a_user_with_an_invisible_character_is_refused() {
+    let text = "controllers 1\nexpect no scram-user alice\u{200b}\n";
+    assert!(error_for(text).contains("invisible character"));
 }

@@ -249,7 +249,7 @@ fn rejected_procedures(diagnosis: &Diagnosis) -> Summary {
     let rest = pairs.split_off(pairs.len().min(MAX_REJECTED_PROCEDURES));
     let heading = counted(rest.len() as u64, "more failed procedure");
     let rest = (!rest.is_empty()).then(|| Block::details(heading, rest.concat()));
-    Summary::section("Recovery procedures that do not work; take none of them")
+    Summary::section("Recovery procedures that failed in a trial; take none of them")
         .with_all(pairs.concat().into_iter().chain(rest))
 }
 

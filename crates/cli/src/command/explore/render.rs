@@ -121,7 +121,7 @@ pub(super) fn note_foreign_search(console: &mut Console, search: &ForeignSearch)
     let count = counted(count.fold(0, u64::saturating_add), "seed");
     let (label, failed) = match &search.failed[..] {
         [] => ("note", "none failed".to_owned()),
-        seeds => ("warning", format!("the seeds {} failed", join(seeds, " "))),
+        seeds => ("warning", format!("these failed: {}", join(seeds, " "))),
     };
     writeln!(
         console.err,
