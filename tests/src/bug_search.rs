@@ -7,6 +7,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use cli::command::explore::bundled_recipe;
+use engine::judge::AcceptedBugs;
 use engine::playback::{Options, run};
 use engine::run::BugOverrides;
 use invariants::Invariants;
@@ -116,11 +117,7 @@ impl Bug {
         if profile == "limits" {
             overrides = overrides.without_pedantic_bugs(&releases);
         }
-        let exploration = match profile.parse::<Profile>() {
-            Ok(profile) => Exploration::new(profile, &releases, overrides).map_err(Into::into),
-            Err(_) => Exploration::from_recipe(bundled_recipe(profile), &releases, overrides),
-        };
-        exploration.expect("the bug and the profile are known")
+        exploration(profile, &releases, overrides)
     }
 
     /// Reruns the seed of `hit`, and returns the ids of the violated invariants.
@@ -144,9 +141,11 @@ impl Bug {
     /// Reruns the seed of `hit`, and returns each failure with the ids of the known bugs that it is attributed to.
     pub fn triage(self, hit: &Hit) -> Vec<(Failure, Vec<&'static str>)> {
         let exploration = self.exploration(&hit.profile, Some(self.id));
-        let outcome = exploration.run_seed(hit.seed);
-        let failures = outcome.violations.iter().map(Failure::of);
-        failures.zip(exploration.causes(&outcome)).collect()
+        let verdict = exploration.run_seed(hit.seed).verdict(AcceptedBugs::NONE);
+        let entries = verdict.violations();
+        entries
+            .map(|entry| (Failure::of(&entry.violation), verdict.causes_of(entry)))
+            .collect()
     }
 
     /// The profiles to search. Only the brokers profile can detect a broker mutant.
@@ -213,6 +212,15 @@ impl Bug {
     pub fn fails_as_recorded(self, hit: &Hit) -> bool {
         self.violated_by(hit) == hit.invariants
     }
+}
+
+/// The random runs of a built-in or bundled profile.
+pub fn exploration(profile: &str, releases: &[Release], overrides: BugOverrides) -> Exploration {
+    let exploration = match profile.parse::<Profile>() {
+        Ok(profile) => Exploration::new(profile, releases, overrides).map_err(Into::into),
+        Err(_) => Exploration::from_recipe(bundled_recipe(profile), releases, overrides),
+    };
+    exploration.expect("the bugs and the profile are known")
 }
 
 /// Whether violating this invariant counts as detecting a mutant. The liveness checks LIVE-3 and LIVE-4 and the opt-in strict
@@ -311,7 +319,7 @@ pub fn renew(file: &str, bugs: &[Bug], max_runs: u64) -> Result<Vec<&'static str
 
 /// The first seed for which `explore` with these options prints a JSON document that `is_wanted`, and that document.
 pub fn first_seed(options: &str, is_wanted: impl Fn(&Value) -> bool) -> (u64, Value) {
-    let line = format!("explore --no-failures --jobs 1 --json {options} --seeds");
+    let line = format!("explore --no-failures --jobs 1 --json {options} --seed");
     let mut reports = (1..=500).map(|seed| (seed, run_line(&format!("{line} {seed}")).json()));
     let found = reports.find(|(_, report)| is_wanted(report));
     found.unwrap_or_else(|| panic!("no seed of `{options}` has the wanted result"))

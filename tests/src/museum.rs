@@ -3,12 +3,13 @@
 use std::fs;
 use std::path::Path;
 
+use engine::judge::AcceptedBugs;
 use engine::playback::{Options, run};
 use engine::run::BugOverrides;
 use invariants::known_failures::findings;
 use releases::{Harm, KNOWN_BUGS, KnownBug, Release};
 use scenario::parse;
-use search::{Failure, InputFiles, known_causes};
+use search::{Failure, InputFiles, ScenarioInputs};
 
 use crate::bug_search::{Bug, Searches, seeds_until_found};
 
@@ -58,18 +59,22 @@ pub fn check_reproduction(bug: &KnownBug, root: &Path) -> Result<(), String> {
     };
     let (with_bug, options) = run_scenario(vec![bug.id.to_owned()], Vec::new())?;
     let (without_bug, _) = run_scenario(Vec::new(), vec![bug.id.to_owned()])?;
-    let causes = known_causes(
-        &scenario,
-        &options,
-        &InputFiles::new(),
-        (&with_bug.violations, with_bug.events),
+    let summary = with_bug.judgement.check_summary();
+    let causes = ScenarioInputs::new(&scenario, &options, &InputFiles::new()).causes(
+        &with_bug.violations,
+        summary,
+        with_bug.events,
     );
     for (violation, causes) in with_bug.violations.iter().zip(causes) {
         let is_caused_by_bug = without_bug
             .violations
             .iter()
             .all(|other| other.id != violation.id);
-        if is_caused_by_bug && causes.iter().all(|cause| cause.id != bug.id) {
+        if is_caused_by_bug
+            && !causes
+                .iter()
+                .any(|cause| AcceptedBugs::named([bug.id]).names(cause))
+        {
             return Err(format!("not attributed: {:?}", Failure::of(violation)));
         }
     }

@@ -177,7 +177,7 @@ fn a_periodically_checked_violation_is_ordered_by_earliest_onset() {
         let breach = Breach::EpochsIncomplete { offset, epoch };
         let node = records::NodeId(1);
         run.report(Time::from_secs(5), node, property, breach);
-        let policy = engine::judge::Policy::for_random_runs(AcceptedBugs::DocumentedExits);
+        let policy = engine::judge::Policy::for_random_runs(AcceptedBugs::NONE);
         let judgement = Judgement::new(run.check_summary(), policy);
         assert_eq!(distinct(judgement.violations())[0].violation.id, first);
     }

@@ -2,16 +2,14 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use engine::judge::{AcceptedBugs, Judgement, Policy, Status};
+use engine::judge::AcceptedBugs;
 use engine::run::BugOverrides;
 use releases::{ActiveRule, Release};
-use search::Failure;
-use search::explore::{CoverageEvent, Exploration, SeedOutcome};
+use search::explore::{CoverageEvent, Exploration};
 use upgrade::{Checker, Generator};
 
 use crate::replay::Replay;
-use crate::result::{CoveragePoint, SeedResult, ViolationRecord, to_strings};
-use crate::stored_checks::StoredChecks;
+use crate::result::{CoveragePoint, SeedResult, to_strings};
 use crate::upgrades::GeneratedPaths;
 
 /// A family of randomized runs: maps each seed to a fault-injection run or to an upgrade path.
@@ -66,7 +64,7 @@ impl Campaign {
         Campaign { kind, accepted }
     }
 
-    /// A campaign that injects faults into clusters. With `new_only`, violations that a known bug causes are omitted.
+    /// A campaign that injects faults into clusters. With `new_only`, it accepts every known bug.
     pub fn from_exploration(exploration: Exploration, new_only: bool) -> Self {
         let slot = Slot {
             label: String::new(),
@@ -89,7 +87,7 @@ impl Campaign {
         let accepted = if new_only {
             AcceptedBugs::All
         } else {
-            AcceptedBugs::DocumentedExits
+            AcceptedBugs::NONE
         };
         Campaign::new(Kind::Faults(Slots(slots)), accepted)
     }
@@ -98,6 +96,10 @@ impl Campaign {
     #[must_use]
     pub fn accepting(self, accepted: AcceptedBugs) -> Self {
         Campaign::new(self.kind, accepted)
+    }
+
+    pub fn accepted(&self) -> &AcceptedBugs {
+        &self.accepted
     }
 
     /// The generator of the seed's fault-injection run; `None` if the campaign runs upgrade paths.
@@ -147,7 +149,7 @@ impl Campaign {
             bug_overrides,
             releases,
         };
-        Ok(Campaign::new(Kind::Upgrades(upgrades), AcceptedBugs::All))
+        Ok(Campaign::new(Kind::Upgrades(upgrades), AcceptedBugs::NONE))
     }
 
     /// The coverage points that a sufficiently long campaign must reach.
@@ -177,24 +179,6 @@ impl Campaign {
         }
     }
 
-    fn judge(&self, exploration: &Exploration, outcome: &SeedOutcome) -> Judgement {
-        let mut judgement = Judgement::new(
-            outcome.check_summary().clone(),
-            Policy::for_random_runs(self.accepted.clone()),
-        );
-        let injected = &exploration.bug_overrides().with;
-        judgement.attribute(Status::Failed, injected, |violations| {
-            let all: Vec<_> =
-                (outcome.violations.iter().zip(exploration.causes(outcome))).collect();
-            let causes_of = |violation| {
-                let entry = all.iter().find(|(other, _)| *other == violation);
-                entry.map(|(_, causes)| causes.clone()).unwrap_or_default()
-            };
-            violations.iter().map(causes_of).collect()
-        });
-        judgement
-    }
-
     fn fault_result(&self, slot: &Slot, seed: u64, rules: &[ActiveRule]) -> SeedResult {
         let Slot { label, exploration } = slot;
         let mut outcome = exploration.run_seed(seed);
@@ -202,29 +186,12 @@ impl Campaign {
         outcome
             .reached
             .extend(covered_rules.into_iter().map(CoverageEvent::from));
-        let (mut violations, mut excused) = (Vec::new(), BTreeSet::new());
-        let judgement = self.judge(exploration, &outcome);
-        // The summary counts each record as one failed seed, so record a failure only once, even if several nodes have it.
-        let mut seen_failures = BTreeSet::new();
-        for entry in judgement.violations() {
-            let (violation, causes) = (&entry.violation, entry.causes.iter().flatten().copied());
-            if judgement.status(entry) == Status::Accepted {
-                excused.extend(causes);
-            } else if seen_failures.insert((Failure::of(violation), &entry.causes)) {
-                violations.push(ViolationRecord::of(violation, to_strings(causes)));
-            }
-        }
-        let skipped = &outcome.check_summary().skipped;
+        let judgement = outcome.verdict(self.accepted.clone());
         let mut result = SeedResult {
             seed,
             hash: outcome.hash,
-            violations,
             description: format!("{label}{}", outcome.drawn), // `drawn` describes the generated cluster.
-            has_hidden: judgement.with_status(Status::Accepted).next().is_some(),
-            excused: to_strings(excused),
             switched_off: to_strings(outcome.switched_off.iter().copied()),
-            skipped: to_strings(skipped.iter().map(|skip| skip.name())),
-            checks: StoredChecks::of(&judgement.checks()),
             reached: outcome
                 .reached
                 .into_iter()
@@ -235,7 +202,7 @@ impl Campaign {
             faults: outcome.faults,
             simulated_us: outcome.simulated.as_micros(),
             recovery_us: outcome.recovered_in.map(determinism::Time::as_micros),
-            ..SeedResult::default()
+            ..SeedResult::of(&judgement)
         };
         result.mark_injected(&exploration.bug_overrides().with);
         if exploration.releases().any(Release::runs_on_jars) {

@@ -30,7 +30,7 @@ impl<K: Ord + Clone> Counts<K> {
         counts
     }
 
-    fn add(&mut self, key: K, increment: Count) {
+    pub(crate) fn add(&mut self, key: K, increment: Count) {
         let count = self.0.entry(key).or_insert(Count {
             times: 0,
             ..increment

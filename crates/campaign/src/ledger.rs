@@ -3,10 +3,11 @@
 //! Both files are written before the first seed, so that a problem with their paths is noticed at once, and every few seconds, so
 //! that a run that is killed loses little.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use engine::judge::{Batch, RunKind};
 use terminal::Diagnosis;
 
 use crate::counts::Counts;
@@ -42,9 +43,7 @@ pub struct Ledger {
 
 #[derive(Default)]
 struct Updates {
-    seeds: Vec<Seeds>,
-    /// The subset of `seeds` that failed.
-    failing: Vec<Seeds>,
+    seeds: BTreeMap<RunKind, Vec<Seeds>>,
     reached: Counts<CoveragePoint>,
 }
 
@@ -88,6 +87,12 @@ impl Ledger {
         resume_file.map_or(Vec::new(), |resume_file| resume_file.failed_in(seeds))
     }
 
+    /// The verdicts of those of `seeds` that an earlier run with `--resume` has completed.
+    pub fn earlier_verdicts(&self, seeds: Seeds) -> Result<Batch<u64>, Diagnosis> {
+        let resume_file = self.resume_file.as_ref();
+        resume_file.map_or(Ok(Batch::default()), |file| file.batch(seeds))
+    }
+
     /// The searches in the resume file that another revision ran.
     pub fn foreign_searches(&self) -> Vec<ForeignSearch> {
         let resume_file = self.resume_file.as_ref();
@@ -102,10 +107,7 @@ impl Ledger {
         } else {
             &mut self.pending
         };
-        add_seed(&mut updates.seeds, result.seed);
-        if result.has_failed() {
-            add_seed(&mut updates.failing, result.seed);
-        }
+        add_seed(updates.seeds.entry(result.kind()).or_default(), result.seed);
         updates
             .reached
             .merge(Counts::of(result.seed, result.reached.iter().cloned()));
@@ -125,7 +127,6 @@ impl Ledger {
         if failures_are_written {
             let deferred = std::mem::take(&mut self.deferred);
             self.pending.seeds.extend(deferred.seeds);
-            self.pending.failing.extend(deferred.failing);
             self.pending.reached.merge(deferred.reached);
         }
         self.write()
@@ -135,10 +136,9 @@ impl Ledger {
     fn write(&mut self) -> Result<(), Diagnosis> {
         self.last_write = Instant::now();
         if let Some(resume_file) = &self.resume_file {
-            resume_file.add(&self.pending.seeds, &self.pending.failing)?;
+            resume_file.add(&self.pending.seeds)?;
         }
         self.pending.seeds.clear();
-        self.pending.failing.clear();
         if let Some((path, file)) = &mut self.coverage {
             file.add(path, &self.pending.reached, &self.coverage_targets)?;
         }

@@ -17,6 +17,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod acceptance;
 mod build_run;
 mod campaign;
 mod changed_lines;
@@ -30,11 +31,11 @@ mod gate;
 pub mod jobs;
 mod ledger;
 mod old;
+mod path_result;
 mod profile;
 mod profile_file;
 mod replay;
 mod result;
-mod result_counts;
 mod resume;
 mod runner;
 pub mod runs_hash;
@@ -52,17 +53,14 @@ pub use consequences::FailureGroup;
 pub use control::Control;
 pub use counts::{Count, Counts};
 pub use differences::{DifferenceGroup, Differences};
-pub use engine::judge::AcceptedBugs;
+pub use engine::judge::{AcceptedBugs, ResultCounts};
 pub use gate::{Gate, Replacement};
 pub use ledger::{Ledger, LedgerFiles};
 pub use old::REVISION;
+pub use path_result::{PathEvent, PathFailure, PathOutcome, PathResult, Transition};
 pub use profile::{ProfileKind, bundled_recipe};
 pub use replay::Replay;
-pub use result::{
-    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, SeedResult, Transition,
-    ViolationRecord,
-};
-pub use result_counts::ResultCounts;
+pub use result::{CoveragePoint, SeedResult, ViolationRecord};
 pub use resume::ForeignSearch;
 pub use runner::{Runner, StopReason};
 pub use seeds::{ParseSeedsError, Seeds, UNBOUNDED};

@@ -1,13 +1,14 @@
 //! Reads what earlier releases stored in shards and resume files.
 
+use engine::judge::ResultCounts;
 use serde_json::Value;
 
-use crate::result::{PathOutcome, is_injected};
-use crate::result_counts::ResultCounts;
+use crate::path_result::PathOutcome;
+use crate::result::is_injected;
 use crate::summary::Summary;
 
 /// Rises with each release in which a seed gets another run. Stored results record it, because their seeds mean nothing under another.
-pub const REVISION: u32 = 7;
+pub const REVISION: u32 = 8;
 
 /// The release that wrote a shard with this version.
 pub(crate) fn writer_of_shard(version: &str) -> &str {
@@ -68,6 +69,7 @@ pub(crate) fn add_missing_results(summary: &mut Summary, options: &Value) {
     summary.results = ResultCounts {
         passed: rest - as_expected - accepted,
         as_expected,
+        no_verdict: 0,
         known_bug: summary.failed - failed + accepted,
         failed,
     };

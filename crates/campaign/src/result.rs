@@ -1,16 +1,19 @@
 //! The stored result of one seed. The run itself is not stored, because [`Campaign::replay`](crate::Campaign::replay) can repeat it.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-use engine::judge::RunResult;
+use engine::judge::{Acceptance, FailureKey, Judgement, RunKind, RunResult, Status};
 use invariants::outputs::Outputs;
 use invariants::{LoggedFault, Violation};
 use node::ExitReason;
 use search::Failure;
 use search::explore::CoverageEvent;
 use serde::{Deserialize, Serialize};
-use upgrade::Stage;
+
+use crate::path_result::{PathEvent, PathFailure, PathOutcome, PathResult};
+use crate::stored_checks::StoredChecks;
 
 /// The result of one seed of any profile.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +24,7 @@ pub struct SeedResult {
     /// A description of the cluster or the upgrade path that the seed generated.
     #[serde(rename = "drawn")]
     pub description: String,
-    /// The invariant violations. For an upgrade path, they are listed only if it runs real Kafka jars; otherwise see `path`.
+    /// The violations that are not accepted.
     pub violations: Vec<ViolationRecord>,
     /// The faults that real nodes have logged. They are warnings, and join `violations` only for a comparison with a baseline.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -40,8 +43,11 @@ pub struct SeedResult {
     /// The checks that did not apply to the run, or to a part of it.
     #[serde(default)]
     pub skipped: Vec<String>,
+    /// The verdict on the run, before any comparison of signatures or builds.
+    #[serde(default)]
+    pub(crate) kind: RunKind,
     #[serde(skip)]
-    pub(crate) checks: crate::stored_checks::StoredChecks,
+    pub(crate) checks: StoredChecks,
     /// The failures that also occur on the baseline: the build of Kafka against which a patched build is compared.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shared: Vec<String>,
@@ -73,6 +79,56 @@ pub struct SeedResult {
 }
 
 impl SeedResult {
+    /// The parts of a result that follow from the verdict.
+    pub(crate) fn of(judgement: &Judgement) -> Self {
+        let (mut violations, mut excused) = (Vec::new(), BTreeSet::new());
+        // The summary counts each record as one failed seed, so record a failure only once, even if several nodes have it.
+        let mut seen = BTreeSet::new();
+        for entry in judgement.violations() {
+            let (violation, causes) = (&entry.violation, judgement.causes_of(entry));
+            if judgement.status(entry) == Status::Accepted {
+                excused.extend(causes);
+            } else if seen.insert((Failure::of(violation), &entry.causes)) {
+                violations.push(ViolationRecord::of(violation, to_strings(causes)));
+            }
+        }
+        let skipped = judgement.check_summary().skipped.iter();
+        SeedResult {
+            violations,
+            has_hidden: !excused.is_empty(),
+            excused: to_strings(excused),
+            skipped: to_strings(skipped.map(|skip| skip.name())),
+            kind: judgement.kind(),
+            checks: StoredChecks::of(&judgement.checks()),
+            ..SeedResult::default()
+        }
+    }
+
+    /// What a batch counts of this seed. On jars, a signature or the baseline can excuse a failure, and a comparison can add one.
+    pub fn kind(&self) -> RunKind {
+        let mut failures = self.kind.failures.clone();
+        let has_record = |key: &FailureKey, record: &ViolationRecord| {
+            key.invariant.as_ref() == Some(&record.id) && key.names() == record.known_bugs
+        };
+        failures.retain(|key| {
+            key.is_accepted() || self.violations.iter().any(|record| has_record(key, record))
+        });
+        for record in &self.violations {
+            if !failures.iter().any(|key| has_record(key, record)) {
+                let causes = record.known_bugs.iter().cloned();
+                failures.push(FailureKey {
+                    causes: causes.map(|bug| (bug, Acceptance::NotAccepted)).collect(),
+                    invariant: Some(record.id.clone()),
+                    line: None,
+                });
+            }
+        }
+        RunKind {
+            failures,
+            ..self.result().into()
+        }
+    }
+
     pub(crate) fn baseline_violations(&self) -> &[ViolationRecord] {
         self.baseline
             .as_ref()
@@ -335,129 +391,6 @@ impl From<CoverageEvent> for CoveragePoint {
             what,
         }
     }
-}
-
-/// The outcome of an upgrade path.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct PathResult {
-    /// The category of the outcome.
-    pub end: PathOutcome,
-    /// The known bugs and findings that caused the failure, if `end` is [`PathOutcome::KnownCause`].
-    pub causes: Vec<String>,
-    /// Whether the path fails the campaign because its known causes are not accepted.
-    #[serde(default)]
-    pub is_rejected: bool,
-    /// The key that groups [`PathOutcome::Unknown`] paths with the same failure.
-    #[serde(default)]
-    pub new_failure: Option<PathFailure>,
-    /// The names of the path's [unsupported operation](upgrade::UnsupportedOperation) and of the [state](upgrade::ClusterState) after it.
-    /// `None` unless the path has completed such a step.
-    #[serde(rename = "ending")]
-    pub classification: Option<(Option<String>, String)>,
-    /// Only stored results have these.
-    pub transitions: Vec<Transition>,
-    /// A description of the whole outcome.
-    pub outcome: String,
-    #[serde(default)]
-    pub(crate) events: Vec<PathEvent>,
-}
-
-/// An event on an upgrade path that the campaign summary counts.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum PathEvent {
-    FaultFired,
-    FaultUnfired,
-    /// The upgrade path hit this known Kafka problem, which exists in the release and was not injected.
-    Hazard(String),
-    /// A rollback, as the names of its stage and its outcome: see [`Self::rollback`].
-    Rollback(String, Option<String>),
-    /// `kafka-features upgrade --release-version` turned a static quorum into a dynamic one.
-    MadeDynamic,
-    /// A directory was formatted that the initial release cannot use, while the levels still allowed a rollback.
-    NewerFormat,
-    /// The upgrade came before or during the first activation.
-    EarlyUpgrade,
-}
-
-impl PathEvent {
-    /// Creates the event for a rollback from `stage`. `outcome` is `None` if Kafka does not support that rollback.
-    pub fn rollback(stage: Stage, outcome: Option<upgrade::Outcome>) -> Self {
-        PathEvent::Rollback(
-            stage.name().to_owned(),
-            outcome.map(|outcome| outcome.name().to_owned()),
-        )
-    }
-}
-
-const VIOLATED: &str = "violated";
-
-/// Identifies how an upgrade path failed: by the kind of its outcome and by its first violation, if any.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct PathFailure {
-    pub invariant: Option<String>,
-    pub symptom: Option<String>,
-    pub exit: Option<String>,
-    #[serde(rename = "ending")]
-    outcome_kind: String,
-    /// With real Kafka jars: the signature of the first violation.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub signature: Option<String>,
-    #[serde(rename = "probably", default, skip_serializing_if = "Vec::is_empty")]
-    pub likely_causes: Vec<String>,
-}
-
-impl PathFailure {
-    pub(crate) fn of_violation(violation: &Violation) -> Self {
-        PathFailure {
-            invariant: Some(violation.id.to_owned()),
-            symptom: Some(violation.breach.symptom().name().to_owned()),
-            exit: violation.breach.exit_reason().map(ExitReason::stored_name),
-            outcome_kind: VIOLATED.to_owned(),
-            signature: None,
-            likely_causes: Vec::new(),
-        }
-    }
-
-    fn of_record(record: &ViolationRecord) -> Self {
-        PathFailure {
-            invariant: Some(record.id.clone()),
-            symptom: Some(record.symptom.clone()),
-            exit: record.exit.clone(),
-            outcome_kind: VIOLATED.to_owned(),
-            signature: Some(record.signature.clone()),
-            likely_causes: record.likely_causes.clone(),
-        }
-    }
-}
-
-/// The classification of a path's outcome, from best to worst. Shard files store the serialized variant names.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum PathOutcome {
-    /// Every step finished as requested.
-    #[serde(rename = "as-asked")]
-    Completed,
-    /// One of the documented outcomes of the path's unsupported step.
-    #[serde(rename = "stated")]
-    Documented,
-    KnownCause,
-    Unknown,
-}
-
-/// One phase of an upgrade path: a step between two releases, and the fault during it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Transition {
-    pub from: String,
-    pub to: String,
-    pub step: String,
-    #[serde(rename = "trouble")]
-    pub fault: Option<String>,
 }
 
 pub(crate) fn is_injected(cause: &str, injected: &[String]) -> bool {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use engine::judge::{Batch, RunKind};
 use files::format_version;
 use files::new_folder::save_file;
 use serde::Serialize;
@@ -15,6 +16,8 @@ use super::seeds::Seeds;
 
 const FILE_NAME: &str = "seeds-that-ran.txt";
 const FAILED_PREFIX: &str = "failed: ";
+/// Begins the key of the seeds that have not simply passed. The key of their search and their [`RunKind`] as JSON follow.
+const KIND_PREFIX: &str = "verdict: ";
 
 /// A search in the resume file whose seeds had other runs than they have in this kraftsim.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -49,7 +52,8 @@ impl ResumeFile {
     /// The searches of other revisions. Their lines are kept, and count for no seed.
     pub(super) fn foreign_searches(&self) -> Vec<ForeignSearch> {
         let all = self.ranges.iter();
-        let searches = all.filter(|(key, _)| !key.starts_with(FAILED_PREFIX));
+        let searches =
+            all.filter(|(key, _)| !key.starts_with(FAILED_PREFIX) && !key.starts_with(KIND_PREFIX));
         let searches = searches.map(|(key, ran)| {
             let (command, identity) = key.rsplit_once(" # ").unwrap_or((key, ""));
             let revision = identity.rsplit_once(" revision ");
@@ -88,13 +92,10 @@ impl ResumeFile {
         rest
     }
 
-    pub(super) fn failed_in(&self, seeds: Seeds) -> Vec<Seeds> {
-        let failed = self
-            .ranges
-            .get(&failed_key(&self.key))
-            .into_iter()
-            .flatten();
-        let intersections = failed.map(|range| Seeds {
+    /// The parts of `seeds` that are listed under `key`.
+    fn listed(&self, key: &str, seeds: Seeds) -> Vec<Seeds> {
+        let ranges = self.ranges.get(key).into_iter().flatten();
+        let intersections = ranges.map(|range| Seeds {
             from: range.from.max(seeds.from),
             to: range.to.min(seeds.to),
         });
@@ -103,17 +104,52 @@ impl ResumeFile {
             .collect()
     }
 
-    /// Records that these seeds have run, and which of them failed. Rereads the file first, as another process may have changed it.
-    pub(super) fn add(&self, seeds: &[Seeds], failed: &[Seeds]) -> Result<(), Diagnosis> {
-        let mut ranges = read_ranges(&self.path)?;
-        merge_ranges(ranges.entry(self.key.clone()).or_default(), seeds);
-        if !failed.is_empty() {
-            merge_ranges(ranges.entry(failed_key(&self.key)).or_default(), failed);
+    pub(super) fn failed_in(&self, seeds: Seeds) -> Vec<Seeds> {
+        self.listed(&failed_key(&self.key), seeds)
+    }
+
+    fn kind_prefix(&self) -> String {
+        format!("{KIND_PREFIX}{} ", self.key)
+    }
+
+    /// The verdicts of those of `seeds` that have run.
+    pub(super) fn batch(&self, seeds: Seeds) -> Result<Batch<u64>, Diagnosis> {
+        let (mut batch, prefix) = (Batch::default(), self.kind_prefix());
+        let count = |ranges: &[Seeds]| ranges.iter().map(|range| range.count()).sum::<u64>();
+        for key in self.ranges.keys() {
+            let ranges = self.listed(key, seeds);
+            if let Some((json, first)) = key.strip_prefix(&prefix).zip(ranges.first()) {
+                let kind = serde_json::from_str(json);
+                let kind = kind.map_err(|error| unreadable(&self.path, error.to_string()))?;
+                batch.add_many(first.from, kind, count(&ranges));
+            }
         }
-        let lines = ranges.iter().flat_map(|(key, ranges)| {
-            ranges
+        let passed = count(&self.listed(&self.key, seeds)).saturating_sub(batch.results().total());
+        if passed > 0 {
+            batch.add_many(seeds.from, RunKind::default(), passed);
+        }
+        Ok(batch)
+    }
+
+    /// Records that these seeds have run, and their verdicts. Rereads the file first, as another process may have changed it.
+    pub(super) fn add(&self, seeds: &BTreeMap<RunKind, Vec<Seeds>>) -> Result<(), Diagnosis> {
+        let mut ranges = read_ranges(&self.path)?;
+        for (kind, seeds) in seeds {
+            let json = serde_json::to_string(kind).expect("a kind has only strings as keys");
+            let keys = [
+                Some(self.key.clone()),
+                kind.first_failure().map(|_| failed_key(&self.key)),
+                (*kind != RunKind::default()).then(|| self.kind_prefix() + &json),
+            ];
+            for key in keys.into_iter().flatten() {
+                merge_ranges(ranges.entry(key).or_default(), seeds);
+            }
+        }
+        let lines = ranges.iter().map(|(key, ranges)| {
+            let ranges = ranges
                 .iter()
-                .map(move |Seeds { from, to }| format!("{from}..{to} {key}\n"))
+                .map(|Seeds { from, to }| format!("{from}..{to}"));
+            format!("{} {key}\n", ranges.collect::<Vec<_>>().join(","))
         });
         let dir_created = self.path.parent().map_or(Ok(()), fs::create_dir_all);
         let written =
@@ -132,20 +168,23 @@ fn failed_key(key: &str) -> String {
     format!("{FAILED_PREFIX}{key}")
 }
 
+fn unreadable(path: &Path, found: String) -> Diagnosis {
+    Diagnosis::new("the seeds of earlier runs cannot be read")
+        .at(path.display().to_string())
+        .found(found)
+        .advice("remove this file to begin with the first seed again")
+}
+
 fn read_ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
-    let unreadable = |found: String| {
-        Diagnosis::new("the seeds of earlier runs cannot be read")
-            .at(path.display().to_string())
-            .found(found)
-            .advice("remove this file to begin with the first seed again")
-    };
     let mut ranges: BTreeMap<String, Vec<Seeds>> = BTreeMap::new();
     let text = read_state_file(path, "--failures")?;
     for (_, line) in format_version::content_lines(&text).map_err(|newer| newer.at(path))? {
         let parts = line.split_once(' ');
-        let seeds = parts.and_then(|(seeds, key)| Some((key, seeds.parse().ok()?)));
-        let (key, seeds) = seeds.ok_or_else(|| unreadable(format!("the line {line:?}")))?;
-        ranges.entry(key.to_owned()).or_default().push(seeds);
+        let parse = |list: &str| list.split(',').map(|range| range.parse().ok()).collect();
+        let entry: Option<(_, Vec<Seeds>)> =
+            parts.and_then(|(list, key)| Some(key).zip(parse(list)));
+        let (key, seeds) = entry.ok_or_else(|| unreadable(path, format!("the line {line:?}")))?;
+        ranges.entry(key.to_owned()).or_default().extend(seeds);
     }
     for ranges in ranges.values_mut() {
         merge_ranges(ranges, &[]);

@@ -1,7 +1,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// A half-open range of seeds.
+/// A half-open range of seeds. It is parsed from a range, or from a count, which begins at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Seeds {
     pub from: u64,
@@ -13,7 +13,7 @@ pub struct Seeds {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ParseSeedsError {
-    #[error("expected A..B (without B), A..=B or one number")]
+    #[error("expected the number of seeds, A..B without B, or A..=B")]
     Malformed,
     #[error("the last seed is {}", u64::MAX - 1)]
     TooLarge,
@@ -37,6 +37,14 @@ impl Seeds {
     /// Whether these are the seeds of [`UNBOUNDED`].
     pub fn is_unbounded(self) -> bool {
         Ok(self) == UNBOUNDED.parse()
+    }
+
+    /// The range that has only this seed.
+    pub fn only(seed: u64) -> Self {
+        Seeds {
+            from: seed,
+            to: seed + 1,
+        }
     }
 
     pub fn count(self) -> u64 {
@@ -76,7 +84,7 @@ impl FromStr for Seeds {
         let (from, to) = match (text.split_once("..="), text.split_once("..")) {
             (Some((from, last)), _) => (number(from)?, exclusive_end(last)?),
             (None, Some((from, to))) => (number(from)?, number(to)?),
-            (None, None) => (number(text)?, exclusive_end(text)?),
+            (None, None) => (1, exclusive_end(text)?),
         };
         if from >= to {
             return Err(ParseSeedsError::Empty { to });
@@ -90,10 +98,10 @@ mod tests {
     use super::{ParseSeedsError, Seeds};
 
     #[test]
-    fn ranges_and_single_seeds_are_parsed() {
+    fn ranges_and_counts_are_parsed() {
         assert_eq!("3..7".parse(), Ok(Seeds { from: 3, to: 7 }));
         assert_eq!("3..=6".parse(), Ok(Seeds { from: 3, to: 7 }));
-        assert_eq!("5".parse(), Ok(Seeds { from: 5, to: 6 }));
+        assert_eq!("5".parse(), Ok(Seeds { from: 1, to: 6 }));
         assert_eq!(
             "7..7".parse::<Seeds>(),
             Err(ParseSeedsError::Empty { to: 7 })

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::judge::{CheckResult, Checks, Status};
+use engine::judge::{CheckResult, Checks, FailureKey, Status};
 use invariants::known_failures::findings;
 use invariants::{CheckSummary, Invariants, Skip};
 use releases::KNOWN_BUGS;
@@ -46,6 +46,11 @@ impl StoredChecks {
         self.accepted.append(&mut self.failed);
         self.failed
             .extend(ids.into_iter().map(|id| (id.clone(), Vec::new())));
+    }
+
+    pub(crate) fn fail(&mut self, key: &FailureKey) {
+        self.failed
+            .extend(key.invariant.clone().map(|id| (id, key.names())));
     }
 
     pub(crate) fn merge(&mut self, other: StoredChecks) {

@@ -1,7 +1,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::judge::{Checks, RunResult};
+use engine::judge::{Batch, Checks, Doubt, ResultCounts, RunResult};
 use files::limits::MAX_FAILURES_KEPT;
 use invariants::Skip;
 use serde::{Deserialize, Serialize};
@@ -10,10 +10,8 @@ use crate::changed_lines::ChangedLines;
 use crate::compared_failure::ComparedFailure;
 use crate::counts::Counts;
 use crate::differences::Differences;
-use crate::result::{
-    CoveragePoint, PathEvent, PathFailure, PathOutcome, SeedResult, Transition, ViolationRecord,
-};
-use crate::result_counts::ResultCounts;
+use crate::path_result::{PathEvent, PathFailure, PathOutcome, Transition};
+use crate::result::{CoveragePoint, SeedResult, ViolationRecord};
 use crate::runs_hash::RunsHash;
 use crate::stored_checks::StoredChecks;
 
@@ -25,6 +23,9 @@ const MAX_LISTED_SEEDS: usize = 10;
 pub struct Summary {
     /// The run hashes of each seed range, keyed by its first seed. All are kept, because the digest is order-dependent.
     hashes: BTreeMap<u64, Vec<u64>>,
+    /// The verdicts of the seeds. The shards of earlier releases have only the totals that follow.
+    #[serde(default)]
+    pub(crate) batch: Batch<u64>,
     /// Number of seeds with each [result](SeedResult::result).
     #[serde(default)]
     pub results: ResultCounts,
@@ -76,7 +77,7 @@ pub struct Summary {
     #[serde(default)]
     pub skipped: Counts<String>,
     #[serde(default)]
-    checks: StoredChecks,
+    pub(crate) checks: StoredChecks,
     /// The seeds whose verdict [awaits](SeedResult::is_pending) the comparison with the baseline (unpatched) build of Kafka, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) pending: Vec<SeedResult>,
@@ -190,6 +191,15 @@ impl Summary {
         }
     }
 
+    /// The verdicts of the seeds, with the doubt about a comparison that lacks the evidence for a pass.
+    pub fn batch(&self) -> Batch<u64> {
+        let mut batch = self.batch.clone();
+        batch
+            .doubts
+            .extend(self.has_no_verdict().then_some(Doubt::Unchecked));
+        batch
+    }
+
     /// The worst result of any seed; `None` if none ran, or if there is [no verdict](Self::has_no_verdict).
     pub fn result(&self) -> Option<RunResult> {
         self.results.worst().filter(|_| !self.has_no_verdict())
@@ -223,24 +233,19 @@ impl Summary {
             });
         let mut distinct: Vec<_> = distinct.collect();
         distinct.sort_by(|a, b| a.violation.identity().cmp(&b.violation.identity()));
-        let rejected = path
-            .filter(|path| path.is_rejected)
-            .map(|path| &path.causes);
-        let causes = result
-            .violations
-            .iter()
-            .map(|violation| &violation.known_bugs)
-            .chain(rejected);
-        let violated_ids: BTreeSet<_> = result.violations.iter().map(|record| &record.id).collect();
-        let known_causes: BTreeSet<_> = causes.filter(|causes| !causes.is_empty()).collect();
+        let kind = result.kind();
+        let mut batch = Batch::default();
+        batch.add(seed, kind.clone());
+        let (failed_for, by_invariant) = crate::acceptance::failed_counts(&batch, path.is_some());
         Summary {
-            results: [result.result()].into_iter().collect(),
+            batch,
+            results: [kind.result].into_iter().collect(),
             failed: result.has_failed().into(),
             new: result.is_new().into(),
             hidden: result.has_hidden.into(),
             failures: Vec::from_iter(result.has_failed().then(|| without_details(result))),
             distinct,
-            by_invariant: Counts::of(seed, violated_ids.into_iter().cloned()),
+            by_invariant,
             events: result.events,
             messages: result.messages,
             faults: result.faults,
@@ -252,7 +257,7 @@ impl Summary {
             transitions: Counts::of(seed, path.iter().flat_map(|path| path.transitions.clone())),
             new_paths: Counts::of(seed, result.new_path_failures()),
             path_events: Counts::of(seed, path.iter().flat_map(|path| path.events.clone())),
-            failed_for: Counts::of(seed, known_causes.into_iter().cloned()),
+            failed_for,
             excused: Counts::of(seed, result.excused.iter().cloned()),
             switched_off: Counts::of(seed, result.switched_off.iter().cloned()),
             skipped: Counts::of(seed, result.skipped.iter().cloned()),
@@ -275,6 +280,7 @@ impl Summary {
         for (from, hashes) in other.hashes {
             self.add_hashes(from, hashes);
         }
+        self.batch.merge(other.batch);
         self.results.merge(other.results);
         self.has_estimated_results |= other.has_estimated_results;
         self.failed += other.failed;
@@ -363,7 +369,7 @@ impl Summary {
         }
     }
 
-    fn search_distinct(&self, violation: &ViolationRecord) -> Result<usize, usize> {
+    pub(crate) fn search_distinct(&self, violation: &ViolationRecord) -> Result<usize, usize> {
         self.distinct
             .binary_search_by(|failure| failure.violation.identity().cmp(&violation.identity()))
     }

@@ -2,16 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use engine::judge::{AcceptedBugs, RunResult, Status};
+use engine::judge::{AcceptedBugs, RunResult};
 use engine::run::BugOverrides;
 use releases::Release;
 use upgrade::{Checker, Generator, Outcome, Verdict};
 
+use crate::path_result::{PathEvent, PathFailure, PathOutcome, PathResult};
 use crate::replay::Replay;
-use crate::result::{
-    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, SeedResult, to_strings,
-};
-use crate::stored_checks::StoredChecks;
+use crate::result::{CoveragePoint, SeedResult, to_strings};
 
 #[derive(Clone, Debug)]
 pub(crate) struct GeneratedPaths {
@@ -74,9 +72,6 @@ impl GeneratedPaths {
             Some(_) if causes.is_empty() => PathOutcome::Unknown,
             Some(_) => PathOutcome::KnownCause,
         };
-        let excused = judgement
-            .with_status(Status::Accepted)
-            .flat_map(|entry| entry.causes.iter().flatten().copied());
         let points = verdict.steps.iter().map(|report| {
             let fired_fault = report.fault.filter(|fault| fault.has_fired);
             CoveragePoint::of_step(
@@ -103,19 +98,10 @@ impl GeneratedPaths {
                 outcome: format!("{verdict}\n"),
                 events: self.events(&verdict),
             }),
-            excused: to_strings(excused.collect::<BTreeSet<_>>()),
-            skipped: to_strings(
-                judgement
-                    .checks()
-                    .skipped()
-                    .map(invariants::Skip::name)
-                    .collect::<std::collections::BTreeSet<_>>(),
-            ),
-            checks: StoredChecks::of(&judgement.checks()),
             events: verdict.events,
             messages: verdict.messages,
             simulated_us: verdict.duration.as_micros() as u64,
-            ..SeedResult::default()
+            ..SeedResult::of(judgement)
         };
         result.mark_injected(&self.bug_overrides.with);
         let releases = verdict.path.releases();
@@ -145,7 +131,12 @@ impl GeneratedPaths {
             }));
             // Each invariant reports only its first violation, so a rollback that passes after a failed step is not counted.
             if all_passed || report.outcome != Outcome::Passed {
-                let rollback = |stage| PathEvent::rollback(stage, Some(report.outcome));
+                // The table of rollbacks is the same whatever is accepted.
+                let outcome = match report.result {
+                    RunResult::KnownBug => Outcome::KnownHazard,
+                    _ => report.outcome,
+                };
+                let rollback = |stage| PathEvent::rollback(stage, Some(outcome));
                 events.extend(report.rolls_back.map(rollback));
             }
             all_passed &= report.outcome == Outcome::Passed;

@@ -1,7 +1,7 @@
 //! `--accept`, and what every command says about the known bugs that it has hit.
 
 use clap::Args;
-use engine::judge::{Acceptance, AcceptedBugs, KnownBugsHit, RunResult, canonical_name};
+use engine::judge::{Acceptance, AcceptedBugs, KnownBugsHit, canonical_name};
 use invariants::known_failures::findings;
 use releases::{KNOWN_BUGS, harm};
 use serde::Serialize;
@@ -17,7 +17,7 @@ pub struct AcceptArgs {
     /// Exit with 0 although these known bugs occur; or `all`, or `none`. Names add to the `accept` lines of a scenario. A bug that
     /// --with injects is never accepted
     #[arg(long, value_name = "NAME,…|all|none", value_delimiter = ',', value_parser = parse_name)]
-    accept: Vec<&'static str>,
+    pub(crate) accept: Vec<&'static str>,
 }
 
 impl AcceptArgs {
@@ -69,19 +69,6 @@ pub(crate) fn resolve(names: &[&str]) -> Result<Option<AcceptedBugs>, Diagnosis>
         return Err(error.advice("give only that word, or only the known bugs"));
     }
     Ok((!names.is_empty()).then(|| AcceptedBugs::named(names)))
-}
-
-/// Counts runs by result: `3 passed, 1 hit a known bug, 0 failed`. Passed and failed runs are mentioned even if there is none.
-pub(crate) fn describe_results(count: impl Fn(RunResult) -> u64) -> String {
-    use RunResult::{AsExpected, Failed, KnownBug, Passed};
-    let parts = [Passed, AsExpected, KnownBug, Failed]
-        .into_iter()
-        .filter_map(|result| match (result, count(result)) {
-            (AsExpected | KnownBug, 0) => None,
-            (KnownBug, count) => Some(format!("{count} hit a {result}")),
-            (_, count) => Some(format!("{count} {result}")),
-        });
-    parts.collect::<Vec<_>>().join(", ")
 }
 
 /// An entry of the JSON key `known_bugs_hit`.

@@ -9,6 +9,7 @@ use crate::command::{
     random_uuid, rehearse, replay, run, shrink, step, sweep, version_mapping,
 };
 use crate::help;
+use crate::verdict::VerdictArgs;
 
 /// The whole command line.
 #[derive(Debug, Parser)]
@@ -20,9 +21,8 @@ use crate::help;
     max_term_width = 100
 )]
 #[command(
-    after_help = "Exit status: 0 success; 1 a violation, a failed expectation, damage or a refused format; 2 bad usage or \
-                        input, or input that could not be read completely; 130 interrupted. A command without a partial result is \
-                        terminated by the signal itself."
+    after_help = "Exit status: 0 nothing is wrong that you have not accepted; 1 something is; 2 no verdict, bad usage or bad input; 130 \
+                        incomplete. A command without a partial result is terminated by Ctrl-C itself."
 )]
 #[command(arg = help::help_all_flag())]
 pub struct Cli {
@@ -45,7 +45,7 @@ pub enum CliCommand {
     /// Explain why a quorum is unhealthy, and try recovery procedures on copies
     Diagnose(diagnose::DiagnoseArgs),
     /// Run one random upgrade path or faulty cluster per seed, and report violated invariants
-    Explore(explore::ExploreArgs),
+    Explore(Box<explore::ExploreArgs>),
     /// Merge the shards of `explore --shard` into the result that one machine would give
     Merge(explore::merge::MergeArgs),
     /// Try every combination of a few faults, in one phase of a scenario
@@ -91,8 +91,20 @@ pub enum CliCommand {
 }
 
 impl CliCommand {
+    fn verdict_args(&self) -> Option<&VerdictArgs> {
+        match self {
+            CliCommand::Exhaust(args) => Some(&args.output),
+            CliCommand::Explore(args) => Some(&args.output),
+            CliCommand::Matrix(args) => Some(&args.output),
+            CliCommand::Merge(args) => Some(&args.output),
+            CliCommand::Sweep(args) => Some(&args.output),
+            _ => None,
+        }
+    }
+
     /// Runs the subcommand. Its output goes to `console`.
     pub fn run(&self, console: &mut Console) -> Result<Exit, CommandError> {
+        self.verdict_args().map_or(Ok(()), VerdictArgs::check)?;
         match self {
             CliCommand::Examples(args) => examples::run(args, console),
             CliCommand::Run(args) => run::run(args, console),

@@ -2,7 +2,8 @@
 //! exit status. It contains no behaviour of Kafka.
 //!
 //! Reading order: [`run`] (from arguments to exit status), [`cli`] (the command line), [`command`] (one module for each
-//! subcommand), and the options that commands share: [`release_args`], [`output_args`], [`trace_args`], [`log_args`].
+//! subcommand), and the options that commands share: [`release_args`], [`output_args`], [`trace_args`], [`log_args`]. Every command with a
+//! verdict ends in [`verdict`].
 #![allow(
     clippy::float_arithmetic,
     reason = "rates and progress are printed, and are not part of a run"
@@ -23,5 +24,6 @@ mod problems;
 pub mod release_args;
 mod report_file;
 pub mod trace_args;
+pub mod verdict;
 
 pub use command_line::run;

@@ -7,33 +7,15 @@ mod open_fault;
 
 use std::cmp::Reverse;
 
-use engine::judge::{
-    Acceptance, JudgedViolation, Judgement, KnownBugsHit, RunResult, Status, explain_exit,
-};
+use engine::judge::{Acceptance, JudgedViolation, Judgement, KnownBugsHit, Status, explain_exit};
 use releases::{KnownBug, Release, Severity, harm};
 use summary::{Block, Summary, Tone};
-use terminal::Exit;
 use upgrade::Hazard;
 
 pub(crate) use self::failed_line::{ClusterState, FailedLine};
 use self::impact::exit_remedy;
 pub(crate) use self::impact::impact;
 use crate::output::{join, strings};
-
-/// The first line of a command's answer. Its label is the result, and its colour follows the exit status.
-pub(crate) fn headline(result: RunResult, exit: Exit, text: impl Into<String>) -> Summary {
-    let (tone, label) = match (result, exit) {
-        (RunResult::KnownBug, Exit::Failed) => (Tone::Bad, "known bug"),
-        (_, Exit::Failed) => (Tone::Bad, "failed"),
-        (_, Exit::BadInput) => (Tone::Bad, "incomplete"),
-        (_, Exit::Interrupted) => (Tone::Warning, "interrupted"),
-        (RunResult::Passed, _) => (Tone::Good, "passed"),
-        (RunResult::AsExpected, _) => (Tone::Good, "as expected"),
-        (RunResult::KnownBug, _) => (Tone::Warning, "known bug (accepted)"),
-        _ => (Tone::Warning, "warning"),
-    };
-    Summary::new(tone, label, text)
-}
 
 /// A violation with its consequences, or the runs of a search that have the same one.
 #[derive(Clone, Debug, Default)]
@@ -189,30 +171,16 @@ fn first_fixed_release(name: &str) -> Option<Release> {
         .filter(|_| !bug.affects.is_empty())
 }
 
-/// How to accept the bugs that fail the command, and how to fail those that a default accepts.
+/// How to accept the bugs that fail the command.
 pub(crate) fn acceptance_steps(bugs: &KnownBugsHit) -> Vec<Block> {
     let has = |wanted| bugs.iter().any(|(_, acceptance)| acceptance == wanted);
-    // The option replaces the default, so it must repeat what is accepted already.
-    let names = bugs
-        .iter()
-        .filter(|(_, acceptance)| *acceptance != Acceptance::Injected);
+    // The line replaces the option, so it must repeat what is accepted already.
+    let names = bugs.iter().filter(|(_, how)| *how != Acceptance::Injected);
     let option = format!("--accept {}", join(names.map(|(name, _)| name), ","));
-    let steps = [
-        (Acceptance::NotAccepted, Block::command("to accept", option)),
-        (
-            Acceptance::ByDefault,
-            Block::step("to fail", "`--accept none` accepts no known bug."),
-        ),
-        (
-            Acceptance::Injected,
-            Block::step("injected", "A bug that this run injects is never accepted."),
-        ),
-    ];
-    steps
-        .into_iter()
-        .filter(|(acceptance, _)| has(*acceptance))
-        .map(|(_, step)| step)
-        .collect()
+    let accept = has(Acceptance::NotAccepted).then(|| Block::command("to accept", option));
+    let injected = has(Acceptance::Injected)
+        .then(|| Block::step("injected", "A bug that this run injects is never accepted."));
+    accept.into_iter().chain(injected).collect()
 }
 
 /// Begins `text` with a capital letter unless it begins with a name, and ends it with a full stop.

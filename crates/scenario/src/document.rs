@@ -8,7 +8,7 @@ use releases::Release;
 use super::command::Command;
 use super::verbs::time::Timing;
 use crate::Spanned;
-use crate::action::{Action, Declaration, EnvironmentKind, ProcessAction};
+use crate::action::{Action, Declaration, DiskAction, EnvironmentKind, ProcessAction};
 use crate::limits::VERSION;
 pub use crate::verbs::syntax::{ExpectedOutcome, ScenarioLine, Statement};
 
@@ -85,12 +85,16 @@ impl Scenario {
         }
     }
 
-    /// Whether the scenario declares or starts a release that runs real Kafka jars.
+    /// The releases that the scenario names.
+    pub fn releases(&self) -> impl Iterator<Item = Release> {
+        let statements = self.all_statements().into_iter();
+        statements.filter_map(|statement| release_of(&statement.command.value))
+    }
+
+    /// Whether the scenario names a release that runs real Kafka jars.
     #[doc(hidden)]
     pub fn has_jars(&self) -> bool {
-        self.all_statements()
-            .iter()
-            .any(|statement| uses_jars(&statement.command.value))
+        self.releases().any(Release::runs_on_jars)
     }
 
     /// Returns a copy with `try` before every command that allows it, so that commands may be rejected or have no effect.
@@ -172,13 +176,16 @@ fn statement_line(command: Command) -> ScenarioLine {
     ScenarioLine::Statement(Statement::new(command))
 }
 
-fn uses_jars(command: &Command) -> bool {
+/// The release that a command declares, formats with or starts.
+fn release_of(command: &Command) -> Option<Release> {
     match command {
         Command::Declaration(Declaration::Release(release))
-        | Command::Action(Action::Process(ProcessAction::Start(_, Some(release)))) => {
-            release.runs_on_jars()
-        }
-        _ => command.deferred().is_some_and(uses_jars),
+        | Command::Timing(Timing::Upgrade(_, release)) => Some(*release),
+        Command::Timing(Timing::Roll(roll)) => roll.release,
+        Command::Action(Action::Disk(DiskAction::Format(format))) => format.release,
+        Command::Timing(Timing::Restart(_, release))
+        | Command::Action(Action::Process(ProcessAction::Start(_, release))) => *release,
+        _ => command.deferred().and_then(release_of),
     }
 }
 

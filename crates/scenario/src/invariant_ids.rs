@@ -24,6 +24,12 @@ pub(crate) const BUGS: &[&str] = &[
     KnownBug::KAFKA_20839.id,
 ];
 
+/// The name by which an `accept` line accepts the exits that EXIT-1 permits.
+pub const PERMITTED_EXITS: &str = "permitted-exits";
+
+/// The skips that stop a safety check, which an `accept` line can name too.
+pub(crate) const STOPS: &[&str] = &["SNAP-3/unknown-effect", "LOG-1/changed-files"];
+
 #[cfg(test)]
 mod tests {
     use invariants::{Invariants, LIVENESS_PROPERTIES};
@@ -42,5 +48,13 @@ mod tests {
         bugs.sort_unstable();
         bugs.dedup();
         assert_eq!(BUGS, bugs);
+    }
+
+    #[test]
+    fn every_skip_that_stops_a_check_can_be_accepted() {
+        let stops = invariants::Skip::ALL.iter();
+        let stops = stops.filter(|skip| skip.kind() == invariants::SkipKind::Stopped);
+        let stops = stops.map(|skip| skip.name());
+        assert_eq!(stops.collect::<Vec<_>>(), super::STOPS);
     }
 }

@@ -59,6 +59,7 @@ pub use check::check;
 pub use command::Command;
 pub use condition::Condition;
 pub use document::{ExpectedOutcome, Scenario, ScenarioLine, Statement};
+pub use invariant_ids::PERMITTED_EXITS;
 pub use limits::VERSION;
 pub use names::{check_feature, feature_level};
 pub use nearest::{nearest, nearest_key};

@@ -9,7 +9,7 @@ use records::metadata::RecordKind;
 use releases::is_known_key;
 
 use crate::action::RELEASE_VERSION;
-use crate::invariant_ids::{BUGS, INVARIANTS};
+use crate::invariant_ids::{BUGS, INVARIANTS, PERMITTED_EXITS, STOPS};
 use crate::nearest::{nearest, nearest_key};
 use crate::{Problem, Span, Spanned};
 
@@ -103,6 +103,7 @@ pub(super) fn check_accepted(names: &[Spanned<String>], span: &Span) -> Result<(
         let problem = Problem::new(span.clone(), "`accept` names no known bug");
         return Err(problem.with_suggestion("write the name that a run has printed"));
     }
+    let others = [STOPS, &[PERMITTED_EXITS]].concat();
     for name in names {
         let problem = |message: String| Problem::new(name.span.clone(), message);
         if ["all", "none"].contains(&name.value.to_ascii_lowercase().as_str()) {
@@ -118,8 +119,9 @@ pub(super) fn check_accepted(names: &[Spanned<String>], span: &Span) -> Result<(
                 problem(format!("`{name}` is an invariant, not a known bug"))
                     .with_suggestion(advice),
             );
-        } else if releases::harm(&name.value).is_none() {
+        } else if releases::harm(&name.value).is_none() && !others.contains(&&*name.value) {
             let known = releases::KNOWN_BUGS.iter().map(|bug| bug.id);
+            let known = known.chain(others.iter().copied());
             return Err(
                 problem(format!("`{name}` is not a known bug")).suggest_nearest(&name.value, known)
             );

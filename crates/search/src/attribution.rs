@@ -11,7 +11,7 @@
 //!
 //! Bugs whose table rows list the symptom are tried first. Blaming any other bug needs stronger evidence: see `unlisted`.
 //!
-//! A search of the published releases needs no rerun for a bug whose observed mechanism accounts for all that a check has found.
+//! A run of the published releases needs no rerun for a bug whose observed mechanism accounts for all that a check has found.
 //!
 //! A finding is the cause if its mechanism was observed at this failure, and the failure needs no injected bug.
 
@@ -33,14 +33,8 @@ const CONTROL_SCHEDULES: u64 = 4;
 /// A symptom that this many known bugs have says little about its cause, and a new bug is likely to have it too.
 const BUGS_OF_A_COMMON_SYMPTOM: usize = 5;
 
-/// For each failure of a run, the known bugs that cause it. [`causes`] also reports findings.
-pub fn attribute(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static KnownBug>> {
-    let causes = find_causes(simulation, run);
-    causes.into_iter().map(|causes| causes.bugs).collect()
-}
-
 /// Returns the causes of each failure: known bugs, or a finding. A failure without causes is new.
-pub fn causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static str>> {
+pub(crate) fn causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static str>> {
     let names = |causes: Causes| {
         let general_bug = causes
             .finding
@@ -67,9 +61,6 @@ struct Causes {
 
 fn find_causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Causes> {
     let failures = run.failures.iter();
-    if run.failures.is_empty() || simulation.has_jars() {
-        return failures.map(|_| Causes::default()).collect();
-    }
     let mut search = Attribution::new(simulation, run);
     failures
         .map(|(failure, at)| search.causes_of(failure, *at))
@@ -117,8 +108,15 @@ impl<'a> Attribution<'a> {
             let bugs = vec![bug];
             return Causes { finding, bugs };
         }
-        let by_mechanism = self.causes_by_mechanism(failure, at);
-        if let Some(bugs) = by_mechanism.or_else(|| self.causes_of_consequence(failure, at)) {
+        if let Some(bugs) = self.causes_by_mechanism(failure, at) {
+            let finding = None;
+            return Causes { finding, bugs };
+        }
+        // If the scenario lacks the failure, as it does that of a custom invariant, every fix would seem to remove it.
+        if !self.rerun(&[]).is_some_and(|run| run.has(failure)) {
+            return Causes::default();
+        }
+        if let Some(bugs) = self.causes_of_consequence(failure, at) {
             let finding = None;
             return Causes { finding, bugs };
         }
@@ -137,7 +135,7 @@ impl<'a> Attribution<'a> {
 
     /// The bugs whose observed mechanisms account for all that the check has found. A change to the release could imitate them.
     fn causes_by_mechanism(&self, failure: &Failure, at: Time) -> Option<Bugs> {
-        let summary = self.simulation.observations()?;
+        let summary = self.simulation.observations();
         let mut violations = summary.violations().iter();
         let violation = violations.find(|it| it.at == at && Failure::of(it) == *failure)?;
         let Explanation::Complete(ids) = summary.explanation(violation)? else {
@@ -160,11 +158,21 @@ impl<'a> Attribution<'a> {
         self.sufficient_fixes(bugs, failure, at)
     }
 
-    /// The name of a finding whose mechanism was observed, unless an injected bug has set it off.
-    fn confirm_finding(&self, row: &KnownFailure, failure: &Failure) -> Option<&'static str> {
-        let released = self.simulation.as_released();
+    /// The name of a finding whose mechanism was observed, unless a change to the release has set it off.
+    fn confirm_finding(&mut self, row: &KnownFailure, failure: &Failure) -> Option<&'static str> {
         let (name, _) = row.finding?;
-        released.is_none_or(|run| run.has(failure)).then_some(name)
+        let additions = self.simulation.additions();
+        // An injected bug can cause an exit for the same reason as a finding, so the messages must match too.
+        let is_same =
+            |(other, _): &(Failure, Time)| other == failure && other.label() == failure.label();
+        let is_of_release = additions.is_empty()
+            || self
+                .rerun_without(additions)?
+                .evidence
+                .failures
+                .iter()
+                .any(is_same);
+        is_of_release.then_some(name)
     }
 
     /// The bugs after whose fix the run gets far enough to fail in the same way for a finding, and that finding.
@@ -337,7 +345,7 @@ impl<'a> Attribution<'a> {
         ids.sort_unstable();
         let entry = self.reruns.entry(ids);
         entry
-            .or_insert_with_key(|ids| self.simulation.observed_rerun(ids, None))
+            .or_insert_with_key(|ids| self.simulation.rerun(ids, None))
             .as_ref()
     }
 
@@ -357,19 +365,13 @@ impl<'a> Attribution<'a> {
     /// Whether fixing `bugs` leaves the schedule as it is, so that luck has no part in the result.
     fn keeps_schedule(&mut self, bugs: &[&'static KnownBug]) -> bool {
         let events = self.rerun(bugs).and_then(|fixed| fixed.events);
-        // A rerun can end early, and is then comparable only with another one.
-        events.is_some()
-            && (events == self.run.events || events == self.rerun(&[]).and_then(|run| run.events))
+        events.is_some() && events == self.run.events
     }
 }
 
 /// Whether the failure also happens without the injected mutants.
-pub fn is_independent_of_mutants(simulation: &dyn Rerunnable, failure: &Failure) -> bool {
-    let mutants = simulation.mutants();
-    mutants.is_empty()
-        || simulation
-            .rerun(&mutants, None)
-            .is_some_and(|run| run.has(failure))
+fn is_independent_of_mutants(simulation: &dyn Rerunnable, failure: &Failure) -> bool {
+    simulation.occurs_without(&simulation.mutants(), failure)
 }
 
 /// Runs the control schedules with all known bugs fixed, and returns their failures that no finding explains.
@@ -378,8 +380,8 @@ fn control_failures(
     present_bugs: &[&'static KnownBug],
 ) -> Vec<Failure> {
     let ids: Vec<&str> = present_bugs.iter().map(|bug| bug.id).collect();
-    let runs = (1..=CONTROL_SCHEDULES)
-        .filter_map(|schedule| simulation.observed_rerun(&ids, Some(schedule)));
+    let runs =
+        (1..=CONTROL_SCHEDULES).filter_map(|schedule| simulation.rerun(&ids, Some(schedule)));
     runs.flat_map(|run| run.unexplained().cloned().collect::<Vec<_>>())
         .collect()
 }

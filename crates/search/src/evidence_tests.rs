@@ -11,7 +11,7 @@ use records::NodeId;
 use scenario::Scenario;
 
 use crate::shrink::file_loader;
-use crate::{InputFiles, named_causes};
+use crate::{InputFiles, ScenarioInputs};
 
 const DYNAMIC: &str = "controllers 1 2 3; format all initial-controllers; start all; run 5s";
 const WITH_BROKER: &str = "strict; controllers 1; brokers 11; set 11 initial.broker.registration.timeout.ms 3000; \
@@ -102,12 +102,8 @@ fn the_exits_of_findings_have_causes() {
         let scenario = scenario::parse(text).expect(name);
         let run = run_of(&scenario);
         let exit = [run.check_summary().process_exits.remove(0).violation];
-        let causes = named_causes(
-            &scenario,
-            &Options::default(),
-            &InputFiles::new(),
-            (&exit, run.world().events()),
-        );
+        let causes = ScenarioInputs::new(&scenario, &Options::default(), &InputFiles::new())
+            .causes(&exit, &run.check_summary(), run.world().events());
         assert_eq!(causes, [[name]]);
     }
 }

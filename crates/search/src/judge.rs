@@ -1,13 +1,13 @@
 //! Attributes the violations in a [`Judgement`] (the verdict on a run) to known Kafka bugs, by rerunning with each bug fixed.
 
-use engine::judge::{Judgement, Status};
+use engine::judge::{Judgement, Policy, Status};
 use engine::playback::{InputFiles, Options};
 use engine::{ViolationFilter, judge_until_error};
 use invariants::{CheckSummary, Skip, Violation};
 use scenario::action::Declaration;
 use scenario::{Command, Problem, Scenario};
 
-use crate::known_bugs::named_causes;
+use crate::known_bugs::causes_in_model;
 use crate::real_nodes::RunOnJars;
 use crate::shrink::file_loader;
 
@@ -15,9 +15,31 @@ use crate::shrink::file_loader;
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct ScenarioInputs<'a> {
-    scenario: &'a Scenario,
-    options: &'a Options,
-    files: &'a InputFiles,
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) options: &'a Options,
+    pub(crate) files: &'a InputFiles,
+}
+
+/// The verdict on a generated run with this number of events. It gets the causes that `kraftsim run` finds for its `scenario`.
+pub fn generated_verdict(
+    mut judgement: Judgement,
+    events: u64,
+    scenario: impl FnOnce() -> Scenario,
+) -> Judgement {
+    if judgement.first_failure().is_some() {
+        let (options, files) = (Options::default(), InputFiles::new());
+        ScenarioInputs::new(&scenario(), &options, &files).attribute(&mut judgement, events);
+    }
+    judgement
+}
+
+/// The verdict on a run that cannot be repeated, so that only the mechanisms that it has shown name causes.
+pub fn observed_verdict(summary: &CheckSummary, policy: Policy) -> Judgement {
+    let mut judgement = Judgement::new(summary.clone(), policy);
+    judgement.attribute(Status::Failed, &[], |violations| {
+        RunOnJars::new(summary).causes(violations)
+    });
+    judgement
 }
 
 impl<'a> ScenarioInputs<'a> {
@@ -49,21 +71,24 @@ impl<'a> ScenarioInputs<'a> {
             .pop()
     }
 
-    fn causes(
+    /// The causes of some violations of a run whose checks have this `summary`.
+    #[doc(hidden)]
+    pub fn causes(
         self,
         violations: &[Violation],
         summary: &CheckSummary,
         events: u64,
     ) -> Vec<Vec<&'static str>> {
-        let (scenario, options, files) = (self.scenario, self.options, self.files);
-        if scenario.has_jars()
-            || options.release.is_some_and(releases::Release::runs_on_jars)
+        if self.scenario.has_jars()
+            || self
+                .options
+                .release
+                .is_some_and(releases::Release::runs_on_jars)
             || summary.skipped.contains(&Skip::RealNode)
         {
-            let run = RunOnJars::new(summary).of_scenario(scenario, options, files);
-            return run.causes(violations);
+            return RunOnJars::new(summary).of_scenario(self).causes(violations);
         }
-        named_causes(scenario, options, files, (violations, events))
+        causes_in_model(self, summary, violations, events)
     }
 
     /// Returns the verdict, without causes, and the number of simulated events.
@@ -73,9 +98,18 @@ impl<'a> ScenarioInputs<'a> {
 
     /// Finds the known causes of the failures and unexpected exits in `judgement`. `events` is the event count of the judged run.
     pub fn attribute(self, judgement: &mut Judgement, events: u64) {
-        for status in [Status::Failed, Status::Warning] {
-            self.attribute_status(judgement, status, events);
-        }
+        self.attribute_status(judgement, Status::Failed, events);
+    }
+
+    /// The ids of the bugs and the changes of rules that the scenario or the options add.
+    pub(crate) fn injected_bugs(self) -> Vec<String> {
+        let statements = self.scenario.all_statements().into_iter();
+        let declared = statements.filter_map(|statement| match &statement.command.value {
+            Command::Declaration(Declaration::With(bug)) => Some(&bug.value),
+            _ => None,
+        });
+        let overrides = &self.options.bug_overrides().with;
+        declared.chain(overrides).cloned().collect()
     }
 
     /// Like [`Self::attribute`], for the violations with this status.
@@ -83,15 +117,7 @@ impl<'a> ScenarioInputs<'a> {
         if judgement.with_status(status).next().is_none() {
             return;
         }
-        let statements = self.scenario.all_statements().into_iter();
-        let declared_bugs = statements.filter_map(|statement| match &statement.command.value {
-            Command::Declaration(Declaration::With(bug)) => Some(&bug.value),
-            _ => None,
-        });
-        let injected: Vec<String> = declared_bugs
-            .chain(&self.options.bug_overrides().with)
-            .cloned()
-            .collect();
+        let injected = self.injected_bugs();
         let summary = judgement.check_summary().clone();
         judgement.attribute(status, &injected, |violations| {
             self.causes(violations, &summary, events)

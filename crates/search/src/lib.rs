@@ -7,7 +7,7 @@
 //!
 //! Reading order: [`Failure`] (the identity of a failure), [`shrink`](fn@shrink) (fewer commands), `script` (the commands, and
 //! smaller versions of them), `fewer_nodes` (the commands without one node), `removable` (the commands that may be removed),
-//! [`shrink_expectation`], `attribution` and [`Signature`] (which known bug is the cause), [`cause_of_violation`].
+//! [`shrink_expectation`], [`ScenarioInputs`] and `attribution` (which known bug is the cause), [`cause_of_violation`].
 //!
 //! ```
 //! use scenario::parse;
@@ -45,16 +45,11 @@ mod sweep;
 mod tests;
 mod timeouts;
 
-pub use attribution::{attribute, causes, is_independent_of_mutants};
 pub use cause::cause_of_violation;
 pub use engine::playback::InputFiles;
 pub use expectation::{ShrunkExpectation, shrink_expectation};
 pub use failure::Failure;
-pub use known_bugs::{
-    causes_of_violation, evidence, known_bugs, known_causes, named_causes, triage,
-};
-pub use real_nodes::RunOnJars;
-pub use rerunnable::{Evidence, Rerun, Rerunnable};
+pub use judge::{ScenarioInputs, generated_verdict, observed_verdict};
 pub use shrink::{
     DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, file_loader, find_sequentially, shrink,
     shrink_violation,
@@ -63,6 +58,6 @@ pub use signature::Signature;
 pub use sweep::{Sweep, SweepOutcome, SweepPoint, SweepRun};
 #[doc(hidden)]
 pub use {
-    judge::ScenarioInputs, script::command_count, shrink::shrink_until,
-    shrink::shrink_within_budget, sweep::LostRequests, sweep::SweepTrial,
+    script::command_count, shrink::shrink_until, shrink::shrink_within_budget, sweep::LostRequests,
+    sweep::SweepTrial,
 };

@@ -8,15 +8,15 @@
 //!
 //! A similar symptom is never enough, because a new bug in a patched build can have it too.
 
-use engine::judge::Status;
 use engine::judge_until_error;
-use engine::playback::{InputFiles, Options};
+use engine::playback::Options;
 use invariants::known_failures::KnownFailure;
 use invariants::{CheckSummary, Explanation, Symptom, Violation};
 use releases::Release;
 use scenario::Scenario;
 
-use crate::known_bugs::named_causes;
+use crate::judge::ScenarioInputs;
+use crate::known_bugs::causes_in_model;
 use crate::shrink::file_loader;
 
 /// Real nodes draw other timeouts than the model, so another node may lead. The model gets this many further schedules to match them.
@@ -26,16 +26,14 @@ type Causes = Vec<&'static str>;
 
 /// A finished run in which a node or the storage tool was one of Kafka's jars.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-#[doc(hidden)]
-pub struct RunOnJars<'a> {
+pub(crate) struct RunOnJars<'a> {
     summary: &'a CheckSummary,
-    inputs: Option<(&'a Scenario, &'a Options, &'a InputFiles)>,
+    inputs: Option<ScenarioInputs<'a>>,
 }
 
 impl<'a> RunOnJars<'a> {
     /// A run that cannot be repeated, so that only its observations name causes.
-    pub fn new(summary: &'a CheckSummary) -> Self {
+    pub(crate) fn new(summary: &'a CheckSummary) -> Self {
         RunOnJars {
             summary,
             inputs: None,
@@ -43,32 +41,15 @@ impl<'a> RunOnJars<'a> {
     }
 
     /// Adds the scenario that repeats the run.
-    #[must_use]
-    pub fn of_scenario(
-        self,
-        scenario: &'a Scenario,
-        options: &'a Options,
-        files: &'a InputFiles,
-    ) -> Self {
+    pub(crate) fn of_scenario(self, inputs: ScenarioInputs<'a>) -> Self {
         RunOnJars {
-            inputs: Some((scenario, options, files)),
+            inputs: Some(inputs),
             ..self
         }
     }
 
-    /// [`Self::causes`] for a generated run, whose recorded `scenario` needs no options and no files.
-    pub fn causes_in(
-        scenario: &Scenario,
-        summary: &CheckSummary,
-        violations: &[Violation],
-    ) -> Vec<Causes> {
-        let (options, files) = (Options::default(), InputFiles::new());
-        let run = RunOnJars::new(summary).of_scenario(scenario, &options, &files);
-        run.causes(violations)
-    }
-
     /// The known bugs or the finding that cause each violation. One without causes is new.
-    pub fn causes(self, violations: &[Violation]) -> Vec<Causes> {
+    pub(crate) fn causes(self, violations: &[Violation]) -> Vec<Causes> {
         if self.summary.driver_failure.is_some() {
             return vec![Vec::new(); violations.len()];
         }
@@ -88,10 +69,10 @@ impl<'a> RunOnJars<'a> {
 
     /// Fills in the causes of the violations that the model shows too.
     fn decide_on_model(self, violations: &[Violation], decided: &mut [Option<Causes>]) {
-        let Some((scenario, options, files)) = self.inputs.filter(|_| decided.contains(&None))
-        else {
+        let Some(inputs) = self.inputs.filter(|_| decided.contains(&None)) else {
             return;
         };
+        let (scenario, options, files) = (inputs.scenario, inputs.options, inputs.files);
         let Some(original) = without_jars(scenario) else {
             return;
         };
@@ -106,21 +87,17 @@ impl<'a> RunOnJars<'a> {
             else {
                 return;
             };
-            let statuses = [
-                Status::Failed,
-                Status::Accepted,
-                Status::Expected,
-                Status::Warning,
-            ];
-            for entry in statuses.iter().flat_map(|s| judgement.with_status(*s)) {
+            for entry in judgement.violations() {
                 let modelled = &entry.violation;
                 let open = violations.iter().zip(decided.iter_mut());
                 for (real, decision) in open.filter(|(_, decision)| decision.is_none()) {
                     let Some(likeness) = self.likeness(real, modelled) else {
                         continue;
                     };
-                    let run = (std::slice::from_ref(modelled), events);
-                    let causes = named_causes(&scenario, options, files, run).concat();
+                    let model = ScenarioInputs::new(&scenario, options, files);
+                    let (summary, found) =
+                        (judgement.check_summary(), std::slice::from_ref(modelled));
+                    let causes = causes_in_model(model, summary, found, events).concat();
                     let is_confirmed = match likeness {
                         Likeness::Same => !causes.is_empty() || number == 0 && real == modelled,
                         Likeness::IfCausedBy(bugs) => bugs.iter().any(|bug| causes.contains(bug)),

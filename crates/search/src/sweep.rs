@@ -254,14 +254,9 @@ impl<'a> Sweep<'a> {
         (trial.run, trial.outcome)
     }
 
-    /// Like [`Self::run`], but also attributes violations to known bugs, and returns a scenario that repeats the run.
+    /// Like [`Self::run`], but also returns a scenario that repeats the run.
     pub fn judge(&self, point: &SweepPoint) -> SweepTrial {
-        let mut trial = self.trial(point, &self.options);
-        if let Some(outcome) = &mut trial.outcome {
-            ScenarioInputs::new(&trial.scenario, &self.options, self.files)
-                .attribute(&mut outcome.judgement, outcome.events);
-        }
-        trial
+        self.trial(point, &self.options)
     }
 }
 

@@ -1,8 +1,8 @@
 use scenario::{Scenario, parse};
 
 use super::{
-    DEFAULT_EVENT_BUDGET, Failure, InputFiles, ShrunkScenario, causes_of_violation,
-    find_sequentially, shrink,
+    DEFAULT_EVENT_BUDGET, Failure, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially,
+    shrink,
 };
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
@@ -62,8 +62,11 @@ const POWER_LOSS_AFTER_FORMAT: &str = "controllers 1\nrelease 4.3.1\nenvironment
 
 #[test]
 fn only_a_power_loss_is_blamed_on_the_unsynced_bootstrap_file() {
-    let causes =
-        |text: &str| causes_of_violation(&parse(text).unwrap(), "EXIT-1", &InputFiles::new());
+    let causes = |text: &str| {
+        let exit = engine::ViolationFilter::Violation("EXIT-1", None);
+        let options = engine::playback::Options::default();
+        ScenarioInputs::new(&parse(text).unwrap(), &options, &InputFiles::new()).causes_of(exit)
+    };
     assert_eq!(
         causes(POWER_LOSS_AFTER_FORMAT),
         Some(vec!["UNSYNCED-BOOTSTRAP"])

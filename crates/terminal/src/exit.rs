@@ -7,7 +7,9 @@ use std::process::ExitCode;
 pub enum Exit {
     /// 0: success. Every expectation and invariant held.
     Success,
-    /// 130: Ctrl-C ended the command early, and all finished runs passed.
+    /// 2: nothing has failed, but what was asked for was not checked.
+    NoVerdict,
+    /// 130: Ctrl-C or a limit ended the command early, and no finished run has failed.
     Interrupted,
     /// 1: an invariant violation, a failed expectation, a refused storage format, or a corrupt file.
     Failed,
@@ -47,7 +49,7 @@ impl Exit {
         match self {
             Exit::Success => 0,
             Exit::Failed => 1,
-            Exit::BadInput => 2,
+            Exit::NoVerdict | Exit::BadInput => 2,
             Exit::Interrupted => 130,
         }
     }

@@ -1,5 +1,6 @@
 //! Handles Ctrl-C and shows progress bars for long commands.
 
+use std::io::IsTerminal as _;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -12,11 +13,32 @@ pub fn catch_interrupt<R>(run: impl FnOnce() -> R) -> Option<R> {
     unless_stopped(|| SIGNAL_RECEIVED.load(Ordering::Relaxed), run)
 }
 
-/// Creates a progress bar on standard error. The bar is hidden unless standard error is a terminal.
+/// A command that ends sooner shows no progress.
+const PROGRESS_DELAY: Duration = Duration::from_millis(500);
+
+/// Creates a progress bar on standard error, which is cleared when it is dropped. It is hidden unless standard error is a terminal.
 pub fn progress_bar(count: u64, template: &str) -> ProgressBar {
-    let bar = ProgressBar::with_draw_target(Some(count), ProgressDrawTarget::stderr());
-    let style = ProgressStyle::with_template(template);
-    bar.with_style(style.expect("the template is well formed"))
+    let style = ProgressStyle::with_template(template).expect("the template is well formed");
+    let bar =
+        ProgressBar::with_draw_target(Some(count), ProgressDrawTarget::hidden()).with_style(style);
+    if std::io::stderr().is_terminal() {
+        let weak = bar.downgrade();
+        std::thread::spawn(move || {
+            std::thread::sleep(PROGRESS_DELAY);
+            if let Some(bar) = weak.upgrade().filter(|bar| !bar.is_finished()) {
+                bar.set_draw_target(ProgressDrawTarget::stderr());
+                // One run can take long, and the bar must show that the program is alive.
+                bar.enable_steady_tick(PROGRESS_DELAY / 2);
+            }
+        });
+    }
+    bar
+}
+
+/// Shows `activity` and the elapsed time while `work` runs.
+pub fn with_progress<R>(activity: &'static str, work: impl FnOnce() -> R) -> R {
+    let _bar = progress_bar(0, "{msg}, {elapsed}").with_message(activity);
+    work()
 }
 
 /// A handle that reports whether Ctrl-C was pressed. The first signal sets a flag, and the second terminates the program.

@@ -14,6 +14,6 @@ mod style;
 pub use console::Console;
 pub use diagnosis::{CommandError, Diagnosis};
 pub use exit::Exit;
-pub use interrupt::{Interrupt, catch_interrupt, progress_bar};
+pub use interrupt::{Interrupt, catch_interrupt, progress_bar, with_progress};
 pub use layout::{Detail, Layout, PIPE_WIDTH, fit_to_terminal};
 pub use style::Style;

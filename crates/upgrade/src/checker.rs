@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use engine::judge::{AcceptedBugs, Policy, Status};
+use engine::judge::{AcceptedBugs, Policy};
 use engine::run::BugOverrides;
-use invariants::known_failures::{FORGOTTEN_OLD_EPOCHS, KnownFailure};
+use invariants::known_failures::KnownFailure;
 use invariants::{CustomInvariant, Symptom};
 use node::ExitReason;
 use releases::Rules;
@@ -14,11 +14,8 @@ use crate::execution::Execution;
 use crate::hazard::Hazard;
 use crate::path::UpgradePath;
 use crate::verdict::Verdict;
-use search::causes;
-use search::evidence;
-
-/// The placeholder cause that is reported for a violation whose signature was passed to [`Checker::accept_signature`].
-const ACCEPTED_SIGNATURE: &str = "an accepted signature";
+use scenario::Scenario;
+use search::generated_verdict;
 
 /// Runs upgrade paths with all built-in invariants, and audits the metadata after each step. Invalid arguments of the builder methods are
 /// reported by [`Self::check`].
@@ -34,12 +31,12 @@ pub struct Checker {
 }
 
 impl Checker {
-    /// Creates a checker that fails on any violation, even one that a known Kafka bug causes, like `explore --accept none`.
+    /// Creates a checker that fails on any violation, even one that a known Kafka bug causes, like `explore`.
     pub fn strict() -> Self {
         Checker::of(AcceptedBugs::NONE, BugOverrides::default())
     }
 
-    /// Creates a checker that fails only on new or injected bugs, which is the default of `explore`.
+    /// Creates a checker that fails only on new or injected bugs, like `explore --accept all`.
     pub fn accepting_known_hazards() -> Self {
         Checker::of(AcceptedBugs::All, BugOverrides::default())
     }
@@ -73,9 +70,6 @@ impl Checker {
     /// Also accepts the violations with this [`invariants::signature`] if a node runs real Kafka jars, where causes are unknown.
     pub fn accept_signature(mut self, signature: &str) -> Self {
         self.accepted_signatures.push(signature.to_owned());
-        if let AcceptedBugs::Exactly(names) = &mut self.accepted {
-            names.insert(ACCEPTED_SIGNATURE.to_owned());
-        }
         self
     }
 
@@ -134,7 +128,7 @@ impl Checker {
     /// Like [`Self::check`], but returns the verdict of a failed path as `Ok`.
     #[doc(hidden)]
     pub fn verdict(&self, path: &UpgradePath) -> Result<Verdict, Error> {
-        Ok(self.judge(self.execute(path)?))
+        Ok(self.judge(&self.execute(path)?))
     }
 
     /// The injected and fixed bugs, or the first invalid argument.
@@ -153,7 +147,7 @@ impl Checker {
     pub fn policy(&self) -> Policy {
         let mut policy = Policy::default();
         policy.accepted = self.accepted.clone();
-        policy
+        policy.accepting_stops()
     }
 
     pub(crate) fn execute<'a>(&'a self, path: &'a UpgradePath) -> Result<Execution<'a>, Error> {
@@ -197,29 +191,17 @@ impl Checker {
         Ok(())
     }
 
-    pub(crate) fn judge(&self, execution: Execution<'_>) -> Verdict {
-        let mut judgement = execution.judge(self.policy());
-        judgement.attribute(Status::Failed, &self.bugs.with, |violations| {
-            let mut all_causes = if execution.path.has_jars() {
-                execution.causes_on_jars(violations)
-            } else {
-                causes(&execution, &evidence(violations, execution.events()))
-            };
-            for (causes, violation) in all_causes.iter_mut().zip(violations) {
-                if is_harmless_epoch_loss(&execution, violation, causes) {
-                    *causes = vec![FORGOTTEN_OLD_EPOCHS];
-                }
-                if execution.cluster.run.has_real_node()
-                    && self.accepted_signatures.iter().any(|accepted| {
-                        invariants::signature_covers(accepted, &invariants::signature(violation))
-                    })
-                {
-                    *causes = vec![ACCEPTED_SIGNATURE];
-                }
-            }
-            all_causes
-        });
-        Verdict::of(execution, judgement)
+    pub(crate) fn judge(&self, execution: &Execution<'_>) -> Verdict {
+        let mut policy = self.policy();
+        if execution.cluster.run.has_real_node() {
+            policy
+                .accepted_signatures
+                .clone_from(&self.accepted_signatures);
+        }
+        let script = execution.script(&policy);
+        let scenario = || Scenario::from_commands("", &script);
+        let judgement = generated_verdict(execution.judge(policy), execution.events(), scenario);
+        Verdict::of(execution, judgement, script)
     }
 
     fn resolve_bug(&mut self, name: &str) -> Option<String> {
@@ -243,18 +225,4 @@ impl Checker {
     fn record_error(&mut self, message: String) {
         self.error.get_or_insert(Error::InvalidArgument(message));
     }
-}
-
-/// Whether a node has only forgotten old epochs, in a path that follows the workaround of that bug. The whole path counts, because the
-/// invariant reports only its first violation.
-fn is_harmless_epoch_loss(
-    execution: &Execution<'_>,
-    violation: &invariants::Violation,
-    causes: &[&str],
-) -> bool {
-    let bug = releases::KnownBug::MISSING_EPOCHS;
-    causes == [bug.id]
-        && violation.breach.symptom() == Symptom::EpochsIncomplete
-        && execution.has_only_clean_stops()
-        && !execution.injected_ids().contains(&bug.id)
 }

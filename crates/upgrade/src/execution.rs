@@ -1,25 +1,19 @@
-//! One run of an upgrade path, and the reruns that find the causes of its failures.
-
-use std::collections::BTreeSet;
+//! One run of an upgrade path.
 
 use determinism::Time;
 use engine::judge::{Judgement, Policy};
 use engine::run::BugOverrides;
-use invariants::known_failures::Precondition;
 use invariants::{CheckSummary, CustomInvariant};
-use releases::{KnownBug, Rules};
+use releases::Rules;
+use scenario::Command;
 
 use crate::expected::ExpectedState;
 use crate::fault::{InjectedFault, fault_effect_count};
-use crate::format::EarlyUpgrade;
 use crate::operator::Operator;
 use crate::path::{PlannedStep, UpgradePath};
 use crate::preamble;
-use crate::step::{Fault, Step, UnsupportedStep};
+use crate::step::Fault;
 use crate::unsupported_step::Aftermath;
-use search::Failure;
-use search::evidence;
-use search::{Evidence, Rerun, Rerunnable};
 use workload::Cluster;
 
 /// A finished run. It ends with the first step that cannot be completed.
@@ -33,8 +27,6 @@ pub(crate) struct Execution<'a> {
     pub(crate) cluster: Cluster,
     /// What an unsupported step has done; `None` if the run has reached none.
     pub(crate) aftermath: Option<Aftermath>,
-    /// The same for the run without the injected bugs; `None` if there are none.
-    released: Option<Aftermath>,
     summary: CheckSummary,
 }
 
@@ -44,22 +36,22 @@ impl<'a> Execution<'a> {
         bugs: &'a BugOverrides,
         invariants: &[&dyn CustomInvariant],
     ) -> Self {
-        let run = Self::run_steps(usize::MAX, path, bugs, invariants, None);
+        let run = Self::run_steps(path, bugs, invariants, None);
         let injected = run.injected_ids();
         if run.aftermath.is_none() || injected.is_empty() {
             return run;
         }
         let fixed = run.bugs_without(&injected);
-        let released = Execution::run_steps(usize::MAX, path, &fixed, &[], None).aftermath;
-        Self::run_steps(usize::MAX, path, bugs, invariants, released)
+        let released = Execution::run_steps(path, &fixed, &[], None).aftermath;
+        Self::run_steps(path, bugs, invariants, released.as_ref())
     }
 
+    /// `released` is the aftermath of the run without the injected bugs.
     fn run_steps(
-        max_steps: usize,
         path: &'a UpgradePath,
         bugs: &'a BugOverrides,
         invariants: &[&dyn CustomInvariant],
-        released: Option<Aftermath>,
+        released: Option<&Aftermath>,
     ) -> Self {
         let states =
             ExpectedState::after_each_step(path).expect("only supported paths can be built");
@@ -69,7 +61,7 @@ impl<'a> Execution<'a> {
             cluster.run.stop_at_endless_loop();
         }
         let (mut executed, mut aftermath) = (Vec::new(), None);
-        for (number, goal) in states.iter().enumerate().take(max_steps) {
+        for (number, goal) in states.iter().enumerate() {
             let rng = path.rng(path.steps[number]);
             let is_without_fault = path.steps[number].fault.is_none();
             let mut operator = Operator {
@@ -86,7 +78,7 @@ impl<'a> Execution<'a> {
                 .and_then(|()| match goal.unsupported {
                     Some(operation) => {
                         let before = states.iter().rfind(|state| state.unsupported.is_none());
-                        operator.assess(operation, before.unwrap_or(goal), released.as_ref())
+                        operator.assess(operation, before.unwrap_or(goal), released)
                     }
                     None => verify_step(&mut operator, path, &states, number),
                 })
@@ -109,7 +101,6 @@ impl<'a> Execution<'a> {
             executed,
             cluster,
             aftermath,
-            released,
             summary,
         }
     }
@@ -117,6 +108,12 @@ impl<'a> Execution<'a> {
     /// Evaluates the run, without attributing its violations to known bugs.
     pub(crate) fn judge(&self, policy: Policy) -> Judgement {
         Judgement::new(self.summary.clone(), policy)
+    }
+
+    /// The run as commands, which `kraftsim run` judges as `policy` does.
+    pub(crate) fn script(&self, policy: &Policy) -> Vec<Command> {
+        let accept = policy.accept_line(&self.summary).into_iter();
+        accept.chain(self.cluster.clone().into_script().0).collect()
     }
 
     fn bugs_without(&self, ids: &[&str]) -> BugOverrides {
@@ -127,48 +124,6 @@ impl<'a> Execution<'a> {
 
     pub(crate) fn events(&self) -> u64 {
         self.cluster.run.world().events()
-    }
-
-    /// The causes of violations of a path on Kafka's jars: those that `kraftsim run` finds for its scenario.
-    pub(crate) fn causes_on_jars(
-        &self,
-        violations: &[invariants::Violation],
-    ) -> Vec<Vec<&'static str>> {
-        let (script, _) = self.cluster.clone().into_script();
-        let scenario = scenario::Scenario::from_commands("", &script);
-        search::RunOnJars::causes_in(&scenario, &self.summary, violations)
-    }
-
-    /// How many steps a rerun needs: up to the one after the last sign of a failure, unless the failure could come later in it.
-    fn steps_to_repeat(&self, without: &[&str]) -> usize {
-        let is_disruptive = |id: &&str| KnownBug::named(id).is_ok_and(KnownBug::changes_most_runs);
-        let exits = self.summary.process_exits.iter().map(|it| &it.violation);
-        let times = exits.chain(self.summary.violations()).map(|it| it.at);
-        let last = times
-            .chain(self.summary.last_symptom.values().copied())
-            .max();
-        let last =
-            last.filter(|_| self.injected_ids().is_empty() && !without.iter().any(is_disruptive));
-        let before = self.executed.partition_point(|(end, _)| Some(*end) < last);
-        last.map_or(usize::MAX, |_| before + 2)
-            .min(self.executed.len())
-    }
-
-    /// Whether every process that ended was stopped cleanly.
-    pub(crate) fn has_only_clean_stops(&self) -> bool {
-        let mut faults = self.executed.iter().filter_map(|(_, fault)| *fault);
-        !matches!(
-            self.path.setup.early_upgrade,
-            Some((_, EarlyUpgrade::DuringActivation))
-        ) && self.summary.process_exits.is_empty()
-            && !(self.path.steps()).contains(&Step::Unsupported(UnsupportedStep::ReformatLeader))
-            && !faults.any(|fault| fault.kind == Fault::Crash && fault.has_fired)
-    }
-
-    pub(crate) fn evidence(&self) -> Evidence {
-        let judgement = self.judge(Policy::default());
-        let violations = judgement.violations().map(|entry| &entry.violation);
-        evidence(violations, self.events())
     }
 
     /// The ids of the injected bugs, and of a custom release's behavior changes. A failure that one of them causes is never accepted.
@@ -244,62 +199,4 @@ fn verify_step(
         )?;
     }
     operator.verify()
-}
-
-impl Rerunnable for Execution<'_> {
-    fn has_jars(&self) -> bool {
-        self.path.has_jars()
-    }
-
-    fn may_reach(&self, bug: &KnownBug) -> bool {
-        self.bugs.has_bug(bug, self.path.releases())
-    }
-
-    fn loses_unsynced_tail(&self) -> bool {
-        self.cluster.run.world().has_lost_unsynced_tail()
-    }
-
-    fn mutants(&self) -> Vec<&'static str> {
-        let mut injected = self.injected_ids();
-        injected.retain(|id| KnownBug::named(id).is_err());
-        injected
-    }
-
-    fn rerun(&self, without: &[&str], seed_offset: Option<u64>) -> Option<Evidence> {
-        Some(self.observed_rerun(without, seed_offset)?.evidence)
-    }
-
-    fn observed_rerun(&self, without: &[&str], seed_offset: Option<u64>) -> Option<Rerun> {
-        let (mut path, bugs) = (self.path.clone(), self.bugs_without(without));
-        path.seed = path.seed.wrapping_add(seed_offset.unwrap_or(0));
-        let steps = seed_offset.map_or(self.steps_to_repeat(without), |_| self.executed.len());
-        let rerun = Execution::run_steps(steps, &path, &bugs, &[], self.released.clone());
-        Some(Rerun::new(rerun.evidence(), &rerun.summary))
-    }
-
-    fn observations(&self) -> Option<&CheckSummary> {
-        Some(&self.summary)
-    }
-
-    fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {
-        self.summary.preconditions_at(at, failure.exit)
-    }
-
-    fn additions(&self) -> Vec<&'static str> {
-        self.injected_ids()
-    }
-
-    /// The original failures that recur when every injected bug and behavior change is disabled.
-    fn as_released(&self) -> Option<Evidence> {
-        let injected = Some(self.injected_ids()).filter(|ids| !ids.is_empty())?;
-        let (mut released, original) = (self.rerun(&injected, None)?, self.evidence());
-        // An injected bug can cause an exit with the same reason as a known Kafka problem, so the messages must match too.
-        released.failures.retain(|(failure, _)| {
-            original
-                .failures
-                .iter()
-                .any(|(other, _)| other == failure && other.label() == failure.label())
-        });
-        Some(released)
-    }
 }

@@ -159,13 +159,13 @@ impl Checker {
         let Some(target) = failure_and_causes(&verdict) else {
             return verdict;
         };
-        // A default can accept the same bug in a shorter path, which would then no longer fail.
+        // A shorter path could have only the bugs that are accepted.
         let outcome = verdict.outcome();
         self.minimize(verdict, event_budget, should_stop, |execution| {
-            let verdict = execution
-                .evidence()
-                .has(&target.0)
-                .then(|| self.judge(execution));
+            let unattributed = execution.judge(self.policy());
+            let mut violations = unattributed.violations();
+            let has_target = violations.any(|entry| Failure::of(&entry.violation) == target.0);
+            let verdict = has_target.then(|| self.judge(&execution));
             verdict.filter(|verdict| {
                 verdict.outcome() == outcome
                     && failure_and_causes(verdict).as_ref() == Some(&target)
@@ -183,7 +183,7 @@ impl Checker {
         should_stop: &dyn Fn() -> bool,
     ) -> Verdict {
         self.minimize(verdict, event_budget, should_stop, |execution| {
-            Some(self.judge(execution)).filter(|verdict| {
+            Some(self.judge(&execution)).filter(|verdict| {
                 let mut faults = verdict.judgement.logged_faults().iter();
                 let mut violations = verdict.judgement.violations();
                 violations.any(|entry| invariants::signature(&entry.violation) == target)

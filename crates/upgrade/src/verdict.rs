@@ -113,7 +113,11 @@ fn worst_result(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> Ru
 }
 
 impl Verdict {
-    pub(crate) fn of(execution: Execution<'_>, judgement: Judgement) -> Self {
+    pub(crate) fn of(
+        execution: &Execution<'_>,
+        judgement: Judgement,
+        script: Vec<Command>,
+    ) -> Self {
         let (path, states, executed) = (execution.path, &execution.states, &execution.executed);
         let steps = executed.iter().enumerate().map(|(number, (_, fault))| {
             let step = path.steps[number].step;
@@ -156,7 +160,7 @@ impl Verdict {
             duration: std::time::Duration::from_micros(execution.cluster.run.now().as_micros()),
             without_effect: Vec::new(),
             bugs: execution.bugs.clone(),
-            script: execution.cluster.into_script().0,
+            script,
         }
     }
 
@@ -215,7 +219,9 @@ impl Verdict {
                 .map(move |id| format!(" --{flag} {}", shell::path(id)))
         });
         let (seed, flags) = (self.path.seed, flags.collect::<String>());
-        (!self.path.has_jars()).then(|| format!("kraftsim explore --from {from} --to {to} --seeds {seed} --accept none{flags} --steps {text}"))
+        (!self.path.has_jars()).then(|| {
+            format!("kraftsim explore --from {from} --to {to} --seed {seed}{flags} --steps {text}")
+        })
     }
 
     /// The seed of the path, and how to repeat its run.

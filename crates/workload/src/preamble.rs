@@ -49,7 +49,6 @@ impl ClusterShape {
     }
 
     fn wrap_run(&self, mut run: Run, preamble: Vec<Command>, supervision: Supervision) -> Cluster {
-        run.stop_at(self.horizon);
         if self.releases().any(|(_, release)| release.runs_on_jars()) {
             run.stop_at_endless_loop();
         }

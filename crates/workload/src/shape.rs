@@ -1,7 +1,7 @@
 use std::fmt;
 
 use config::AutoJoin;
-use determinism::{Rng, Time};
+use determinism::Rng;
 use engine::run::BugOverrides;
 use records::NodeId;
 use releases::raft::VoterRecords;
@@ -42,8 +42,6 @@ pub struct ClusterShape {
     pub(crate) first_release: Option<Release>,
     /// The seed for delays and faults. It differs from `seed` only when the same cluster is rerun with another schedule.
     pub world_seed: u64,
-    /// The time limit: the run is cut short soon after it.
-    pub horizon: Time,
     pub(crate) environment: EnvironmentKind,
 }
 
@@ -176,7 +174,6 @@ impl ClusterShape {
             is_pedantic: false,
             first_release: None,
             world_seed: seed,
-            horizon: Time::MAX,
             environment: EnvironmentKind::Ideal,
         }
     }

@@ -93,7 +93,7 @@ def register(add_parser: Callable[..., ArgumentParser]) -> None:
         paths = {file: UpgradePath(file) for file in files if file.is_file() and file.suffix == ".scenario"}
         for file in files:
             if file not in paths or not paths[file].audits:
-                parser.error(f"{file} is not a path; write one with `kraftsim explore --from A --to B --seeds N --write NAME.scenario`")
+                parser.error(f"{file} is not a path; write one with `kraftsim explore --from A --to B --seed N --write NAME.scenario`")
             if "set listeners" in paths[file].text:
                 parser.error(f"{file} sets a listener, but the servers listen only on loopback; choose another seed")
         return run(kraftsim, paths, force, keep)

@@ -94,6 +94,7 @@ const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
         "serde",
         &[
             "raft-log",
+            "engine",
             "rehearse",
             "viewer",
             "files",

@@ -48,7 +48,7 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
             .collect::<Vec<_>>()
             .join(",");
         let line = format!(
-            "explore --profile {} --seeds {} --kafka {release_list} --with {name} --no-failures --jobs 1 --json",
+            "explore --profile {} --seed {} --kafka {release_list} --with {name} --no-failures --jobs 1 --json",
             hit.profile, hit.seed
         );
         let causes = |output: &CliOutput| -> Vec<serde_json::Value> {

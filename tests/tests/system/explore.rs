@@ -13,13 +13,10 @@ fn explore(args: &[&str]) -> (Exit, String) {
     run_without_warnings(&[&["explore", "--no-failures"], args].concat())
 }
 
-/// Runs kraftsim, and asserts that stderr has at most the note about a `--seeds` value that is a single number.
+/// Runs kraftsim, and asserts that stderr is empty.
 fn run_without_warnings(args: &[&str]) -> (Exit, String) {
     let (exit, out, err) = run_captured(args);
-    let is_one_seed = |pair: &[&str]| pair[0] == "--seeds" && !pair[1].contains("..");
-    let allowed_notes = usize::from(args.windows(2).any(is_one_seed));
-    let note_count = err.matches("note: --seeds").take(allowed_notes).count();
-    assert_eq!(note_count, err.lines().count(), "{err}");
+    assert_eq!(err, "");
     (exit, out)
 }
 
@@ -65,7 +62,7 @@ fn a_seed_exported_as_a_scenario_has_the_same_hash() {
         let file = folder.arg("seed.scenario");
         let one_seed = split_args(
             "--profile bootstrap --quorum dynamic --voters 3 --new-only --json",
-            &["--seeds", seed, "--write", &file],
+            &["--seed", seed, "--write", &file],
         );
         let (exit, exploration) = explore(&[&one_seed[..], bug_args].concat());
         let exploration: serde_json::Value = serde_json::from_str(&exploration).unwrap();
@@ -197,7 +194,7 @@ fn bad_arguments_are_reported() {
         (&["--jobs", "70000"], "70000 is not in 1..=1024"),
         (&["--seeds", "9..3"], "the range is empty"),
         (&["--seeds", "3..3"], "the range is empty"),
-        (&["--seeds", "x"], "A..=B or one number"),
+        (&["--seeds", "x"], "the number of seeds"),
         (&["--kafka", "4.9"], "is not modelled"),
         (&["--with", "KAFKA-1"], "invalid value 'KAFKA-1'"),
         (&["--situation", "leader-kiled"], "'leader-killed'"),
@@ -318,7 +315,7 @@ fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
     let folder = tmp.path().to_str().expect("UTF-8");
     let file = format!("{folder}/reached.tsv");
     let is_counted_once = ["--resume", "--resume --rules", "--rules"].map(|options| {
-        let line = format!("explore --profile tiny --kafka 4.4.0 --seeds 2 {options}");
+        let line = format!("explore --profile tiny --kafka 4.4.0 --seed 2 {options}");
         let command_line = split_args(&line, &["--failures", folder, "--coverage", &file]);
         let (exit, _, printed) = run_captured(&command_line);
         assert_eq!(exit, Exit::Success, "{printed}");
@@ -405,7 +402,7 @@ fn only_safety_is_checked_outside_the_fault_model() {
     let folder = Workdir::new();
     let profile = "voters = [3]\nfaults-for = [\"10s\", \"20s\"]\nlongest-pause = \"1s\"\npower-fails-everywhere = true\n\n[faults]\npower-loss = 1\n";
     let file = folder.write("outside.toml", profile);
-    let (exit, printed) = explore(&["--profile", &file, "--seeds", "2", "--verbose"]);
+    let (exit, printed) = explore(&["--profile", &file, "--seed", "2", "--verbose"]);
     assert_eq!(exit, Exit::Success, "{printed}");
     assert_contains(&printed, "outside of the fault contract");
     // Only the first election, before any fault, must succeed.

@@ -91,7 +91,7 @@ fn every_cause_of_a_failure_must_be_accepted() {
     });
     let names = report["excused"].as_object().unwrap().keys();
     let names: Vec<&str> = names.map(String::as_str).collect();
-    let prefix = format!("{options} --seeds {seed} --accept");
+    let prefix = format!("{options} --seed {seed} --accept");
     for (accepted, code) in [
         ("all", 0),
         (&*names.join(","), 0),
@@ -117,7 +117,7 @@ fn a_known_process_exit_is_counted_and_accept_none_reports_it_as_a_violation() {
         let excused = report["excused"].as_object().unwrap();
         report["passed"] == true && excused.keys().eq(["sole-voter-killed-while-voting"])
     });
-    let prefix = format!("{options} --seeds");
+    let prefix = format!("{options} --seed");
     assert_explore_exit(&format!("{prefix} {seed} --accept none --write {file}"), 1);
     let text = std::fs::read_to_string(&file).unwrap();
     assert_eq!(violated_invariants(&text), ["EXIT-1"]);

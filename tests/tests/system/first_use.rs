@@ -93,13 +93,6 @@ fn diagnose_lists_the_ignored_steps_of_a_path_file() {
 }
 
 #[test]
-fn explore_notes_that_a_single_number_selects_one_seed() {
-    let CliOutput { out, err, .. } = run_line("explore --profile tiny --new-only --seeds 1000");
-    assert_contains(&out, "no failure in 1 seed");
-    assert!(err.contains("--seeds 1..=1000"), "{err}");
-}
-
-#[test]
 fn exploring_upgrade_paths_can_resume_and_records_coverage() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path().display();

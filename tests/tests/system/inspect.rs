@@ -131,7 +131,7 @@ fn damaged_archives_give_a_report_or_a_clear_error() {
                         out.starts_with("NOT READ COMPLETELY") && err.is_empty(),
                         "{damage_kind} at {index}: {out}{err}"
                     ),
-                    Exit::Failed | Exit::Interrupted => {
+                    Exit::Failed | Exit::Interrupted | Exit::NoVerdict => {
                         panic!("{damage_kind} at {index}: {out}{err}")
                     }
                 }

@@ -48,7 +48,7 @@ fn a_search_has_the_bugs_that_a_deletion_triggers() {
     let (seed, _) = first_seed("--profile chaos3 --accept none", |report| {
         elements(&report["known_bugs_hit"]).any(|bug| bug["name"] == "CONFIG-OF-A-DELETED-TOPIC")
     });
-    let line = format!("explore --profile chaos3 --no-failures --seeds {seed}");
+    let line = format!("explore --profile chaos3 --no-failures --seed {seed}");
     run_line(&line).assert_out(1, "CONFIG-OF-A-DELETED-TOPIC");
 }
 
@@ -61,14 +61,14 @@ fn the_bugs_that_some_seeds_switch_off_are_named() {
         found["switched_off"][bug],
         json!({"seeds": 1, "first_seed": seed})
     );
-    let out = run_line(&format!("explore {options} --no-failures --seeds {seed}")).out;
+    let out = run_line(&format!("explore {options} --no-failures --seed {seed}")).out;
     let out = unwrapped(&out);
     assert!(
         out.contains("1 ran without some known bugs") && out.contains(bug),
         "{out}"
     );
     for option in ["--with", "--without"] {
-        let report = report(&format!("{options} --seeds {seed} {option} {bug}"));
+        let report = report(&format!("{options} --seed {seed} {option} {bug}"));
         assert_eq!(report["switched_off"][bug], Value::Null, "{option}");
     }
 }
@@ -132,7 +132,7 @@ fn a_search_finds_a_bug_that_only_the_pedantic_checks_show() {
 fn a_list_of_accepted_causes_is_exact() {
     let accepting = |cause: &str, seed: u64| {
         report(&format!(
-            "--profile latest --kafka 3.9.2 --seeds {seed} --accept {cause}"
+            "--profile latest --kafka 3.9.2 --seed {seed} --accept {cause}"
         ))
     };
     let fails_only_for_the_bug = |seed: &u64| {

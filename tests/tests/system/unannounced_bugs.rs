@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::judge::{AcceptedBugs, Judgement, RunResult, Status};
+use engine::judge::{AcceptedBugs, Judgement, RunResult};
 use engine::playback::{Options, attempt};
 use engine::run::BugOverrides;
 use invariants::Symptom;
@@ -15,7 +15,7 @@ use rayon::prelude::*;
 use releases::{KNOWN_BUGS, KnownBug, Release};
 use scenario::{Scenario, parse};
 use search::explore::{Exploration, Profile};
-use search::{Failure, InputFiles, Signature, named_causes};
+use search::{Failure, InputFiles, ScenarioInputs, Signature};
 
 use crate::stored::{text_of, without_lines};
 use crate::support::read_repo_file;
@@ -48,16 +48,8 @@ fn fixed(bug: &KnownBug) -> BugOverrides {
 }
 
 fn attributed(judgement: &Judgement) -> Attributed {
-    let statuses = [
-        Status::Failed,
-        Status::Accepted,
-        Status::Expected,
-        Status::Warning,
-    ];
-    let entries = statuses
-        .into_iter()
-        .flat_map(|status| judgement.with_status(status));
-    entries
+    judgement
+        .violations()
         .map(|entry| (Failure::of(&entry.violation), entry.causes.clone().unwrap()))
         .collect()
 }
@@ -73,19 +65,18 @@ fn failures_of_bug(scenario: &Scenario, release: Option<Release>, bug: &KnownBug
         let all = summary.violations().iter().chain(exits);
         let listed = all.filter(|violation| Signature::of(bug).matches(&Failure::of(violation)));
         let violations: Vec<_> = listed.cloned().collect();
-        (!violations.is_empty()).then(|| (violations, options, run.world().events()))
+        (!violations.is_empty()).then(|| (violations, options, summary, run.world().events()))
     };
-    let Some((mut violations, options, events)) = run(unannounced(bug)) else {
+    let Some((mut violations, options, summary, events)) = run(unannounced(bug)) else {
         return Vec::new();
     };
     let (reference, ..) = run(fixed(bug)).unwrap_or_default();
     let mut seen: BTreeSet<_> = reference.iter().map(Failure::of).collect();
     violations.retain(|violation| seen.insert(Failure::of(violation)));
-    let causes = named_causes(
-        scenario,
-        &options,
-        &InputFiles::new(),
-        (&violations, events),
+    let causes = ScenarioInputs::new(scenario, &options, &InputFiles::new()).causes(
+        &violations,
+        &summary,
+        events,
     );
     violations.iter().map(Failure::of).zip(causes).collect()
 }
@@ -272,12 +263,7 @@ fn no_bug_is_named_as_another_in_random_runs() {
         seeds.into_par_iter().map(move |seed| {
             Tally::of_random_run(&format!("{} {seed}", hit.profile), bug, |bugs| {
                 let exploration = Exploration::new(profile, &releases, bugs).unwrap();
-                let outcome = exploration.run_seed(seed);
-                let violations = outcome.check_summary().violations();
-                let failures = violations.iter().map(Failure::of);
-                failures
-                    .zip(exploration.causes_of(&outcome, violations))
-                    .collect()
+                attributed(&exploration.run_seed(seed).verdict(AcceptedBugs::All))
             })
         })
     });

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::judge::{Policy, Status};
+use engine::judge::Policy;
 use engine::playback::{Options, attempt, run};
 use invariants::{Skip, Symptom};
 use kraftsim::Cluster;
@@ -118,9 +118,7 @@ fn count_cuts_with_findings(name: &str, text: &str) -> usize {
             return false;
         }
         let judgement = run(&cut, options, load).unwrap().judgement;
-        let reported = judgement
-            .violations()
-            .chain(judgement.with_status(Status::Warning));
+        let reported = judgement.violations();
         let reported: BTreeSet<&str> = reported.map(|entry| entry.violation.id).collect();
         assert!(
             found.is_subset(&reported),

@@ -1,31 +1,36 @@
 //! `kraftsim drive`: runs a schedule, a list of JSON commands, on the model. The Java harness accepts the same commands.
 
+use std::collections::BTreeSet;
 use std::io;
 
+use crate::output::join;
 use clap::Args;
 use drive::schedule::{MAX_LINE_BYTES, ScheduleLines, ScheduleSession};
-use engine::judge::{Exits, Judgement, Policy, RunResult, Status, stop_warnings};
-use invariants::{CheckSummary, likely_causes};
+use engine::judge::{Batch, Exits, Judgement, Policy, stop_warnings};
 use releases::Release;
 use summary::{Block, Summary};
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 
+use crate::accept::AcceptArgs;
 use crate::log_args::LogArgs;
-use crate::problems::{Problem, headline};
+use crate::problems::{Problem, acceptance_steps};
+use crate::verdict::{exit_status, headline};
 
 /// Arguments of `kraftsim drive`.
 #[derive(Clone, Debug, Args)]
 #[command(
     after_help = "One command per line on standard input, one response per line on standard output, as JSON; \
                         oracle/README.md lists them. Violated invariants are reported on standard error at the end. \
-                  Exit status: 0 whatever the nodes respond: `ok` in each response says whether its command was executed; \
-                  2 bad usage, or a line that is not a valid command."
+                  `ok` in each response says whether its command was executed. Exit status: 0 nothing is wrong that you have not accepted; 1 a violation, or an exit \
+                  that EXIT-1 does not permit; 2 a safety check stopped, bad usage, or a line that is not a valid command."
 )]
 pub struct DriveArgs {
     /// The release that all nodes run
     #[arg(long, value_name = "RELEASE")]
     pub kafka: Release,
+    #[command(flatten)]
+    accept: AcceptArgs,
     /// Logging of the model crates.
     #[command(flatten)]
     pub log: LogArgs,
@@ -34,6 +39,8 @@ pub struct DriveArgs {
 /// Runs the command.
 pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let _log_guard = args.log.begin();
+    let mut policy = Policy::default().accepting(args.accept.resolve()?);
+    policy.exits = Exits::Unpermitted;
     let mut session = ScheduleSession::new(args.kafka.rules());
     let (mut error_count, mut errors) = (0, Vec::new());
     for (number, line) in (1_u64..).zip(ScheduleLines::new(io::stdin().lock(), MAX_LINE_BYTES)) {
@@ -48,16 +55,19 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
             errors.extend((error_count <= MAX_LISTED).then(|| format!("line {number}: {reason}")));
         }
     }
+    let mut exit = Exit::Success;
     if let Some(invariants) = session.invariants() {
-        let judgement = judge(&invariants.check_summary(), args.kafka);
+        // The schedule came from a stream, so no rerun can confirm a cause.
+        let judgement = search::observed_verdict(&invariants.check_summary(), policy);
+        exit = exit_status(&Batch::from(judgement.kind()));
         // A schedule that was not understood must not look like a success.
         if error_count == 0 || judgement.first_failure().is_some() {
-            let text = Layout::new(Style::Plain).summary(&summary(&judgement));
+            let text = Layout::new(Style::Plain).summary(&summary(&judgement, args.kafka));
             write!(console.err, "{text}")?;
         }
     }
     if error_count == 0 {
-        return Ok(Exit::Success);
+        return Ok(exit);
     }
     let error = Diagnosis::new(format!(
         "the schedule has no valid command in {error_count} of its lines"
@@ -68,34 +78,20 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
     Err(errors.into_iter().fold(error, Diagnosis::found).into())
 }
 
-fn judge(checks: &CheckSummary, release: Release) -> Judgement {
-    let mut policy = Policy::default();
-    policy.exits = Exits::Violations;
-    let mut judgement = Judgement::new(checks.clone(), policy);
-    // The schedule came from a stream, so no rerun can confirm a cause.
-    judgement.attribute(Status::Failed, &[], |violations| {
-        let causes = |violation| likely_causes(violation, checks, &[release]);
-        violations.iter().map(causes).collect()
-    });
-    judgement
-}
-
-fn summary(judgement: &Judgement) -> Summary {
+fn summary(judgement: &Judgement, release: Release) -> Summary {
     let problems = Problem::all_of(judgement);
-    let summary = match problems.first() {
-        None => headline(
-            RunResult::Passed,
-            Exit::Success,
-            "no invariant was violated",
-        )
-        .with(Block::note(
-            "`ok` in each response says whether its command was executed.",
-        )),
-        Some(worst) => headline(judgement.result(), Exit::Failed, worst.meaning())
-            .with_all(problems.iter().map(Problem::summary))
-            .with(Block::note(
-                "Violations do not change the exit status of drive.",
-            )),
-    };
-    summary.with_all(stop_warnings(&judgement.checks()).map(Block::warning))
+    let text = problems
+        .first()
+        .map_or("no invariant was violated", Problem::meaning);
+    let unexplained = judgement
+        .failures()
+        .filter(|entry| judgement.causes_of(entry).is_empty());
+    let likely =
+        unexplained.flat_map(|entry| judgement.likely_causes(&entry.violation, &[release]));
+    let likely = join(likely.collect::<BTreeSet<_>>(), ", ");
+    headline(&Batch::from(judgement.kind()), text)
+        .with_all(problems.iter().map(Problem::summary))
+        .with_all((!likely.is_empty()).then(|| Block::step("probably", likely)))
+        .with_all(acceptance_steps(&judgement.known_bugs()))
+        .with_all(stop_warnings(&judgement.checks()).map(Block::warning))
 }

@@ -29,8 +29,8 @@ use super::outcomes;
 use super::run::render::print_search_warnings;
 use crate::accept::AcceptArgs;
 use crate::output::{check_output_file, reject};
-use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::{OverrideArgs, release_parser};
+use crate::verdict::{Verdict, VerdictArgs};
 
 const AFTER_HELP: &str = "\
 The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \
@@ -39,8 +39,8 @@ happen within 60 s after its last fault, and again after one more record. All in
 the `expect` lines that end the scenario. Each distinct problem is listed with its faults. With --from-line, the faults begin earlier, and the later \
 lines run on every path. docs/exhaustive-search.md explains the bounds. To try single faults over a whole scenario, use `kraftsim sweep`.\n\n\
 A power loss of a sole voter is outside the fault model: it advances its high watermark before it syncs, which violates LOG-1.\n\n\
-Exit status: 0 every path passed, is as expected, or hit only accepted known bugs; 1 another violation, or a line fails; 2 bad usage, or the search cannot start from \
-the scenario; 130 incomplete, because of --for, --max-memory or Ctrl-C.";
+Exit status: 0 every path passed, is as expected, or hit only accepted known bugs; 1 another violation, or a line fails; 2 no verdict, \
+or bad input; 130 incomplete, because of --for, --max-memory or Ctrl-C.";
 
 /// Arguments of `kraftsim exhaust`.
 #[derive(Clone, Debug, Args)]
@@ -102,7 +102,7 @@ pub struct ExhaustArgs {
     pub jobs: Option<u16>,
     /// The output format.
     #[command(flatten)]
-    pub output: OutputArgs,
+    pub output: VerdictArgs,
 }
 
 fn count_parser() -> impl clap::builder::TypedValueParser<Value = u32> {
@@ -188,6 +188,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     summary.unused_rules =
         unused_rules(args, (&search, &summary), additions, &jobs, search_without);
     outcomes::warn_unused_rules(console, &summary.unused_rules, "every path is")?;
+    summary.add_doubts(&scenario, &options);
     output_results(args, &summary, (&reproducer, &inputs), console)
 }
 
@@ -201,21 +202,12 @@ fn output_results(
     let failing_text = reproducer.failing_text(&search.results, expect_line)?;
     let written = args.write.as_deref().zip(failing_text);
     let write_result = written.map(|(file, text)| reproducer.write(file, &text, inputs));
-    let failures = u64::from(search.results.counterexample.is_some()) + search.failed_path_count();
-    let exit = Exit::failed_if(failures).max(Exit::interrupted_if(search.limit.is_some()));
-    match args.output.format() {
-        OutputFormat::Json => {
-            let document = document::document((reproducer.source, args.bounds()), search);
-            files::json::print(console, &document)?;
-        }
-        OutputFormat::Text => {
-            let written = write_result
-                .as_ref()
-                .and_then(|result| result.as_deref().ok());
-            let summary = render::summary((search, args.bounds()), reproducer, written, exit);
-            console.print(&summary, args.output.detail())?;
-        }
-    }
+    let written = (write_result.as_ref()).and_then(|result| result.as_deref().ok());
+    let summary = render::summary((search, args.bounds()), reproducer, written);
+    let verdict =
+        Verdict::new("exhaust", &search.results.batch, &summary).accepting(&args.accept.accept);
+    let document = || document::document((reproducer.source, args.bounds()), search);
+    let exit = args.output.give(console, &verdict, document)?;
     write_result.transpose()?;
     Ok(exit)
 }
@@ -298,6 +290,9 @@ fn search_by_depth(
             break;
         }
         summary.complete_depth = Some(depth);
+        if depth == 0 {
+            summary.own_checks = summary.results.checks.clone();
+        }
         if !search.has_paths_with_faults() {
             break;
         }

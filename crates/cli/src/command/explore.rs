@@ -47,7 +47,6 @@ pub use self::arguments::ExploreArgs;
 pub(crate) use self::arguments::parse_time_limit;
 pub(crate) use self::render::describe_counts;
 use crate::output::{check_output_file, join};
-use crate::output_args::OutputFormat;
 
 fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
     let quorum_only_error = |option: &str| {
@@ -77,7 +76,7 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
         let seed = args.seeds.from;
         return Err(Diagnosis::new(message)
             .found(format!("--seeds {}..{}", args.seeds.from, args.seeds.to))
-            .advice(format!("name one, such as --seeds {seed}")));
+            .advice(format!("name one, such as --seed {seed}")));
     }
     // `counting` holds the coverage and resume options.
     if args.counting.resume && (args.needs_one_seed() || args.report.is_some()) {
@@ -109,6 +108,10 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
 
 /// Runs the command.
 pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let args = &ExploreArgs {
+        seeds: args.seed.map_or(args.seeds, Seeds::only),
+        ..args.clone()
+    };
     check_options_and_output_paths(args)?;
     jars::check(args)?;
     let args = &args.resolve_releases()?;
@@ -180,10 +183,7 @@ fn explore(
         render::note_foreign_search(console, &search)?;
     }
     print_earlier_results(console, args, &seeds, &failed_earlier)?;
-    let resumed_exit = Exit::failed_if(failed_earlier.len() as u64);
-    if seeds.is_empty() && args.output.format() == OutputFormat::Text {
-        return Ok(resumed_exit);
-    }
+    let earlier = (ledger.earlier_verdicts(args.seeds)?, failed_earlier);
     let progress = render::progress(runner, seeds.iter().map(|range| range.count()).sum());
     let (mut summary, stop_reason) = runner.run(campaign, &seeds, |result, summary_so_far| {
         if args.check_jars().is_err() {
@@ -195,7 +195,7 @@ fn explore(
     progress.finish_and_clear();
     args.check_jars()?;
     args.record_patch(&mut summary)?;
-    let result = (summary, stop_reason, &failed_earlier[..]);
+    let result = (summary, stop_reason, earlier);
     report::conclude(args, campaign, runner, ledger, result, console)
 }
 

@@ -3,15 +3,15 @@
 mod finding;
 
 use engine::describe::counted;
-use engine::judge::{CheckResult, Checks, KnownBugsHit, RunResult, Status};
+use engine::judge::{Batch, CheckResult, Checks, Status};
 use summary::{Block, Summary, Table, whole};
-use terminal::Exit;
 
 pub(super) use self::finding::Finding;
 use super::checks::skip_blocks;
 use super::outcomes::{self, Row};
 use crate::output::join;
-use crate::problems::{acceptance_steps, headline, impact, sentence};
+use crate::problems::{acceptance_steps, impact, sentence};
+use crate::verdict::{headline, qualify};
 
 /// The number of problems that are described in full without `--verbose`.
 const MAX_DESCRIBED: usize = 3;
@@ -100,10 +100,8 @@ pub(super) struct Answer<'a> {
     pub(super) file: &'a str,
     /// What the search calls a run.
     pub(super) noun: &'static str,
-    pub(super) result: RunResult,
-    pub(super) exit: Exit,
+    pub(super) batch: &'a Batch,
     pub(super) findings: &'a Findings,
-    pub(super) known_bugs: &'a KnownBugsHit,
     pub(super) checks: &'a Checks,
     pub(super) outcomes: &'a [Row],
     pub(super) unused_rules: &'a [String],
@@ -119,19 +117,18 @@ impl Answer<'_> {
         report_run: &dyn Fn(&Trigger) -> Option<usize>,
     ) -> Summary {
         let warnings = self.warnings();
-        let is_clean = self.findings.0.is_empty() && warnings.is_empty();
         let unused = outcomes::describe_unused(self.unused_rules);
         let unused = unused.map(|text| format!("; {text}")).unwrap_or_default();
         let text = format!("{}{text}{unused}", whole(self.file));
-        let mut summary = headline(self.result, self.exit, text);
-        if (self.result, self.exit) == (RunResult::Passed, Exit::Success) && !is_clean {
-            (summary.tone, summary.label) = (summary::Tone::Warning, "warning".to_owned());
+        let mut summary = headline(self.batch, text);
+        if !warnings.is_empty() {
+            qualify(&mut summary, " with warnings");
         }
         summary
             .with_all(self.findings.blocks(self.noun, report_run))
             .with_all(warnings)
             .with_all(self.expected_violations())
-            .with_all(acceptance_steps(self.known_bugs))
+            .with_all(acceptance_steps(&self.batch.known_bugs()))
             .with_all(skip_blocks(self.checks))
             .with_all(self.bootstrap())
     }

@@ -14,7 +14,7 @@ use clap::Args;
 use rayon::prelude::*;
 use releases::{Release, RuleChange};
 use summary::Block;
-use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
+use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style, with_progress};
 use upgrade::matrix::{CellOutcome, Matrix};
 
 use self::verdicts::Verdicts;
@@ -22,14 +22,13 @@ use super::outcomes;
 use super::run::html::HtmlOptions;
 use crate::accept::AcceptArgs;
 use crate::builds::{self, Builds};
-use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::release_or_jars_parser;
+use crate::verdict::{Verdict, VerdictArgs, exit_status};
 
 const AFTER_HELP: &str = "\
 Each cell is judged as `kraftsim run` judges its scenario. An exit that Kafka makes by design is as expected.
 
-Exit status: with --accept, 1 if a cell fails or hits a known bug that is not accepted. Without it, only some violations on jars give 1 \
-(docs/verdicts.md). 2 bad usage.";
+Exit status: 0 every cell passed, is as expected, or hit only accepted known bugs; 1 some did not; 2 --rule changed no cell, or bad usage.";
 
 /// Arguments of `kraftsim matrix`.
 #[derive(Clone, Debug, Args)]
@@ -45,7 +44,7 @@ pub struct MatrixArgs {
     #[command(flatten)]
     pub(crate) accept: AcceptArgs,
     /// Print comma separated values instead of text
-    #[arg(long, conflicts_with = "json")]
+    #[arg(long, conflicts_with_all = ["json", "junit", "markdown"])]
     pub csv: bool,
     /// Write the matrix as an HTML report, too: each cell opens its run
     #[arg(long, value_name = "FILE")]
@@ -55,7 +54,7 @@ pub struct MatrixArgs {
     pub jobs: Option<u16>,
     /// The output format.
     #[command(flatten)]
-    pub output: OutputArgs,
+    pub output: VerdictArgs,
 }
 
 /// Runs the command.
@@ -74,14 +73,28 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     } else {
         &selected
     };
-    let matrix = jobs.install(|| compute(releases));
+    let matrix = with_progress("starting the servers", || {
+        jobs.install(|| compute(releases))
+    });
     builds.check()?;
     let matrix = matrix.map_err(Diagnosis::new)?;
-    let verdicts = jobs.install(|| Verdicts::of(&matrix, builds.releases(), accepted.as_ref()));
+    let verdicts = with_progress("judging the cells", || {
+        jobs.install(|| Verdicts::of(&matrix, builds.releases(), accepted.as_ref()))
+    });
     builds.check()?;
     let verdicts = verdicts?;
-    let exit = Exit::failed_if(verdicts.failures().len() as u64);
-    let mut summary = answer::answer(&matrix, &verdicts, exit);
+    let mut batch = verdicts.batch();
+    // The outcomes do not show every effect of a rule, so a failed cell counts as one.
+    let unused = match batch.results().failed {
+        0 => unused_rules(&matrix),
+        _ => Vec::new(),
+    };
+    let requested = matrix.releases.iter().flat_map(|release| release.changes());
+    batch.doubts.extend(outcomes::doubts(
+        &unused,
+        &requested.copied().collect::<Vec<_>>(),
+    ));
+    let mut summary = answer::answer(&matrix, &verdicts, &batch);
     if !builds.is_empty() {
         summary.push(Block::note(crate::jars_args::limitations().join(" ")));
     }
@@ -97,24 +110,19 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
             )
         })?;
     }
-    outcomes::warn_unused_rules(console, &unused_rules(&matrix), "every cell is")?;
+    outcomes::warn_unused_rules(console, &unused, "every cell is")?;
     builds.print_notes(console)?;
-    match args.output.format() {
-        _ if args.csv => {
-            table::csv(&matrix, console.out)?;
-            let layout = Layout::new(Style::Plain).with_detail(args.output.detail());
-            write!(console.err, "{}", layout.summary(&summary))?;
-        }
-        OutputFormat::Json => {
-            let document = document::document(&matrix, builds.caveats(), &verdicts);
-            files::json::print(console, &document)?;
-        }
-        OutputFormat::Text => {
-            summary.extend(table::sections(&matrix, &verdicts));
-            console.print(&summary, args.output.detail())?;
-        }
+    if args.csv {
+        table::csv(&matrix, console.out)?;
+        let layout = Layout::new(Style::Plain).with_detail(args.output.detail());
+        write!(console.err, "{}", layout.summary(&summary))?;
+        return Ok(exit_status(&batch));
     }
-    Ok(exit)
+    summary.extend(table::sections(&matrix, &verdicts));
+    let verdict = Verdict::new("matrix", &batch, &summary).accepting(&args.accept.accept);
+    args.output.give(console, &verdict, || {
+        document::document(&matrix, builds.caveats(), &verdicts)
+    })
 }
 
 impl MatrixArgs {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 
 use engine::describe::shell;
-use engine::judge::Checks;
+use engine::judge::{Checks, Doubt};
 use engine::observer::{BootstrapOutcome, Difference};
 use engine::playback::{Options, ScenarioOutcome};
 use engine::run::BugOverrides;
@@ -186,7 +186,7 @@ pub(crate) fn changed_rules(
 pub(crate) fn scenario_rule_changes(text: &str, options: &Options) -> Vec<RuleChange> {
     [
         scenario::rule_file::rule_changes(text),
-        changed_rules(options.release, options.bug_overrides()),
+        requested_rules(options),
     ]
     .concat()
 }
@@ -217,6 +217,23 @@ pub(crate) fn unused_rules(
 ) -> Vec<String> {
     let ids = revertible_ids(changes, injected).into_iter();
     ids.filter(|id| !differs(id)).map(str::to_owned).collect()
+}
+
+/// The doubts that the `unused` ids raise. `requested` has the rules that the options change. One that has an effect is enough, because
+/// a rule set covers many situations.
+pub(crate) fn doubts(unused: &[String], requested: &[RuleChange]) -> Vec<Doubt> {
+    let is_unused = |change: &RuleChange| unused.iter().any(|id| id == change.id());
+    let is_untested = |id: &&String| match id.parse::<RuleChange>() {
+        Ok(change) => requested.contains(&change) && requested.iter().all(is_unused),
+        Err(_) => true,
+    };
+    let untested = unused.iter().filter(is_untested);
+    untested.cloned().map(Doubt::NoEffect).collect()
+}
+
+/// The rules that `options` change.
+pub(crate) fn requested_rules(options: &Options) -> Vec<RuleChange> {
+    changed_rules(options.release, options.bug_overrides())
 }
 
 /// The part of a search's first line that names the bugs and rules without effect; `None` if there is none.

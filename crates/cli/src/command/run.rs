@@ -13,17 +13,20 @@ pub(crate) mod keep;
 mod kip_states;
 mod likeness;
 mod measurements;
+pub(crate) mod notes;
 mod release_notes;
 pub(crate) mod render;
 pub(crate) mod report;
 mod seed_measurements;
 mod seeds;
+mod timed_faults;
 
 use std::path::PathBuf;
 
 use campaign::Seeds;
-use campaign::jobs::MAX_JOBS;
+use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
+use engine::judge::{Doubt, FailureKey, RunKind};
 use engine::playback::Options;
 use files::json::Secrets;
 use files::loader::Loader;
@@ -32,7 +35,9 @@ use files::scenarios;
 use files::scenarios::ScenarioText;
 use releases::Release;
 use summary::Summary;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use terminal::{
+    CommandError, Console, Diagnosis, Exit, catch_interrupt, progress_bar, with_progress,
+};
 use world::Wire;
 
 use self::answer::Answer;
@@ -42,21 +47,22 @@ pub(crate) use self::execution::{
     run_with_loader,
 };
 use self::insertion::FileLines;
-use self::report::{RunReport, RunStatus};
+use self::report::{RunReport, batch_of};
 use super::outcomes;
 use crate::accept::AcceptArgs;
 use crate::jars_args::{self, JarsArgs, JvmGuard};
 use crate::log_args::LogArgs;
 use crate::output::overwrite;
-use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
 use crate::trace_args::TraceArgs;
+use crate::verdict::VerdictArgs;
 
 /// Arguments of `kraftsim run`.
 #[derive(Clone, Debug, Args)]
 #[command(
     after_help = "Exit status: 0 every scenario passed, is as expected, or hit only accepted known bugs; 1 a known bug that is not accepted, \
-                  another violation, a failed expectation, different output, an unexpected exit, or a command without effect; 2 a scenario cannot be read."
+                  another violation, a failed expectation, different output, an unexpected exit, or a command without effect; 2 a scenario \
+                  cannot be read, a safety check stopped, or --with or --rule changed no run; 130 some seeds did not run."
 )]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 #[command(arg = crate::output_args::verbose_flag())]
@@ -123,7 +129,7 @@ pub struct RunArgs {
     pub trace: TraceArgs,
     /// The output format.
     #[command(flatten)]
-    pub output: OutputArgs,
+    pub output: VerdictArgs,
 }
 
 pub(crate) fn parse_wire(text: &str) -> Result<Wire, String> {
@@ -145,6 +151,7 @@ pub(crate) fn run_sources(
     sources: Vec<ScenarioText>,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
+    args.output.check()?;
     let _log = args.log.begin();
     let options = options(args)?;
     check_different(&[("--keep", &args.keep), ("--report", &args.report)])?;
@@ -160,25 +167,30 @@ pub(crate) fn run_sources(
     }
     let jvm_guard = JvmGuard::new(args.jar_releases());
     let (mut reports, unreadable_count) = run_each(args, &options, sources, console)?;
-    let is_interrupted = match args.seeds {
-        Some(seeds) => seeds::run_all(&mut reports, seeds, args.jobs)?,
-        None => false,
-    };
-    let has_summary = args.report.is_some() || args.output.format() == OutputFormat::Text;
-    if has_summary {
-        for report in &mut reports {
+    if let Some(seeds) = args.seeds {
+        seeds::run_all(&mut reports, seeds, &Jobs::new(args.jobs)?);
+    }
+    let has_summary = args.report.is_some() || args.output.needs_summary();
+    let injected = &options.bug_overrides().with;
+    let unused_rules = with_progress("repeating some runs", || {
+        for report in reports.iter_mut().filter(|_| has_summary) {
             seeds::add_examples(report, args.report.is_some());
         }
-    }
+        // A bug is compared only if the verdict depends on that.
+        let has_failed = reports.iter().any(RunReport::has_failed);
+        let bugs = if has_failed || reports.is_empty() {
+            &[][..]
+        } else {
+            injected
+        };
+        catch_interrupt(|| seeds::unused_changes(&reports, args.seeds, bugs))
+    });
+    let (is_interrupted, unused_rules) = (unused_rules.is_none(), unused_rules.unwrap_or_default());
     jars_args::check_drivers(args.jar_releases())?;
     jvm_guard.print_notes(console)?;
-    let unused_rules = seeds::unused_rules(&reports, args.seeds.filter(|_| !is_interrupted));
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
-    if RunStatus::Failed.count(&reports) == 0 {
-        outcomes::warn_pedantic_bugs(console, &options.bug_overrides().with)?;
-    }
-    if args.deny_warnings && !unused_rules.is_empty() {
-        writeln!(console.err, "this fails because of --deny-warnings")?;
+    if !reports.iter().any(RunReport::has_failed) {
+        outcomes::warn_pedantic_bugs(console, injected)?;
     }
     if args.bless {
         bless(&mut reports, console)?;
@@ -192,25 +204,29 @@ pub(crate) fn run_sources(
     {
         Access::OwnerOnly.warn(dir, console);
     }
-    let exit = Exit::failed_if(
-        RunStatus::Failed.count(&reports) as u64
-            + u64::from(args.deny_warnings && !unused_rules.is_empty()),
-    )
-    .max(Exit::interrupted_if(is_interrupted))
-    .max(Exit::bad_input_if(unreadable_count as u64));
+    let mut batch = batch_of(&reports);
+    batch.is_incomplete |= is_interrupted;
+    batch.doubts.extend(outcomes::doubts(
+        &unused_rules,
+        &outcomes::requested_rules(&options),
+    ));
+    batch
+        .doubts
+        .extend((unreadable_count > 0).then_some(Doubt::Unchecked));
+    if args.deny_warnings && !unused_rules.is_empty() {
+        writeln!(console.err, "this fails because of --deny-warnings")?;
+        batch.add_many((), RunKind::failed(FailureKey::default()), 0);
+    }
     let answer = Answer {
         reports: &reports,
         unreadable_count,
         unused_rules: &unused_rules,
-        exit,
+        batch: &batch,
     };
-    let summary = (has_summary && !reports.is_empty()).then(|| answer.summary());
-    let save_result = save_html(args, &options, (&answer, summary.as_ref()), console);
-    let include = document::Include {
-        trace: args.trace.is_on(),
-        transcript: args.transcript,
-    };
-    render::print(&args.output, include, (&answer, summary.as_ref()), console)?;
+    let summary = has_summary.then(|| with_progress("explaining the result", || answer.summary()));
+    let summary = summary.unwrap_or_else(|| Summary::section(""));
+    let save_result = save_html(args, &options, (&answer, &summary), console);
+    let exit = render::print(args, &answer, &summary, console)?;
     keep_result?;
     save_result?;
     Ok(exit)
@@ -240,6 +256,7 @@ fn run_each(
     let secrets = Secrets::shown_if(args.show_secrets);
     let accepted = args.accept.resolve()?;
     let (mut reports, mut unreadable_count) = (Vec::new(), 0);
+    let progress = progress_bar(sources.len() as u64, "{pos}/{len} scenarios, {elapsed}");
     for mut source in sources {
         let lines = match &args.insert {
             Some(commands) => insertion::insert(&mut source, commands)?,
@@ -254,12 +271,16 @@ fn run_each(
             secrets,
         );
         jars_args::check_drivers(args.jar_releases())?;
+        progress.inc(1);
         match report {
             Ok(mut report) => {
                 let policy = &mut report.outcome.judgement.policy;
                 *policy = policy.clone().accepting(accepted.clone());
                 policy.denies_warnings = args.deny_warnings;
                 find_causes(&mut report, loader);
+                if args.schedule.is_some() {
+                    timed_faults::compare_with_other_seeds(&mut report);
+                }
                 report.accept_flag = args.accept.flag();
                 report.inserted.clone_from(&args.insert);
                 // Skip the output comparison if commands were inserted, or if a `--baseline` run has no expected output.
@@ -277,7 +298,7 @@ fn run_each(
             }
             Err(problem) => {
                 unreadable_count += 1;
-                write!(console.err, "{}", problem.render(console.style))?;
+                progress.suspend(|| write!(console.err, "{}", problem.render(console.style)))?;
             }
         }
     }
@@ -314,14 +335,14 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
 fn save_html(
     args: &RunArgs,
     options: &Options,
-    (answer, summary): (&Answer<'_>, Option<&Summary>),
+    (answer, summary): (&Answer<'_>, &Summary),
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let Some(file) = &args.report else {
         return Ok(());
     };
     // Write no partial report: it would look complete.
-    let Some(summary) = summary.filter(|_| answer.exit != Exit::BadInput) else {
+    if answer.exit() == Exit::BadInput {
         let earlier = crate::report_file::exists(file).then_some("; the earlier report remains");
         writeln!(
             console.err,
@@ -329,7 +350,7 @@ fn save_html(
             earlier.unwrap_or_default()
         )?;
         return Ok(());
-    };
+    }
     let needs_command_line = options.release.is_some()
         || args.seeds.is_some()
         || args.schedule.is_some()
@@ -347,7 +368,10 @@ fn save_html(
         secrets: Secrets::shown_if(args.show_secrets),
         ..html::HtmlOptions::with_verdict(Some(verdict))
     };
-    html_options.save(file, answer.reports)?.warn(file, console);
+    with_progress("writing the report", || {
+        html_options.save(file, answer.reports)
+    })?
+    .warn(file, console);
     Ok(())
 }
 

@@ -21,7 +21,7 @@ use releases::Release;
 use scenario::Scenario;
 use scenario::action::Declaration;
 use search::{Sweep, SweepPoint};
-use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt};
+use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt, with_progress};
 
 use self::results::{Group, Results};
 use super::outcomes;
@@ -30,8 +30,8 @@ use super::run::{self, html};
 use crate::accept::AcceptArgs;
 use crate::builds::Builds;
 use crate::output::reject;
-use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
+use crate::verdict::{Verdict, VerdictArgs};
 
 const AFTER_HELP: &str = "\
 Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. After \
@@ -40,9 +40,8 @@ the fault too. A request that loses its response to the fault is no failure: the
 lines that depend on the request and were not judged. The transcript (the `|` lines) is not checked, because a fault changes it.\n\n\
 Each distinct problem is listed once, the most severe first, with the first fault that \
 triggers it and the command that repeats that run. To try combinations of faults in one short phase, use `kraftsim exhaust`.\n\n\
-Exit status: 0 every run, also the one without a fault, passed, is as expected, or hit only accepted known bugs; 1 some did not, or \
-there is no fault to try; 2 the scenario cannot \
-be read, or bad usage; 130 interrupted.";
+Exit status: 0 every run, also the one without a fault, passed, is as expected, or hit only accepted known bugs; 1 some did not; \
+2 no verdict, as if there is no fault to try, or bad input; 130 interrupted.";
 
 /// The kinds of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -84,7 +83,7 @@ pub struct SweepArgs {
     pub jobs: Option<u16>,
     /// The output format.
     #[command(flatten)]
-    pub output: OutputArgs,
+    pub output: VerdictArgs,
     #[command(flatten)]
     jars: crate::jars_args::JarsArgs,
     /// Keep passwords and SCRAM keys in the HTML report, which gets mode 0600 then
@@ -126,7 +125,7 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
     };
     let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_selected).collect();
     let flags = (jar_releases, args.accept.flag());
-    let results = Results::compute((&source, &scenario), flags, &sweep, &points, &jobs);
+    let mut results = Results::compute((&source, &scenario), flags, &sweep, &points, &jobs);
     builds.check()?;
     builds.print_notes(console)?;
     run::render::print_search_warnings(
@@ -135,7 +134,15 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
         &sweep.warnings,
         &results.warnings,
     )?;
-    let unused_rules = unused_rules(&source, &sweep, &points, &jobs);
+    let unused_rules = with_progress("repeating some runs", || {
+        catch_interrupt(|| unused_rules(&source, &sweep, &points, &jobs)).unwrap_or_default()
+    });
+    results.batch.is_incomplete |= jobs.interrupted();
+    let requested = outcomes::requested_rules(&options);
+    results
+        .batch
+        .doubts
+        .extend(outcomes::doubts(&unused_rules, &requested));
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
     output_results(args, (secrets, &builds), &results, unused_rules, console)
 }
@@ -148,19 +155,14 @@ fn output_results(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let (source, sweep) = (results.source, results.sweep);
-    let is_interrupted = results.counts().total() < results.planned;
-    let has_failed = results.planned == 0
-        || !sweep.judgement.passed()
-        || results.groups.iter().any(Group::has_failed);
-    let exit = Exit::failed_if(has_failed.into()).max(Exit::interrupted_if(is_interrupted));
     // Write errors are returned only after the results have been printed.
     let write_result = args.write.as_ref().map_or(Ok(()), |dir| {
         write_failing_scenarios(dir, source, sweep, &results.groups, console)
     });
-    if args.write.is_some() && has_failed {
+    if args.write.is_some() && results.batch.failed_count() > 0 {
         builds.print_rerun_hint(console)?;
     }
-    let summary = render::summary(results, &unused_rules, exit);
+    let summary = render::summary(results, &unused_rules);
     let save_result = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(results)?;
         let html_options = html::HtmlOptions {
@@ -172,15 +174,11 @@ fn output_results(
             .save(file, &reports)
             .map(|access| access.warn(file, console))
     });
-    match args.output.format() {
-        OutputFormat::Json => {
-            let document = render::document(results, builds.caveats(), unused_rules, exit);
-            files::json::print(console, &document)?;
-        }
-        OutputFormat::Text => {
-            console.print(&summary, args.output.detail())?;
-            builds.print_limitations(console)?;
-        }
+    let verdict = Verdict::new("sweep", &results.batch, &summary).accepting(&args.accept.accept);
+    let document = || render::document(results, builds.caveats(), unused_rules);
+    let exit = args.output.give(console, &verdict, document)?;
+    if args.output.is_text() {
+        builds.print_limitations(console)?;
     }
     write_result.and(save_result)?;
     Ok(exit)
@@ -221,7 +219,7 @@ fn reports(results: &Results<'_>) -> Result<Vec<RunReport>, Diagnosis> {
         let text = format!(
             "# {}. Number of runs that end like this: {}.\n{title}\n{scenario}",
             group.first_fault,
-            group.results.total()
+            group.count()
         );
         let options = Options {
             release: sweep.options().release,

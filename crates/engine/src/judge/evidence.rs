@@ -8,21 +8,20 @@ use node::ExitReason;
 use records::NodeId;
 use scenario::{Problem, Span};
 
+use crate::run::Effect;
+
 /// The source of a violation. The [`Exits`](super::Exits) policy selects the sources that fail a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
     /// A check reported the violation.
     Check,
-    /// An exit for which EXIT-1 reported no violation, because the exit is permitted or a duplicate, or EXIT-1 is disabled.
-    OtherExit,
+    /// An exit that EXIT-1 does not permit. It may have reported it too, or only an earlier one, or be disabled.
+    Exit,
+    /// An exit that Kafka makes by design.
+    PermittedExit,
 }
 
-/// Whether a process has exited in a way that fails a scenario unless it expects that.
-pub fn has_exit_to_expect(summary: &CheckSummary) -> bool {
-    candidates(summary).any(|(_, origin)| origin == Origin::OtherExit)
-}
-
-/// All violations and exits that can fail a run. An exit that EXIT-1 has reported appears again as [`Origin::OtherExit`].
+/// All violations and exits that can fail a run. An exit that EXIT-1 has reported appears again as [`Origin::Exit`].
 pub(super) fn candidates(summary: &CheckSummary) -> impl Iterator<Item = (&Violation, Origin)> {
     // Skip exits that an injected disk fault justifies, and justified startup failures, which the `start` command reports.
     let other_exits = summary.process_exits.iter().filter(|exit| {
@@ -34,7 +33,10 @@ pub(super) fn candidates(summary: &CheckSummary) -> impl Iterator<Item = (&Viola
         .violations()
         .iter()
         .map(|violation| (violation, Origin::Check))
-        .chain(other_exits.map(|exit| (&exit.violation, Origin::OtherExit)))
+        .chain(other_exits.map(|exit| match exit.justification {
+            None => (&exit.violation, Origin::Exit),
+            Some(_) => (&exit.violation, Origin::PermittedExit),
+        }))
 }
 
 /// The node and the reason of an exit; `None` if the violation is not of EXIT-1.
@@ -106,6 +108,12 @@ pub struct UnacknowledgedRequest {
 pub(crate) struct UnmetRequirement {
     pub(crate) expects_refusal: bool,
     pub(crate) is_request: bool, // Whether the command sends an admin request.
+    pub(crate) effect: Effect,
+}
+
+impl UnmetRequirement {
     /// Whether the command is known to have succeeded or to have been refused. False after a timeout, for example.
-    pub(crate) is_outcome_known: bool,
+    pub(super) fn is_outcome_known(self) -> bool {
+        matches!(self.effect, Effect::Succeeded | Effect::Refused(_))
+    }
 }

@@ -3,17 +3,19 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use invariants::known_failures::KnownFailure;
-use invariants::{CheckSummary, LoggedFault, ProcessExit, Violation};
+use invariants::{
+    CheckSummary, LoggedFault, ProcessExit, Skip, Violation, signature, signature_covers,
+};
 use releases::Rules;
 use scenario::{Problem, Span};
 
+use super::batch::Doubt;
 use super::causes::describe_causes_of;
 use super::checks::Checks;
 use super::evidence::{
     ExpectedFailures, FailedLine, Origin, UnacknowledgedRequest, candidates, exit_of,
 };
-use super::policy::{AcceptedBugs, AddedFaults, Policy, Status, Transcript};
+use super::policy::{AddedFaults, Policy, Status, Transcript};
 use super::result::{Acceptance, KnownBugsHit, RunResult};
 use super::skip_notes::{omission_notes, stop_warnings};
 
@@ -72,17 +74,17 @@ impl Judgement {
         policy: Policy,
         expected: ExpectedFailures,
     ) -> Self {
-        // Drop an `OtherExit` that repeats an earlier exit: a process that a supervisor restarts can exit many times for the same reason.
+        // Drop an exit that repeats an earlier one: a process that a supervisor restarts can exit many times for the same reason.
         let mut seen_exits = BTreeSet::new();
         let violations = candidates(&summary)
             .filter(|(violation, origin)| {
                 seen_exits.insert((exit_of(violation), expected.has_exit(violation)))
-                    || *origin != Origin::OtherExit
+                    || *origin == Origin::Check
             })
             .map(|(violation, origin)| {
                 let mut exits = summary.process_exits.iter();
                 let exit =
-                    exits.find(|exit| origin == Origin::OtherExit && exit.violation == *violation);
+                    exits.find(|exit| origin != Origin::Check && exit.violation == *violation);
                 JudgedViolation {
                     violation: exit.map_or_else(|| violation.clone(), ProcessExit::for_verdict),
                     causes: None,
@@ -111,18 +113,18 @@ impl Judgement {
         {
             return RunResult::Failed;
         }
-        let results = self.violations.iter().map(|entry| self.result_of(entry));
-        results.max().unwrap_or_default()
+        let results = self.violations().map(|entry| self.result_of(entry));
+        let doubt = self.stopped_checks().next().map(|_| RunResult::NoVerdict);
+        results.chain(doubt).max().unwrap_or_default()
     }
 
     /// The result that a run would have with only this violation or exit.
     pub fn result_of(&self, entry: &JudgedViolation) -> RunResult {
         let causes = self.causes_of(entry);
         match self.status(entry) {
-            Status::Expected | Status::Warning if entry.origin == Origin::OtherExit => {
-                RunResult::Passed
-            }
+            Status::Expected if entry.origin != Origin::Check => RunResult::Passed,
             Status::Expected => RunResult::AsExpected,
+            Status::Accepted => RunResult::KnownBug,
             _ if causes.is_empty() || causes.iter().any(|cause| self.is_injected(cause)) => {
                 RunResult::Failed
             }
@@ -132,19 +134,16 @@ impl Judgement {
 
     /// The known bugs behind the violations that the scenario does not expect, each with whether it is accepted.
     pub fn known_bugs(&self) -> KnownBugsHit {
-        let entries = self
-            .violations
-            .iter()
-            .filter(|entry| self.result_of(entry) > RunResult::AsExpected);
-        let bugs = entries.flat_map(|entry| {
-            self.causes_of(entry)
-                .into_iter()
-                .map(move |cause| match self.status(entry) {
-                    Status::Warning if !self.is_injected(cause) => (cause, Acceptance::ByDefault),
-                    _ => (cause, self.acceptance(entry, cause)),
-                })
-        });
-        bugs.collect()
+        let entries = self.violations();
+        let entries = entries.filter(|entry| self.status(entry) != Status::Expected);
+        let causes = entries.flat_map(|entry| self.causes_of(entry));
+        causes.map(|bug| (bug, self.acceptance(bug))).collect()
+    }
+
+    /// The safety checks that have stopped although the policy does not accept that, so that the run has no verdict.
+    pub fn stopped_checks(&self) -> impl Iterator<Item = Skip> {
+        let skips = self.summary.skipped.iter().copied();
+        skips.filter(|skip| self.policy.doubts(*skip))
     }
 
     /// Whether nothing fails the run, which gives exit status 0. It may have accepted or expected violations: see [`Self::result`].
@@ -152,9 +151,10 @@ impl Judgement {
         self.assertions_hold()
             && self.output_mismatches().next().is_none()
             && !self.has_denied_warnings()
+            && self.stopped_checks().next().is_none()
     }
 
-    /// Like [`Self::passed`], but ignores output and warnings.
+    /// Like [`Self::passed`], but ignores output, warnings and stopped checks.
     pub fn assertions_hold(&self) -> bool {
         self.driver_failure().is_none()
             && self.failures().next().is_none()
@@ -168,26 +168,18 @@ impl Judgement {
 
     pub fn has_denied_warnings(&self) -> bool {
         self.policy.denies_warnings
-            && (!self.warnings.is_empty()
-                || !self.logged_faults().is_empty()
-                || self.with_status(Status::Warning).next().is_some())
+            && !(self.warnings.is_empty() && self.logged_faults().is_empty())
     }
 
     /// The status of a violation under the current policy.
     pub fn status(&self, entry: &JudgedViolation) -> Status {
-        let is_accepted = || {
-            let causes = self.causes_of(entry);
-            !causes.is_empty()
-                && causes
-                    .iter()
-                    .all(|cause| self.acceptance(entry, cause).is_accepted())
-        };
-        match self
-            .policy
-            .status(&entry.violation, entry.origin, &self.expected)
-        {
-            Status::Failed if is_accepted() => Status::Accepted,
-            status => status,
+        let is_accepted = |cause: &&str| self.acceptance(cause).is_accepted();
+        let covers = |name: &String| signature_covers(name, &signature(&entry.violation));
+        match entry.causes.as_deref().unwrap_or_default() {
+            _ if self.policy.expects(&entry.violation, &self.expected) => Status::Expected,
+            _ if self.policy.accepted_signatures.iter().any(covers) => Status::Accepted,
+            causes @ [_, ..] if causes.iter().all(is_accepted) => Status::Accepted,
+            _ => Status::Failed,
         }
     }
 
@@ -203,17 +195,11 @@ impl Judgement {
             .any(|id| Rules::known_bug(id) == Ok(cause))
     }
 
-    fn acceptance(&self, entry: &JudgedViolation, cause: &str) -> Acceptance {
-        let accepted = &self.policy.accepted;
+    pub(super) fn acceptance(&self, cause: &str) -> Acceptance {
         if self.is_injected(cause) {
             Acceptance::Injected
-        } else if accepted.names(cause) {
+        } else if self.policy.accepted.names(cause) {
             Acceptance::Explicitly
-        } else if *accepted == AcceptedBugs::DocumentedExits
-            && exit_of(&entry.violation).is_some()
-            && KnownFailure::is_documented_exit(cause)
-        {
-            Acceptance::ByDefault
         } else {
             Acceptance::NotAccepted
         }
@@ -221,8 +207,7 @@ impl Judgement {
 
     /// The violations and exits with this status.
     pub fn with_status(&self, status: Status) -> impl Iterator<Item = &JudgedViolation> {
-        self.violations
-            .iter()
+        self.violations()
             .filter(move |entry| self.status(entry) == status)
     }
 
@@ -273,7 +258,7 @@ impl Judgement {
         self.failed_lines.retain(|line| {
             let is_undecided = line
                 .requirement
-                .is_some_and(|requirement| !requirement.is_outcome_known);
+                .is_some_and(|requirement| !requirement.is_outcome_known());
             !(is_undecided && lost.contains(&line.problem.span))
         });
         let dependent = self.failed_lines.extract_if(.., |line| {
@@ -318,7 +303,7 @@ impl Judgement {
         &self.summary.process_exits
     }
 
-    /// The known causes of the failures and of the exits that are warnings. Empty if any failure has no known cause.
+    /// The known causes of the failures. Empty if any failure has no known cause.
     pub fn causes(&self) -> BTreeSet<&'static str> {
         if self
             .failures()
@@ -326,19 +311,18 @@ impl Judgement {
         {
             return BTreeSet::new();
         }
-        let selected = self.failures().chain(self.with_status(Status::Warning));
-        selected
+        self.failures()
             .flat_map(|entry| entry.causes.iter().flatten().copied())
             .collect()
     }
 
     pub fn checks(&self) -> Checks {
         let mut checks = Checks::of(&self.summary);
-        for entry in &self.violations {
+        for entry in self.violations() {
             // An exit that EXIT-1 has not reported counts against it only if it fails the run, and EXIT-1 does not permit it.
             let status = self.status(entry);
             let is_permitted = entry.violation.breach.exit_justification().is_some();
-            if entry.origin != Origin::OtherExit || status >= Status::Accepted && !is_permitted {
+            if entry.origin == Origin::Check || status >= Status::Accepted && !is_permitted {
                 let causes = entry.causes.clone();
                 checks.add_violated(entry.violation.id, status, causes.into_iter().collect());
             }
@@ -349,18 +333,20 @@ impl Judgement {
     /// The policy for reruns with added faults. Faults change the timing, so this run's expected exits are permitted at any time.
     pub fn policy_with(&self, added_faults: AddedFaults) -> Policy {
         let expected = self.with_status(Status::Expected);
-        Policy {
+        let policy = Policy {
             permitted_exits: expected
                 .filter_map(|entry| exit_of(&entry.violation))
                 .collect(),
             added_faults,
             transcript: Transcript::Ignored,
             ..self.policy.clone()
-        }
+        };
+        policy.accepting_stops()
     }
 
     /// Assigns known causes to the unattributed violations with this status. `find` returns the causes of each violation, and `injected`
-    /// lists the bugs that were injected into the run.
+    /// lists the bugs that were injected into the run. It is for the attribution in `search` alone, so that all commands agree.
+    #[doc(hidden)]
     pub fn attribute(
         &mut self,
         status: Status,
@@ -370,7 +356,8 @@ impl Judgement {
         injected.clone_into(&mut self.injected);
         let (indexes, selected): (Vec<usize>, Vec<Violation>) = (0..)
             .zip(&self.violations)
-            .filter(|(_, entry)| entry.causes.is_none() && self.status(entry) == status)
+            .filter(|(_, entry)| entry.causes.is_none() && self.policy.reports(entry.origin))
+            .filter(|(_, entry)| self.status(entry) == status)
             .map(|(index, entry)| (index, entry.violation.clone()))
             .unzip();
         if !selected.is_empty() {
@@ -399,7 +386,7 @@ impl fmt::Display for Judgement {
             return write!(f, "no verdict, because the jars cannot be driven: {why}");
         }
         write!(f, "{}", self.result())?;
-        for entry in &self.violations {
+        for entry in self.violations() {
             let (status, violation) = (self.status(entry).name(), &entry.violation);
             write!(f, "\n{status}: {violation} (after {})", violation.at)?;
             if let Some(causes) = &entry.causes {
@@ -414,6 +401,9 @@ impl fmt::Display for Judgement {
                     harm.severity, harm.sentence
                 )?;
             }
+        }
+        for skip in self.stopped_checks() {
+            write!(f, "\nno verdict: {}", Doubt::from(skip))?;
         }
         for problem in self.failed_lines().chain(self.output_mismatches()) {
             write!(f, "\nfailed: {problem}")?;

@@ -1,24 +1,27 @@
 //! Decides whether a run has passed, hit a known bug, or failed.
 //!
-//! The CLI and the library both turn a run into a [`Judgement`]. They differ only in its [`Policy`]. [`Checks`] has the result of
-//! each invariant, for one run or for many.
+//! The CLI and the library both turn a run into a [`Judgement`]. They differ only in its [`Policy`]. A [`Batch`] counts many of
+//! them, and decides the exit status. [`Checks`] has the result of each invariant, for one run or for many.
 
+mod batch;
 mod causes;
 mod checks;
 mod evidence;
 mod judgement;
 mod policy;
 mod result;
+mod result_counts;
 mod skip_notes;
 #[cfg(test)]
 mod tests;
 
+pub use batch::{Batch, Conclusion, Doubt, FailureKey, Group, RunKind};
 pub use causes::{describe_causes, describe_causes_of, describe_stored_causes, explain_exit};
 pub use checks::{CheckResult, Checks, NotChecked};
 pub use evidence::UnacknowledgedRequest;
-pub use evidence::has_exit_to_expect;
 pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement};
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript, canonical_name};
 pub use result::{Acceptance, KnownBugsHit, RunResult};
+pub use result_counts::ResultCounts;
 pub use skip_notes::{omission_notes, skip_notes, stop_warnings};

@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use invariants::known_failures::{KnownFailure, findings};
-use invariants::{Invariants, Violation};
+use invariants::{CheckSummary, Invariants, Skip, SkipKind, Violation};
 use node::ExitReason;
 use records::NodeId;
 use releases::KnownBug;
 use scenario::action::Declaration;
-use scenario::{Command, Scenario};
+use scenario::{Command, PERMITTED_EXITS, Scenario, Spanned};
 
 use super::evidence::{ExpectedFailures, FailedLine, Origin, candidates, exit_of};
+use crate::run::Effect;
 
 /// Decides which results fail a run. The default is the policy of `kraftsim run`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +21,12 @@ pub struct Policy {
     /// The exits that are permitted at any time, because the scenario expects them when it runs without added faults.
     pub(crate) permitted_exits: BTreeSet<(NodeId, ExitReason)>,
     pub accepted: AcceptedBugs,
+    /// The safety checks that may stop. If another one does, the run has no verdict.
+    pub accepted_stops: BTreeSet<Skip>,
+    /// The [signatures](invariants::signature) of violations on jars that count as accepted known bugs.
+    pub accepted_signatures: Vec<String>,
+    /// The byte offsets of the faults that may meet nothing, because they have an effect with other seeds.
+    pub timed_faults: BTreeSet<usize>,
     /// Whether a command fails if it is refused or has no effect.
     pub requires_effects: bool,
     pub added_faults: AddedFaults,
@@ -27,12 +34,12 @@ pub struct Policy {
     pub denies_warnings: bool,
 }
 
-/// Selects the process exits that fail a run. Other unexpected exits are warnings. EXIT-1 is the invariant that no process exits.
+/// Selects the process exits that fail a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Exits {
-    /// The violations of EXIT-1, as in random runs.
-    Violations,
+    /// Those that EXIT-1 does not permit, as in random runs.
+    Unpermitted,
     /// Every exit that no scenario line injects or expects.
     Unexpected,
 }
@@ -47,8 +54,6 @@ pub enum AcceptedBugs {
     All,
     /// These known bugs, by name, and no others.
     Exactly(BTreeSet<String>),
-    /// The known bugs that make a process exit which only needs to start again.
-    DocumentedExits,
 }
 
 impl AcceptedBugs {
@@ -76,7 +81,7 @@ impl AcceptedBugs {
                 let general_bug = KnownFailure::named(cause).and_then(|row| row.case_of);
                 names.contains(cause) || general_bug.is_some_and(|bug| names.contains(bug.id))
             }
-            AcceptedBugs::Unspecified | AcceptedBugs::DocumentedExits => false,
+            AcceptedBugs::Unspecified => false,
         }
     }
 }
@@ -123,8 +128,6 @@ pub enum Transcript {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Status {
-    /// An exit that fails only under a stricter value of [`Exits`].
-    Warning,
     /// The scenario expects the violation.
     Expected,
     /// The policy tolerates all known causes of the violation.
@@ -136,7 +139,6 @@ impl Status {
     /// The name of the status in JSON.
     pub fn name(self) -> &'static str {
         match self {
-            Status::Warning => "warning",
             Status::Expected => "expected",
             Status::Accepted => "accepted",
             Status::Failed => "failed",
@@ -150,6 +152,9 @@ impl Default for Policy {
             exits: Exits::Unexpected,
             permitted_exits: BTreeSet::new(),
             accepted: AcceptedBugs::Unspecified,
+            accepted_stops: BTreeSet::new(),
+            accepted_signatures: Vec::new(),
+            timed_faults: BTreeSet::new(),
             requires_effects: true,
             added_faults: AddedFaults::None,
             transcript: Transcript::Compared,
@@ -168,8 +173,40 @@ impl Policy {
                     Command::Declaration(Declaration::Accept(names)) => Some(names),
                     _ => None,
                 });
-        let names: Vec<&str> = declared.flatten().map(|name| &*name.value).collect();
-        Policy::default().accepting((!names.is_empty()).then(|| AcceptedBugs::named(names)))
+        let (mut policy, mut bugs) = (Policy::default(), Vec::new());
+        for name in declared.flatten().map(|name| &*name.value) {
+            match stops().find(|skip| skip.name() == name) {
+                Some(skip) => _ = policy.accepted_stops.insert(skip),
+                None if name == PERMITTED_EXITS => policy.exits = Exits::Unpermitted,
+                None => bugs.push(name),
+            }
+        }
+        policy.accepting((!bugs.is_empty()).then(|| AcceptedBugs::named(bugs)))
+    }
+
+    /// The `accept` line with which the scenario of a generated run gets the verdict that the run has under this policy.
+    pub fn accept_line(&self, summary: &CheckSummary) -> Option<Command> {
+        let has_permitted_exit = self.exits == Exits::Unpermitted
+            && candidates(summary).any(|(_, origin)| origin == Origin::PermittedExit);
+        let stops = self.accepted_stops.intersection(&summary.skipped);
+        let names = stops.map(|skip| skip.name());
+        let names = names.chain(has_permitted_exit.then_some(PERMITTED_EXITS));
+        let names: Vec<_> = names
+            .map(|name| Spanned::unspanned(name.to_owned()))
+            .collect();
+        (!names.is_empty()).then_some(Command::Declaration(Declaration::Accept(names)))
+    }
+
+    /// Whether a run with this skip has no verdict.
+    pub fn doubts(&self, skip: Skip) -> bool {
+        skip.kind() == SkipKind::Stopped && !self.accepted_stops.contains(&skip)
+    }
+
+    /// Lets every safety check stop. A search counts the runs in which its own faults do that.
+    #[must_use]
+    pub fn accepting_stops(mut self) -> Self {
+        self.accepted_stops = stops().collect();
+        self
     }
 
     /// Applies `--accept`, if it is given. Names add to those that the scenario accepts, while `all` and `none` replace them.
@@ -185,40 +222,28 @@ impl Policy {
         self
     }
 
-    /// The policy of `explore`. Generated commands may have no effect, and only exits that violate EXIT-1 fail the run.
+    /// The policy of `explore`. Generated commands may have no effect, and may cause the exits that EXIT-1 permits.
     pub fn for_random_runs(accepted: AcceptedBugs) -> Self {
-        Policy {
-            exits: Exits::Violations,
+        let policy = Policy {
+            exits: Exits::Unpermitted,
             accepted,
             requires_effects: false,
             transcript: Transcript::Ignored,
             ..Policy::default()
-        }
-    }
-
-    /// Whether an unexpected violation or exit of this origin is a failure rather than a warning.
-    pub(super) fn reports(&self, origin: Origin) -> bool {
-        origin == Origin::Check || self.exits == Exits::Unexpected
-    }
-
-    /// The status of a violation before it is attributed to known bugs.
-    pub(super) fn status(
-        &self,
-        violation: &Violation,
-        origin: Origin,
-        expected: &ExpectedFailures,
-    ) -> Status {
-        let is_reported = self.reports(origin);
-        let is_expected = match exit_of(violation) {
-            Some(exit) if self.exits == Exits::Unexpected || !is_reported => {
-                expected.has_exit(violation) || self.permitted_exits.contains(&exit)
-            }
-            _ => expected.has_violation(violation),
         };
-        match (is_expected, is_reported) {
-            (true, _) => Status::Expected,
-            (false, true) => Status::Failed,
-            (false, false) => Status::Warning,
+        policy.accepting_stops()
+    }
+
+    /// Whether a violation or an exit of this origin is judged at all.
+    pub(super) fn reports(&self, origin: Origin) -> bool {
+        origin != Origin::PermittedExit || self.exits == Exits::Unexpected
+    }
+
+    /// Whether the scenario expects a violation.
+    pub(super) fn expects(&self, violation: &Violation, expected: &ExpectedFailures) -> bool {
+        match exit_of(violation) {
+            Some(exit) => expected.has_exit(violation) || self.permitted_exits.contains(&exit),
+            None => expected.has_violation(violation),
         }
     }
 
@@ -230,25 +255,28 @@ impl Policy {
     ) -> impl Iterator<Item = (&'a Violation, bool)> {
         candidates(invariants.results())
             .filter(|(_, origin)| self.reports(*origin))
-            .map(|(violation, origin)| {
-                (
-                    violation,
-                    self.status(violation, origin, expected) == Status::Failed,
-                )
-            })
+            .map(|(violation, _)| (violation, !self.expects(violation, expected)))
     }
 
     /// Whether a scenario line that did not have its required result fails the whole run.
     pub(super) fn fails(&self, line: &FailedLine) -> bool {
         line.requirement.is_none_or(|requirement| {
-            (self.requires_effects || requirement.expects_refusal)
+            let has_missed = requirement.effect == Effect::None
+                && self.timed_faults.contains(&line.problem.span.start);
+            (self.requires_effects && !has_missed || requirement.expects_refusal)
                 && match self.added_faults {
                     AddedFaults::None => true,
                     AddedFaults::RequestsMustSucceed => requirement.is_request,
                     AddedFaults::MayLoseRequests => {
-                        requirement.is_request && requirement.is_outcome_known
+                        requirement.is_request && requirement.is_outcome_known()
                     }
                 }
         })
     }
+}
+
+/// The skips that stop a safety check.
+fn stops() -> impl Iterator<Item = Skip> {
+    let all = Skip::ALL.iter().copied();
+    all.filter(|skip| skip.kind() == SkipKind::Stopped)
 }

@@ -3,8 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 /// What a run has shown. The greatest result of several runs is their result.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum RunResult {
     /// No invariant was violated, and no line failed.
@@ -12,6 +15,8 @@ pub enum RunResult {
     Passed,
     /// The scenario expects each violation.
     AsExpected,
+    /// Nothing was found, but a safety check has stopped, and the scenario does not accept that.
+    NoVerdict,
     /// Known bugs of Kafka cause each violation. Whether they are accepted decides only the exit status.
     KnownBug,
     /// A line failed, or a violation has an unknown or an injected cause.
@@ -24,6 +29,7 @@ impl RunResult {
         match self {
             RunResult::Passed => "passed",
             RunResult::AsExpected => "as-expected",
+            RunResult::NoVerdict => "no-verdict",
             RunResult::KnownBug => "known-bug",
             RunResult::Failed => "failed",
         }
@@ -37,7 +43,8 @@ impl fmt::Display for RunResult {
 }
 
 /// Whether a known bug fails a run. The least value of several violations applies to their bug.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Acceptance {
     /// The run has put the bug into the release, so nothing accepts it.
@@ -95,14 +102,6 @@ impl KnownBugsHit {
     /// Whether no known bug was hit.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
-    }
-
-    /// The same bugs, for a command that has chosen the accepted ones itself.
-    #[must_use]
-    pub fn by_default(&self) -> Self {
-        self.iter()
-            .map(|(name, acceptance)| (name, acceptance.min(Acceptance::ByDefault)))
-            .collect()
     }
 }
 

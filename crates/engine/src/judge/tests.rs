@@ -27,7 +27,6 @@ fn acceptance_decides_the_status_and_never_the_result() {
         (AcceptedBugs::All, true),
         (AcceptedBugs::named(["missing-epochs", "20839"]), true),
         (AcceptedBugs::named([BUG]), false),
-        (AcceptedBugs::DocumentedExits, false),
         (AcceptedBugs::NONE, false),
     ] {
         let judgement = judged(accepted, &[BUG, OTHER_BUG], &[]);
@@ -78,4 +77,37 @@ fn names_add_to_the_lines_of_a_scenario_and_none_replaces_them() {
     };
     assert_eq!(with(OTHER_BUG), AcceptedBugs::named([BUG, OTHER_BUG]));
     assert_eq!(with("none"), AcceptedBugs::NONE);
+}
+
+#[test]
+fn a_batch_succeeds_only_if_it_is_complete_and_all_that_is_wrong_is_accepted() {
+    let known = judged(AcceptedBugs::NONE, &[BUG], &[]).kind();
+    let mut batch = Batch::default();
+    assert_eq!(batch.conclusion(), Conclusion::NoVerdict);
+    for (seed, kind) in [(9, known.clone()), (4, known), (1, RunKind::default())] {
+        batch.add(seed, kind);
+    }
+    let groups: Vec<_> = batch.failures().into_values().collect();
+    assert_eq!(
+        groups,
+        [Group {
+            count: 2,
+            example: 4
+        }]
+    );
+    let end = |batch: &Batch<u64>| (batch.conclusion(), batch.result());
+    let (known_bug, failed) = (Some(RunResult::KnownBug), Some(RunResult::Failed));
+    assert_eq!(end(&batch), (Conclusion::Failure, known_bug));
+    batch.accept(&AcceptedBugs::All);
+    assert_eq!(end(&batch), (Conclusion::Success, known_bug));
+    batch.doubts.insert(Doubt::Unchecked);
+    assert_eq!(end(&batch), (Conclusion::NoVerdict, None));
+    batch.is_incomplete = true;
+    assert_eq!(end(&batch), (Conclusion::Incomplete, None));
+    batch.add(
+        2,
+        judged(AcceptedBugs::All, &[BUG], &[BUG.to_owned()]).kind(),
+    );
+    batch.accept(&AcceptedBugs::All);
+    assert_eq!(end(&batch), (Conclusion::Failure, failed));
 }

@@ -9,7 +9,7 @@ use scenario::{Problem, Span};
 use world::SimDisk;
 
 use super::recorder::StateChange;
-use crate::judge::{Judgement, Transcript};
+use crate::judge::{Judgement, Policy, Transcript};
 use crate::observer::{ActivationRow, JournalEntry};
 
 /// The output, failures and final state of a scenario run.
@@ -103,6 +103,12 @@ impl ScenarioOutcome {
         self.judgement.policy.transcript = Transcript::Ignored;
     }
 
+    /// Judges the run by another policy.
+    pub fn set_policy(&mut self, policy: Policy) {
+        self.judgement.policy = policy;
+        self.failures = self.judgement.failed_lines().cloned().collect();
+    }
+
     /// Whether all expectations and invariants held, whatever was printed.
     pub fn expectations_hold(&self) -> bool {
         self.judgement.assertions_hold()
@@ -110,8 +116,7 @@ impl ScenarioOutcome {
 
     /// Whether the result is as the scenario expects, including its output.
     pub fn verdict(&self) -> Verdict {
-        let passed = self.expectations_hold() && self.mismatches.is_empty();
-        if passed {
+        if self.judgement.passed() && self.mismatches.is_empty() {
             Verdict::Passed
         } else {
             Verdict::Failed

@@ -40,6 +40,11 @@ impl IneffectiveCommand {
         )
     }
 
+    /// Whether the command has found nothing to act on.
+    pub fn has_met_nothing(&self) -> bool {
+        self.effect == Effect::None
+    }
+
     /// Whether the fault has had no time to take effect.
     #[doc(hidden)]
     pub fn lacks_time(&self) -> bool {
@@ -110,7 +115,7 @@ impl Requirements {
         let requirement = |command: &IneffectiveCommand, expects_refusal| UnmetRequirement {
             expects_refusal,
             is_request: self.requests.contains(&command.problem.span.start),
-            is_outcome_known: matches!(command.effect, Effect::Succeeded | Effect::Refused(_)),
+            effect: command.effect,
         };
         let failed = failures.iter().enumerate().map(|(index, problem)| {
             let command = self

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use engine::judge::{Judgement, Policy};
+use engine::judge::{Doubt, Judgement, Policy};
 use engine::observer::ResponseCode;
 use engine::operator::{Operator, Pacing, VoterChange};
 use engine::playback::{InputFiles, Options, attempt};
@@ -184,16 +184,15 @@ impl Cluster {
         self.response_to(&request.to_string(), journal_start, output)
     }
 
-    /// Fails if an invariant was violated or an expectation failed, at any time of the run.
+    /// Fails if an invariant was violated, an expectation failed or a safety check stopped, at any time of the run.
     pub fn check(&self) -> Result<(), Error> {
         self.session.run().check_drivers()?;
         self.check_violations()?;
-        Ok(self
-            .session
-            .failures()
-            .first()
-            .cloned()
-            .map_or(Ok(()), Err)?)
+        let stop = self.session.judge().stopped_checks().next();
+        let stop = stop.map(|skip| Doubt::from(skip).to_string());
+        let failure = self.session.failures().first().cloned();
+        let failure = failure.or(stop.map(|message| Problem::new(0..0, message)));
+        Ok(failure.map_or(Ok(()), Err)?)
     }
 
     /// The verdict on the run so far, with the result of each invariant. Under the default policy, an unexpected exit fails,
@@ -203,17 +202,22 @@ impl Cluster {
     /// after [`Self::propose`], no failure is attributed.
     pub fn judge(&self, policy: Policy) -> Judgement {
         let mut judgement = self.session.judge();
-        let declared = std::mem::replace(&mut judgement.policy, policy).accepted;
-        if judgement.policy.accepted == Policy::default().accepted {
-            judgement.policy.accepted = declared;
+        let declared = std::mem::replace(&mut judgement.policy, policy);
+        let policy = &mut judgement.policy;
+        if policy.accepted == Policy::default().accepted {
+            policy.accepted = declared.accepted;
         }
+        if policy.exits == Policy::default().exits {
+            policy.exits = declared.exits;
+        }
+        policy.accepted_stops.extend(declared.accepted_stops);
         self.attribute(&mut judgement);
         judgement
     }
 
     fn attribute(&self, judgement: &mut Judgement) {
         let (world, options) = (self.session.world(), Options::default());
-        if (judgement.first_failure().is_some() || !judgement.exits().is_empty())
+        if judgement.first_failure().is_some()
             && let Ok(scenario) = parse(self.scenario())
             && (self.session.run().has_real_node()
                 || attempt(&scenario, &options, &mut |_| Err(String::new()))

@@ -19,7 +19,7 @@ impl Strategy for UpgradePaths {
     type Value = UpgradePath;
 
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
-        // A short seed is easier to type into `explore --seeds`.
+        // A short seed is easier to type into `explore --seed`.
         let seed = any::<u32>().new_tree(runner)?.current();
         let path = self
             .0

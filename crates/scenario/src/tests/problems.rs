@@ -225,20 +225,20 @@ fn an_unknown_keyword_gets_a_hint() {
 
 #[test]
 fn other_quotes_than_straight_double_ones_are_refused() {
-    for (line, column, quote) in [
-        ("expect no topic 'orders'", 17, '\''),
-        ("expect no topic “orders”", 17, '“'),
-        ("expect no topic `orders`", 17, '`'),
-        ("expect no topic 'orders", 17, '\''),
-        ("never scram-user ‘alice’", 18, '‘'),
-        ("never scram-user „alice b“", 18, '„'),
-        ("never acl allow User:'alice' read topic t", 22, '\''),
-        ("never config topic t retention.ms='1'", 35, '\''),
-        ("never file 1:«quorum-state»", 14, '«'),
-        ("at 1s never exited 1 'no space'", 22, '\''),
-        ("admin set-credential 'alice' SCRAM-SHA-256", 22, '\''),
-        ("format 1 scram “alice”", 16, '“'),
-        ("title “A write”", 7, '“'),
+    for (line, column) in [
+        ("expect no topic 'orders'", 17),
+        ("expect no topic “orders”", 17),
+        ("expect no topic `orders`", 17),
+        ("expect no topic 'orders", 17),
+        ("never scram-user ‘alice’", 18),
+        ("never scram-user „alice b“", 18),
+        ("never acl allow User:'alice' read topic t", 22),
+        ("never config topic t retention.ms='1'", 35),
+        ("never file 1:«quorum-state»", 14),
+        ("at 1s never exited 1 'no space'", 22),
+        ("admin set-credential 'alice' SCRAM-SHA-256", 22),
+        ("format 1 scram “alice”", 16),
+        ("title “A write”", 7),
     ] {
         let error = error_for(&format!("controllers 1\n{line}\n"));
         let start = format!("s:2:{column}: this is not a quote");

@@ -1,5 +1,6 @@
 use std::collections::BTreeSet;
 
+use invariants::CheckSummary;
 use invariants::Symptom::{self, *};
 use node::ExitReason;
 
@@ -34,7 +35,9 @@ struct MockRun {
     /// The symptom with which this bug first violates another invariant.
     earlier_failure: Option<(&'static str, Symptom)>,
     preconditions: BTreeSet<Precondition>,
-    without_injected_bugs: Option<Evidence>,
+    /// Whether the failure needs the injected change.
+    needs_addition: bool,
+    summary: CheckSummary,
 }
 
 impl MockRun {
@@ -48,12 +51,13 @@ impl MockRun {
             recurs: false,
             earlier_failure: None,
             preconditions: BTreeSet::new(),
-            without_injected_bugs: None,
+            needs_addition: false,
+            summary: CheckSummary::default(),
         }
     }
 
     fn causes(&self) -> BTreeSet<&'static str> {
-        let mut first = self.rerun(&[], None).unwrap();
+        let mut first = self.rerun(&[], None).unwrap().evidence;
         first.events = Some(7); // differs from every rerun, so that each fix appears to change the schedule
         causes(self, &first).remove(0).into_iter().collect()
     }
@@ -64,19 +68,20 @@ impl Rerunnable for MockRun {
         self.bugs.contains(&bug.id)
     }
 
-    fn loses_unsynced_tail(&self) -> bool {
-        false
+    fn additions(&self) -> Vec<&'static str> {
+        let addition = self.needs_addition.then_some(ADDITION);
+        self.mutants.iter().copied().chain(addition).collect()
     }
 
     fn mutants(&self) -> Vec<&'static str> {
         self.mutants.clone()
     }
 
-    fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
+    fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Rerun> {
         let has = |id: &str| {
             (self.bugs.contains(&id) || self.mutants.contains(&id)) && !without.contains(&id)
         };
-        let original_symptom = (self.symptom_of)(&has);
+        let original_symptom = (self.symptom_of)(&has).filter(|_| !without.contains(&ADDITION));
         let symptom = if schedule.is_none() || self.recurs {
             original_symptom
         } else {
@@ -89,17 +94,19 @@ impl Rerunnable for MockRun {
             evidence.failures.push((earlier, Time::from_secs(1)));
         }
         evidence.stuck_at = self.stuck_at;
-        Some(evidence)
+        Some(Rerun::new(evidence, &self.summary))
     }
 
-    fn circumstances(&self) -> BTreeSet<Precondition> {
+    fn preconditions_of(&self, _: &Failure, _: Time) -> BTreeSet<Precondition> {
         self.preconditions.clone()
     }
 
-    fn as_released(&self) -> Option<Evidence> {
-        self.without_injected_bugs.clone()
+    fn observations(&self) -> &CheckSummary {
+        &self.summary
     }
 }
+
+const ADDITION: &str = "an injected change";
 
 // The ids of three known bugs.
 const A: &str = "MISSING-EPOCHS";
@@ -176,7 +183,7 @@ fn a_finding_is_the_cause_only_if_its_preconditions_hold_without_injected_bugs()
     assert!(simulation.causes().is_empty());
     simulation.preconditions.insert(Precondition::SmallSegments);
     assert_eq!(simulation.causes(), ["batch-larger-than-a-segment"].into());
-    simulation.without_injected_bugs = Some(run(&[], 9));
+    simulation.needs_addition = true;
     assert!(simulation.causes().is_empty());
 }
 

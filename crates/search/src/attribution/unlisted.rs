@@ -14,8 +14,8 @@ use crate::rerunnable::Evidence;
 
 impl Attribution<'_> {
     pub(super) fn causes_of_unlisted_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
-        // `self.run` may hold only some of the failures, so rerun to get all. Give up if `failure` is missing, as for a custom invariant.
-        let Some(original) = self.rerun(&[]).filter(|run| run.has(failure)).cloned() else {
+        // `self.run` may hold only some of the failures, so take all from the rerun.
+        let Some(original) = self.rerun(&[]).cloned() else {
             return Vec::new();
         };
         if !is_independent_of_mutants(self.simulation, failure) {
@@ -98,7 +98,7 @@ impl Attribution<'_> {
         let fails = |without: &[&str], schedule| {
             self.simulation
                 .rerun(without, Some(schedule))
-                .is_some_and(|run| run.has(failure))
+                .is_some_and(|run| run.evidence.has(failure))
         };
         let schedules = 1..=2 * CONTROL_SCHEDULES;
         let recurrences = schedules.clone().filter(|schedule| fails(&[], *schedule));

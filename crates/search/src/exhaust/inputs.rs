@@ -1,9 +1,8 @@
 //! [`Inputs`]: what all paths of a search share, and [`Causes`]: the known bugs behind their violations.
 
-use engine::judge::{AcceptedBugs, Judgement, Policy, Status};
+use engine::judge::{AcceptedBugs, JudgedViolation, Judgement, Policy, Status};
 use engine::playback::Options;
 use invariants::Violation;
-use scenario::action::Declaration;
 use scenario::{Command, ExpectedOutcome, Scenario, ScenarioLine, Statement};
 
 use crate::InputFiles;
@@ -43,16 +42,6 @@ impl Inputs {
         scenario.lines.extend(added.map(ScenarioLine::Statement));
         scenario
     }
-
-    fn injected_bugs(&self) -> Vec<String> {
-        let statements = self.scenario.all_statements().into_iter();
-        let declared = statements.filter_map(|statement| match &statement.command.value {
-            Command::Declaration(Declaration::With(bug)) => Some(&bug.value),
-            _ => None,
-        });
-        let overrides = &self.options.bug_overrides().with;
-        declared.chain(overrides).cloned().collect()
-    }
 }
 
 type Attributed = Vec<(Violation, Vec<&'static str>)>;
@@ -90,25 +79,18 @@ impl Causes {
         (judgement, events): (&mut Judgement, u64),
         scenario: impl FnOnce() -> Scenario,
     ) {
-        let are_all_known = (judgement.failures())
-            .chain(judgement.with_status(Status::Warning))
-            .all(|entry| self.known(&entry.violation).is_some());
-        if are_all_known {
-            for status in [Status::Failed, Status::Warning] {
-                judgement.attribute(status, &inputs.injected_bugs(), |violations| {
-                    let causes = violations
-                        .iter()
-                        .filter_map(|violation| self.known(violation));
-                    causes.cloned().collect()
-                });
-            }
+        let is_known = |entry: &JudgedViolation| self.known(&entry.violation).is_some();
+        if judgement.failures().all(is_known) {
+            let search = ScenarioInputs::new(&inputs.scenario, &inputs.options, &inputs.files);
+            judgement.attribute(Status::Failed, &search.injected_bugs(), |violations| {
+                let causes = violations.iter().filter_map(|found| self.known(found));
+                causes.cloned().collect()
+            });
             return;
         }
         ScenarioInputs::new(&scenario(), &inputs.options, &inputs.files)
             .attribute(judgement, events);
-        let entries = judgement
-            .violations()
-            .chain(judgement.with_status(Status::Warning));
+        let entries = judgement.violations();
         self.of_task.extend(
             entries.filter_map(|entry| Some((entry.violation.clone(), entry.causes.clone()?))),
         );

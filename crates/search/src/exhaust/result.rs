@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::judge::{Checks, Judgement, KnownBugsHit, RunResult};
+use engine::judge::{Batch, Checks, Judgement, RunKind, RunResult};
 use engine::observer::BootstrapOutcome;
 use invariants::Violation;
 use scenario::{Command, Condition, Problem, Scenario, Span, Spanned};
@@ -129,10 +129,8 @@ pub struct SearchResult {
     pub warnings: BTreeMap<usize, Problem>,
     /// The sum of the hashes of all paths.
     pub hash: u64,
-    /// The number of paths with each result.
-    pub results: BTreeMap<RunResult, u64>,
-    /// The known bugs that any path has hit.
-    pub known_bugs: KnownBugsHit,
+    /// The verdicts of the paths.
+    pub batch: Batch,
     /// The first path of each outcome, if the search begins before the end of the scenario.
     pub scripts: BTreeMap<PathEnd, PathScript>,
     /// The lost responses on paths that do not fail.
@@ -162,9 +160,6 @@ impl SearchResult {
         for (end, (count, commands)) in other.outcomes {
             self.outcomes.entry(end).or_insert((0, commands)).0 += count;
         }
-        for (result, count) in other.results {
-            *self.results.entry(result).or_default() += count;
-        }
         for (end, script) in other.scripts {
             self.scripts.entry(end).or_insert(script);
         }
@@ -175,7 +170,7 @@ impl SearchResult {
                 .and_modify(|known| known.count += count)
                 .or_insert(example);
         }
-        self.known_bugs.merge(&other.known_bugs);
+        self.batch.merge(other.batch);
         self.unacknowledged.merge(other.unacknowledged);
         self.failed_unacknowledged
             .merge(other.failed_unacknowledged);
@@ -183,11 +178,6 @@ impl SearchResult {
         if let Some(example) = other.counterexample {
             self.add_counterexample(example);
         }
-    }
-
-    /// The worst result of any path.
-    pub fn result(&self) -> RunResult {
-        self.results.keys().copied().max().unwrap_or_default()
     }
 
     pub(super) fn add_counterexample(&mut self, example: Counterexample) {
@@ -208,9 +198,14 @@ impl SearchResult {
                 .entry(warning.span.start)
                 .or_insert_with(|| warning.clone());
         }
-        *self.results.entry(result).or_default() += 1;
+        self.batch.add(
+            (),
+            RunKind {
+                result,
+                ..judgement.kind()
+            },
+        );
         let bugs = judgement.known_bugs();
-        self.known_bugs.merge(&bugs);
         let names = bugs.iter().map(|(name, _)| name.to_owned()).collect();
         let example = self
             .examples

@@ -49,8 +49,6 @@ pub struct Exploration {
     rules: Vec<Rules>,
     bugs: BugOverrides,
     selection: Selection,
-    /// The time at which a run is cut short. Only reruns for failure attribution have a limit.
-    horizon: Time,
     /// The number of an alternative schedule; `None` for the seed's original schedule.
     schedule: Option<u64>,
 }
@@ -91,7 +89,6 @@ impl Exploration {
             rules: rules.collect::<Result<_, _>>()?,
             bugs,
             selection: Selection::default(),
-            horizon: Time::MAX,
             schedule: None,
         })
     }
@@ -210,27 +207,16 @@ impl Exploration {
     /// Runs the cluster of a seed with other delays and faults.
     #[doc(hidden)]
     pub fn run_with_schedule(&self, seed: u64, schedule: u64) -> SeedOutcome {
-        self.variant(&[], Time::MAX, Some(schedule)).run_seed(seed)
+        let schedule = Some(schedule);
+        let variant = Exploration {
+            schedule,
+            ..self.clone()
+        };
+        variant.run_seed(seed)
     }
 
     pub fn bug_overrides(&self) -> &BugOverrides {
         &self.bugs
-    }
-
-    /// Returns a copy in which the bugs `without` are fixed, and whose runs stop at `horizon`.
-    pub(super) fn variant(&self, without: &[&str], horizon: Time, schedule: Option<u64>) -> Self {
-        let mut variant = Exploration {
-            horizon,
-            schedule,
-            ..self.clone()
-        };
-        for id in without {
-            variant.bugs.without.push((*id).to_owned());
-            for rules in &mut variant.rules {
-                *rules = rules.without(id).expect("the id is that of a known bug");
-            }
-        }
-        variant
     }
 
     /// The releases that nodes may run.
@@ -252,7 +238,6 @@ impl Exploration {
         let overrides = (self.selection.quorum.or(quorum), self.selection.voters);
         let mut shape =
             ClusterShape::random(seed, voter_counts, (&self.rules, &self.bugs), overrides);
-        shape.horizon = self.horizon;
         shape.world_seed = seed.wrapping_add(self.schedule.unwrap_or(0) << 32);
         shape
     }

@@ -27,7 +27,6 @@
 mod admin;
 mod baseline;
 mod brokers;
-mod causes;
 mod coverage;
 mod directories;
 mod disk_damage;

@@ -1,15 +1,14 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
+use engine::judge::{AcceptedBugs, Judgement, Policy};
 use invariants::{CheckSummary, Violation};
+use scenario::Command;
 use scenario::document::Scenario;
-use scenario::verbs::assertion::Assertion;
-use scenario::{Command, Spanned};
 
 use super::coverage::{self, CoverageEvent};
+use crate::judge::generated_verdict;
 use workload::Cluster;
-
-const EXIT: &str = "EXIT-1";
 
 /// The result of one seed: its violations, random parameters, counters and hash.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,20 +74,14 @@ impl SeedOutcome {
 
     /// The run as a scenario with the same events, hash and violations. It has the seed's description as a comment, and no expected output.
     pub fn scenario(&self) -> Scenario {
-        let expectation = self
-            .has_only_justified_exits()
-            .then(|| Assertion::Violation(Spanned::unspanned(EXIT.to_owned())).into());
-        let commands: Vec<Command> = self.script.iter().cloned().chain(expectation).collect();
+        let accept = Policy::for_random_runs(AcceptedBugs::NONE).accept_line(&self.remarks);
+        let commands: Vec<Command> = accept.into_iter().chain(self.script.clone()).collect();
         Scenario::from_commands(&self.drawn, &commands)
     }
 
-    /// Whether the run has exits that a random run permits and a scenario must expect, and none that is a failure.
-    fn has_only_justified_exits(&self) -> bool {
-        let summary = self.check_summary();
-        engine::judge::has_exit_to_expect(summary)
-            && summary
-                .violations()
-                .iter()
-                .all(|violation| violation.id != EXIT)
+    /// The verdict that `kraftsim run` gives for [`Self::scenario`].
+    pub fn verdict(&self, accepted: AcceptedBugs) -> Judgement {
+        let judgement = Judgement::new(self.remarks.clone(), Policy::for_random_runs(accepted));
+        generated_verdict(judgement, self.events, || self.scenario())
     }
 }

@@ -97,7 +97,8 @@ fn a_new_bug_with_the_symptom_of_a_known_one_has_no_cause() {
 fn causes_on_model(text: &str, violation: &Violation) -> Causes {
     let scenario = scenario::parse(&format!("release 4.4.0+jars\n{text}")).unwrap();
     let (summary, options, files) = Default::default();
-    let run = RunOnJars::new(&summary).of_scenario(&scenario, &options, &files);
+    let run =
+        RunOnJars::new(&summary).of_scenario(ScenarioInputs::new(&scenario, &options, &files));
     run.causes(std::slice::from_ref(violation)).concat()
 }
 

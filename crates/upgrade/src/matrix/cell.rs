@@ -1,6 +1,6 @@
 //! Computes one cell of the matrix: starts a controller on a prepared disk, and records how it bootstraps.
 
-use invariants::{SourceKind, Violation};
+use invariants::SourceKind;
 use raft_log::FileKind;
 use raft_log::batch::read_batches;
 use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
@@ -18,8 +18,6 @@ pub struct Cell<T> {
     pub quorum: QuorumKind,
     pub server: Release,
     pub outcome: CellOutcome,
-    /// The violations that decide the exit status of `matrix` on jars, unless `--accept` is given.
-    pub default_failures: Vec<Violation>,
 }
 
 /// How a controller bootstraps, or why it does not.
@@ -55,8 +53,8 @@ impl WriteMode {
 }
 
 impl CellOutcome {
-    /// Starts `server` on a copy of a prepared disk. Returns the outcome, and the [`Cell::default_failures`].
-    pub fn compute(fixture: &Fixture, server: Release) -> (Self, Vec<Violation>) {
+    /// Starts `server` on a copy of a prepared disk.
+    pub fn compute(fixture: &Fixture, server: Release) -> Self {
         let node = PlannedNode {
             config: fixture.config.clone(),
             disk: fixture.disk.clone(),
@@ -64,7 +62,6 @@ impl CellOutcome {
         };
         let id = fixture.config.node_id();
         let mut run = rehearse(&Plan::new(vec![node]));
-        let default_failures = std::mem::take(&mut run.violations);
         let mut phase = run.phases.pop().expect("a rehearsal has a phase");
         let node = phase.nodes.remove(&id).expect("the node was started");
         let activation = node.deciding_activation();
@@ -77,7 +74,7 @@ impl CellOutcome {
         } else {
             WriteMode::AtomicBatch
         };
-        let outcome = CellOutcome {
+        CellOutcome {
             loses_formatted_records: phase.verdict == PhaseVerdict::Active
                 && fixture
                     .expected_source
@@ -92,8 +89,7 @@ impl CellOutcome {
                 .rev()
                 .find_map(|record| metadata_version_name(record, server)),
             exit_reason: node.refusal,
-        };
-        (outcome, default_failures)
+        }
     }
 
     /// The cell's label: the source of the bootstrap records, or the reason why none were written.

@@ -3,7 +3,6 @@
 mod cell;
 mod fixture;
 
-use invariants::Violation;
 use releases::Release;
 use releases::raft::VoterRecords;
 use scenario::action::QuorumKind;
@@ -12,7 +11,7 @@ pub use self::cell::{Cell, CellOutcome, WriteMode};
 pub use self::fixture::{DirectoryState, Fixture, metadata_versions};
 
 /// Applies [`CellOutcome::compute`] to each disk and release, perhaps in parallel, and returns the results in order.
-pub type StartAll = fn(&[(Fixture, Release)]) -> Vec<(CellOutcome, Vec<Violation>)>;
+pub type StartAll = fn(&[(Fixture, Release)]) -> Vec<CellOutcome>;
 
 /// For each quorum kind, the outcome of starting each release on a disk formatted by each release, and on one in each `DirectoryState`.
 pub struct Matrix {
@@ -63,12 +62,11 @@ impl Matrix {
 
 fn cells<T>(all: Vec<((T, QuorumKind), (Fixture, Release))>, start_all: StartAll) -> Vec<Cell<T>> {
     let (rows, starts): (Vec<_>, Vec<_>) = all.into_iter().unzip();
-    let cell = |(((row, quorum), &(_, server)), (outcome, default_failures))| Cell {
+    let cell = |(((row, quorum), &(_, server)), outcome)| Cell {
         row,
         quorum,
         server,
         outcome,
-        default_failures,
     };
     let results = start_all(&starts);
     rows.into_iter()

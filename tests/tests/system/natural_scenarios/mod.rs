@@ -142,7 +142,7 @@ fn a_natural_scenario_survives_faults_from_its_first_request_on() {
             .next()
             .map(|(end, script)| format!("{end:?}\n{}", script.scenario));
         assert!(
-            all.paths > 5 && all.result() <= RunResult::KnownBug,
+            all.paths > 5 && all.batch.as_one_run().result <= RunResult::KnownBug,
             "{}",
             failed.unwrap_or(text)
         );

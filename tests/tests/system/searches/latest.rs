@@ -14,7 +14,11 @@ fn reaches(profile: Profile, situation: &str, cause: &str) -> bool {
     let exploration = runs_of(profile);
     (1..=200).any(|seed| {
         let outcome = exploration.run_seed(seed);
-        outcome.drawn.contains(situation) && exploration.causes(&outcome).concat().contains(&cause)
+        outcome.drawn.contains(situation)
+            && outcome
+                .verdict(kraftsim::judge::AcceptedBugs::NONE)
+                .causes()
+                .contains(&cause)
     })
 }
 

@@ -83,7 +83,7 @@ fn a_seed_with_an_accepted_bug_has_not_passed() {
     let (seed, _) = kraftsim_tests::bug_search::first_seed(options, |report| {
         report["passed"] == true && report["result"] == "known-bug"
     });
-    let seed = format!("{options} --seeds {seed}");
+    let seed = format!("{options} --seed {seed}");
     for (option, expected, acceptance) in [
         ("", 0, "by-default"),
         ("--accept all", 0, "explicitly"),
@@ -133,7 +133,7 @@ fn a_path_with_a_known_bug_has_that_result_whatever_is_accepted() {
 #[cfg(feature = "full-tests")]
 fn the_profile_latest_accepts_no_bug_that_loses_messages() {
     let mut reports =
-        (1..=200).map(|seed| explore(&format!("--profile latest --kafka 3.9.2 --seeds {seed}")));
+        (1..=200).map(|seed| explore(&format!("--profile latest --kafka 3.9.2 --seed {seed}")));
     let has_only_the_bug = |report: &Value| {
         let bugs: Vec<_> = elements(&report["known_bugs_hit"])
             .map(|bug| &bug["name"])

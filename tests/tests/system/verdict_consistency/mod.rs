@@ -7,5 +7,7 @@ mod generator;
 mod one_answer;
 mod one_list;
 mod properties;
+mod saved_runs;
 mod searches;
 mod skips;
+mod statuses;

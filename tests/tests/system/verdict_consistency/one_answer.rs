@@ -181,7 +181,7 @@ fn a_seed_gets_the_answer_of_its_scenario() {
             for accept in ["all", "none"] {
                 let judgement = compare_commands(&text, accept);
                 let command = format!(
-                    "kraftsim explore --no-failures --jobs 1 --profile {profile} --kafka {release} --seeds {seed} --accept {accept}"
+                    "kraftsim explore --no-failures --jobs 1 --profile {profile} --kafka {release} --seed {seed} --accept {accept}"
                 );
                 let (status, report) = run_json_command(&command);
                 assert_eq!(

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use campaign::{AcceptedBugs, Campaign, Summary};
 use engine::run::BugOverrides;
-use kraftsim::judge::{AddedFaults, Judgement, Status};
+use kraftsim::judge::{AddedFaults, Judgement};
 use kraftsim::{EventData, Release};
 use kraftsim_tests::mutants::searched_mutants;
 use kraftsim_tests::tier;
@@ -181,11 +181,7 @@ fn all_entry_points_agree_on_generated_scenarios() {
                 .iter()
                 .all(|line| !text.contains(line))
         {
-            let has_warning = judgement.with_status(Status::Warning).next().is_some();
-            assert!(
-                !judgement.passed() || has_warning && !text.starts_with("version 3"),
-                "{text}"
-            );
+            assert!(!judgement.passed(), "{text}");
         }
     }
     assert!(tier::IS_DEFAULT || causes.len() >= 2, "{causes:?}");

@@ -1,14 +1,12 @@
 //! The result of an exhaustive search as JSON.
 
-use std::collections::BTreeMap;
-
+use engine::judge::RunResult;
 use files::scenarios::ScenarioText;
 use search::exhaust::Bounds;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::results::{Limit, ScenarioChanges, SearchSummary, line_numbers};
-use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::command::checks;
 use crate::command::outcomes::Row;
 use crate::output::strings;
@@ -35,7 +33,8 @@ struct CounterexampleDocument<'a> {
 #[derive(Serialize)]
 struct Document<'a> {
     file: &'a str,
-    result: &'static str,
+    /// How the search has ended.
+    ending: &'static str,
     bounds: BoundsDocument,
     #[serde(flatten)]
     changes: &'a ScenarioChanges,
@@ -48,10 +47,8 @@ struct Document<'a> {
     limit: Option<&'static str>,
     complete_up_to_faults: Option<u32>,
     counterexample: Option<CounterexampleDocument<'a>>,
-    /// The worst result of any path. The released key `result` says only whether something fails the search.
-    verdict: &'static str,
-    results: BTreeMap<&'static str, u64>,
-    known_bugs_hit: Vec<KnownBugDocument>,
+    /// The worst result of the paths that ran.
+    verdict: RunResult,
     paths_with_added_wait: u64,
     unacknowledged_paths: u64,
     unacknowledged_lines: Vec<usize>,
@@ -66,7 +63,7 @@ pub(super) fn document<'a>(
     let counterexample = &results.counterexample;
     Document {
         file: &source.name,
-        result: match (counterexample, summary.limit) {
+        ending: match (counterexample, summary.limit) {
             (Some(_), _) => "violation",
             (None, _) if summary.failed_path_count() > 0 => "expectation-failed",
             (None, Some(_)) => "incomplete",
@@ -98,13 +95,7 @@ pub(super) fn document<'a>(
                 faults: strings(&example.deviations),
                 commands: strings(&example.commands),
             }),
-        verdict: results.result().name(),
-        results: results
-            .results
-            .iter()
-            .map(|(result, count)| (result.name(), *count))
-            .collect(),
-        known_bugs_hit: known_bugs_document(&results.known_bugs),
+        verdict: results.batch.as_one_run().result,
         paths_with_added_wait: results.waiting_paths,
         unacknowledged_paths: results.unacknowledged.paths,
         unacknowledged_lines: line_numbers(&source.text, &results.unacknowledged.requests),

@@ -1,18 +1,15 @@
 //! The answer of an exhaustive search. A path is one combination of faults.
 
 use engine::describe::{counted, nodes};
-use engine::judge::RunResult;
 use records::NodeId;
 use scenario::action::{Declaration, MachineAction, MessageFault, NetworkAction, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Scenario};
 use search::exhaust::{Bounds, Counterexample};
 use summary::{Block, Summary};
-use terminal::Exit;
 
 use super::reproduce::Reproducer;
 use super::results::{Limit, ScenarioChanges, SearchSummary, line_numbers};
-use crate::accept::describe_results;
 use crate::command::findings::{Answer, Finding, Findings, Trigger, line_list, lost_responses};
 
 /// `written` is the command that runs the file of `--write`.
@@ -20,16 +17,13 @@ pub(super) fn summary(
     (search, bounds): (&SearchSummary, Bounds),
     reproducer: &Reproducer<'_>,
     written: Option<&str>,
-    exit: Exit,
 ) -> Summary {
     let (results, findings) = (&search.results, findings(search, reproducer));
     let answer = Answer {
         file: &reproducer.source.name,
         noun: "path",
-        result: results.result(),
-        exit,
+        batch: &results.batch,
         findings: &findings,
-        known_bugs: &results.known_bugs,
         checks: &results.checks,
         outcomes: &search.rows,
         unused_rules: &search.unused_rules,
@@ -37,9 +31,6 @@ pub(super) fn summary(
     };
     let mut summary = answer.summary(&verdict(search, &findings, bounds), &|_| None);
     if let Some(limit) = search.limit {
-        if exit == Exit::Interrupted {
-            "incomplete".clone_into(&mut summary.label);
-        }
         summary.blocks.splice(0..0, coverage(search, limit));
     }
     summary
@@ -159,7 +150,7 @@ fn verdict(search: &SearchSummary, findings: &Findings, bounds: Bounds) -> Strin
         None => format!("{paths} with {}", fault_bounds(bounds)),
         Some(limit) => format!("{paths}; then the search {limit}"),
     };
-    let bugs = results.results.get(&RunResult::KnownBug);
+    let bugs = Some(results.batch.results().known_bug).filter(|count| *count > 0);
     match (&results.counterexample, search.failed_path_count(), bugs) {
         (Some(example), ..)
             if !example.deviations.is_empty() && !findings.fails_without_fault() =>
@@ -278,7 +269,6 @@ fn changes(changes: &ScenarioChanges) -> Block {
 
 fn details(search: &SearchSummary, bounds: Bounds) -> Vec<Block> {
     let results = &search.results;
-    let count = |result| results.results.get(&result).copied().unwrap_or(0);
     let window = (bounds.window.as_micros() > 0)
         .then(|| format!(", and for at least {}", bounds.window.format_with_unit()));
     let mut steps = vec![
@@ -294,7 +284,7 @@ fn details(search: &SearchSummary, bounds: Bounds) -> Vec<Block> {
             "restarts",
             format!("after {}", bounds.restart_after.format_with_unit()),
         ),
-        Block::step("paths", describe_results(count)),
+        Block::step("paths", results.batch.results().to_string()),
         Block::step("states", results.states.to_string()),
     ];
     if results.waiting_paths > 0 {

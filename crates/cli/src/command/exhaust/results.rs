@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use scenario::{Command, LineColumn};
+use engine::judge::{Checks, Doubt, Policy};
+use engine::playback::Options;
+use scenario::{Command, LineColumn, Scenario};
 use search::exhaust::{ExhaustiveSearch, PathEnd, SearchResult};
 use serde::Serialize;
 
@@ -78,9 +80,27 @@ pub(super) struct SearchSummary {
     /// All paths with at most this many faults have run without a violation. `None` if not even the fault-free path has.
     pub(super) complete_depth: Option<u32>,
     pub(super) limit: Option<Limit>,
+    /// The checks of the path without faults.
+    pub(super) own_checks: Checks,
 }
 
 impl SearchSummary {
+    /// Tells the batch what the finished search has left open.
+    pub(super) fn add_doubts(&mut self, scenario: &Scenario, options: &Options) {
+        let batch = &mut self.results.batch;
+        batch.is_incomplete = self.limit.is_some();
+        let requested = outcomes::requested_rules(options);
+        batch
+            .doubts
+            .extend(outcomes::doubts(&self.unused_rules, &requested));
+        let policy = Policy::of(scenario);
+        let stops = self
+            .own_checks
+            .skipped()
+            .filter(|skip| policy.doubts(*skip));
+        batch.doubts.extend(stops.map(Doubt::from));
+    }
+
     pub(super) fn failed_path_count(&self) -> u64 {
         let failed = self
             .results

@@ -1,13 +1,17 @@
-//! Decides which known bugs a campaign accepts, and tells which of them it has hit.
+//! Decides which known bugs a campaign accepts, and what its seeds mean for the exit status.
 
-use campaign::{AcceptedBugs, Summary};
-use engine::judge::{Acceptance, KnownBugsHit};
+use campaign::{AcceptedBugs, StopReason, Summary};
+use engine::judge::{Acceptance, Batch, Doubt};
+use summary::Block;
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
+use super::jars;
+use crate::command::outcomes;
+use crate::problems::acceptance_steps;
 
 impl ExploreArgs {
-    /// The known bugs that the options accept; `None` for the default of the campaign.
+    /// The known bugs that the options accept; `None` without `--accept`.
     pub(super) fn accepted(&self) -> Result<Option<AcceptedBugs>, Diagnosis> {
         let injected = self.override_args().injected_bugs();
         if let Some(bug) = self.accept.iter().find(|cause| injected.contains(cause)) {
@@ -17,31 +21,37 @@ impl ExploreArgs {
         crate::accept::resolve(&self.accept)
     }
 
-    /// The known bugs of all seeds. The summary of a shard does not say why one was accepted, so this follows from the options.
-    pub(super) fn known_bugs(&self, summary: &Summary) -> KnownBugsHit {
-        let option = crate::accept::resolve(&self.accept).ok().flatten();
-        let option = option.or(self.new_only.then_some(AcceptedBugs::All));
-        let accepted = summary
-            .excused
-            .iter()
-            .map(|(name, _)| (name, Acceptance::ByDefault));
-        let others = summary.failed_for.iter().flat_map(|(names, _)| names);
-        let bugs = accepted.chain(others.map(|name| (name, Acceptance::NotAccepted)));
-        // Mutants and the signatures of failures on jars are no known bugs.
-        let bugs = bugs.filter(|(name, _)| releases::harm(name).is_some());
-        bugs.map(|(name, acceptance)| {
-            if self
-                .override_args()
-                .injected_bugs()
-                .contains(&name.as_str())
-            {
-                (name, Acceptance::Injected)
-            } else if option.as_ref().is_some_and(|option| option.names(name)) {
-                (name, Acceptance::Explicitly)
-            } else {
-                (name, acceptance)
-            }
-        })
-        .collect()
+    /// The verdicts of the seeds, with what the options leave open.
+    pub(super) fn batch(&self, summary: &Summary, stop_reason: StopReason) -> Batch {
+        let mut batch = summary.batch().without_examples();
+        batch.is_incomplete = match stop_reason {
+            StopReason::Interrupted => true,
+            StopReason::Time => !self.seeds.is_unbounded(),
+            _ => false,
+        };
+        let lists = self.upgrade.sources_and_targets().into_iter();
+        let releases = lists
+            .flat_map(|(from, to)| [from.0, to.0].concat())
+            .chain(self.kafka_releases());
+        let overrides = self.override_args().overrides().unwrap_or_default();
+        let requested = outcomes::changed_rules(releases, &overrides);
+        batch
+            .doubts
+            .extend(outcomes::doubts(&summary.without_effect, &requested));
+        batch.doubts.extend(
+            jars::check_jars_ran(self, summary)
+                .err()
+                .map(|_| Doubt::Unchecked),
+        );
+        batch
+    }
+
+    /// How to accept the known bugs that fail the search, and how to let only new failures fail it.
+    pub(super) fn acceptance_steps(&self, batch: &Batch) -> Vec<Block> {
+        let bugs = batch.known_bugs();
+        let is_failing = bugs.iter().any(|(_, how)| how == Acceptance::NotAccepted);
+        let gate =
+            (is_failing && !self.table).then(|| Block::command("only new", self.gate_command()));
+        acceptance_steps(&bugs).into_iter().chain(gate).collect()
     }
 }

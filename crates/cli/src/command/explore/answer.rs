@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use campaign::{Ledger, Replay, Seeds, StopReason, Summary};
 use engine::describe::counted;
-use engine::judge::RunResult;
-use summary::{Block, Tone};
-use terminal::Exit;
+use engine::judge::Batch;
+use summary::Block;
 
 use super::arguments::ExploreArgs;
 use super::checklist::{Checklist, loses_data};
@@ -18,7 +17,7 @@ use super::{changed_lines, comparison, coverage, details, jars, rule_sets, upgra
 use crate::command::checks::skip_blocks;
 use crate::command::outcomes::describe_unused;
 use crate::output::join;
-use crate::problems::headline;
+use crate::verdict::{headline, qualify};
 
 const SAMPLE_NOTE: &str =
     "More paths can find more bugs. `kraftsim explain NAME` describes a bug and its workaround.";
@@ -29,6 +28,8 @@ const SAFETY_NOTE: &str =
 pub(super) struct Findings<'a> {
     pub(super) args: &'a ExploreArgs,
     pub(super) summary: &'a Summary,
+    /// The verdicts of these seeds, and of those that earlier `--resume` runs have completed.
+    pub(super) batch: &'a Batch,
     pub(super) stop_reason: StopReason,
     /// The failing seeds of earlier `--resume` runs.
     pub(super) earlier_failures: &'a [Seeds],
@@ -39,25 +40,6 @@ pub(super) struct Findings<'a> {
 }
 
 impl Findings<'_> {
-    fn failed_count(&self) -> u64 {
-        self.summary.failed + self.earlier_failures.len() as u64
-    }
-
-    pub(super) fn exit(&self) -> Exit {
-        let is_interrupted = self.stop_reason == StopReason::Interrupted;
-        if self.summary.has_no_verdict() && !is_interrupted {
-            return Exit::BadInput;
-        }
-        Exit::failed_if(self.failed_count()).max(Exit::interrupted_if(is_interrupted))
-    }
-
-    /// The worst result of any seed. The resume file does not say why an earlier seed has failed.
-    pub(super) fn result(&self) -> Option<RunResult> {
-        self.summary
-            .result()
-            .max(self.earlier_failures.first().map(|_| RunResult::Failed))
-    }
-
     /// The summary. `single_run` is the run of the only seed.
     pub(super) fn answer(&self, single_run: Option<&Replay>) -> summary::Summary {
         let Findings { args, summary, .. } = *self;
@@ -71,13 +53,13 @@ impl Findings<'_> {
         let (problems, named) = failure_blocks(failures, is_hazard);
         let checklist = table.as_ref().map(|table| Checklist::new(table, &named));
 
-        let mut answer = self.headline(checklist.as_ref().and_then(Checklist::status));
+        let mut answer = self.headline(checklist.as_ref().is_some_and(Checklist::has_actions));
         if let Some((table, (_, to))) = table.as_ref().zip(releases) {
             let to = match &to.0[..] {
                 [release] if !release.runs_on_jars() => release.name(),
                 _ => "the new release",
             };
-            answer.push(table.rollback_verdict(to, self.failed_count() > 0));
+            answer.push(table.rollback_verdict(to, self.batch.results().failed > 0));
         }
         answer.extend(self.qualifications());
         answer.extend(
@@ -99,7 +81,7 @@ impl Findings<'_> {
             answer.extend(checklist.blocks(&args.upgrade.pairs(args.quorum), &entry));
             answer.extend(upgrade::outcome_table(summary));
             answer.push(Block::note(SAMPLE_NOTE));
-            let rollbacks = [table.rollback_table(summary)];
+            let rollbacks = [table.rollback_table()];
             answer.push(Block::details("the table of rollbacks", rollbacks));
         }
         let bugs = summary.excused.iter();
@@ -110,15 +92,14 @@ impl Findings<'_> {
         answer
             .with_all(single_run.map(|replay| details::single_run(args, replay)))
             .with_all(jars::blocks(args, summary))
-            .with_all(crate::problems::acceptance_steps(&args.known_bugs(summary)))
+            .with_all(args.acceptance_steps(self.batch))
             .with_all(self.switched_off_note())
             .with_all(skip_blocks(&summary.checks()))
             .with_all(coverage::blocks(summary, self.ledger))
             .with(details::block(args, summary))
     }
 
-    /// `status` replaces the label unless the exit status is a failure.
-    fn headline(&self, status: Option<&str>) -> summary::Summary {
+    fn headline(&self, has_precautions: bool) -> summary::Summary {
         let Findings { args, summary, .. } = *self;
         let subject = match (args.upgrade.sources_and_targets(), args.kafka_argument()) {
             (Some((from, to)), _) => format!("{from} to {to}"),
@@ -147,35 +128,30 @@ impl Findings<'_> {
             .max();
         let off = off.filter(|_| !args.new_only);
         parts.extend(off.map(|seeds| format!("{seeds} ran without some known bugs")));
-        parts.extend(describe_unused(&summary.without_effect));
+        parts.extend(describe_unused(&summary.without_effect).filter(|_| summary.failed == 0));
         let text = format!("{subject}: {}", parts.join("; "));
-        let exit = jars::check_jars_ran(args, summary).map_or(Exit::BadInput, |()| self.exit());
-        let has_loss = !rule_sets::losses(args, summary).is_empty();
-        match (self.result(), status) {
-            (result, _) if exit != Exit::Success => {
-                headline(result.unwrap_or_default(), exit, text)
-            }
-            // Against a baseline, only what the patch adds matters.
-            (Some(_), _) if args.baseline.is_some() && !has_loss => {
-                headline(RunResult::Passed, exit, text)
-            }
-            (Some(_), Some(status)) if !has_loss => {
-                summary::Summary::new(Tone::Warning, status, text)
-            }
-            (Some(result), _) if !has_loss => headline(result, exit, text),
-            _ => summary::Summary::new(Tone::Warning, "warning", text),
+        let mut headline = headline(self.batch, text);
+        if !rule_sets::losses(args, summary).is_empty() {
+            qualify(&mut headline, " with warnings");
+        } else if has_precautions {
+            qualify(&mut headline, " with precautions");
         }
+        headline
     }
 
     fn describe_runs(&self, unit: &str) -> String {
         let Findings { args, summary, .. } = *self;
-        let runs = counted(summary.seed_count(), unit);
-        match (summary.failed, summary.new) {
-            _ if summary.seed_count() == 0 => "nothing was checked".to_owned(),
+        let results = self.batch.results();
+        let runs = counted(results.total(), unit);
+        match (self.batch.failed_count(), summary.new) {
+            _ if results.total() == 0 => "nothing was checked".to_owned(),
             (0, _) if args.baseline.is_some() => comparison::headline(summary, &runs),
-            (0, _) if summary.results.known_bug > 0 => format!("no new failure in {runs}"),
+            (0, _) if results.known_bug > 0 => format!("no new failure in {runs}"),
             (0, _) => format!("no failure in {runs}"),
             (failed, _) if args.baseline.is_some() => format!("the patch fails {failed} of {runs}"),
+            (failed, _) if results.failed == 0 => {
+                format!("{failed} of {runs} failed, all for known bugs")
+            }
             (failed, 0) => format!("{failed} of {runs} failed"),
             (failed, new) if new == failed => {
                 format!("{failed} of {runs} failed with no known cause")
@@ -187,7 +163,7 @@ impl Findings<'_> {
     /// Counts the known bugs of the releases; `None` if the only one follows at once, and for a comparison, which lists them.
     fn describe_bugs(&self, hazards: &[HazardRow]) -> Option<String> {
         let (bugs, injected) = (
-            self.args.known_bugs(self.summary),
+            self.batch.known_bugs(),
             self.args.override_args().injected_bugs(),
         );
         let hit = hazards.iter().filter(|row| row.paths > 0);

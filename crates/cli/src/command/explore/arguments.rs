@@ -18,9 +18,9 @@ use super::release_set::ReleaseSet;
 use crate::command::shrink::EffortArgs;
 use crate::log_args::LogArgs;
 use crate::output::join;
-use crate::output_args::OutputArgs;
 use crate::release_args::OverrideArgs;
 use crate::trace_args::TraceArgs;
+use crate::verdict::VerdictArgs;
 
 const AFTER_HELP: &str = "\
 A seed generates a cluster, its faults and their times; with one release of kraftsim, the same seed is always the same run. After the faults, a controller must \
@@ -48,11 +48,11 @@ Profiles:
   latest       all of the above, or with --from and --to every kind of upgrade path
   FILE.toml    your own mix of faults (docs/random-testing.md)
 
-A seed has passed, hit a known bug, or failed. Failures with no known cause are listed first. By default, a search accepts the \
-known bugs behind Kafka's documented exits, and upgrade paths and --new-only accept every known bug. --accept replaces these defaults.
+A seed has passed, hit a known bug, or failed. Failures with no known cause are listed first. A published release has known \
+bugs, so a first search fails; with --accept all, only a new failure does.
 
-Exit status: 0 every seed passed, or hit only accepted known bugs; 1 a seed failed, or hit another known bug; 2 bad usage, or no verdict \
-on jars; 130 interrupted, and 0 for the seeds that ran. Ctrl-C stops with a summary of what ran; a second one exits at once.";
+Exit status: 0 every seed passed, or hit only accepted known bugs; 1 a seed failed, or hit another known bug; 2 no verdict, or bad usage; \
+130 some of the seeds did not run. Ctrl-C stops with a summary of what ran; a second one exits at once.";
 
 /// Options that track coverage and progress across seeds and invocations.
 #[derive(Clone, Debug, Args)]
@@ -77,6 +77,7 @@ pub struct CoverageArgs {
 /// Arguments of `kraftsim explore`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(arg = crate::output_args::verbose_flag())]
 #[allow(
     clippy::struct_excessive_bools,
     reason = "each is a flag of the command line"
@@ -95,18 +96,21 @@ pub struct ExploreArgs {
     pub profile: ProfileKind,
     #[command(flatten)]
     pub(super) upgrade: super::upgrade_args::UpgradeArgs,
-    /// The seeds: A..B without B, A..=B with it, or a number, which is one seed and not a count
+    /// The seeds: 1 to N, A..B without B, or A..=B
     #[arg(
         long,
-        value_name = "A..B",
-        default_value = "1..101",
+        value_name = "N|A..B",
+        default_value = "100",
         default_value_ifs([
-            ("table", ArgPredicate::Equals("true".into()), Some("1..101")),
+            ("table", ArgPredicate::Equals("true".into()), Some("100")),
             ("length", ArgPredicate::IsPresent, Some(UNBOUNDED)),
             ("until_saturated", ArgPredicate::Equals("true".into()), Some(UNBOUNDED)),
         ])
     )]
     pub seeds: Seeds,
+    /// Run only this seed
+    #[arg(long, value_name = "SEED", conflicts_with = "seeds", value_parser = clap::value_parser!(u64).range(..u64::MAX))]
+    pub seed: Option<u64>,
     /// Stop after this time, such as 60s or 10min, including the shrinking of failures. Without --seeds and --table, nothing else
     /// stops the run
     #[arg(long = "for", id = "length", value_name = "TIME", value_parser = parse_time_limit)]
@@ -171,9 +175,6 @@ pub struct ExploreArgs {
     /// bug that --with injects is never accepted. With jars, also the signature of an intended change, which the output offers
     #[arg(long, value_name = "NAME,…|all|none", value_delimiter = ',', value_parser = super::signatures::parse_cause)]
     pub accept: Vec<&'static str>,
-    /// Also print the failing seeds, the totals of the runs, the skipped checks, and the coverage
-    #[arg(long)]
-    pub verbose: bool,
     /// The shrinking budget.
     #[command(flatten)]
     pub effort: EffortArgs,
@@ -197,7 +198,7 @@ pub struct ExploreArgs {
     pub log: LogArgs,
     /// The output format.
     #[command(flatten)]
-    pub output: OutputArgs,
+    pub output: VerdictArgs,
 }
 
 impl ExploreArgs {
@@ -205,8 +206,8 @@ impl ExploreArgs {
         &self.quirks
     }
 
-    pub(super) fn detail(&self) -> terminal::Detail {
-        terminal::Detail::verbose_if(self.verbose)
+    pub(super) fn is_verbose(&self) -> bool {
+        self.output.detail() == terminal::Detail::Verbose
     }
 
     /// Undoes an injected bug or a changed rule. A changed rule is fixed instead of removed, so that its release keeps its name.
@@ -354,7 +355,24 @@ impl ExploreArgs {
         selection: &Selection,
         seed: u64,
     ) -> String {
-        self.command(releases, selection, Some(format!("--seeds {seed}")))
+        self.command(releases, selection, Some(format!("--seed {seed}")))
+    }
+
+    /// The command that runs the same seeds, and fails only for a new failure.
+    pub(super) fn gate_command(&self) -> String {
+        let args = ExploreArgs {
+            accept: vec!["all"],
+            ..self.clone()
+        };
+        let seeds = match (self.length, self.seeds.count()) {
+            (Some(length), _) if self.seeds.is_unbounded() => {
+                format!("--for {}ms", length.as_millis())
+            }
+            _ if self.seeds.is_unbounded() => "--until-saturated".to_owned(),
+            (_, 1) => format!("--seed {}", self.seeds),
+            _ => format!("--seeds {}", self.seeds),
+        };
+        args.command(&self.kafka_argument(), &self.selection(), Some(seeds))
     }
 
     fn command(

@@ -11,7 +11,7 @@ use summary::Summary;
 use terminal::{Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
-use crate::command::run::report::{RunReport, RunStatus};
+use crate::command::run::report::RunReport;
 use crate::command::run::{self, html, keep};
 
 pub(super) const NOT_REPRODUCED_NOTE: &str = "# `explore` failed with a check that this scenario does not contain, so `run` does not repeat the failure.\n";
@@ -25,7 +25,7 @@ pub(super) fn run_and_write_outputs(
 ) -> Result<RunReport, Diagnosis> {
     let report = run_as_scenario(args, replay)?;
     // Some upgrade checks are not part of the scenario, so the scenario can pass although the seed failed.
-    let is_unreproduced = exit == Exit::Failed && report.status() != RunStatus::Failed;
+    let is_unreproduced = exit == Exit::Failed && !report.has_failed();
     if let Some(path) = &args.write {
         let mut text = report.file_text();
         if is_unreproduced {

@@ -1,6 +1,6 @@
 //! Builds a campaign (one randomized simulation per seed) from the arguments of `explore`.
 
-use campaign::{Campaign, ProfileKind};
+use campaign::{AcceptedBugs, Campaign, ProfileKind};
 use engine::run::BugOverrides;
 use releases::raft::VoterRecords;
 use releases::{KnownBug, Release};
@@ -16,7 +16,9 @@ impl ExploreArgs {
         releases: &[Release],
         selection: &Selection,
     ) -> Result<Campaign, Diagnosis> {
-        let accepted = self.accepted()?;
+        let accepted = self
+            .accepted()?
+            .or(self.new_only.then_some(AcceptedBugs::All));
         let campaign = self.base_campaign(releases, selection)?;
         Ok(accepted.into_iter().fold(campaign, Campaign::accepting))
     }

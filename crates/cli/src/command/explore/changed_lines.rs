@@ -117,7 +117,7 @@ pub(super) struct ExecutedMethods(pub(super) BTreeSet<String>);
 
 impl ExecutedMethods {
     pub(super) fn block(&self, args: &ExploreArgs) -> Block {
-        let limit = if args.verbose {
+        let limit = if args.is_verbose() {
             self.0.len()
         } else {
             MAX_LISTED

@@ -90,15 +90,8 @@ impl<'a> Checklist<'a> {
         Checklist { rows, actions }
     }
 
-    /// The status of an upgrade in which no path has failed; `None` if it needs no action.
-    pub(super) fn status(&self) -> Option<&'static str> {
-        let has_loss = (self.rows.iter()).any(|row| row.of_upgrade && loses_data(row.name));
-        let status = if has_loss {
-            "warning"
-        } else {
-            "passed with precautions"
-        };
-        (!self.actions.is_empty()).then_some(status)
+    pub(super) fn has_actions(&self) -> bool {
+        !self.actions.is_empty()
     }
 
     /// Counts the actions, and names those whose omission can lose data.

@@ -140,7 +140,7 @@ fn entry(args: &ExploreArgs, summary: &Summary, failure: &ComparedFailure) -> Bl
         failure.baseline_seeds,
         failure.example_seed
     )];
-    if reruns.runs > 0 && (args.verbose || failure.result != Change::Shared) {
+    if reruns.runs > 0 && (args.is_verbose() || failure.result != Change::Shared) {
         let mut failed = [reruns.failed, reruns.failed_on_other_build];
         // Order the counts as `[patched, baseline]`. If only the baseline has the failure, `reruns.failed` is the baseline's count.
         failed.rotate_left(usize::from(failure.seeds == 0));

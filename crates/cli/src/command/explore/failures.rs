@@ -14,7 +14,7 @@ use search::{InputFiles, ShrunkScenario};
 use serde::Serialize;
 use serde_json::Value;
 use summary::Block;
-use terminal::{Diagnosis, Exit};
+use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
@@ -24,7 +24,8 @@ use crate::command::run::html::REPORT_FILE;
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
 use crate::command::shrink::{Shrinker, run_shrunk_scenario};
-use crate::problems::{Problem, headline};
+use crate::problems::Problem;
+use crate::verdict::headline;
 
 const SUMMARY_FILE: &str = "failure.json";
 pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
@@ -286,8 +287,7 @@ pub(super) fn write_folder(
     let parent = &args.failures;
     let problems = Problem::all_of(&shrunk.outcome.judgement);
     let answer = headline(
-        shrunk.result(),
-        Exit::Failed,
+        &shrunk.batch(),
         format!("{name}, shrunk from seed {}", summary.original_seed),
     )
     .with_all(problems.iter().map(Problem::summary))

@@ -12,18 +12,20 @@ use engine::describe::escape_unprintable;
 use files::new_folder::{check_different, check_folder};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
+use super::signatures::is_signature;
 use super::{report, stored_options};
 use crate::command::shrink::EffortArgs;
-use crate::output_args::OutputArgs;
+use crate::verdict::VerdictArgs;
 
 const AFTER_HELP: &str = "\
 The output, the failures, the coverage and the report are those of `kraftsim explore` with the same seeds on one machine. \
 If this kraftsim has other runs for the seeds, it reports the stored results, also those of an incomplete campaign.\n\n\
-Exit status: 0 and 1 as in explore; 2 a shard is missing, duplicate, foreign, unfinished or unreadable.";
+Exit status: as in explore; 2 also if a shard is missing, duplicate, foreign, unfinished or unreadable.";
 
 /// Arguments of `kraftsim merge`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(arg = crate::output_args::verbose_flag())]
 #[non_exhaustive]
 pub struct MergeArgs {
     /// The files that `explore --shard I/N --out FILE` wrote, in any order
@@ -44,28 +46,28 @@ pub struct MergeArgs {
     /// The shrinking budget.
     #[command(flatten)]
     pub effort: EffortArgs,
+    /// Exit with 0 although these known bugs occur; or `all`, or `none`. It replaces what the shards have accepted
+    #[arg(long, value_name = "NAME,…|all|none", value_delimiter = ',', value_parser = crate::accept::parse_name)]
+    pub accept: Vec<&'static str>,
     /// Accumulate coverage in this file, and print the coverage points that were never reached
     #[arg(long, value_name = "FILE")]
     pub coverage: Option<PathBuf>,
     /// Write an HTML report with each distinct failure
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// Also print the failing seeds, the totals of the runs, and the coverage
-    #[arg(long)]
-    pub verbose: bool,
     /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The output format.
     #[command(flatten)]
-    pub output: OutputArgs,
+    pub output: VerdictArgs,
 }
 
 impl MergeArgs {
     fn outputs(&self) -> old::Outputs<'_> {
         old::Outputs {
-            format: self.output.format(),
-            detail: terminal::Detail::verbose_if(self.verbose),
+            output: &self.output,
+            accept: &self.accept,
             failures: (!self.no_failures).then_some(self.failures.as_path()),
             coverage: self.coverage.as_deref(),
             report: self.report.as_deref(),
@@ -92,6 +94,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         .iter()
         .map(|path| Ok((path.clone(), ShardFile::read(path)?)));
     let files: Vec<(PathBuf, ShardFile)> = files.collect::<Result<_, Diagnosis>>()?;
+    crate::accept::resolve(&merge.accept)?;
     check_different(&[("--report", &merge.report), ("--coverage", &merge.coverage)])?;
     crate::report_file::check(merge.report.as_deref())?;
     if files.iter().any(|(_, file)| file.is_of_other_revision()) {
@@ -101,7 +104,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     if !merged.problems.is_empty() {
         return report_problems(&merged.problems, console);
     }
-    let combined = merged.file;
+    let mut combined = merged.file;
     let mut args = stored_options::decode_args(&combined, &merge.jars).map_err(|reason| {
         Diagnosis::new("the options of the shards cannot be read")
             .at(files[0].0.display().to_string())
@@ -118,7 +121,13 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     (args.failures, args.no_failures, args.effort) =
         (merge.failures.clone(), merge.no_failures, merge.effort);
     (args.report, args.output) = (merge.report.clone(), merge.output.clone());
-    (args.verbose, args.defaulted) = (merge.verbose, merge.defaulted.clone());
+    args.defaulted = merge.defaulted.clone();
+    if !merge.accept.is_empty() {
+        // A signature has left no trace of its violation, so it stays accepted.
+        args.accept
+            .retain(|name| is_signature(name) && !merge.accept.contains(&"all"));
+        args.accept.extend(&merge.accept);
+    }
     if args.writes_failures() {
         check_folder(&args.failures, "--failures")?;
     }
@@ -153,6 +162,9 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     ledger_files.coverage.clone_from(&merge.coverage);
     let mut ledger = Ledger::open(ledger_files, campaign.coverage_targets())?;
     ledger.record_merged(&combined.summary);
-    let result = (combined.summary, StopReason::AllRan, &[][..]);
+    if !merge.accept.is_empty() {
+        combined.summary.judge_again(&campaign);
+    }
+    let result = (combined.summary, StopReason::AllRan, Default::default());
     report::conclude(&args, &campaign, &runner, ledger, result, console)
 }

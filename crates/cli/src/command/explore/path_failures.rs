@@ -17,7 +17,6 @@ use super::comparison::evidence;
 use super::failures::{FailureFile, SHRUNK_NAME, run_command, scenario_text, write_folder};
 use super::meaning::NO_INVARIANT;
 use super::verdict::Failure;
-use crate::command::run::report::RunStatus;
 
 /// A group of upgrade paths with the same failure. The JSON keys match `failures::Entry`, but `normalized_message` is always empty.
 #[derive(Serialize)]
@@ -67,14 +66,15 @@ pub(super) fn shrink_all(
         .iter()
         .map(|(causes, count)| (None, &causes[..], count.times, count.first_seed));
     let groups: Vec<_> = unexplained.chain(by_known_cause).collect();
-    let budget = if args.writes_failures() {
-        args.shrink_budget(args.has_jars())
-    } else {
-        0
-    };
     let remaining = (1..=groups.len() as u32).rev();
     let paths = groups.into_iter().zip(remaining).map(
         |((failure, causes, seed_count, seed), remaining): ((Option<&PathFailure>, _, _, _), _)| {
+            let is_reduced = args.has_jars() || !causes.is_empty();
+            let budget = if args.writes_failures() {
+                args.shrink_budget(is_reduced)
+            } else {
+                0
+            };
             let now = Instant::now();
             let deadline = runner
                 .deadline
@@ -126,7 +126,7 @@ impl FailedPath {
             let original = campaign.replay(seed);
             let mut shrunk = run_as_scenario(&args.for_html(), &self.replay)?;
             SHRUNK_NAME.clone_into(&mut shrunk.source.name);
-            let is_reproduced = shrunk.status() == RunStatus::Failed || self.id == LoggedFault::ID;
+            let is_reproduced = shrunk.has_failed() || self.id == LoggedFault::ID;
             let repeat_command = if is_reproduced {
                 run_command(args, &folder)
             } else {

@@ -22,7 +22,6 @@ pub(super) fn progress(runner: &Runner, seed_count: u64) -> ProgressBar {
     progress_bar(seed_count, template)
 }
 
-/// Advances the bar. Only the thread that holds the lock on standard error may call this; any other would deadlock.
 pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, summary_so_far: &Summary) {
     progress.inc(1);
     if result.result() != RunResult::Passed && !result.is_pending() {
@@ -37,7 +36,7 @@ pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, summary_so_fa
 pub(super) fn warn_slow_seed(seed: u64, elapsed: std::time::Duration) {
     let seconds = elapsed.as_secs();
     eprintln!(
-        "warning: seed {seed} has run for {seconds} s, and may never end; --seeds {seed} runs it alone"
+        "warning: seed {seed} has run for {seconds} s, and may never end; --seed {seed} runs it alone"
     );
 }
 
@@ -49,7 +48,7 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
     let prefix = format!("found with seed {}", result.seed);
     let describe = |id: &str| format!("{prefix}: {} ({id})", meaning(id));
     let is_shown = |violation: &&ViolationRecord| {
-        args.verbose
+        args.is_verbose()
             || violation.known_bugs.is_empty() && result.predecessor_of(violation).is_none()
     };
     if result.is_pending() {
@@ -79,10 +78,9 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
                 .unwrap_or(super::meaning::NO_INVARIANT),
         )
     });
-    let causes = path
-        .causes
-        .iter()
-        .filter(|cause| args.verbose && !args.new_only && summary_so_far.causes.times(cause) == 0);
+    let causes = path.causes.iter().filter(|cause| {
+        args.is_verbose() && !args.new_only && summary_so_far.causes.times(cause) == 0
+    });
     failures
         .chain(causes.map(|cause| format!("{prefix}: {cause}")))
         .collect()
@@ -101,18 +99,6 @@ pub(super) fn report_seed(
         // A write error is ignored here; if it persists, it is reported with the summary.
         let _ = progress.suspend(|| console.notify(&line).and(console.err.flush()));
     }
-}
-
-/// Notes that `--seeds N` runs one seed, because the number is easily mistaken for a count.
-pub(super) fn note_one_seed(console: &mut Console, args: &ExploreArgs) -> io::Result<()> {
-    let seed = args.seeds.from;
-    if args.seeds.count() == 1 && seed > 1 {
-        writeln!(
-            console.err,
-            "note: --seeds {seed} runs one seed, number {seed}; for {seed} seeds, write --seeds 1..={seed}"
-        )?;
-    }
-    Ok(())
 }
 
 /// Reports a search that another revision has left in the resume file.
@@ -136,7 +122,7 @@ pub(super) fn note_foreign_search(console: &mut Console, search: &ForeignSearch)
 
 /// The number of runs with each result. `failing` runs give the exit status 1, which the text mentions if some hit only known bugs.
 pub(crate) fn describe_counts(results: ResultCounts, failing: u64) -> String {
-    let text = crate::accept::describe_results(|result| results.count(result));
+    let text = results.to_string();
     if failing > results.failed {
         format!("{text}; {failing} not accepted")
     } else {

@@ -2,29 +2,28 @@
 
 use std::collections::BTreeMap;
 
-use campaign::{Campaign, Ledger, ResultCounts, Runner, Seeds, StopReason, Summary};
-use engine::judge::RunResult;
+use campaign::{Campaign, Ledger, Runner, Seeds, StopReason, Summary};
+use engine::judge::{Batch, RunResult};
 use serde::Serialize;
-use terminal::{CommandError, Console, Exit};
+use terminal::{CommandError, Console, Exit, progress_bar};
 
 use super::answer::Findings;
 use super::arguments::ExploreArgs;
 use super::failures::{self, FailureFolder};
 use super::path_failures::{self, FailedPath};
-use super::{as_scenario, coverage, document, jars, render, upgrade, verdict};
-use crate::accept::{KnownBugDocument, known_bugs_document};
+use super::{as_scenario, coverage, document, jars, upgrade, verdict};
 use crate::command::run::document::Trace;
 use crate::command::run::html::HtmlOptions;
 use crate::command::{checks, run};
-use crate::output_args::OutputFormat;
+use crate::verdict::{Verdict, exit_status};
 
-/// Writes the failures and the report, and prints the result. `earlier_failures` has the failing seeds of earlier `--resume` runs.
+/// Writes the failures and the report, and prints the result. `earlier` has the verdicts and the failing seeds of earlier `--resume` runs.
 pub(super) fn conclude(
     args: &ExploreArgs,
     campaign: &Campaign,
     runner: &Runner,
     mut ledger: Ledger,
-    (mut summary, mut stop_reason, earlier_failures): (Summary, StopReason, &[Seeds]),
+    (mut summary, mut stop_reason, earlier): (Summary, StopReason, (Batch<u64>, Vec<Seeds>)),
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     if let Some(gate) = &runner.gate {
@@ -44,11 +43,13 @@ pub(super) fn conclude(
         jars::check_jars_ran(args, summary)?;
     }
     // Write errors are returned only after the results have been printed.
+    let progress = progress_bar(0, "shrinking the failed paths, {elapsed}");
     let mut failed_paths = if args.runs_upgrade_paths() {
         path_failures::shrink_all(args, campaign, summary, runner)
     } else {
         Vec::new()
     };
+    drop(progress);
     let folders = failed_paths
         .iter_mut()
         .filter(|_| args.writes_failures())
@@ -59,16 +60,19 @@ pub(super) fn conclude(
         !args.writes_failures() || folders.iter().all(FailureFolder::has_folder)
     };
     let ledger_result = ledger.finish(folders.as_ref().is_ok_and(all_folders_written));
+    let mut batch = args.batch(summary, stop_reason);
+    batch.merge(earlier.0.without_examples());
     let findings = Findings {
         args,
+        batch: &batch,
         summary,
         stop_reason,
-        earlier_failures,
+        earlier_failures: &earlier.1,
         ledger: &ledger,
         folders: folders.as_deref().unwrap_or_default(),
         paths: &failed_paths,
     };
-    let (answer, exit) = (print(&findings, campaign, console)?, findings.exit());
+    let (answer, exit) = print(&findings, campaign, console)?;
     let folders = folders?;
     ledger_result?;
     jars::check_jars_ran(args, summary)?;
@@ -108,10 +112,6 @@ struct Document<'a> {
     jars: Option<jars::Document<'a>>,
     failed_earlier: &'a [Seeds],
     other_revisions: Vec<campaign::ForeignSearch>,
-    passed: bool,
-    result: Option<&'static str>,
-    results: ResultCounts,
-    known_bugs_hit: Vec<KnownBugDocument>,
     distinct: DistinctFailures<'a>,
     coverage: coverage::Document<'a>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -125,14 +125,14 @@ enum DistinctFailures<'a> {
     Paths(&'a [FailedPath]),
 }
 
-/// Prints the result as text or JSON, writes the files of a single seed, and returns the summary.
+/// Prints the result as text or JSON, writes the files of a single seed, and returns the summary and the status.
 fn print(
     findings: &Findings<'_>,
     campaign: &Campaign,
     console: &mut Console,
-) -> Result<summary::Summary, CommandError> {
+) -> Result<(summary::Summary, Exit), CommandError> {
     let Findings { args, summary, .. } = *findings;
-    let is_text = args.output.format() == OutputFormat::Text;
+    let is_text = args.output.is_text();
     let shows_single_run = args.seeds.count() == 1 && (is_text || args.needs_one_seed());
     let single_run = summary
         .last_seed()
@@ -145,25 +145,22 @@ fn print(
             as_scenario::run_and_write_outputs(
                 args,
                 &replay,
-                (findings.exit(), &answer),
+                (exit_status(findings.batch), &answer),
                 &console.typed,
             )
         })
         .transpose()?;
     let traced_run = report.as_ref().filter(|_| args.trace.is_on());
     super::rule_sets::warn(args, summary, console)?;
-    if is_text {
-        if let Some(report) = traced_run {
-            run::render::print_trace(console, report)?;
-        }
-        console.print(&answer, args.detail())?;
-        console.out.flush()?;
-        render::note_one_seed(console, args)?;
-    } else {
-        let trace = traced_run.map(|report| Trace(&report.outcome.journal));
-        files::json::print(console, &json_document(findings, trace))?;
+    if let Some(report) = traced_run.filter(|_| is_text) {
+        run::render::print_trace(console, report)?;
     }
-    Ok(answer)
+    let verdict = Verdict::new("explore", findings.batch, &answer).accepting(&args.accept);
+    let trace = traced_run.map(|report| Trace(&report.outcome.journal));
+    let exit = args
+        .output
+        .give(console, &verdict, || json_document(findings, trace))?;
+    Ok((answer, exit))
 }
 
 fn json_document<'a>(findings: &Findings<'a>, trace: Option<Trace<'a>>) -> Document<'a> {
@@ -175,6 +172,7 @@ fn json_document<'a>(findings: &Findings<'a>, trace: Option<Trace<'a>>) -> Docum
         ledger,
         folders,
         paths,
+        ..
     } = *findings;
     let is_upgrade = args.runs_upgrade_paths();
     let entry = |failure| folders.iter().find_map(|folder| folder.document(failure));
@@ -197,10 +195,6 @@ fn json_document<'a>(findings: &Findings<'a>, trace: Option<Trace<'a>>) -> Docum
         jars: jars::document(args, summary),
         failed_earlier: earlier_failures,
         other_revisions: ledger.foreign_searches(),
-        passed: findings.exit() == Exit::Success && jars::check_jars_ran(args, summary).is_ok(),
-        result: findings.result().map(RunResult::name),
-        results: summary.results,
-        known_bugs_hit: known_bugs_document(&args.known_bugs(summary)),
         distinct,
         coverage: coverage::document(summary, ledger.coverage_targets()),
         trace,

@@ -8,7 +8,6 @@ use terminal::{CommandError, Console, Diagnosis, Layout, Style};
 
 use super::arguments::ExploreArgs;
 use crate::command::outcomes;
-use crate::output_args::OutputFormat;
 
 /// A warning for each way in which the seeds have lost bootstrap records.
 pub(super) fn losses(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
@@ -34,7 +33,7 @@ pub(super) fn warn(
     console: &mut Console,
 ) -> Result<(), CommandError> {
     // The text has these warnings in its summary.
-    if args.output.format() == OutputFormat::Json {
+    if args.output.is_json() {
         write!(
             console.err,
             "{}",

@@ -6,13 +6,14 @@ use std::time::{Duration, Instant};
 use campaign::shard::{MAX_SEEDS_PER_SHARD, Shard, ShardFile};
 use campaign::{Campaign, Runner, Summary};
 use engine::describe::{counted, shell};
+use engine::judge::{Batch, RunKind};
 use summary::{Block, Tone};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
 use super::render;
 use super::stored_options::encode_options;
-use crate::problems::headline;
+use crate::verdict::{Verdict, headline};
 
 /// The minimum time between periodic saves. A killed shard loses the results since the last save.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
@@ -115,12 +116,15 @@ pub(super) fn run(
     let file = save(&summary)?;
     let (range, failed) = (shard.seed_range(args.seeds), file.summary.failed);
     let is_finished = file.remaining_seeds().is_none();
-    // An unfinished shard exits as interrupted even if seeds failed, so that a scheduler reruns it.
-    let exit = if is_finished {
-        Exit::failed_if(failed)
-    } else {
-        Exit::Interrupted
-    };
+    // Only `merge` can tell whether a change had an effect. An unfinished shard is incomplete even if seeds failed, so that a scheduler
+    // reruns it.
+    let mut batch = Batch::default();
+    if is_finished {
+        batch = file.summary.batch().without_examples();
+        batch.doubts.clear();
+        batch.add_many((), RunKind::default(), file.pending().len() as u64);
+    }
+    batch.is_incomplete = !is_finished;
     let ran = format!(
         "shard {shard}: {} of {} seeds ran ({range})",
         file.summary.seed_count(),
@@ -134,11 +138,7 @@ pub(super) fn run(
         )
     } else {
         let counts = render::describe_counts(file.summary.results, failed);
-        headline(
-            file.summary.result().unwrap_or_default(),
-            exit,
-            format!("{ran}: {counts}"),
-        )
+        headline(&batch, format!("{ran}: {counts}"))
     };
     let next = if is_finished {
         "When all shards are finished, `kraftsim merge` with their files describes the result."
@@ -149,6 +149,9 @@ pub(super) fn run(
         Block::command("file", path.display().to_string()),
         Block::step("next", next),
     ]);
-    console.print(&answer, args.detail())?;
-    Ok(exit)
+    args.output.give(
+        console,
+        &Verdict::new("explore", &batch, &answer),
+        serde_json::Map::new,
+    )
 }

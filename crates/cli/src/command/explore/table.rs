@@ -5,8 +5,7 @@ use std::time::{Duration, Instant};
 
 use campaign::{Campaign, ResultCounts, Runner, Seeds, StopReason, Summary};
 use engine::describe::counted;
-use engine::judge::{KnownBugsHit, RunResult};
-use files::json;
+use engine::judge::{Batch, RunResult};
 use releases::Release;
 use search::explore::{QuorumKind, Selection, Situation};
 use serde::Serialize;
@@ -18,11 +17,9 @@ use super::document::seeds_by_invariant;
 use super::release_set::ReleaseSet;
 use super::render;
 use super::verdict::{Entry, Failure, accepted_blocks, failure_blocks};
-use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::command::outcomes::describe_unused;
 use crate::output::strings;
-use crate::output_args::OutputFormat;
-use crate::problems::headline;
+use crate::verdict::{Verdict, headline};
 
 const DEFAULT_VOTER_COUNTS: [u64; 2] = [3, 5];
 
@@ -84,20 +81,11 @@ pub(super) fn run(
         }
     }
     progress.finish_and_clear();
-    let total = Total::new(&rows, planned_cells, started_at.elapsed());
-    match args.output.format() {
-        OutputFormat::Json => json::print(console, &document(args, &rows, &total))?,
-        OutputFormat::Text => console.print(&answer(args, &rows, &total), args.detail())?,
-    }
-    Ok(total.exit())
-}
-
-fn known_bugs(args: &ExploreArgs, rows: &[Row]) -> KnownBugsHit {
-    let mut bugs = KnownBugsHit::default();
-    for row in rows {
-        bugs.merge(&args.known_bugs(&row.summary));
-    }
-    bugs
+    let total = Total::new(args, &rows, planned_cells, started_at.elapsed());
+    let answer = answer(args, &rows, &total);
+    let verdict = Verdict::new("explore", &total.batch, &answer).accepting(&args.accept);
+    args.output
+        .give(console, &verdict, || document(args, &rows, &total))
 }
 
 fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
@@ -145,7 +133,7 @@ struct Total {
     /// Includes the cells that were skipped after Ctrl-C or the time limit (`--for`).
     planned_cells: usize,
     seed_count: u64,
-    results: ResultCounts,
+    batch: Batch,
     /// The seeds that give the exit status 1.
     failed: u64,
     events: u64,
@@ -155,14 +143,17 @@ struct Total {
 }
 
 impl Total {
-    fn new(rows: &[Row], planned_cells: usize, elapsed: Duration) -> Self {
+    fn new(args: &ExploreArgs, rows: &[Row], planned_cells: usize, elapsed: Duration) -> Self {
         let sum = |field: fn(&Summary) -> u64| rows.iter().map(|row| field(&row.summary)).sum();
-        let mut results = ResultCounts::default();
+        let mut batch = Batch::default();
         for row in rows {
-            results.merge(row.summary.results);
+            // The last cell knows which changes have had no effect in any cell.
+            batch.doubts.clear();
+            batch.merge(args.batch(&row.summary, row.stop_reason));
         }
+        batch.is_incomplete |= rows.len() < planned_cells;
         Total {
-            results,
+            batch,
             cell_count: rows.len(),
             planned_cells,
             seed_count: sum(Summary::seed_count),
@@ -174,10 +165,6 @@ impl Total {
                 .iter()
                 .any(|row| row.stop_reason == StopReason::Interrupted),
         }
-    }
-
-    fn exit(&self) -> Exit {
-        Exit::failed_if(self.failed).max(Exit::interrupted_if(self.interrupted))
     }
 }
 
@@ -193,7 +180,7 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> summary::Summary {
     };
     let mut parts = vec![match total.failed {
         _ if total.seed_count == 0 => "nothing was checked".to_owned(),
-        0 if total.results.known_bug > 0 => format!("no new failure in {seeds} of {cells}"),
+        0 if total.batch.results().known_bug > 0 => format!("no new failure in {seeds} of {cells}"),
         0 => format!("no failure in {seeds} of {cells}"),
         failed => format!("{failed} of {seeds} failed in {cells}"),
     }];
@@ -220,26 +207,22 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> summary::Summary {
         let counts = [summary.seed_count(), results.known_bug, results.failed];
         setup.into_iter().chain(kinds).chain(strings(counts))
     });
-    headline(
-        total.results.worst().unwrap_or(RunResult::Failed),
-        total.exit(),
-        parts.join("; "),
-    )
-    .with_all(problems)
-    .with_all(accepted_blocks(bugs.collect(), total.failed))
-    .with(Table::new(
-        [
-            "kafka",
-            "voters",
-            "quorum",
-            "situation",
-            "seeds",
-            "known bug",
-            "failed",
-        ],
-        cells,
-    ))
-    .with_all(crate::problems::acceptance_steps(&known_bugs(args, rows)))
+    headline(&total.batch, parts.join("; "))
+        .with_all(problems)
+        .with_all(accepted_blocks(bugs.collect(), total.failed))
+        .with(Table::new(
+            [
+                "kafka",
+                "voters",
+                "quorum",
+                "situation",
+                "seeds",
+                "known bug",
+                "failed",
+            ],
+            cells,
+        ))
+        .with_all(args.acceptance_steps(&total.batch))
 }
 
 /// The failures of all cells. Each has the command of the first cell that shows it.
@@ -291,14 +274,11 @@ struct Document<'a> {
     seeds: Seeds,
     cells: Vec<CellDocument<'a>>,
     ran: u64,
-    result: Option<&'static str>,
-    results: ResultCounts,
     failed: u64,
     events: u64,
     simulated_us: u64,
     took_ms: u64,
     interrupted: bool,
-    known_bugs_hit: Vec<KnownBugDocument>,
 }
 
 fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
@@ -335,13 +315,10 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
         seeds: args.seeds,
         cells: cells.collect(),
         ran: total.seed_count,
-        result: total.results.worst().map(RunResult::name),
-        results: total.results,
         failed: total.failed,
         events: total.events,
         simulated_us: total.simulated_us,
         took_ms: total.elapsed.as_millis() as u64,
         interrupted: total.interrupted,
-        known_bugs_hit: known_bugs_document(&known_bugs(args, rows)),
     }
 }

@@ -14,7 +14,7 @@ use crate::output::join;
 #[derive(Serialize)]
 pub(super) struct UpgradeTable {
     pub(super) passed_count: u64,
-    /// The number of upgrade paths whose failures all have accepted causes.
+    /// The number of upgrade paths whose failures all have known causes.
     pub(super) hazard_count: u64,
     pub(super) hazards: Vec<HazardRow>,
     rollbacks: Vec<RollbackRow>,
@@ -153,10 +153,9 @@ impl UpgradeTable {
         let reversible_rows = tested_rows
             .take_while(|row| row.failed + row.unsupported == 0 && row.passed > row.known_hazard);
         let passed_count = summary.ends.times(&PathOutcome::Completed);
-        let expected_count = summary.ends.times(&PathOutcome::Documented);
         UpgradeTable {
             passed_count,
-            hazard_count: summary.seed_count() - passed_count - expected_count - summary.failed,
+            hazard_count: summary.results.known_bug,
             hazards,
             last_reversible_step: reversible_rows.last().map(|row| row.stage_name),
             rollbacks,
@@ -196,19 +195,19 @@ impl UpgradeTable {
         Block::Text(Some(Tone::Strong), text)
     }
 
-    pub(super) fn rollback_table(&self, summary: &Summary) -> Table {
-        // The third column also counts the known bugs that are not accepted.
-        let [known, failed] = if summary.failed > summary.results.failed {
-            ["accepted", "others"]
-        } else {
-            ["known bug", "failed"]
-        };
+    pub(super) fn rollback_table(&self) -> Table {
         let rows = self.rollbacks.iter().map(|row| {
             let counts = [row.passed, row.known_hazard, row.failed, row.unsupported];
             std::iter::once(row.label().to_owned()).chain(counts.map(|count| count.to_string()))
         });
         Table::new(
-            ["rollback after", "passed", known, failed, "not supported"],
+            [
+                "rollback after",
+                "passed",
+                "known bug",
+                "failed",
+                "not supported",
+            ],
             rows,
         )
     }

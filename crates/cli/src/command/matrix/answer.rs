@@ -4,40 +4,32 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use engine::describe::counted;
-use engine::judge::RunResult;
+use engine::judge::Batch;
 use rehearse::PhaseVerdict;
 use scenario::action::QuorumKind;
-use summary::{Block, Summary, Tone};
-use terminal::Exit;
+use summary::{Block, Summary};
 use upgrade::matrix::{CellOutcome, DirectoryState, Matrix};
 
 use super::table::{Grid, Wording};
 use super::verdicts::Verdicts;
-use crate::accept::describe_results;
 use crate::command::checks::skip_blocks;
 use crate::output::join;
-use crate::problems::{Problem, acceptance_steps, headline};
+use crate::problems::{Problem, acceptance_steps};
+use crate::verdict::headline;
 
 /// Everything but the tables, which a report shows as grids.
-pub(super) fn answer(matrix: &Matrix, verdicts: &Verdicts, exit: Exit) -> Summary {
+pub(super) fn answer(matrix: &Matrix, verdicts: &Verdicts, batch: &Batch) -> Summary {
     let formatted = matrix.formatter_cells.iter().map(|cell| &cell.outcome);
     let states = matrix.state_cells.iter().map(|cell| &cell.outcome);
     let outcomes: Vec<&CellOutcome> = formatted.chain(states).collect();
     let losses = outcomes.iter().filter(|cell| cell.loses_formatted_records);
-    let mut summary = status(losses.count(), verdicts, exit);
+    let mut summary = status(losses.count(), batch);
     summary.extend(loss_steps(matrix, verdicts));
     summary.extend(inactive_step(matrix, &outcomes));
     summary.extend(skip_blocks(&verdicts.checks()));
     summary.extend(problems(verdicts).iter().map(Problem::summary));
-    summary.extend(acceptance_steps(&verdicts.known_bugs()));
-    if verdicts.tolerates_a_failure() {
-        summary.push(Block::step(
-            "to fail",
-            "Only with `--accept all` or `--accept none` do these failures change the exit status.",
-        ));
-    }
-    let results = verdicts.results();
-    let counts = describe_results(|result| results.count(result));
+    summary.extend(acceptance_steps(&batch.known_bugs()));
+    let counts = batch.results().to_string();
     let lines = std::iter::once(counts).chain(verdicts.violation_counts());
     let lines = lines.chain(verdicts.failures());
     summary.with(Block::details(
@@ -46,25 +38,20 @@ pub(super) fn answer(matrix: &Matrix, verdicts: &Verdicts, exit: Exit) -> Summar
     ))
 }
 
-fn status(losses: usize, verdicts: &Verdicts, exit: Exit) -> Summary {
-    let results = verdicts.results();
+fn status(losses: usize, batch: &Batch) -> Summary {
+    let results = batch.results();
     let total = format!("{} combinations of disk and server", results.total());
     let records = match losses {
         0 => format!("none of {total} loses bootstrap records"),
         1 => format!("1 of {total} loses bootstrap records"),
         _ => format!("{losses} of {total} lose bootstrap records"),
     };
-    let worst = results.worst().unwrap_or_default();
-    let text = match (results.failed, results.count(RunResult::KnownBug)) {
+    let text = match (results.failed, results.known_bug) {
         (failed @ 1.., _) => format!("{records}; a check fails in {failed}"),
         (_, bugs @ 1..) if losses == 0 => format!("{records}, but {bugs} hit a known bug"),
         _ => records,
     };
-    // A server can prefer the wrong one of two files without violating an invariant, but that is no success.
-    if losses > 0 && exit == Exit::Success && worst < RunResult::KnownBug {
-        return Summary::new(Tone::Warning, "warning", text);
-    }
-    headline(worst, exit, text)
+    headline(batch, text)
 }
 
 /// The disks and servers with a loss, and what avoids it according to the other cells.

@@ -1,13 +1,10 @@
 //! The matrix as a JSON document, with one object for each cell.
 
-use campaign::ResultCounts;
-use engine::judge::RunResult;
 use serde::Serialize;
 use serde_json::Value;
 use upgrade::matrix::{Cell, Matrix, WriteMode};
 
 use super::verdicts::{CellVerdict, Verdicts};
-use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::builds::JarsCaveats;
 use crate::command::checks;
 
@@ -20,9 +17,6 @@ struct Document {
     jars: Option<JarsCaveats>,
     checks: checks::Document,
     failures: Vec<String>,
-    result: Option<&'static str>,
-    results: ResultCounts,
-    known_bugs_hit: Vec<KnownBugDocument>,
 }
 
 pub(super) fn document(
@@ -40,16 +34,12 @@ pub(super) fn document(
         let (state, files) = (cell.row.number(), cell.row.describe_files(cell.server));
         cell_document(Row::State { state, files }, cell, verdict)
     });
-    let results = verdicts.results();
     Document {
         formatters: formatters.collect(),
         states: states.collect(),
         jars,
         checks: checks::document(&verdicts.checks()),
         failures: verdicts.failures(),
-        result: results.worst().map(RunResult::name),
-        results,
-        known_bugs_hit: known_bugs_document(&verdicts.known_bugs()),
     }
 }
 

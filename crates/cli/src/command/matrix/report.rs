@@ -132,8 +132,7 @@ impl ShownCell<'_> {
     /// Runs the scenario. It must have the same outcome as the cell.
     fn run(&self, jar_releases: &[Release]) -> Result<RunReport, Diagnosis> {
         let scenario = &self.verdict.scenario;
-        let mut report = scenario.run(jar_releases, &viewer::options())?;
-        self.verdict.copy_causes_to(&mut report.outcome.judgement);
+        let report = scenario.run(jar_releases, &viewer::options())?;
         let actual = bootstrap_outcome(&report);
         let expected = match self.outcome.verdict {
             PhaseVerdict::Active => (

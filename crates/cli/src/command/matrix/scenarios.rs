@@ -15,8 +15,6 @@ use crate::command::run::{self, report::RunReport};
 /// What a row of the matrix says about the disk.
 pub(super) trait Row: Copy + Sync {
     fn label(self) -> String;
-    /// The release that has formatted the disk, unless the row is a state.
-    fn formatter(self) -> Option<Release>;
     /// The commands that create the disk.
     fn commands(self, quorum: QuorumKind, server: Release) -> String;
 }
@@ -24,10 +22,6 @@ pub(super) trait Row: Copy + Sync {
 impl Row for Release {
     fn label(self) -> String {
         format!("formatted by {self}")
-    }
-
-    fn formatter(self) -> Option<Release> {
-        Some(self)
     }
 
     fn commands(self, quorum: QuorumKind, _: Release) -> String {
@@ -38,10 +32,6 @@ impl Row for Release {
 impl Row for DirectoryState {
     fn label(self) -> String {
         format!("state {}", self.number())
-    }
-
-    fn formatter(self) -> Option<Release> {
-        None
     }
 
     fn commands(self, quorum: QuorumKind, server: Release) -> String {
@@ -72,7 +62,7 @@ impl CellScenario {
         self.text.push_str("expect exited 1\n");
     }
 
-    /// Runs the scenario, without looking for the causes of its violations.
+    /// Runs the scenario, and finds the causes of its violations.
     pub(super) fn run(
         &self,
         jar_releases: &[Release],
@@ -83,7 +73,8 @@ impl CellScenario {
             name: "cell.scenario".to_owned(),
             text: self.text.clone(),
         };
-        run::run_scenario_without_causes(source, jar_releases, options)
+        let loader = files::loader::Loader::for_scenario(&source.path);
+        run::run_with_loader(source, jar_releases, options, loader)
             .map_err(|problem| self.mismatch(problem.render(Style::Plain)))
     }
 

@@ -2,24 +2,22 @@
 
 use campaign::ResultCounts;
 use engine::describe::{counted, nodes};
-use engine::judge::{Checks, KnownBugsHit, RunResult, stop_warnings};
-use scenario::Problem;
+use engine::judge::{Batch, Checks, KnownBugsHit, RunResult, stop_warnings};
 use summary::{Block, Cell, Summary, Table, Tone, whole};
 use terminal::Exit;
 
 use super::findings::{self, Finding, bootstrap_loss};
-use super::insertion::FileLines;
 use super::kip_states::KipStates;
 use super::likeness::Likeness;
 use super::measurements;
+use super::notes::{real_node_notes, seed_outcomes, warnings};
 use super::release_notes;
-use super::report::{Change, RunReport, RunStatus, SeedRuns, all_runs, hash};
-use crate::accept::describe_results;
+use super::report::{Change, RunReport, all_runs, hash};
 use crate::command::{checks, outcomes};
 use crate::output::join;
-use crate::problems::{
-    ClusterState, acceptance_steps, headline, impact, known_bug_steps, sentence,
-};
+use crate::problems::{ClusterState, acceptance_steps, impact, known_bug_steps, sentence};
+use crate::verdict::junit::Case;
+use crate::verdict::{exit_status, headline, qualify};
 
 /// The number of problems that are shown without `--verbose`. All violations of a single scenario are shown.
 const MAX_PROBLEMS: usize = 3;
@@ -31,7 +29,7 @@ pub(super) struct Answer<'a> {
     pub(super) reports: &'a [RunReport],
     pub(super) unreadable_count: usize,
     pub(super) unused_rules: &'a [String],
-    pub(super) exit: Exit,
+    pub(super) batch: &'a Batch,
 }
 
 impl Answer<'_> {
@@ -71,12 +69,11 @@ impl Answer<'_> {
                 further.push(finding.summary);
             }
         }
-        let (mut checks, mut bugs) = (Checks::default(), KnownBugsHit::default());
+        let mut checks = Checks::default();
         for report in reports {
             checks.merge(report.checks());
-            bugs.merge(&report.known_bugs());
         }
-        summary.extend(acceptance(reports, &bugs));
+        summary.extend(acceptance(reports, &self.batch.known_bugs()));
         summary.extend(reports.iter().flat_map(warnings));
         for report in reports {
             summary.extend(seed_outcomes(report, index));
@@ -118,16 +115,9 @@ impl Answer<'_> {
 
     fn headline(&self, worst: Option<&Finding>, states: Option<&KipStates<'_>>) -> Summary {
         let reports = self.reports;
-        let mut result = reports
-            .iter()
-            .map(RunReport::result)
-            .max()
-            .unwrap_or_default();
         let mut parts = match (reports, states.and_then(KipStates::losses)) {
-            (_, Some(losses)) => {
-                result = result.max(RunResult::AsExpected);
-                vec![losses]
-            }
+            ([], _) => Vec::new(),
+            (_, Some(losses)) => vec![losses],
             ([report], _) => vec![single_headline(report, worst)],
             _ => {
                 // Only violations have a severity.
@@ -140,21 +130,43 @@ impl Answer<'_> {
             .iter()
             .filter(|report| outage(report).is_some())
             .count();
-        if reports.len() > 1 && dead > 0 && states.is_none() && self.exit == Exit::Success {
+        if reports.len() > 1 && dead > 0 && states.is_none() && self.exit() == Exit::Success {
             parts.push(format!("no controller is active at the end of {dead}"));
         }
         if self.unreadable_count > 0 {
-            parts.push(format!("{} more cannot run", self.unreadable_count));
+            let scenarios = counted(self.unreadable_count as u64, "scenario");
+            parts.push(format!("{scenarios} cannot run"));
         }
         parts.extend(outcomes::describe_unused(self.unused_rules));
         let warning_count: usize = reports.iter().map(RunReport::warning_count).sum();
         parts.extend((warning_count > 0).then(|| counted(warning_count as u64, "warning")));
-        let mut summary = headline(result, self.exit, parts.join("; "));
+        let mut summary = headline(self.batch, parts.join("; "));
+        if self.exit() == Exit::BadInput {
+            (summary.tone, summary.label) = (Tone::Bad, "no verdict".to_owned());
+        }
         if let [report] = reports {
             mark_outage(&mut summary, report);
         }
         Likeness::mark(&mut summary, reports.iter().flat_map(|it| &it.likeness));
         summary
+    }
+
+    pub(super) fn exit(&self) -> Exit {
+        exit_status(self.batch).max(Exit::bad_input_if(self.unreadable_count as u64))
+    }
+
+    /// One test case for each scenario.
+    pub(super) fn cases(&self) -> Vec<Case> {
+        let case = |report: &RunReport| {
+            let (batch, findings) = (report.batch(), findings::of(report, |_| None));
+            let summary = headline(&batch, single_headline(report, findings.first()));
+            Case {
+                name: report.source.name.clone(),
+                exit: exit_status(&batch),
+                summary: summary.with_all(findings.into_iter().map(|finding| finding.summary)),
+            }
+        };
+        self.reports.iter().map(case).collect()
     }
 
     fn totals(&self) -> String {
@@ -166,14 +178,13 @@ impl Answer<'_> {
         let totals = format!("{events}, hash {:016x}", hash(reports));
         let mut seeds = ResultCounts::default();
         for seed_runs in reports.iter().flat_map(|report| &report.seed_runs) {
-            seeds.merge(seed_runs.results);
+            seeds.merge(seed_runs.batch.results());
         }
         if seeds.total() == 0 {
             return totals;
         }
-        let results = describe_results(|result| seeds.count(result));
         format!(
-            "{totals}; with {}: {results}",
+            "{totals}; with {}: {seeds}",
             counted(seeds.total(), "other seed")
         )
     }
@@ -194,34 +205,17 @@ fn acceptance(reports: &[RunReport], bugs: &KnownBugsHit) -> Vec<Block> {
     steps
 }
 
-pub(super) fn warning_text(
-    name: &str,
-    (text, lines): (&str, &FileLines),
-    warning: &Problem,
-) -> String {
-    // A warning about the whole run has no line.
-    let place = (warning.span != (0..0)).then(|| lines.place(name, warning.position(text).line));
-    format!(
-        "{}: warning: {}",
-        place.as_deref().unwrap_or(name),
-        warning.message
-    )
-}
-
 fn counts(reports: &[RunReport]) -> String {
-    let is_finished =
-        |report: &&RunReport| matches!(report.status(), RunStatus::Passed | RunStatus::Failed);
-    let counts: ResultCounts = reports
-        .iter()
-        .filter(is_finished)
-        .map(RunReport::result)
-        .collect();
-    let mut parts = vec![describe_results(|result| counts.count(result))];
-    for (status, label) in [
-        (RunStatus::Shared, "shared with the baseline"),
-        (RunStatus::Interrupted, "interrupted"),
+    let (unfinished, finished): (Vec<_>, Vec<_>) =
+        (reports.iter()).partition(|report| exit_status(&report.batch()) == Exit::Interrupted);
+    let (shared, own): (Vec<&RunReport>, Vec<_>) =
+        (finished.into_iter()).partition(|report| report.change == Some(Change::Shared));
+    let counts: ResultCounts = own.into_iter().map(RunReport::result).collect();
+    let mut parts = vec![counts.to_string()];
+    for (count, label) in [
+        (shared.len(), "shared with the baseline"),
+        (unfinished.len(), "interrupted"),
     ] {
-        let count = status.count(reports);
         parts.extend((count > 0).then(|| format!("{count} {label}")));
     }
     format!(
@@ -257,8 +251,12 @@ fn single_headline(report: &RunReport, worst: Option<&Finding>) -> String {
         finding.gist.clone() + &severity.unwrap_or_default()
     }));
     let is_clean = parts.is_empty() && report.result() == RunResult::Passed;
+    let has_stopped = report.result() == RunResult::NoVerdict;
+    parts.extend(has_stopped.then(|| "not every invariant was checked to the end".to_owned()));
     parts.extend(remarks(report, parts.is_empty()));
-    if is_clean {
+    if is_clean && stop_warnings(&report.checks()).next().is_some() {
+        parts.push("all expectations and the invariants that were checked hold".to_owned());
+    } else if is_clean {
         let seeds = report.seed_runs.as_ref();
         let seeds = seeds.map(|seeds| format!(" in {}", counted(seeds.run_count, "seed")));
         parts.push(format!(
@@ -310,9 +308,8 @@ fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
 
 /// A dead cluster can fulfil all expectations, but must not read as a plain success.
 fn mark_outage(verdict: &mut Summary, report: &RunReport) {
-    if verdict.tone == Tone::Good && outage(report).is_some() {
-        verdict.tone = Tone::Warning;
-        verdict.label += ", no active controller";
+    if outage(report).is_some() {
+        qualify(verdict, ", no active controller");
     }
 }
 
@@ -333,12 +330,7 @@ fn outage(report: &RunReport) -> Option<String> {
 
 /// The cells `result` and `what happened` of a scenario.
 fn row(report: &RunReport, findings: &[Finding], run: Option<usize>) -> [Cell; 2] {
-    let exit = match report.status() {
-        RunStatus::Failed => Exit::Failed,
-        RunStatus::Interrupted => Exit::Interrupted,
-        RunStatus::Passed | RunStatus::Shared => Exit::Success,
-    };
-    let mut verdict = headline(report.result(), exit, "");
+    let mut verdict = headline(&report.batch(), "");
     mark_outage(&mut verdict, report);
     Likeness::mark(&mut verdict, &report.likeness);
     let mut result = Cell::new(verdict.tone, whole(verdict.label));
@@ -366,8 +358,8 @@ fn table(reports: &[RunReport], rows: Vec<[Cell; 2]>) -> Table {
     let folder = folders.find(is_common).unwrap_or_default();
     let mut rows: Vec<_> = reports.iter().zip(rows).collect();
     rows.retain(|(_, [_, event])| reports.len() <= MAX_ROWS || !event.text.is_empty());
-    rows.sort_by_key(|(report, _)| {
-        std::cmp::Reverse((report.status() == RunStatus::Failed, report.result()))
+    rows.sort_by_cached_key(|(report, _)| {
+        std::cmp::Reverse((report.batch().conclusion(), report.result()))
     });
     let has_events = rows.iter().any(|(_, [_, event])| !event.text.is_empty());
     let rows = rows.into_iter().map(|(report, [result, event])| {
@@ -384,106 +376,4 @@ fn table(reports: &[RunReport], rows: Vec<[Cell; 2]>) -> Table {
     };
     let event = if has_events { "what happened" } else { "" };
     Table::new([scenario.as_str(), "result", event], rows)
-}
-
-/// The warnings of a scenario, and those that occur only in its other seeds.
-pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
-    let (name, outcome) = (whole(&report.source.name), &report.outcome);
-    let mut all = outcome.warnings.clone();
-    let seeds = report.seed_runs.iter();
-    for (seed, warning, count) in seeds.flat_map(|seeds| seeds.warnings_by_offset.values()) {
-        if outcome
-            .warnings
-            .iter()
-            .all(|old| old.span.start != warning.span.start)
-        {
-            let message = format!(
-                "{} (in {count} of the seeds, first with --seed {seed})",
-                warning.message
-            );
-            all.push(Problem::new(warning.span.clone(), message));
-        }
-    }
-    // All warnings about a whole run have the same position, so one can hide a stopped check of a seed.
-    for stop in stop_warnings(&report.checks()) {
-        if all
-            .iter()
-            .all(|warning| !warning.message.starts_with(&stop))
-        {
-            all.push(Problem::new(0..0, stop));
-        }
-    }
-    let text = report.display_text();
-    let all = all
-        .iter()
-        .map(|warning| warning_text(&name, (&text, &report.lines), warning));
-    let mut blocks: Vec<Block> = all
-        .map(|text| Block::Text(Some(Tone::Warning), text))
-        .collect();
-    blocks.extend(report.notes().iter().map(|note| {
-        let line = note.position(&text).line;
-        Block::text(format!("{name}:{line}: note: {}", note.message))
-    }));
-    blocks.extend(release_notes::of_forced_release(report));
-    blocks.extend(report.likeness.iter().map(|it| it.block(&name)));
-    if report.change == Some(Change::Introduced) && !outcome.bootstrap.exited.is_empty() {
-        let exited = nodes(&outcome.bootstrap.exited);
-        blocks.push(Block::text(format!(
-            "{name}: exits that no command caused: {exited}; --trace shows why"
-        )));
-    }
-    blocks
-}
-
-/// A warning for each loss of bootstrap records that no failed seed shows, and all outcomes of the seeds as details.
-fn seed_outcomes(report: &RunReport, index: impl Fn(&RunReport) -> Option<usize>) -> Vec<Block> {
-    let (mut blocks, mut all) = (Vec::new(), Vec::new());
-    let seeds = || report.seed_runs.iter();
-    for row in report.outcomes() {
-        let has_outcome = |run: &&RunReport| run.outcome.bootstrap == row.outcome;
-        let label = format!("{} of {}", counted(row.count, "seed"), report.source.name);
-        let mut summary = Summary::new(Tone::Warning, label, row.outcome.to_string())
-            .with(Block::command("repeat", &row.repeat_command));
-        summary.run = seeds()
-            .flat_map(SeedRuns::runs)
-            .find(has_outcome)
-            .and_then(&index);
-        let is_shown = seeds()
-            .flat_map(SeedRuns::failed_runs)
-            .any(|run| has_outcome(&run));
-        if !is_shown && bootstrap_loss(report, &row.outcome).is_some() {
-            blocks.push(summary.into());
-        } else {
-            summary.tone = Tone::Strong;
-            all.push(summary);
-        }
-    }
-    blocks.push(Block::details("the outcomes of the seeds", all));
-    blocks
-}
-
-fn real_node_notes(reports: &[RunReport]) -> Vec<Block> {
-    if reports
-        .iter()
-        .all(|report| report.jar_releases().is_empty())
-    {
-        return Vec::new();
-    }
-    let real_count = reports
-        .iter()
-        .filter(|report| report.has_real_node())
-        .count();
-    let total = counted(reports.len() as u64, "scenario");
-    let limits = crate::jars_args::limitations().join(" ");
-    let mut notes = vec![Block::text(format!(
-        "real nodes ran in {real_count} of {total}. {limits}"
-    ))];
-    let timing_count: usize = reports.iter().map(|report| report.timing_lines.len()).sum();
-    if timing_count > 0 {
-        let commands = counted(timing_count as u64, "command");
-        notes.push(Block::text(format!(
-            "timing: the output of {commands} differs, but only as it does between schedules of the model"
-        )));
-    }
-    notes
 }

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use engine::judge::{JudgedViolation, RunResult, Status};
+use engine::judge::{Conclusion, JudgedViolation, ResultCounts, Status};
 use engine::observer::{BootstrapOutcome, EventData, JournalEntry};
 use files::json;
 use scenario::{LineColumn, Problem};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
+use terminal::Exit;
 
-use super::report::{RunReport, RunStatus};
-use crate::accept::{KnownBugDocument, known_bugs_document};
+use super::report::{Change, RunReport};
 use crate::builds::JarsCaveats;
 use crate::command::{checks, outcomes};
+use crate::verdict::{BatchDocument, exit_status};
 
 /// The version of the document, which `replay` reads as a recording.
 pub(crate) const FORMAT_VERSION: u64 = 2;
@@ -27,7 +28,6 @@ pub(crate) struct Include {
 #[derive(Serialize)]
 struct Document<'a> {
     version: u64,
-    result: &'static str,
     scenarios: Vec<ScenarioResult<'a>>,
     passed_count: usize,
     failed: usize,
@@ -45,20 +45,19 @@ pub(crate) fn document(
     rules_not_consulted: Vec<String>,
     include: Include,
 ) -> impl Serialize {
-    let passed = RunStatus::Passed.count(reports);
-    let results = reports.iter().map(RunReport::result);
+    let count = |exit| {
+        reports
+            .iter()
+            .filter(|report| exit_status(&report.batch()) == exit)
+            .count()
+    };
     let has_real_node = reports.iter().any(RunReport::has_real_node);
     let scenarios = reports.iter().map(|report| scenario(report, include));
     Document {
         version: FORMAT_VERSION,
-        result: results
-            .chain((unreadable > 0).then_some(RunResult::Failed))
-            .max()
-            .unwrap_or_default()
-            .name(),
         scenarios: scenarios.collect(),
-        passed_count: passed,
-        failed: RunStatus::Failed.count(reports),
+        passed_count: count(Exit::Success),
+        failed: count(Exit::Failed),
         warnings: reports.iter().map(RunReport::warning_count).sum(),
         rules_not_consulted,
         jars: has_real_node.then(|| JarsCaveats::new(reports[0].jar_releases())),
@@ -98,10 +97,9 @@ struct ScenarioResult<'a> {
     file: &'a str,
     scenario: String,
     title: Option<&'a str>,
-    result: &'static str,
-    known_bugs_hit: Vec<KnownBugDocument>,
+    #[serde(flatten)]
+    batch: BatchDocument,
     verdict: &'static str,
-    passed: bool,
     only_output_differs: bool,
     seeds: Option<SeedRunsDocument<'a>>,
     hash: String,
@@ -167,7 +165,7 @@ impl<'a> RealNodeResult<'a> {
         RealNodeResult {
             timing_lines: &report.timing_lines,
             real_nodes: report.has_real_node(),
-            change: report.change.map(super::report::Change::name),
+            change: report.change.map(Change::name),
             difference: match &report.likeness {
                 Some(super::likeness::Likeness::Different(it)) => Some(DifferenceDocument {
                     kind: &it.kind,
@@ -214,20 +212,19 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         expected: &mismatch.expected,
         printed: &mismatch.printed,
     });
-    let has_jars = !report.jar_releases().is_empty();
+    let (batch, has_jars) = (report.batch(), !report.jar_releases().is_empty());
     ScenarioResult {
         file: &report.source.name,
         scenario: format!("{:016x}", report.scenario.digest()),
         title: outcome.title.as_deref(),
-        result: report.result().name(),
-        known_bugs_hit: known_bugs_document(&report.known_bugs()),
-        verdict: match report.status() {
-            RunStatus::Passed => "held",
-            RunStatus::Failed => "failed",
-            RunStatus::Interrupted => "interrupted",
-            RunStatus::Shared => "shared",
+        batch: BatchDocument::of(&batch),
+        verdict: match batch.conclusion() {
+            Conclusion::Success if report.change == Some(Change::Shared) => "shared",
+            Conclusion::Success => "held",
+            Conclusion::NoVerdict => "no-verdict",
+            Conclusion::Incomplete => "interrupted",
+            Conclusion::Failure => "failed",
         },
-        passed: report.status() == RunStatus::Passed,
         only_output_differs: report.only_output_differs(),
         seeds: seed_runs(report),
         hash: format!("{:016x}", outcome.hash),
@@ -345,14 +342,16 @@ fn locate(problem: &Problem, text: &str, refused: Option<bool>) -> ProblemDocume
 struct FailedSeed<'a> {
     seed: u64,
     failure: &'a str,
-    known_bugs: &'a [&'static str],
+    known_bugs: &'a [String],
 }
 
 #[derive(Serialize)]
 struct SeedRunsDocument<'a> {
     #[serde(rename = "ran")]
     run_count: u64,
-    results: BTreeMap<&'static str, u64>,
+    results: ResultCounts,
+    /// For each line of a fault, the number of seeds in which it met nothing.
+    missed_faults: BTreeMap<usize, u64>,
     checks: checks::Document,
     outcomes: Vec<outcomes::Row>,
     warnings: usize,
@@ -361,19 +360,22 @@ struct SeedRunsDocument<'a> {
 }
 
 fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
-    use RunResult::{AsExpected, Failed, KnownBug, Passed};
     let runs = report.seed_runs.as_ref()?;
     let failed = runs.failed.iter().map(|(seed, failure)| FailedSeed {
         seed: *seed,
         failure: &failure.message,
-        known_bugs: &failure.kind.causes,
+        known_bugs: &failure.causes,
     });
     Some(SeedRunsDocument {
         run_count: runs.run_count,
-        results: [Passed, AsExpected, KnownBug, Failed]
-            .into_iter()
-            .map(|result| (result.name(), runs.results.count(result)))
-            .filter(|(_, count)| *count > 0)
+        results: runs.batch.results(),
+        missed_faults: (runs.missed_faults.iter())
+            .map(|(offset, count)| {
+                (
+                    LineColumn::from_offset(&report.source.text, *offset).line,
+                    *count,
+                )
+            })
             .collect(),
         checks: checks::document(&runs.outcomes.checks),
         outcomes: report.outcomes(),

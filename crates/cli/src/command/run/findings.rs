@@ -57,11 +57,13 @@ pub(crate) fn of(
     };
     let (mut all, mut own) = (Vec::new(), linked(report));
     if let Some(seeds) = &report.seed_runs {
-        for group in seeds.groups.values() {
-            let mut findings = group.run.as_ref().map(linked).unwrap_or_default();
+        for group in seeds.batch.failures().into_values() {
+            let example = seeds.examples.get(&group.example);
+            let mut findings = example.map(linked).unwrap_or_default();
             if findings.is_empty() {
-                let summary = Summary::new(Tone::Bad, "error", &group.message);
-                let gist = "a command cannot be executed".to_owned();
+                let failure = seeds.failed.get(&group.example);
+                let gist = failure.map_or(String::new(), |failure| failure.message.clone());
+                let summary = Summary::new(Tone::Bad, "error", &gist);
                 findings.push(Finding::of_line(gist, summary));
             }
             own.retain(|own| findings.iter().all(|other| other.gist != own.gist));
@@ -69,7 +71,7 @@ pub(crate) fn of(
             let first = &mut findings[0];
             first.gist = format!("{share}: {}", first.gist);
             first.summary.label = format!("{}, {share}", first.summary.label);
-            let repeat = Block::command("repeat", report.repeat_command(Some(group.first_seed)));
+            let repeat = Block::command("repeat", report.repeat_command(Some(group.example)));
             first.summary.blocks.insert(0, repeat);
             // The failed lines after the first finding are mostly its consequences, and the repeated run shows them.
             let kept = findings.into_iter().enumerate();
@@ -77,7 +79,7 @@ pub(crate) fn of(
         }
     }
     all.extend(own);
-    // These bugs are accepted, and occur only in other seeds, or only as warnings.
+    // These bugs are accepted, and occur only in other seeds.
     for (name, _) in report.known_bugs().iter() {
         let name = name.to_owned();
         if all.iter().all(|finding| !finding.causes.contains(&name)) {

@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use engine::describe::escape_unprintable;
-use engine::judge::Status;
 use engine::playback::IneffectiveCommand;
 use invariants::LoggedFault;
 use jvm::{LogEntry, Logs};
 use terminal::Diagnosis;
 
-use super::report::{RunReport, RunStatus};
+use super::report::RunReport;
 use super::seeds::rerun;
 
 /// The invariants that a refusal of the storage tool can violate, even if its line allows one.
@@ -40,9 +39,7 @@ pub(crate) fn printable(text: &str) -> String {
 /// The stack traces that explain a scenario's failure or warnings. Only those of exits take another run.
 pub(super) fn stack_traces_of(report: &RunReport) -> Result<String, Diagnosis> {
     let judgement = &report.outcome.judgement;
-    if report.status() == RunStatus::Failed && !report.only_output_differs()
-        || judgement.with_status(Status::Warning).next().is_some()
-    {
+    if report.has_failed() && !report.only_output_differs() {
         return Ok(KafkaLogs::capture(report)?.stack_traces());
     }
     let faults = judgement.logged_faults().iter();

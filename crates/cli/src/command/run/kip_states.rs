@@ -9,7 +9,7 @@ use scenario::Command;
 use scenario::action::Declaration;
 use summary::{Block, Cell, Summary, Table, Tone};
 
-use super::report::{RunReport, RunStatus};
+use super::report::RunReport;
 use crate::output::join;
 
 /// The number of each state, whether its zero checkpoint has metadata records, and what is on disk.
@@ -98,7 +98,7 @@ impl<'a> KipStates<'a> {
     /// `None` unless each scenario has a cell of its own, and does what it expects.
     pub(super) fn of(reports: &'a [RunReport]) -> Option<Self> {
         let runs = reports.iter().enumerate().map(|(index, report)| {
-            let is_plain = report.status() == RunStatus::Passed && report.seed_runs.is_none();
+            let is_plain = report.outcome.judgement.passed() && report.seed_runs.is_none();
             Some((key(report).filter(|_| is_plain)?, (index, report)))
         });
         let runs: BTreeMap<_, _> = runs.collect::<Option<_>>()?;

@@ -3,48 +3,57 @@
 use std::collections::BTreeMap;
 
 use engine::describe::escape_unprintable;
-use files::json;
 use files::scenarios::ScenarioText;
 use scenario::Problem;
 use summary::Summary;
 use terminal::console::Tone;
-use terminal::{CommandError, Console};
+use terminal::{CommandError, Console, Exit};
 
-use super::answer::{Answer, warning_text};
+use super::answer::Answer;
 use super::insertion::FileLines;
+use super::notes::warning_text;
 use super::report::RunReport;
-use super::{document, kafka_logs};
-use crate::output_args::{OutputArgs, OutputFormat};
+use super::{RunArgs, document, kafka_logs};
+use crate::verdict::Verdict;
 
 pub(super) fn print(
-    output: &OutputArgs,
-    include: document::Include,
-    (answer, summary): (&Answer<'_>, Option<&Summary>),
+    args: &RunArgs,
+    answer: &Answer<'_>,
+    summary: &Summary,
     console: &mut Console,
-) -> Result<(), CommandError> {
-    let reports = answer.reports;
-    match (output.format(), summary) {
-        (OutputFormat::Json, _) => {
-            let unused_rules = answer.unused_rules.to_vec();
-            let document =
-                document::document(reports, answer.unreadable_count, unused_rules, include);
-            json::print(console, &document)?;
-        }
-        (OutputFormat::Text, None) => {}
-        (OutputFormat::Text, Some(summary)) => {
-            for report in reports.iter().filter(|_| include.transcript) {
-                writeln!(console.out, "{}", report.transcript())?;
-            }
-            for report in reports.iter().filter(|_| include.trace) {
-                print_trace(console, report)?;
-            }
-            console.print(summary, output.detail())?;
-            for report in reports {
-                write!(console.out, "{}", kafka_logs::stack_traces_of(report)?)?;
-            }
-        }
+) -> Result<Exit, CommandError> {
+    let (reports, output) = (answer.reports, &args.output);
+    let include = document::Include {
+        trace: args.trace.is_on(),
+        transcript: args.transcript,
+    };
+    let printed = if output.is_text() { reports } else { &[] };
+    for report in printed.iter().filter(|_| include.transcript) {
+        writeln!(console.out, "{}", report.transcript())?;
     }
-    Ok(())
+    for report in printed.iter().filter(|_| include.trace) {
+        print_trace(console, report)?;
+    }
+    // The error says all about scenarios that cannot be read.
+    if reports.is_empty() && !output.has_other_forms() {
+        return Ok(answer.exit());
+    }
+    let verdict = Verdict {
+        exit: answer.exit(),
+        cases: if output.has_junit() {
+            answer.cases()
+        } else {
+            Vec::new()
+        },
+        ..Verdict::new("run", answer.batch, summary).accepting(&args.accept.accept)
+    };
+    let unused = answer.unused_rules.to_vec();
+    let document = || document::document(reports, answer.unreadable_count, unused, include);
+    let exit = output.give(console, &verdict, document)?;
+    for report in printed {
+        write!(console.out, "{}", kafka_logs::stack_traces_of(report)?)?;
+    }
+    Ok(exit)
 }
 
 pub(crate) fn print_warnings(

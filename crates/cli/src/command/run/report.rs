@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use campaign::ResultCounts;
 use campaign::runs_hash::RunsHash;
 use engine::describe::{escape_unprintable, shell};
-use engine::judge::{Checks, KnownBugsHit, RunResult};
+use engine::judge::{Batch, Checks, Conclusion, FailureKey, KnownBugsHit, RunKind, RunResult};
 use engine::observer::JournalEntry;
 use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, convert_scenario};
 use files::json::Secrets;
@@ -54,15 +53,13 @@ pub(crate) struct SeedRuns {
     /// The distinct outcomes, each with its first seed.
     pub(crate) outcomes: Tally<u64>,
     pub(super) measurements: SeedMeasurements,
-    /// Whether Ctrl-C skipped some seeds.
-    pub(crate) is_interrupted: bool,
-    /// The number of seeds with each result.
-    pub(crate) results: ResultCounts,
-    pub(crate) known_bugs: KnownBugsHit,
-    /// The seeds that give exit status 1, each with its first failure and its known causes.
-    pub(crate) failed: Vec<(u64, SeedFailure)>,
-    /// The failed seeds, grouped by how they fail.
-    pub(crate) groups: BTreeMap<FailureKind, SeedGroup>,
+    pub(crate) batch: Batch<u64>,
+    /// The seeds that give exit status 1.
+    pub(crate) failed: BTreeMap<u64, SeedFailure>,
+    /// The example of each group of failed seeds, unless a command cannot be executed, or only JSON is wanted.
+    pub(crate) examples: BTreeMap<u64, RunReport>,
+    /// For each fault, by its byte offset, the number of seeds in which it met nothing.
+    pub(crate) missed_faults: BTreeMap<usize, u64>,
     /// For a report, one run of each outcome that no group has.
     pub(crate) outcome_runs: Vec<RunReport>,
     pub(crate) warning_count: usize,
@@ -72,7 +69,7 @@ pub(crate) struct SeedRuns {
 
 impl SeedRuns {
     pub(super) fn failed_runs(&self) -> impl Iterator<Item = &RunReport> {
-        self.groups.values().flat_map(|group| &group.run)
+        self.examples.values()
     }
 
     /// The seeds that were run once more, with all details.
@@ -84,25 +81,7 @@ impl SeedRuns {
 #[derive(Debug)]
 pub(crate) struct SeedFailure {
     pub(crate) message: String,
-    pub(crate) kind: FailureKind,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct FailureKind {
-    pub(crate) causes: Vec<&'static str>,
-    /// The first violated invariant.
-    pub(crate) invariant: Option<&'static str>,
-    /// Without a violation, the byte offset of the first failed line.
-    pub(crate) line: Option<usize>,
-}
-
-/// The seeds that fail in the same way.
-pub(crate) struct SeedGroup {
-    pub(crate) count: u64,
-    pub(crate) first_seed: u64,
-    pub(crate) message: String,
-    /// The run of the first seed; `None` if a command cannot be executed, or if only JSON is wanted.
-    pub(crate) run: Option<RunReport>,
+    pub(crate) causes: Vec<String>,
 }
 
 /// The runs of an HTML report. The page opens the first one, so the failed seeds come first, by their number.
@@ -116,26 +95,6 @@ pub(crate) fn all_runs(reports: &[RunReport]) -> Vec<&RunReport> {
             .chain(seeds().flat_map(|seeds| &seeds.outcome_runs)),
     );
     runs
-}
-
-/// What a scenario means for the exit status.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RunStatus {
-    Passed,
-    Failed,
-    /// Nothing has failed, but some seeds did not run.
-    Interrupted,
-    /// The scenario fails, but the baseline has the same failures.
-    Shared,
-}
-
-impl RunStatus {
-    pub(crate) fn count(self, reports: &[RunReport]) -> usize {
-        reports
-            .iter()
-            .filter(|report| report.status() == self)
-            .count()
-    }
 }
 
 /// Where a scenario fails: only on the tested build (`Introduced`), only on the baseline (`Fixed`), or on both (`Shared`).
@@ -158,14 +117,13 @@ impl Change {
 
 /// The release on which a command starts nodes, if it names one.
 fn target_release(command: &Command) -> Option<Release> {
-    use scenario::verbs::time::Timing::{After, At, Restart, Roll, Upgrade, When};
+    use scenario::verbs::time::Timing::{Restart, Roll, Upgrade};
     match command {
-        Command::Timing(At(_, inner) | After(_, inner) | When(_, inner)) => target_release(inner),
         Command::Timing(Upgrade(_, target)) => Some(*target),
         Command::Timing(Roll(roll)) => roll.release,
         Command::Timing(Restart(_, target))
         | Command::Action(Action::Process(ProcessAction::Start(_, target))) => *target,
-        _ => None,
+        _ => command.deferred().and_then(target_release),
     }
 }
 
@@ -255,7 +213,8 @@ impl RunReport {
         let of_run = self.outcome.judgement.notes().iter().cloned();
         let has_violation = self.outcome.unexpected_violations().next().is_some();
         let of_version = scenario::old::notes(&self.scenario, has_violation);
-        phase.into_iter().chain(of_run).chain(of_version).collect()
+        let notes = phase.into_iter().chain(of_run).chain(of_version);
+        notes.chain(super::timed_faults::notes(self)).collect()
     }
 
     /// The number of warnings in this run and in those of `--seeds`.
@@ -315,37 +274,33 @@ impl RunReport {
             .any(|skip| skip == invariants::Skip::RealNode)
     }
 
+    /// The verdicts of this run and of those of `--seeds`.
+    pub(crate) fn batch(&self) -> Batch {
+        let mut batch = Batch::from(match self.change {
+            _ if self.has_denied_warnings() => RunKind::failed(FailureKey::default()),
+            Some(Change::Introduced) => RunKind::failed(FailureKey::default()),
+            // The patch is not to blame for a bug that the baseline has too.
+            Some(Change::Shared) => RunResult::KnownBug.into(),
+            _ => self.outcome.judgement.kind(),
+        });
+        if let Some(seeds) = &self.seed_runs {
+            batch.merge(seeds.batch.without_examples());
+        }
+        batch
+    }
+
     /// The worst result of this run and of those of `--seeds`.
     pub(crate) fn result(&self) -> RunResult {
-        if self.has_denied_warnings() || self.change == Some(Change::Introduced) {
-            return RunResult::Failed;
-        }
-        let of_seeds = self
-            .seed_runs
-            .iter()
-            .filter_map(|seeds| seeds.results.worst());
-        of_seeds.fold(self.outcome.judgement.result(), Ord::max)
+        self.batch().as_one_run().result
     }
 
     /// The known bugs of this run and of those of `--seeds`.
     pub(crate) fn known_bugs(&self) -> KnownBugsHit {
-        let mut bugs = self.outcome.judgement.known_bugs();
-        self.seed_runs
-            .iter()
-            .for_each(|seeds| bugs.merge(&seeds.known_bugs));
-        bugs
+        self.batch().known_bugs()
     }
 
-    pub(crate) fn status(&self) -> RunStatus {
-        match &self.seed_runs {
-            _ if self.has_denied_warnings() => RunStatus::Failed,
-            _ if self.change == Some(Change::Introduced) => RunStatus::Failed,
-            _ if self.change == Some(Change::Shared) => RunStatus::Shared,
-            _ if !self.outcome.judgement.passed() => RunStatus::Failed,
-            Some(seeds) if !seeds.failed.is_empty() => RunStatus::Failed,
-            Some(seeds) if seeds.is_interrupted => RunStatus::Interrupted,
-            _ => RunStatus::Passed,
-        }
+    pub(crate) fn has_failed(&self) -> bool {
+        self.batch().conclusion() == Conclusion::Failure
     }
 
     pub(crate) fn has_denied_warnings(&self) -> bool {
@@ -356,7 +311,7 @@ impl RunReport {
     pub(crate) fn only_output_differs(&self) -> bool {
         let seeds = self.seed_runs.as_ref();
         self.outcome.expectations_hold()
-            && seeds.is_none_or(|seeds| seeds.failed.is_empty() && !seeds.is_interrupted)
+            && seeds.is_none_or(|seeds| seeds.failed.is_empty() && !seeds.batch.is_incomplete)
             && !self.has_denied_warnings()
             && !self.outcome.mismatches.is_empty()
     }
@@ -376,6 +331,16 @@ fn as_file(
     };
     let mut load = search::file_loader(loaded);
     convert_scenario(text, &options, refusals, &mut load).ok()
+}
+
+/// The verdicts of the scenarios. Each counts once, with all its seeds.
+pub(crate) fn batch_of(reports: &[RunReport]) -> Batch {
+    let mut all = Batch::default();
+    for batch in reports.iter().map(RunReport::batch) {
+        all.add((), batch.as_one_run());
+        all.is_incomplete |= batch.is_incomplete;
+    }
+    all
 }
 
 pub(crate) fn hash(reports: &[RunReport]) -> u64 {

@@ -4,96 +4,109 @@ use std::ops::ControlFlow;
 
 use campaign::Seeds;
 use campaign::jobs::Jobs;
-use engine::judge::{RunResult, Transcript};
+use engine::judge::{FailureKey, RunKind, Transcript};
 use engine::playback::{Files, Options, ScenarioOutcome, run};
 use engine::{Measurements, run_timed};
 use files::loader::Loader;
+use releases::RuleChange;
 use scenario::{Problem, Scenario};
 use search::ScenarioInputs;
-use terminal::Diagnosis;
+use terminal::{catch_interrupt, progress_bar};
 
-use super::report::{FailureKind, RunReport, SeedFailure, SeedGroup, SeedRuns, with_text};
+use super::report::{RunReport, SeedFailure, SeedRuns, with_text};
+use super::timed_faults;
 use crate::command::outcomes;
 
 const MAX_SEEDS: u64 = 1_000_000;
 
 pub(super) fn parse_seeds(text: &str) -> Result<Seeds, String> {
-    let range = if text.contains("..") {
-        text.to_owned()
-    } else {
-        format!("1..={text}")
-    };
-    let seeds = range
-        .parse::<Seeds>()
-        .ok()
-        .filter(|seeds| seeds.count() <= MAX_SEEDS);
+    let seeds = text.parse::<Seeds>().ok();
+    let seeds = seeds.filter(|seeds| seeds.count() <= MAX_SEEDS);
     seeds.ok_or_else(|| {
         format!("expected 1 to {MAX_SEEDS} seeds: their number, A..B without B, or A..=B")
     })
 }
 
-/// Reruns each scenario with these seeds, and stores the results in its report. Returns whether Ctrl-C was pressed.
-pub(super) fn run_all(
-    reports: &mut [RunReport],
-    seeds: Seeds,
-    jobs: Option<u16>,
-) -> Result<bool, Diagnosis> {
-    let jobs = Jobs::new(jobs)?;
+/// Reruns each scenario with these seeds, and stores the results in its report.
+pub(super) fn run_all(reports: &mut [RunReport], seeds: Seeds, jobs: &Jobs) {
+    let template = "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left";
+    let progress = progress_bar(seeds.count() * reports.len() as u64, template);
     for report in reports {
-        let mut seed_runs = SeedRuns::default();
+        let mut runs = SeedRuns::default();
         let run = |seed| (seed, run_seed(report, seed));
-        seed_runs.run_count = jobs.stream(
-            seeds.from..seeds.to,
-            || true,
-            run,
-            |(seed, (failure, outcome))| {
-                if let Some(failure) = failure {
-                    let group = seed_runs.groups.entry(failure.kind.clone());
-                    let group = group.or_insert_with(|| SeedGroup {
-                        count: 0,
-                        first_seed: seed,
-                        message: failure.message.clone(),
-                        run: None,
-                    });
-                    group.count += 1;
-                    seed_runs.failed.push((seed, failure));
-                }
-                let result = outcome
-                    .as_ref()
-                    .map(|(outcome, _)| outcome.judgement.result());
-                let result = result.unwrap_or(RunResult::Failed);
-                seed_runs.results.merge([result].into_iter().collect());
-                let Some((outcome, measurements)) = outcome else {
-                    return ControlFlow::Continue(());
-                };
-                seed_runs.known_bugs.merge(&outcome.judgement.known_bugs());
-                seed_runs.outcomes.add(&outcome, seed);
-                seed_runs.measurements.add(&measurements);
-                seed_runs.warning_count += outcome.warnings.len();
-                for warning in outcome.warnings {
-                    seed_runs
-                        .warnings_by_offset
-                        .entry(warning.span.start)
-                        .or_insert((seed, warning, 0))
-                        .2 += 1;
-                }
-                ControlFlow::Continue(())
-            },
-        );
-        seed_runs.is_interrupted = seed_runs.run_count < seeds.count();
-        report.seed_runs = Some(seed_runs);
+        let on_result = |(seed, result)| {
+            progress.inc(1);
+            runs.add(report, seed, result);
+            ControlFlow::Continue(())
+        };
+        runs.run_count = jobs.stream(seeds.from..seeds.to, || true, run, on_result);
+        runs.batch.is_incomplete = runs.run_count < seeds.count();
+        report.seed_runs = Some(runs);
+        timed_faults::compare_with_seeds(report);
     }
-    Ok(jobs.interrupted())
 }
 
-/// Returns the ids of the rule changes (overrides of modelled Kafka behaviour) that can be reverted without changing any run.
-pub(super) fn unused_rules(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<String> {
+impl SeedRuns {
+    fn add(
+        &mut self,
+        report: &RunReport,
+        seed: u64,
+        result: Result<(ScenarioOutcome, Measurements), Problem>,
+    ) {
+        let describe = |problem: &Problem| {
+            let mut problem = problem.clone().with_line(&report.source.text);
+            problem.line = problem.line.and_then(|line| report.lines.number(line));
+            problem.to_string()
+        };
+        let (kind, message) = match &result {
+            Err(problem) => (
+                RunKind::failed(FailureKey::of_line(problem.span.start)),
+                Some(describe(problem)),
+            ),
+            Ok((ScenarioOutcome { judgement, .. }, _)) => {
+                let violation = judgement
+                    .first_failure()
+                    .map(|entry| entry.violation.to_string());
+                (
+                    judgement.kind(),
+                    violation.or(judgement.failed_lines().next().map(describe)),
+                )
+            }
+        };
+        if let Some((key, message)) = kind.first_failure().zip(message) {
+            let causes = key.names();
+            self.failed.insert(seed, SeedFailure { message, causes });
+        }
+        self.batch.add(seed, kind);
+        let Ok((outcome, measurements)) = result else {
+            return;
+        };
+        self.outcomes.add(&outcome, seed);
+        self.measurements.add(&measurements);
+        for offset in &outcome.judgement.policy.timed_faults {
+            *self.missed_faults.entry(*offset).or_default() += 1;
+        }
+        self.warning_count += outcome.warnings.len();
+        for warning in outcome.warnings {
+            let entry = self.warnings_by_offset.entry(warning.span.start);
+            entry.or_insert((seed, warning, 0)).2 += 1;
+        }
+    }
+}
+
+/// Returns the ids of the rule changes and of the `injected` bugs that can be reverted without changing any run.
+pub(super) fn unused_changes(
+    reports: &[RunReport],
+    seeds: Option<Seeds>,
+    injected: &[String],
+) -> Vec<String> {
     let changes =
         |report: &RunReport| outcomes::scenario_rule_changes(&report.source.text, &report.options);
-    outcomes::unused_rules(reports.iter().flat_map(changes).collect(), &[], |id| {
-        let mut affected = reports
-            .iter()
-            .filter(|report| changes(report).iter().any(|change| change.id() == id));
+    outcomes::unused_rules(reports.iter().flat_map(changes).collect(), injected, |id| {
+        let mut affected = reports.iter().filter(|report| {
+            id.parse::<RuleChange>().is_err()
+                || changes(report).iter().any(|change| change.id() == id)
+        });
         affected.any(|report| {
             let hash = |scenario: &Scenario, options: &Options| {
                 rerun(report, scenario, options)
@@ -137,52 +150,25 @@ fn loader(report: &RunReport) -> impl FnMut(&str) -> Result<Files, String> {
     }
 }
 
-/// Runs one seed. Returns its failure, if any, and its results, which are `None` if a command cannot be executed.
-fn run_seed(
-    report: &RunReport,
-    seed: u64,
-) -> (Option<SeedFailure>, Option<(ScenarioOutcome, Measurements)>) {
-    let describe = |problem: &Problem| {
-        let mut problem = problem.clone().with_line(&report.source.text);
-        problem.line = problem.line.and_then(|line| report.lines.number(line));
-        problem.to_string()
-    };
+/// Judges the run of a seed as the scenario's own run, but without its transcript. Its faults may meet nothing.
+fn set_policy(report: &RunReport, outcome: &mut ScenarioOutcome) {
+    let mut policy = report.outcome.judgement.policy.clone();
+    (policy.transcript, policy.denies_warnings) = (Transcript::Ignored, false);
+    policy.timed_faults = timed_faults::missed(&report.scenario, outcome);
+    outcome.set_policy(policy);
+}
+
+/// Runs one seed. The error is a command that cannot be executed.
+fn run_seed(report: &RunReport, seed: u64) -> Result<(ScenarioOutcome, Measurements), Problem> {
     let scenario = report.scenario.with_schedule(seed);
     let options = without_tracing(&report.options);
-    let (mut outcome, measurements) = match run_timed(&scenario, &options, &mut loader(report)) {
-        Ok(results) => results,
-        Err(problem) => {
-            let kind = FailureKind {
-                line: Some(problem.span.start),
-                ..FailureKind::default()
-            };
-            let message = describe(&problem);
-            return (Some(SeedFailure { message, kind }), None);
-        }
-    };
+    let (mut outcome, measurements) = run_timed(&scenario, &options, &mut loader(report))?;
     // Drop the journal and the final node states (`left`), because results are buffered until earlier seeds finish.
     (outcome.journal, outcome.left) = Default::default();
-    let judgement = &mut outcome.judgement;
-    judgement.policy = report.outcome.judgement.policy.clone();
-    (
-        judgement.policy.transcript,
-        judgement.policy.denies_warnings,
-    ) = (Transcript::Ignored, false);
+    set_policy(report, &mut outcome);
     ScenarioInputs::new(&scenario, &report.options, &report.loaded)
-        .attribute(judgement, outcome.events);
-    let violation = judgement.first_failure().map(|failure| &failure.violation);
-    let line = judgement
-        .failed_lines()
-        .next()
-        .filter(|_| violation.is_none());
-    let message = violation.map(ToString::to_string).or(line.map(describe));
-    let kind = FailureKind {
-        causes: Vec::from_iter(judgement.causes()),
-        invariant: violation.map(|violation| violation.id),
-        line: line.map(|line| line.span.start),
-    };
-    let failure = message.map(|message| SeedFailure { message, kind });
-    (failure, Some((outcome, measurements)))
+        .attribute(&mut outcome.judgement, outcome.events);
+    Ok((outcome, measurements))
 }
 
 /// Runs the first seed of each kind of failure once more, with all details. For a report, it adds one seed of each other outcome.
@@ -190,8 +176,10 @@ pub(super) fn add_examples(report: &mut RunReport, is_for_report: bool) {
     let Some(mut seeds) = report.seed_runs.take() else {
         return;
     };
-    for group in seeds.groups.values_mut() {
-        group.run = example(report, group.first_seed);
+    let example = |report: &RunReport, seed| catch_interrupt(|| example(report, seed)).flatten();
+    for group in seeds.batch.failures().into_values() {
+        let run = example(report, group.example);
+        seeds.examples.extend(run.map(|run| (group.example, run)));
     }
     for (outcome, seed) in seeds.outcomes.first_runs().filter(|_| is_for_report) {
         if seeds.runs().all(|run| run.outcome.bootstrap != *outcome) {
@@ -213,9 +201,7 @@ fn example(report: &RunReport, seed: u64) -> Option<RunReport> {
         report.secrets,
     )
     .ok()?;
-    let policy = &mut run.outcome.judgement.policy;
-    policy.clone_from(&report.outcome.judgement.policy);
-    (policy.transcript, policy.denies_warnings) = (Transcript::Ignored, false);
+    set_policy(report, &mut run.outcome);
     super::execution::find_causes(&mut run, loader);
     run.inserted.clone_from(&report.inserted);
     run.accept_flag.clone_from(&report.accept_flag);

@@ -2,28 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use campaign::ResultCounts;
 use engine::describe::counted;
 use engine::judge::RunResult;
 use serde::Serialize;
 use summary::{Block, Summary, Table};
-use terminal::Exit;
 
 use super::results::{Group, Results};
-use crate::accept::{KnownBugDocument, describe_results, known_bugs_document};
 use crate::builds::JarsCaveats;
 use crate::command::findings::{Answer, lost_responses};
 use crate::command::{checks, outcomes};
 use crate::output::strings;
+use crate::verdict::BatchDocument;
 
-pub(super) fn summary(results: &Results<'_>, unused_rules: &[String], exit: Exit) -> Summary {
+pub(super) fn summary(results: &Results<'_>, unused_rules: &[String]) -> Summary {
     let answer = Answer {
         file: &results.source.name,
         noun: "run",
-        result: results.result(),
-        exit,
+        batch: &results.batch,
         findings: &results.findings,
-        known_bugs: &results.known_bugs,
         checks: &results.outcomes.checks,
         outcomes: &results.outcome_rows(),
         unused_rules,
@@ -43,7 +39,7 @@ pub(super) fn summary(results: &Results<'_>, unused_rules: &[String], exit: Exit
         .filter(|group| group.is_unacknowledged());
     let (mut count, mut requests, mut unjudged) = (0, BTreeSet::new(), BTreeSet::new());
     for group in unacknowledged {
-        count += group.results.total();
+        count += group.count();
         requests.extend(group.lost_requests.iter().copied());
         unjudged.extend(group.unjudged_lines.keys().copied());
     }
@@ -56,9 +52,8 @@ pub(super) fn summary(results: &Results<'_>, unused_rules: &[String], exit: Exit
 
 /// What follows the file's name in the headline.
 fn verdict(results: &Results<'_>) -> String {
-    let (counts, planned) = (results.counts(), results.planned);
-    let failed = results.groups.iter().filter(|group| group.has_failed());
-    let failed: u64 = failed.map(|group| group.results.total()).sum();
+    let (counts, planned) = (results.batch.results(), results.planned);
+    let failed = results.batch.failed_count();
     let faults = match (results.crash_count, planned - results.crash_count) {
         (_, 0) => "one crash",
         (0, _) => "one lost message",
@@ -87,12 +82,12 @@ fn verdict(results: &Results<'_>) -> String {
 fn details(results: &Results<'_>) -> Vec<Block> {
     let row = |group: &Group<'_>| {
         [
-            group.results.total().to_string(),
+            group.count().to_string(),
             group.description(),
             group.first_fault.to_string(),
         ]
     };
-    let counts = describe_results(|result| results.counts().count(result));
+    let counts = results.batch.results();
     let mut blocks = vec![
         Block::text(format!("Runs with a fault: {counts}.")),
         Table::new(
@@ -122,10 +117,8 @@ struct GroupDocument<'a> {
     #[serde(rename = "ending")]
     raw_outcome: &'a str,
     outcome: &'a str,
-    result: &'static str,
-    results: BTreeMap<&'static str, u64>,
-    known_bugs_hit: Vec<KnownBugDocument>,
-    passed: bool,
+    #[serde(flatten)]
+    batch: BatchDocument,
     runs: u64,
     first: String,
     commands: Vec<String>,
@@ -154,25 +147,12 @@ struct Document<'a> {
     runs_with_repeated_request: usize,
     interrupted: bool,
     rules_not_consulted: Vec<String>,
-    passed: bool,
-    result: &'static str,
-    results: BTreeMap<&'static str, u64>,
-    known_bugs_hit: Vec<KnownBugDocument>,
-}
-
-/// The number of runs with each result that occurs.
-fn occurring(counts: ResultCounts) -> BTreeMap<&'static str, u64> {
-    use RunResult::{AsExpected, Failed, KnownBug, Passed};
-    let all =
-        [Passed, AsExpected, KnownBug, Failed].map(|result| (result.name(), counts.count(result)));
-    all.into_iter().filter(|(_, count)| *count > 0).collect()
 }
 
 pub(super) fn document(
     results: &Results<'_>,
     jars: Option<JarsCaveats>,
     unused_rules: Vec<String>,
-    exit: Exit,
 ) -> impl Serialize {
     let rows = results.groups.iter().map(|group| GroupDocument {
         raw_outcome: &group.trial.run.text,
@@ -181,11 +161,8 @@ pub(super) fn document(
             RunResult::KnownBug => "known bug",
             _ => "passed",
         },
-        result: group.result().name(),
-        results: occurring(group.results),
-        known_bugs_hit: known_bugs_document(&group.known_bugs),
-        passed: !group.has_failed(),
-        runs: group.results.total(),
+        batch: BatchDocument::of(&group.batch),
+        runs: group.count(),
         first: group.first_fault.to_string(),
         commands: strings(&group.trial.fault),
         failed: group.has_failed(),
@@ -206,11 +183,7 @@ pub(super) fn document(
         jars,
         runs_with_added_wait: results.waiting_runs,
         runs_with_repeated_request: results.retrying_runs,
-        interrupted: results.counts().total() < results.planned,
+        interrupted: results.batch.is_incomplete,
         rules_not_consulted: unused_rules,
-        passed: exit == Exit::Success,
-        result: results.result().name(),
-        results: occurring(results.counts()),
-        known_bugs_hit: known_bugs_document(&results.known_bugs),
     }
 }

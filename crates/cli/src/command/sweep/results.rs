@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use campaign::ResultCounts;
 use campaign::jobs::Jobs;
 use engine::describe::shell;
-use engine::judge::{KnownBugsHit, RunResult};
+use engine::judge::{Batch, Doubt, FailureKey, RunKind, RunResult};
 use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::{LineColumn, Problem, Scenario, Span};
@@ -23,9 +22,7 @@ const RUNS_PER_JOB: usize = 8;
 /// The runs with the same result and the same `causes`, which are ids of known Kafka bugs.
 #[derive(Clone)]
 pub(super) struct Group<'a> {
-    /// The number of runs with each result.
-    pub(super) results: ResultCounts,
-    pub(super) known_bugs: KnownBugsHit,
+    pub(super) batch: Batch,
     /// The first violation of the first run, even if it is accepted or expected.
     violation: Option<String>,
     pub(super) first_fault: &'a SweepPoint,
@@ -53,7 +50,11 @@ impl Group<'_> {
     }
 
     pub(super) fn result(&self) -> RunResult {
-        self.results.worst().unwrap_or_default()
+        self.batch.as_one_run().result
+    }
+
+    pub(super) fn count(&self) -> u64 {
+        self.batch.results().total()
     }
 
     /// The result, and its reason.
@@ -80,8 +81,7 @@ impl<'a, Detail: Ord> Groups<'a, Detail> {
         let outcome = run.trial.run.outcome().clone();
         let key = (outcome, run.causes.clone(), detail);
         let merge = |group: &mut Group<'a>| {
-            group.results.merge(run.results);
-            group.known_bugs.merge(&run.known_bugs);
+            group.batch.merge(run.batch.clone());
             group.lost_requests.extend(&run.lost_requests);
             for line in run.unjudged_lines.keys() {
                 *group.unjudged_lines.entry(*line).or_default() += 1;
@@ -100,7 +100,7 @@ impl<'a, Detail: Ord> Groups<'a, Detail> {
             (
                 group.has_failed(),
                 group.is_unacknowledged(),
-                std::cmp::Reverse(group.results.total()),
+                std::cmp::Reverse(group.count()),
             )
         });
         groups
@@ -114,8 +114,8 @@ pub(super) struct Results<'a> {
     pub(super) sweep: &'a Sweep<'a>,
     /// The passing groups and then the failing groups, each in descending order of size.
     pub(super) groups: Vec<Group<'a>>,
-    /// The known bugs of all runs, including the one without a fault.
-    pub(super) known_bugs: KnownBugsHit,
+    /// The verdicts of all runs. The one without a fault is not counted.
+    pub(super) batch: Batch,
     /// `--accept` as printed commands repeat it.
     accept_flag: String,
     pub(super) findings: Findings,
@@ -150,7 +150,7 @@ impl<'a> Results<'a> {
             jar_releases,
             sweep,
             groups: Vec::new(),
-            known_bugs: sweep.judgement.known_bugs(),
+            batch: Batch::default(),
             accept_flag,
             findings: Findings::default(),
             outcomes: Tally::default(),
@@ -160,6 +160,11 @@ impl<'a> Results<'a> {
             planned: points.len() as u64,
             crash_count: crashes.count() as u64,
         };
+        results.batch.add_many((), sweep.judgement.kind(), 0);
+        results
+            .batch
+            .doubts
+            .extend(points.is_empty().then_some(Doubt::Unchecked));
         results.outcomes.checks = sweep.judgement.checks();
         let trigger = Trigger {
             faults: Vec::new(),
@@ -187,13 +192,15 @@ impl<'a> Results<'a> {
                     results.retrying_runs +=
                         usize::from(added.iter().any(|(_, command)| command.is_request()));
                 }
-                let bugs = group.known_bugs.iter().map(|(name, _)| name.to_owned());
+                let bugs = group.batch.known_bugs();
+                let bugs = bugs.iter().map(|(name, _)| name.to_owned());
                 let detail = (group.result(), bugs.collect::<Vec<_>>());
                 groups.add(detail, &group);
             }
             progress.inc(chunk.len() as u64);
         }
         progress.finish_and_clear();
+        results.batch.is_incomplete = results.batch.results().total() < results.planned;
         results.groups = groups.into_sorted();
         results
     }
@@ -201,8 +208,7 @@ impl<'a> Results<'a> {
     /// Records a run's outcome and warnings. Returns a group that has only this run.
     fn record_trial(&mut self, point: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
         let mut causes = Vec::new();
-        let (mut result, mut known_bugs, mut violation) =
-            (RunResult::Failed, KnownBugsHit::default(), None);
+        let (mut kind, mut violation) = (RunKind::failed(FailureKey::default()), None);
         let found = match &trial.outcome {
             Some(outcome) => Finding::all_of(&outcome.judgement, self.source),
             None => vec![Finding::unplaced(
@@ -226,18 +232,18 @@ impl<'a> Results<'a> {
                     .or_insert_with(|| warning.clone());
             }
             causes.extend(judgement.causes());
-            (result, known_bugs) = (judgement.result(), judgement.known_bugs());
+            kind = judgement.kind();
+            let result = kind.result;
             let mut entries = judgement.violations();
             violation = entries
                 .find(|entry| result != RunResult::Passed && judgement.result_of(entry) == result)
                 .map(|entry| entry.violation.to_string());
         }
-        self.known_bugs.merge(&known_bugs);
+        self.batch.add((), kind.clone());
         let [lost_requests, unjudged] =
             [&trial.lost.requests, &trial.lost.unjudged].map(|spans| self.line_numbers(spans));
         Group {
-            results: [result].into_iter().collect(),
-            known_bugs,
+            batch: kind.into(),
             violation,
             first_fault: point,
             trial,
@@ -261,24 +267,6 @@ impl<'a> Results<'a> {
 
     pub(super) fn outcome_rows(&self) -> Vec<outcomes::Row> {
         self.outcomes.rows(|trial| self.repeat_command(trial))
-    }
-
-    /// The results of the runs with a fault.
-    pub(super) fn counts(&self) -> ResultCounts {
-        let mut counts = ResultCounts::default();
-        self.groups
-            .iter()
-            .for_each(|group| counts.merge(group.results));
-        counts
-    }
-
-    /// The worst result of any run, including the one without a fault.
-    pub(super) fn result(&self) -> RunResult {
-        let results = self.groups.iter().map(Group::result);
-        let untested = (self.planned == 0).then_some(RunResult::Failed);
-        results
-            .chain(untested)
-            .fold(self.sweep.judgement.result(), Ord::max)
     }
 
     pub(super) fn repeat_command(&self, trial: &SweepTrial) -> String {

@@ -57,7 +57,7 @@ pub(crate) fn output(files: &Workdir, line: &str) -> (i32, String) {
 #[test]
 fn a_file_of_a_newer_version_is_refused_and_unchanged() {
     let files = files_of("0.1.0");
-    let explore = "explore --profile tiny --seeds 9";
+    let explore = "explore --profile tiny --seed 9";
     for (file, line) in [
         ("small.scenario", "run --bless small.scenario"),
         ("small.scenario", "migrate small.scenario"),

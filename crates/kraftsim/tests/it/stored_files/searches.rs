@@ -182,7 +182,7 @@ fn the_lines_of_a_resume_file_are_kept_and_reported_but_skip_no_seed() {
     for release in releases_since("0.1.0") {
         let files = files_of(release);
         let stored = files.read("failures/seeds-that-ran.txt");
-        let line = "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 447 --effort 0 --resume";
+        let line = "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seed 447 --effort 0 --resume";
         let report = files.json(line);
         assert_eq!(
             (&report["ran"], &report["failed_earlier"]),

@@ -9,16 +9,16 @@ use std::path::{Path, PathBuf};
 
 use campaign::shard::ShardFile;
 use campaign::{Ledger, LedgerFiles};
-use terminal::{CommandError, Console, Detail, Exit};
+use terminal::{CommandError, Console, Exit};
 
 use self::stored::split_into_campaigns;
 use crate::command::run::html::HtmlOptions;
-use crate::output_args::OutputFormat;
+use crate::verdict::{Verdict, VerdictArgs};
 
 /// What to print, and which files to write.
 pub(super) struct Outputs<'a> {
-    pub(super) format: OutputFormat,
-    pub(super) detail: Detail,
+    pub(super) output: &'a VerdictArgs,
+    pub(super) accept: &'a [&'static str],
     pub(super) failures: Option<&'a Path>,
     pub(super) coverage: Option<&'a Path>,
     pub(super) report: Option<&'a Path>,
@@ -29,7 +29,7 @@ pub(super) fn report(
     files: Vec<(PathBuf, ShardFile)>,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let mut campaigns = split_into_campaigns(files);
+    let mut campaigns = split_into_campaigns(files, outputs.accept);
     let mut ledger_files = LedgerFiles::default();
     ledger_files.coverage = outputs.coverage.map(Path::to_owned);
     let mut ledger = Ledger::open(ledger_files, BTreeSet::new())?;
@@ -40,17 +40,16 @@ pub(super) fn report(
             .try_for_each(|stored| stored.write_scenarios(folder))
     });
     let (first, others) = campaigns.split_first().expect("a file is required");
-    let has_failed = campaigns.iter().any(|stored| stored.exit() == Exit::Failed);
-    let exit = if has_failed {
-        Exit::Failed
-    } else {
-        first.exit()
-    };
-    let answer = answer::of(first).with_all(others.iter().map(answer::of));
-    match outputs.format {
-        OutputFormat::Json => files::json::print(console, &document::of(first, others))?,
-        OutputFormat::Text => console.print(&answer, outputs.detail)?,
+    let mut batch = first.batch();
+    for other in others {
+        batch.add_many((), other.batch().as_one_run(), 0);
     }
+    let answer = answer::of(first, &batch)
+        .with_all(others.iter().map(|other| answer::of(other, &other.batch())));
+    let verdict = Verdict::new("merge", &batch, &answer).accepting(outputs.accept);
+    let exit = outputs
+        .output
+        .give(console, &verdict, || document::of(first, others))?;
     written?;
     for stored in &campaigns {
         ledger.record_merged(&stored.merged.file.summary);

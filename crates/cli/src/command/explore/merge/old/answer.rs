@@ -7,16 +7,17 @@ use summary::{Block, Summary, Table};
 
 use super::stored::Stored;
 use crate::command::checks::skip_blocks;
-use crate::command::explore::describe_counts;
 use crate::command::explore::meaning::meaning;
 use crate::command::explore::verdict::Entry;
 use crate::command::outcomes::describe_unused;
 use crate::output::join;
-use crate::problems::{Problem, headline, sentence};
+use crate::problems::{Problem, acceptance_steps, sentence};
+use crate::verdict::headline;
+use engine::judge::Batch;
 
 const ESTIMATE_NOTE: &str = "These shards do not say which seeds hit an accepted known bug, so some that passed may count as such.";
 
-pub(super) fn of(stored: &Stored) -> Summary {
+pub(super) fn of(stored: &Stored, batch: &Batch) -> Summary {
     let (file, program) = (&stored.merged.file, stored.program());
     let (summary, gaps) = (&file.summary, stored.gaps());
     let mut parts = vec![format!(
@@ -24,7 +25,7 @@ pub(super) fn of(stored: &Stored) -> Summary {
         summary.seed_count(),
         counted(file.seeds.count(), "seed"),
         file.seeds,
-        describe_counts(summary.results, summary.failed)
+        summary.results
     )];
     parts.extend(describe_unused(&summary.without_effect));
     let verb = if gaps.is_empty() {
@@ -33,14 +34,17 @@ pub(super) fn of(stored: &Stored) -> Summary {
         "repeat and complete"
     };
     let origin = format!(
-        "These are the stored results, with the checks and the accepted bugs of that release. Its seeds have other runs in this \
+        "These are the stored results, with the checks of that release. Its seeds have other runs in this \
          kraftsim, so only {program} can {verb} the campaign."
     );
-    let result = stored.result().unwrap_or_default();
     let accepted = summary.excused.iter().map(|(name, count)| {
         let command = stored.repeat_command(count.first_seed);
         Entry::of_bug(
-            "accepted bug",
+            if stored.accepted().names(name) || releases::harm(name).is_none() {
+                "accepted bug"
+            } else {
+                "known bug"
+            },
             &escape_unprintable(name),
             count.times,
             command,
@@ -63,7 +67,7 @@ pub(super) fn of(stored: &Stored) -> Summary {
             escape_unprintable(ids)
         ))
     });
-    headline(result, stored.exit(), escape_unprintable(&parts.join("; ")))
+    headline(batch, escape_unprintable(&parts.join("; ")))
         .with(Block::text(origin))
         .with(Block::command(
             "campaign",
@@ -80,6 +84,7 @@ pub(super) fn of(stored: &Stored) -> Summary {
         .with_all(pending)
         .with_all(faults)
         .with_all(accepted)
+        .with_all(acceptance_steps(&batch.known_bugs()))
         .with(Summary::section("The paths").with(path_events(&summary.path_events)))
         .with_all(skip_blocks(&summary.checks()))
         .with(Block::details("the totals", [totals(summary)]))

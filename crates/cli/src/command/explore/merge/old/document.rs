@@ -3,19 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use campaign::{
-    Counts, DistinctFailure, PathEvent, PathFailure, PathOutcome, ResultCounts, SeedResult, Seeds,
-    Transition, ViolationRecord,
+    Counts, DistinctFailure, PathEvent, PathFailure, PathOutcome, SeedResult, Seeds, Transition,
+    ViolationRecord,
 };
-use engine::judge::RunResult;
 use serde::Serialize;
 use serde_json::Value;
-use terminal::Exit;
 
 use super::stored::Stored;
-use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::command::checks;
 use crate::command::explore::meaning::NO_INVARIANT;
 use crate::command::explore::{coverage, document, verdict};
+use crate::verdict::BatchDocument;
 
 #[derive(Serialize)]
 pub(super) struct Document<'a> {
@@ -28,13 +26,12 @@ pub(super) struct Document<'a> {
     ran: u64,
     /// Why the results are no verdict on the whole campaign.
     incomplete: Vec<String>,
-    passed: bool,
-    result: Option<&'static str>,
-    results: ResultCounts,
+    /// The verdict on a foreign campaign. That on all files is among the keys of every command.
+    #[serde(flatten)]
+    own_verdict: Option<BatchDocument>,
     passed_count: u64,
     failed: u64,
     new: u64,
-    known_bugs_hit: Vec<KnownBugDocument>,
     violations: BTreeMap<&'a str, u64>,
     distinct: Vec<Distinct<'a>>,
     failures: &'a [SeedResult],
@@ -79,7 +76,6 @@ struct PathResults<'a> {
 
 pub(super) fn of<'a>(stored: &'a Stored, others: &'a [Stored]) -> Document<'a> {
     let (file, summary) = (&stored.merged.file, &stored.merged.file.summary);
-    let has_passed = |stored: &Stored| stored.exit() == Exit::Success;
     let judged = summary
         .seed_count()
         .saturating_sub(file.pending().len() as u64);
@@ -91,13 +87,10 @@ pub(super) fn of<'a>(stored: &'a Stored, others: &'a [Stored]) -> Document<'a> {
         seeds: file.seeds,
         ran: summary.seed_count(),
         incomplete: stored.gaps(),
-        passed: has_passed(stored),
-        result: stored.result().map(RunResult::name),
-        results: summary.results,
+        own_verdict: None,
         passed_count: judged.saturating_sub(summary.failed),
         failed: summary.failed,
         new: summary.new,
-        known_bugs_hit: known_bugs_document(&stored.known_bugs()),
         violations: document::seeds_by_invariant(summary),
         distinct: distinct(stored),
         failures: &summary.failures,
@@ -122,7 +115,13 @@ pub(super) fn of<'a>(stored: &'a Stored, others: &'a [Stored]) -> Document<'a> {
         faults: summary.faults,
         simulated_us: summary.simulated_us,
         hash: format!("{:016x}", summary.hash()),
-        foreign: others.iter().map(|other| of(other, &[])).collect(),
+        foreign: others
+            .iter()
+            .map(|other| Document {
+                own_verdict: Some(BatchDocument::of(&other.batch())),
+                ..of(other, &[])
+            })
+            .collect(),
     }
 }
 

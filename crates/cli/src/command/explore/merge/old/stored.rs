@@ -7,13 +7,13 @@ use campaign::PathFailure;
 use campaign::shard::{Merged, ShardFile, ShardProblem};
 use determinism::Digest;
 use engine::describe::{escape_unprintable, shell};
-use engine::judge::{Acceptance, KnownBugsHit, RunResult};
+use engine::judge::{Acceptance, AcceptedBugs, Batch, Doubt, FailureKey, RunKind, RunResult};
 use files::new_folder::{NewFolder, check_folder};
 use serde_json::Value;
-use terminal::{Diagnosis, Exit};
+use terminal::Diagnosis;
 
 use crate::command::explore::jars::seeds_with_real_nodes;
-use crate::output::join;
+use crate::output::{join, strings};
 
 const SCENARIO_NAME: &str = "original.scenario";
 
@@ -22,6 +22,8 @@ pub(super) struct Stored {
     pub(super) merged: Merged,
     /// The files to which the stored scenarios were written, by seed.
     scenarios: BTreeMap<u64, PathBuf>,
+    /// The values of `merge --accept`.
+    accept: Vec<String>,
 }
 
 /// The upgrade paths that fail in the same way.
@@ -34,7 +36,10 @@ pub(super) struct FailedPaths<'a> {
 }
 
 /// The campaign of most files comes first, and has the other files among its problems.
-pub(super) fn split_into_campaigns(mut files: Vec<(PathBuf, ShardFile)>) -> Vec<Stored> {
+pub(super) fn split_into_campaigns(
+    mut files: Vec<(PathBuf, ShardFile)>,
+    accept: &[&str],
+) -> Vec<Stored> {
     let mut campaigns = Vec::new();
     while let Some(mut merged) = campaign::shard::merge(&files) {
         files.retain(|(path, _)| {
@@ -47,7 +52,12 @@ pub(super) fn split_into_campaigns(mut files: Vec<(PathBuf, ShardFile)>) -> Vec<
             merged.problems.retain(is_own);
         }
         let scenarios = BTreeMap::new();
-        campaigns.push(Stored { merged, scenarios });
+        let accept = strings(accept);
+        campaigns.push(Stored {
+            merged,
+            scenarios,
+            accept,
+        });
     }
     campaigns
 }
@@ -86,16 +96,74 @@ impl Stored {
         gaps
     }
 
-    pub(super) fn exit(&self) -> Exit {
-        match self.merged.file.summary.failed {
-            0 if !self.gaps().is_empty() => Exit::BadInput,
-            failed => Exit::failed_if(failed),
+    /// The known bugs that the user has accepted, now or for the shards. What a release accepted by default does not count.
+    pub(super) fn accepted(&self) -> AcceptedBugs {
+        match &self.accept[..] {
+            [] if self.option("new-only") == true && self.values("accept").is_empty() => {
+                AcceptedBugs::All
+            }
+            [] => AcceptedBugs::named(self.values("accept")),
+            names => AcceptedBugs::named(names),
         }
     }
 
-    pub(super) fn result(&self) -> Option<RunResult> {
-        let result = self.merged.file.summary.result();
-        result.filter(|_| self.exit() != Exit::BadInput)
+    /// The stored verdicts. The totals do not say which seed had which bugs, so the bugs form a kind of their own.
+    pub(super) fn batch(&self) -> Batch {
+        let (summary, mut batch) = (&self.merged.file.summary, Batch::default());
+        for (result, count) in summary
+            .results
+            .each()
+            .into_iter()
+            .filter(|(_, count)| *count > 0)
+        {
+            let failures = Vec::from_iter((result == RunResult::Failed).then(FailureKey::default));
+            batch.add_many(
+                (),
+                RunKind {
+                    failures,
+                    ..result.into()
+                },
+                count,
+            );
+        }
+        let failed = summary.failed_for.iter().flat_map(|(names, _)| names);
+        let distinct = summary
+            .distinct
+            .iter()
+            .flat_map(|failure| &failure.violation.known_bugs);
+        let excused = summary.excused.iter().map(|(name, _)| name);
+        let excused = excused.filter(|name| releases::harm(name).is_some());
+        for name in failed.chain(distinct).chain(excused) {
+            let is_injected = self.values("with").contains(&name.as_str());
+            let how = if is_injected {
+                Acceptance::Injected
+            } else {
+                Acceptance::NotAccepted
+            };
+            let failures = vec![FailureKey {
+                causes: vec![(name.clone(), how)],
+                ..FailureKey::default()
+            }];
+            batch.add_many(
+                (),
+                RunKind {
+                    failures,
+                    ..RunResult::KnownBug.into()
+                },
+                0,
+            );
+        }
+        batch.accept(&self.accepted());
+        let lacks_evidence = !self.gaps().is_empty() || summary.has_no_verdict();
+        batch
+            .doubts
+            .extend(lacks_evidence.then_some(Doubt::Unchecked));
+        let bugs = summary
+            .without_effect
+            .iter()
+            .filter(|id| self.values("with").contains(&id.as_str()));
+        batch.doubts.extend(bugs.cloned().map(Doubt::NoEffect));
+        batch
     }
 
     pub(super) fn failed_paths(&self) -> Vec<FailedPaths<'_>> {
@@ -117,35 +185,6 @@ impl Stored {
         let known = summary.failed_for.iter().filter(|_| has_paths);
         let known = known.map(|(causes, count)| group(None, causes, count.times, count.first_seed));
         new.chain(ungrouped).chain(known).collect()
-    }
-
-    pub(super) fn known_bugs(&self) -> KnownBugsHit {
-        let (summary, named) = (&self.merged.file.summary, self.values("accept"));
-        let accepted = summary.excused.iter().map(|(name, _)| {
-            let is_named = named.iter().any(|other| [name, "all"].contains(other));
-            if is_named || self.option("new-only") == true {
-                (name, Acceptance::Explicitly)
-            } else {
-                (name, Acceptance::ByDefault)
-            }
-        });
-        let others = summary.failed_for.iter().flat_map(|(names, _)| names);
-        let others = others.chain(
-            summary
-                .distinct
-                .iter()
-                .flat_map(|failure| &failure.violation.known_bugs),
-        );
-        let others = others.map(|name| {
-            if self.values("with").contains(&name.as_str()) {
-                (name, Acceptance::Injected)
-            } else {
-                (name, Acceptance::NotAccepted)
-            }
-        });
-        let bugs = accepted.chain(others);
-        bugs.filter(|(name, _)| releases::harm(name).is_some())
-            .collect()
     }
 
     /// The command of the campaign without its seeds, for the release that wrote it.

@@ -1,0 +1,106 @@
+//! The parts of a [`Summary`] that depend on which known bugs are accepted.
+
+use std::collections::BTreeSet;
+
+use engine::judge::{Batch, FailureKey, Group};
+
+use crate::campaign::Campaign;
+use crate::counts::{Count, Counts};
+use crate::result::ViolationRecord;
+use crate::summary::Summary;
+
+fn add<K: Ord + Clone>(counts: &mut Counts<K>, group: &Group<u64>, keys: impl Iterator<Item = K>) {
+    let count = Count {
+        times: group.count,
+        first_seed: group.example,
+    };
+    for key in keys.collect::<BTreeSet<K>>() {
+        counts.add(key, count);
+    }
+}
+
+/// The failed seeds by their known causes, and by their invariants. A path counts only under the failure that decides it, because
+/// that is the one that gets shrunk.
+pub(crate) fn failed_counts(
+    batch: &Batch<u64>,
+    are_paths: bool,
+) -> (Counts<Vec<String>>, Counts<String>) {
+    let (mut by_causes, mut by_invariant) = (Counts::default(), Counts::default());
+    for (kind, group) in batch.kinds() {
+        let failures = || kind.failures.iter().filter(|key| !key.is_accepted());
+        let limit = match failures().any(|key| key.causes.is_empty()) {
+            _ if !are_paths => usize::MAX,
+            is_new => usize::from(!is_new),
+        };
+        let known = failures().filter(|key| !key.causes.is_empty()).take(limit);
+        add(&mut by_causes, group, known.map(FailureKey::names));
+        let ids = failures().filter_map(|key| key.invariant.clone());
+        add(&mut by_invariant, group, ids);
+    }
+    (by_causes, by_invariant)
+}
+
+impl Summary {
+    /// Judges the seeds again, with the known bugs that `campaign` accepts. A failure that was accepted before has no example, so its
+    /// first seed runs once more.
+    pub fn judge_again(&mut self, campaign: &Campaign) {
+        let before = self.batch.clone();
+        self.batch.accept(campaign.accepted());
+        let keys = self.batch.as_one_run().failures;
+        let accepted = keys.iter().filter(|key| key.is_accepted());
+        let accepted: Vec<_> = accepted.map(FailureKey::names).collect();
+        let fails = |record: &ViolationRecord| !accepted.contains(&record.known_bugs);
+        self.distinct.retain(|failure| fails(&failure.violation));
+        for result in &mut self.failures {
+            result.keep_violations(
+                result
+                    .violations
+                    .iter()
+                    .filter(|it| fails(it))
+                    .cloned()
+                    .collect(),
+            );
+        }
+        self.failures.retain(crate::SeedResult::has_failed);
+        self.checks.accept_all_except([]);
+        for (kind, group) in before.kinds() {
+            let was_accepted =
+                |key: &FailureKey| key.is_accepted() && !accepted.contains(&key.names());
+            if kind.failures.iter().any(was_accepted) {
+                self.add_example(&Summary::of(&campaign.run_seed(group.example, &[])));
+            }
+        }
+        self.failed = self.batch.failed_count();
+        (self.failed_for, self.by_invariant) =
+            failed_counts(&self.batch, campaign.upgrades().is_some());
+        (self.hidden, self.excused) = Default::default();
+        for (kind, group) in self.batch.kinds() {
+            let accepted = || kind.failures.iter().filter(|key| key.is_accepted());
+            self.hidden += accepted().next().map_or(0, |_| group.count);
+            add(
+                &mut self.excused,
+                group,
+                accepted().flat_map(FailureKey::names),
+            );
+        }
+        for (kind, _) in self.batch.kinds() {
+            let failures = kind.failures.iter().filter(|key| !key.is_accepted());
+            failures.for_each(|key| self.checks.fail(key));
+        }
+    }
+
+    /// Adds the failures of one seed that is counted already.
+    fn add_example(&mut self, seed: &Summary) {
+        for failure in &seed.distinct {
+            if let Err(index) = self.search_distinct(&failure.violation) {
+                self.distinct.insert(index, failure.clone());
+            }
+        }
+        for result in &seed.failures {
+            self.failures.retain(|other| other.seed != result.seed);
+            self.failures.push(result.clone());
+        }
+        self.failures
+            .sort_by_key(|result| (!result.is_new(), result.seed));
+    }
+}

@@ -1,0 +1,93 @@
+//! Tells a fault that meets nothing in some seeds, which is part of the answer, from one that can never have an effect.
+
+use std::collections::BTreeSet;
+
+use engine::describe::counted;
+use engine::playback::ScenarioOutcome;
+use scenario::action::ProcessAction;
+use scenario::{Action, Command, Problem, Scenario};
+
+use super::report::RunReport;
+
+/// A single seed is compared with this many others.
+const OTHER_SEEDS: u64 = 20;
+
+fn is_fault(command: &Command) -> bool {
+    match command.deferred().unwrap_or(command) {
+        Command::Action(Action::Process(action)) => !matches!(action, ProcessAction::Start(..)),
+        Command::Action(action) => matches!(action, Action::Network(_) | Action::Machine(_)),
+        _ => false,
+    }
+}
+
+/// The byte offsets of the faults that have met nothing in a run of `scenario`.
+pub(super) fn missed(scenario: &Scenario, outcome: &ScenarioOutcome) -> BTreeSet<usize> {
+    let commands = outcome
+        .ineffective
+        .iter()
+        .filter(|command| command.has_met_nothing());
+    let mut offsets: BTreeSet<usize> = commands.map(|command| command.problem.span.start).collect();
+    offsets.retain(|offset| {
+        let mut commands = scenario
+            .all_statements()
+            .into_iter()
+            .map(|line| &line.command);
+        commands.any(|command| command.span.start == *offset && is_fault(&command.value))
+    });
+    offsets
+}
+
+/// Lets these faults of a run meet nothing.
+pub(super) fn excuse(outcome: &mut ScenarioOutcome, offsets: BTreeSet<usize>) {
+    let mut policy = outcome.judgement.policy.clone();
+    policy.timed_faults = offsets;
+    outcome.set_policy(policy);
+}
+
+/// Excuses the faults of the scenario's own run that have an effect in one of its other seeds.
+pub(super) fn compare_with_seeds(report: &mut RunReport) {
+    let Some(seeds) = &report.seed_runs else {
+        return;
+    };
+    let mut offsets = missed(&report.scenario, &report.outcome);
+    offsets
+        .retain(|offset| seeds.missed_faults.get(offset).copied().unwrap_or(0) < seeds.run_count);
+    excuse(&mut report.outcome, offsets);
+}
+
+/// Like [`compare_with_seeds`], for the run of `--seed`, which must get the verdict that it has among others.
+pub(super) fn compare_with_other_seeds(report: &mut RunReport) {
+    let all = missed(&report.scenario, &report.outcome);
+    let mut always = all.clone();
+    for seed in 1..=OTHER_SEEDS {
+        if always.is_empty() {
+            break;
+        }
+        let scenario = report.scenario.with_schedule(seed);
+        if let Ok(outcome) = super::seeds::rerun(report, &scenario, &report.options) {
+            always = &always & &missed(&scenario, &outcome);
+        }
+    }
+    excuse(&mut report.outcome, &all - &always);
+}
+
+/// A note for each fault that has met nothing, and is no failure.
+pub(super) fn notes(report: &RunReport) -> Vec<Problem> {
+    let note = |offset: usize, place: String| {
+        Problem::new(
+            offset..offset + 1,
+            format!("this fault met nothing {place}"),
+        )
+    };
+    let Some(seeds) = &report.seed_runs else {
+        let offsets = report.outcome.judgement.policy.timed_faults.iter();
+        return offsets
+            .map(|offset| note(*offset, "with this seed".to_owned()))
+            .collect();
+    };
+    let total = counted(seeds.run_count, "seed");
+    let faults = seeds.missed_faults.iter();
+    faults
+        .map(|(offset, count)| note(*offset, format!("in {count} of {total}")))
+        .collect()
+}

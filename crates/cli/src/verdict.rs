@@ -1,0 +1,268 @@
+//! Turns a [`Batch`] into the first line, the output and the exit status of a command.
+
+mod file;
+pub(crate) mod junit;
+mod markdown;
+
+use std::path::PathBuf;
+
+use clap::Args;
+use engine::judge::{AcceptedBugs, Batch, Conclusion, Doubt, ResultCounts, RunResult};
+use files::new_folder::check_different;
+use serde::Serialize;
+use summary::{Block, Summary, Tone};
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
+
+use self::junit::Case;
+use crate::output::{join, strings};
+use crate::output_args::{OutputArgs, OutputFormat};
+use crate::problems::sentence;
+
+/// The forms in which a verdict is given.
+#[derive(Clone, Debug, Args)]
+#[expect(
+    clippy::option_option,
+    reason = "clap's type for an option whose value is optional"
+)]
+pub struct VerdictArgs {
+    #[command(flatten)]
+    output: OutputArgs,
+    /// Print XML test results instead of text; with =FILE, write it to that file besides
+    #[arg(long, value_name = "FILE", require_equals = true)]
+    junit: Option<Option<PathBuf>>,
+    /// Print Markdown instead of text; with =FILE, write it to that file besides
+    #[arg(long, value_name = "FILE", require_equals = true)]
+    markdown: Option<Option<PathBuf>>,
+}
+
+/// What a command has found.
+pub(crate) struct Verdict<'a> {
+    /// The name of the subcommand.
+    pub(crate) command: &'static str,
+    pub(crate) batch: &'a Batch,
+    /// That of the batch, unless some input was bad, or the command gives its statuses another meaning.
+    pub(crate) exit: Exit,
+    pub(crate) summary: &'a Summary,
+    /// The values of `--accept`.
+    pub(crate) accept: &'a [&'static str],
+    /// The parts that a CI server lists. With none, the whole command is one.
+    pub(crate) cases: Vec<Case>,
+}
+
+impl<'a> Verdict<'a> {
+    pub(crate) fn new(command: &'static str, batch: &'a Batch, summary: &'a Summary) -> Self {
+        Verdict {
+            command,
+            batch,
+            exit: exit_status(batch),
+            summary,
+            accept: &[],
+            cases: Vec::new(),
+        }
+    }
+
+    pub(crate) fn accepting(self, accept: &'a [&'static str]) -> Self {
+        Verdict { accept, ..self }
+    }
+
+    fn result(&self) -> Option<RunResult> {
+        self.batch.result().filter(|_| self.exit != Exit::BadInput)
+    }
+
+    /// The accepted known bugs that no run has hit.
+    fn unused_names(&self) -> Vec<&'static str> {
+        let bugs = self.batch.known_bugs();
+        let is_hit = |name: &str| {
+            let accepted = AcceptedBugs::named([name]);
+            bugs.iter().any(|(bug, _)| accepted.names(bug))
+        };
+        let names = self.accept.iter().copied();
+        let unused = names.filter(|name| releases::harm(name).is_some() && !is_hit(name));
+        unused.collect()
+    }
+}
+
+/// An entry of the JSON key `known_bugs_hit`.
+#[derive(Serialize)]
+pub(crate) struct KnownBugDocument {
+    name: String,
+    severity: Option<&'static str>,
+    harm: Option<&'static str>,
+    acceptance: &'static str,
+}
+
+/// The keys that mean the same in the JSON of every command.
+#[derive(Serialize)]
+pub(crate) struct BatchDocument {
+    passed: bool,
+    result: Option<RunResult>,
+    results: ResultCounts,
+    known_bugs_hit: Vec<KnownBugDocument>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    doubts: Vec<String>,
+}
+
+impl BatchDocument {
+    pub(crate) fn of<V: Ord + Clone>(batch: &Batch<V>) -> Self {
+        let bugs = batch.known_bugs();
+        let bugs = bugs.iter().map(|(name, acceptance)| KnownBugDocument {
+            name: name.to_owned(),
+            severity: releases::harm(name).map(|harm| harm.severity.name()),
+            harm: releases::harm(name).map(|harm| harm.sentence),
+            acceptance: acceptance.name(),
+        });
+        BatchDocument {
+            passed: batch.conclusion() == Conclusion::Success,
+            result: batch.result(),
+            results: batch.results(),
+            known_bugs_hit: bugs.collect(),
+            doubts: strings(batch.as_one_run().doubts),
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct Document<D> {
+    #[serde(flatten)]
+    own: D,
+    #[serde(flatten)]
+    batch: BatchDocument,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unused_accept: Vec<&'static str>,
+}
+
+impl VerdictArgs {
+    pub(crate) fn is_json(&self) -> bool {
+        self.output.format() == OutputFormat::Json
+    }
+
+    /// The options that print something in place of the text.
+    fn printed_formats(&self) -> Vec<&'static str> {
+        let formats = [
+            ("--json", self.is_json()),
+            ("--junit", self.junit == Some(None)),
+            ("--markdown", self.markdown == Some(None)),
+        ];
+        let printed = formats.into_iter().filter(|(_, is_printed)| *is_printed);
+        printed.map(|(option, _)| option).collect()
+    }
+
+    /// Whether standard output gets the text, so that a command may add to it.
+    pub(crate) fn is_text(&self) -> bool {
+        self.printed_formats().is_empty()
+    }
+
+    /// Whether any form shows the summary.
+    pub(crate) fn needs_summary(&self) -> bool {
+        !self.is_json() || self.junit.is_some() || self.markdown.is_some()
+    }
+
+    /// Whether anything but the text is asked for.
+    pub(crate) fn has_other_forms(&self) -> bool {
+        self.is_json() || self.has_junit() || self.markdown.is_some()
+    }
+
+    pub(crate) fn has_junit(&self) -> bool {
+        self.junit.is_some()
+    }
+
+    pub(crate) fn detail(&self) -> Detail {
+        self.output.detail()
+    }
+
+    /// Checks the options, so that a long run fails early.
+    pub(crate) fn check(&self) -> Result<(), Diagnosis> {
+        if let printed @ [_, _, ..] = &self.printed_formats()[..] {
+            let error = Diagnosis::new(format!("only one of {} can print", printed.join(" and ")));
+            return Err(error.advice("write the others to files: --junit=FILE, --markdown=FILE"));
+        }
+        let [junit, markdown] = [&self.junit, &self.markdown].map(|path| path.clone().flatten());
+        check_different(&[("--junit", &junit), ("--markdown", &markdown)])?;
+        junit.map_or(Ok(()), |path| file::JUNIT.check(&path))?;
+        markdown.map_or(Ok(()), |path| file::MARKDOWN.check(&path))
+    }
+
+    /// Prints the verdict, and writes its files. `document` makes the command's own JSON keys.
+    pub(crate) fn give<D: Serialize>(
+        &self,
+        console: &mut Console,
+        verdict: &Verdict<'_>,
+        document: impl FnOnce() -> D,
+    ) -> Result<Exit, CommandError> {
+        let unused_accept = verdict.unused_names();
+        let note = (!unused_accept.is_empty()).then(|| {
+            let names = join(&unused_accept, ", ");
+            Block::text(format!(
+                "note: --accept names {names}, which did not occur."
+            ))
+        });
+        let summary = verdict.summary.clone().with_all(note);
+        let xml = || junit::render(verdict, &summary);
+        if self.is_json() {
+            let batch = BatchDocument {
+                passed: verdict.exit == Exit::Success,
+                result: verdict.result(),
+                ..BatchDocument::of(verdict.batch)
+            };
+            let own = document();
+            files::json::print(
+                console,
+                &Document {
+                    own,
+                    batch,
+                    unused_accept,
+                },
+            )?;
+        } else if self.junit == Some(None) {
+            write!(console.out, "{}", xml())?;
+        } else if self.markdown == Some(None) {
+            write!(console.out, "{}", markdown::render(&summary))?;
+        } else {
+            console.print(&summary, self.detail())?;
+        }
+        if let Some(Some(path)) = &self.junit {
+            file::JUNIT.save(path, &xml())?;
+        }
+        if let Some(Some(path)) = &self.markdown {
+            file::MARKDOWN.save(path, &markdown::render(&summary))?;
+        }
+        Ok(verdict.exit)
+    }
+}
+
+pub(crate) fn exit_status<V: Ord + Clone>(batch: &Batch<V>) -> Exit {
+    match batch.conclusion() {
+        Conclusion::Success => Exit::Success,
+        Conclusion::NoVerdict => Exit::NoVerdict,
+        Conclusion::Incomplete => Exit::Interrupted,
+        Conclusion::Failure => Exit::Failed,
+    }
+}
+
+/// The first line of an answer, and why it is no verdict, if it is none.
+pub(crate) fn headline<V: Ord + Clone>(batch: &Batch<V>, text: impl Into<String>) -> Summary {
+    let all = batch.as_one_run();
+    let (tone, label) = match (batch.conclusion(), all.result) {
+        (Conclusion::Failure, RunResult::KnownBug) => (Tone::Bad, "known bug"),
+        (Conclusion::Failure, _) => (Tone::Bad, "failed"),
+        (Conclusion::Incomplete, _) => (Tone::Warning, "incomplete"),
+        (Conclusion::NoVerdict, _) => (Tone::Bad, "no verdict"),
+        (Conclusion::Success, RunResult::Passed) => (Tone::Good, "passed"),
+        (Conclusion::Success, RunResult::AsExpected) => (Tone::Good, "as expected"),
+        (Conclusion::Success, _) => (Tone::Warning, "known bug (accepted)"),
+    };
+    let doubts = all
+        .doubts
+        .into_iter()
+        .filter(|doubt| batch.conclusion() == Conclusion::NoVerdict && *doubt != Doubt::Unchecked);
+    let reasons = doubts.map(|doubt| Block::step("why", sentence(&doubt.to_string())));
+    Summary::new(tone, label, text).with_all(reasons)
+}
+
+/// Adds a caveat to a headline that would read as a plain success.
+pub(crate) fn qualify(headline: &mut Summary, caveat: &str) {
+    if headline.tone == Tone::Good {
+        headline.tone = Tone::Warning;
+        headline.label += caveat;
+    }
+}

@@ -1,0 +1,55 @@
+//! Renders a verdict as an XML test suite for CI servers.
+
+use engine::describe::escape_unprintable;
+use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
+use summary::{GLUE, Summary};
+use terminal::{Exit, Layout, Style};
+
+use super::Verdict;
+
+/// A part of a verdict, such as one scenario or one step of a rehearsal.
+pub(crate) struct Case {
+    pub(crate) name: String,
+    pub(crate) exit: Exit,
+    pub(crate) summary: Summary,
+}
+
+fn plain(text: &str) -> String {
+    escape_unprintable(&text.replace(GLUE, " ")).into_owned()
+}
+
+fn test_case(name: &str, exit: Exit, summary: &Summary) -> TestCase {
+    let text = Layout::new(Style::Plain).summary(summary);
+    let mut status = match exit {
+        Exit::Success => TestCaseStatus::success(),
+        Exit::Failed => TestCaseStatus::non_success(NonSuccessKind::Failure),
+        _ => TestCaseStatus::non_success(NonSuccessKind::Error),
+    };
+    status.set_message(plain(&format!("{}: {}", summary.label, summary.headline)));
+    status.set_description(text.as_str());
+    let mut case = TestCase::new(plain(name), status);
+    case.set_system_out(text);
+    case
+}
+
+pub(super) fn render(verdict: &Verdict<'_>, summary: &Summary) -> String {
+    let mut suite = TestSuite::new(format!("kraftsim {}", verdict.command));
+    if let Some(result) = verdict.result() {
+        suite.add_property(("result", result.name()));
+    }
+    suite.add_property(("verdict", plain(&summary.headline).as_str()));
+    suite.set_system_out(Layout::new(Style::Plain).summary(summary));
+    let cases = verdict.cases.iter();
+    suite.add_test_cases(
+        cases
+            .clone()
+            .map(|case| test_case(&case.name, case.exit, &case.summary)),
+    );
+    // A CI server must not count the suite as better than the exit status.
+    if cases.map(|case| case.exit).max() < Some(verdict.exit) {
+        suite.add_test_case(test_case("all runs", verdict.exit, summary));
+    }
+    let mut report = Report::new("kraftsim");
+    report.add_test_suite(suite);
+    report.to_string().expect("writing to a string cannot fail")
+}
