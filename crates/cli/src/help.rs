@@ -72,8 +72,8 @@ const GROUPS: [Group; 7] = [
 ];
 
 const EXAMPLES: &str = "  kraftsim examples run kip-1170
-  kraftsim explore --from 3.9.2 --to 4.4.0 --seeds 1..21
-  kraftsim matrix --kafka 4.3.1,4.4.0
+  kraftsim explore --from 3.9.2 --to 4.4.0 --seeds 20 --accept all
+  kraftsim matrix --kafka 4.3.1,4.4.0 --accept all
   kraftsim examples write demo && kraftsim rehearse --path demo/upgrades/to-4.4.path";
 
 /// The only command that needs the WebAssembly build of the simulator.

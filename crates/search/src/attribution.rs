@@ -127,10 +127,30 @@ impl<'a> Attribution<'a> {
                 _ => (finding, bugs) = self.causes_that_hide_a_finding(failure, at),
             }
         }
+        if bugs.is_empty()
+            && finding.is_none()
+            && let Some(causes) = self.causes_of_awaited_exit(failure, at)
+        {
+            return causes;
+        }
         if bugs.is_empty() && finding.is_none() {
             bugs = self.causes_of_unlisted_symptom(failure, at);
         }
         Causes { finding, bugs }
+    }
+
+    /// The causes of the exit for which a wait has failed. A rerun can fail that wait in another way, because a recorded scenario
+    /// restarts only the processes that ended in the original run.
+    fn causes_of_awaited_exit(&mut self, wait: &Failure, at: Time) -> Option<Causes> {
+        let is_awaited = |(other, time): &&(Failure, Time)| {
+            *time <= at && other.exit == wait.exit && !other.is_lack_of_progress()
+        };
+        let exits = self.run.failures.iter().filter(is_awaited);
+        let (exit, time) = exits
+            .max_by_key(|(_, time)| *time)
+            .filter(|_| wait.is_lack_of_progress() && wait.exit.is_some())?;
+        let causes = self.causes_of(exit, *time);
+        (causes.finding.is_some() || !causes.bugs.is_empty()).then_some(causes)
     }
 
     /// The bugs whose observed mechanisms account for all that the check has found. A change to the release could imitate them.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use determinism::Time;
 use engine::playback::{Options, attempt};
 use engine::run::BugOverrides;
 use invariants::known_failures::KNOWN_FAILURES;
@@ -17,6 +18,9 @@ use crate::judge::ScenarioInputs;
 use crate::rerunnable::{Evidence, Rerun, Rerunnable};
 use crate::shrink::file_loader;
 
+/// A scenario often ends at its failure. Reruns go on for this long, so that a fix which only delays the failure does not seem to remove it.
+const DELAY_BY_A_FIX: Time = Time::from_secs(1);
+
 struct RerunnableScenario<'a> {
     inputs: ScenarioInputs<'a>,
     summary: &'a CheckSummary,
@@ -26,6 +30,7 @@ struct RerunnableScenario<'a> {
     bugs: BugOverrides,
     /// The justified process exits (after a disk fault, for example) whose causes the caller wants. Reruns ignore other justified exits.
     justified_exits: Vec<Failure>,
+    earliest_end: Time,
 }
 
 /// For each violation of a run on the model, the known bugs or the finding that cause it. One without causes is new.
@@ -38,14 +43,16 @@ pub(crate) fn causes_in_model(
     events: u64,
 ) -> Vec<Vec<&'static str>> {
     let mut rerun = RerunnableScenario::new(inputs, summary);
-    let (justified, others): (Vec<_>, Vec<_>) = violations
-        .iter()
-        .partition(|violation| rerun.is_justified_exit(violation));
+    let last_failure = violations.iter().map(|violation| violation.at).max();
+    rerun.earliest_end = last_failure.unwrap_or_default() + DELAY_BY_A_FIX;
+    let justified_exit = |violation| justified_exit(summary, violation);
+    let justified: Vec<_> = violations.iter().filter_map(justified_exit).collect();
+    let others = (violations.iter()).filter(|violation| justified_exit(violation).is_none());
     let mut other_causes = causes(&rerun, &Evidence::of(others, events)).into_iter();
     rerun.justified_exits = justified.iter().copied().map(Failure::of).collect();
     let mut justified_causes = causes(&rerun, &Evidence::of(justified, events)).into_iter();
     let causes = violations.iter().filter_map(|violation| {
-        let causes = if rerun.is_justified_exit(violation) {
+        let causes = if justified_exit(violation).is_some() {
             justified_causes.next()?
         } else {
             other_causes.next()?
@@ -57,6 +64,14 @@ pub(crate) fn causes_in_model(
         })
     });
     causes.collect()
+}
+
+/// The justified exit that a violation reports, as the checks have recorded it. A rerun has it in that form.
+fn justified_exit<'a>(summary: &'a CheckSummary, violation: &Violation) -> Option<&'a Violation> {
+    violation.breach.exit_reason()?;
+    let exits = summary.process_exits.iter();
+    let mut justified = exits.filter_map(|exit| exit.justification.and(Some(&exit.violation)));
+    justified.find(|exit| (exit.node, exit.at) == (violation.node, violation.at))
 }
 
 impl Rerunnable for RerunnableScenario<'_> {
@@ -85,7 +100,11 @@ impl Rerunnable for RerunnableScenario<'_> {
         fixed.extend(without.iter().map(|id| (*id).to_owned()));
         let rescheduled = schedule.map(|seed| scenario.with_schedule(seed));
         let scenario = rescheduled.as_ref().unwrap_or(scenario);
-        let (run, is_complete) = attempt(scenario, &options, &mut file_loader(files))?;
+        let (mut run, is_complete) = attempt(scenario, &options, &mut file_loader(files))?;
+        let events = run.world().events();
+        if is_complete && run.now() < self.earliest_end {
+            run.run_for(self.earliest_end - run.now());
+        }
         let summary = run.check_summary();
         let exits = summary.process_exits.iter().filter(|exit| {
             exit.justification.is_none()
@@ -94,7 +113,7 @@ impl Rerunnable for RerunnableScenario<'_> {
         let violations = (summary.violations().iter()).chain(exits.map(|exit| &exit.violation));
         let evidence = Evidence {
             stuck_at: (!is_complete).then(|| run.now()),
-            ..Evidence::of(violations, run.world().events())
+            ..Evidence::of(violations, events)
         };
         Some(Rerun::new(evidence, &summary))
     }
@@ -134,6 +153,7 @@ impl<'a> RerunnableScenario<'a> {
             releases: releases.collect(),
             bugs: BugOverrides { with, without },
             justified_exits: Vec::new(),
+            earliest_end: Time::ZERO,
         }
     }
 
@@ -152,14 +172,6 @@ impl<'a> RerunnableScenario<'a> {
         })?;
         self.occurs_without(&self.additions(), &failure)
             .then_some(bug.id)
-    }
-
-    fn is_justified_exit(&self, violation: &Violation) -> bool {
-        violation.breach.exit_reason().is_some()
-            && self.summary.process_exits.iter().any(|exit| {
-                exit.justification.is_some()
-                    && (exit.violation.node, exit.violation.at) == (violation.node, violation.at)
-            })
     }
 
     fn injected_bugs(&self) -> impl Iterator<Item = &'static str> {

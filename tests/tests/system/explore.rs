@@ -86,16 +86,15 @@ fn a_seed_exported_as_a_scenario_has_the_same_hash() {
     }
 }
 
-/// The path hits a known bug of its releases, so the exit status is still 0.
 #[test]
 fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     let folder = Workdir::new();
     let file = folder.arg("path.scenario");
     let steps = crate::support::PATH_WITH_OLD_FIRST_LEVEL;
     let (exit, printed) = explore(&[
-        "--to", "4.4.0", "--steps", steps, "--seeds", "1", "--write", &file,
+        "--to", "4.4.0", "--steps", steps, "--seed", "1", "--write", &file,
     ]);
-    assert_eq!(exit, Exit::Success, "{printed}");
+    assert_eq!(exit, Exit::Failed, "{printed}");
     assert_contains(&printed, "<- known bug");
     assert_contains(&printed, "first-level-too-old");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];
@@ -349,7 +348,7 @@ fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
     let (_, second, _) = explore_resumed(&tmp, "1..9");
     assert_starts_with(
         &second,
-        "passed: Kafka 4.4.0, profile tiny: no failure in 3 seeds\n",
+        "passed: Kafka 4.4.0, profile tiny: no failure in 8 seeds\n",
     );
     let (exit, _, printed) = explore_resumed(&tmp, "1..9");
     assert_eq!(exit, Exit::Success);

@@ -67,7 +67,7 @@ fn topic_creation_may_fail_during_an_unrecorded_controlled_shutdown() {
 #[test]
 fn an_injected_bug_is_never_excused() {
     let steps = crate::support::PATH_WITH_OLD_FIRST_LEVEL;
-    explore_path(steps, "").assert_code(0);
+    explore_path(steps, "--accept all").assert_code(0);
     for options in ["--with KAFKA-19192", "--with KAFKA-19192 --accept all"] {
         explore_path(steps, options).assert_code(1);
     }
@@ -109,16 +109,16 @@ fn every_cause_of_a_failure_must_be_accepted() {
 }
 
 #[test]
-fn a_known_process_exit_is_counted_and_accept_none_reports_it_as_a_violation() {
+fn a_known_process_exit_is_counted_if_accepted_and_else_is_a_violation() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("exit.scenario").display().to_string();
     let options = "--profile tiny --kafka 3.9.2";
-    let (seed, _) = first_seed(options, |report| {
+    let (seed, _) = first_seed(&format!("{options} --accept all"), |report| {
         let excused = report["excused"].as_object().unwrap();
         report["passed"] == true && excused.keys().eq(["sole-voter-killed-while-voting"])
     });
     let prefix = format!("{options} --seed");
-    assert_explore_exit(&format!("{prefix} {seed} --accept none --write {file}"), 1);
+    assert_explore_exit(&format!("{prefix} {seed} --write {file}"), 1);
     let text = std::fs::read_to_string(&file).unwrap();
     assert_eq!(violated_invariants(&text), ["EXIT-1"]);
 }
@@ -166,7 +166,7 @@ fn a_snapshot_that_no_node_has_loaded_is_checked() {
 
 #[test]
 fn upgrade_paths_check_the_configs_that_enabling_elr_writes() {
-    let line = "--from 3.9.2 --seeds 1..9";
+    let line = "--from 3.9.2 --seeds 1..9 --accept all";
     assert_explore_exit(line, 0);
     let output = explore(&format!("{line} --with MUTANT-UPGRADE-WITHOUT-MIN-ISR"));
     output.assert_code(1);
@@ -217,8 +217,12 @@ fn both_causes_of_a_failed_upgrade_must_be_accepted() {
 #[test]
 fn a_format_during_an_outage_does_not_excuse_an_injected_bug() {
     let steps = "on 4.4.0; history None; no-clients; unsupported ReformatMajority";
-    explore_path(steps, "").assert_code(0);
-    explore_path(steps, "--with MUTANT-COMMITTED-WITHOUT-MAJORITY").assert_code(1);
+    explore_path(steps, "--accept all").assert_code(0);
+    explore_path(
+        steps,
+        "--accept all --with MUTANT-COMMITTED-WITHOUT-MAJORITY",
+    )
+    .assert_code(1);
 }
 
 #[test]
@@ -242,12 +246,12 @@ fn a_format_during_an_outage_explains_later_symptoms_too() {
 
 #[test]
 fn failed_upgrade_paths_are_listed_as_distinct_failures() {
-    let failing_report = explore_path(PATH_WITH_TWO_CAUSES, "--json --accept none").json();
+    let failing_report = explore_path(PATH_WITH_TWO_CAUSES, "--json").json();
     assert_eq!(
         causes(&failing_report),
         [&json!(["first-level-too-old", "KAFKA-19192"])]
     );
     assert_eq!(failing_report["distinct"][0]["first_seeds"], json!([1]));
-    let excused = explore_path(PATH_WITH_TWO_CAUSES, "--json").json();
+    let excused = explore_path(PATH_WITH_TWO_CAUSES, "--json --accept all").json();
     assert_eq!(excused["distinct"], json!([]));
 }

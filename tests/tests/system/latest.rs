@@ -76,7 +76,10 @@ fn the_bugs_that_some_seeds_switch_off_are_named() {
 #[test]
 fn shards_of_another_revision_are_not_merged() {
     let folder = tempfile::tempdir().unwrap();
-    for (number, options) in ["--new-only", "--from 4.3.1"].into_iter().enumerate() {
+    for (number, options) in ["--new-only", "--from 4.3.1 --accept all"]
+        .into_iter()
+        .enumerate()
+    {
         let file = folder.path().join(format!("{number}.json"));
         let shard = format!(
             "explore --profile latest --seeds 1..3 {options} --shard 1/1 --out {}",

@@ -17,6 +17,7 @@ use crate::support::{Workdir, assert_contains, assert_starts_with, run_captured,
 /// A controller that crashed twice during its activation. Its log contains only an aborted transaction.
 const CRASHED_TWICE: &str = "\
 title \"A log whose only records are a transaction that was aborted\"
+accept LOG-1/changed-files
 controllers 1
 release 4.4.0
 format 1 standalone

@@ -48,7 +48,7 @@ fn a_violation_has_the_standard_names_of_conditions() {
 
 #[test]
 fn a_known_bug_is_a_hazard_only_in_stored_text() {
-    let line = "explore --from 3.9.2 --to 4.4.0 --seeds 1 --no-failures --steps";
+    let line = "explore --from 3.9.2 --to 4.4.0 --seed 1 --accept all --steps";
     let steps = [crate::support::PATH_WITH_OLD_FIRST_LEVEL];
     let (_, out, _) = run_captured(&crate::support::split_args(line, &steps));
     assert!(

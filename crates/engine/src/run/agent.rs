@@ -61,7 +61,7 @@ impl Run {
                 return self.check_drivers().and(Ok(true));
             }
             if self.stops_at_endless_loop && self.has_looping_real_node() {
-                self.horizon = self.now();
+                self.has_met_endless_loop = true;
                 self.check_stopped(deadline)?;
             } else if self.iterations.is_multiple_of(STOP_CHECK_INTERVAL) {
                 self.check_stopped(deadline)?;
@@ -93,18 +93,12 @@ impl Run {
     }
 
     fn check_stopped(&mut self, deadline: Time) -> Result<(), Problem> {
-        let result = if must_stop() || self.now() >= self.horizon {
+        let result = if must_stop() || self.has_met_endless_loop {
             Err(Problem::new(0..0, "the run was interrupted"))
         } else {
             self.check_drivers()
         };
         result.inspect_err(|_| self.time_after_stop = Some(deadline.max(self.now())))
-    }
-
-    /// Interrupts the run soon after `horizon`, like [`until_stopped`](super::until_stopped). The caller must ignore later violations.
-    #[doc(hidden)]
-    pub fn stop_at(&mut self, horizon: Time) {
-        self.horizon = horizon;
     }
 
     /// Interrupts the run at the first endless loop in Kafka's jars, because detecting each further loop takes seconds.

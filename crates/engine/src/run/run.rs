@@ -70,8 +70,8 @@ pub struct Run {
     /// The time that an interrupted run reports, although its world no longer advances.
     pub(super) time_after_stop: Option<Time>,
     pub(super) machineless_brokers: RegisteredBrokers,
-    /// The time at which the run is interrupted; see [`Self::stop_at`].
-    pub(super) horizon: Time,
+    /// Whether the run is interrupted; see [`Self::stop_at_endless_loop`].
+    pub(super) has_met_endless_loop: bool,
     pub(super) stops_at_endless_loop: bool,
     /// The span of the first command that changes metadata.
     pub(super) first_admin_request: Option<Span>,
@@ -140,7 +140,7 @@ impl Run {
             iterations: 0,
             time_after_stop: None,
             machineless_brokers: RegisteredBrokers::default(),
-            horizon: Time::MAX,
+            has_met_endless_loop: false,
             stops_at_endless_loop: false,
             first_admin_request: None,
             event_stats: EventStats::default(),

@@ -57,10 +57,9 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
         })
         .unwrap_or(Release::V4_4_0);
     let is_supported = |name: &&str| {
-        let mut tables = shape
+        shape
             .releases()
-            .map(|(_, release)| release.rules().features);
-        tables.all(|table| table.metadata_version_named(name).is_some())
+            .all(|(_, release)| is_stable_in(release, name))
     };
     // A dynamic quorum needs at least 3.9-IV0, so it skips the first version.
     let versions: Vec<&str> = VERSIONS
@@ -98,9 +97,9 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
     Directory { state, formats }
 }
 
-/// Kafka 3.8 knows the name of 3.9's first level, and its tool refuses it.
-fn is_stable_in(tool: Release, version: &str) -> bool {
-    let table = tool.features();
+/// A release can know the name of its successor's first level, and refuse it.
+fn is_stable_in(release: Release, version: &str) -> bool {
+    let table = release.features();
     table
         .metadata_version_named(version)
         .is_some_and(|info| table.is_production(info.version))

@@ -94,7 +94,7 @@ fn the_last_reversible_step_is_derived_from_simulated_rollbacks() {
 
 #[test]
 fn a_failed_path_is_shrunk_printed_once_and_written() {
-    let args = "--from 3.9.2 --to 4.4.0 --seeds 1..6";
+    let args = "--from 3.9.2 --to 4.4.0 --seeds 5 --accept all";
     let folder = tempfile::tempdir().unwrap();
     let line = format!(
         "explore {args} --with {MUTANT} --effort 2000000 --failures '{}'",
@@ -122,7 +122,7 @@ fn a_failed_path_is_shrunk_printed_once_and_written() {
 fn merged_shards_and_the_html_report_match_an_unsharded_run() {
     let folder = tempfile::tempdir().unwrap();
     let (args, folder) = (
-        "explore --from 3.8.1,3.9.2 --to kip-1170 --seeds 1..9",
+        "explore --from 3.8.1,3.9.2 --to kip-1170 --seeds 1..9 --accept all",
         folder.path().display(),
     );
     for shard in [1, 2] {

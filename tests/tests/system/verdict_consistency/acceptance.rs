@@ -39,14 +39,14 @@ fn assert_matrix_agrees_with_run(server: &str, invariant: &str) {
         violations_with_causes(cell),
         violations_with_causes(&run["scenarios"][0])
     );
-    assert_eq!((status, &cell["result"]), (0, &json!("known-bug")));
+    assert_eq!((status, &cell["result"]), (1, &json!("known-bug")));
     assert_eq!(matrix["result"], "known-bug");
     let check = &matrix["checks"][invariant];
     assert_eq!(
         json!([check["result"], check["causes"]]),
-        json!(["accepted", [[BUG]]])
+        json!(["failed", [[BUG]]])
     );
-    assert_eq!(matrix["known_bugs_hit"][0]["acceptance"], "by-default");
+    assert_eq!(matrix["known_bugs_hit"][0]["acceptance"], "not-accepted");
 }
 
 #[test]
@@ -71,21 +71,20 @@ fn accept_decides_only_the_status_of_matrix() {
         assert_eq!(matrix["results"]["as-expected"], 2);
     }
     let rule = "--kafka 4.4.0 --rule bootstrap.zero_checkpoint=Discarded";
-    for (option, expected) in [("", 0), ("--accept all", 1)] {
+    for option in ["", "--accept all"] {
         let (status, matrix) = matrix(&format!("{rule} {option}"));
-        assert_eq!((status, &matrix["result"]), (expected, &json!("failed")));
+        assert_eq!((status, &matrix["result"]), (1, &json!("failed")));
     }
 }
 
 #[test]
 fn a_seed_with_an_accepted_bug_has_not_passed() {
     let options = "--profile tiny --kafka 3.9.2";
-    let (seed, _) = kraftsim_tests::bug_search::first_seed(options, |report| {
-        report["passed"] == true && report["result"] == "known-bug"
-    });
+    let (seed, _) =
+        kraftsim_tests::bug_search::first_seed(options, |report| report["result"] == "known-bug");
     let seed = format!("{options} --seed {seed}");
     for (option, expected, acceptance) in [
-        ("", 0, "by-default"),
+        ("", 1, "not-accepted"),
         ("--accept all", 0, "explicitly"),
         ("--accept none", 1, "not-accepted"),
     ] {
@@ -118,7 +117,7 @@ fn a_seed_with_an_injected_bug_has_failed() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_path_with_a_known_bug_has_that_result_whatever_is_accepted() {
-    for (option, expected) in [("", 0), ("--accept none", 1)] {
+    for (option, expected) in [("", 1), ("--accept all", 0)] {
         let line = format!("explore --to 4.4.0 --seeds 1 --no-failures --json {option}");
         let steps = ["--steps", crate::support::PATH_WITH_OLD_FIRST_LEVEL];
         let output =
@@ -126,27 +125,6 @@ fn a_path_with_a_known_bug_has_that_result_whatever_is_accepted() {
         let (status, report) = (output.code, output.json());
         assert_eq!((status, &report["result"]), (expected, &json!("known-bug")));
     }
-}
-
-/// KAFKA-18106 is so common on 3.9.2 that any generator soon shows it.
-#[test]
-#[cfg(feature = "full-tests")]
-fn the_profile_latest_accepts_no_bug_that_loses_messages() {
-    let mut reports =
-        (1..=200).map(|seed| explore(&format!("--profile latest --kafka 3.9.2 --seed {seed}")));
-    let has_only_the_bug = |report: &Value| {
-        let bugs: Vec<_> = elements(&report["known_bugs_hit"])
-            .map(|bug| &bug["name"])
-            .collect();
-        bugs == ["KAFKA-18106"] && report["result"] == "known-bug"
-    };
-    let (status, report) = reports
-        .find(|(_, report)| has_only_the_bug(report))
-        .unwrap();
-    assert_eq!(
-        (status, &report["known_bugs_hit"][0]["acceptance"]),
-        (1, &json!("not-accepted"))
-    );
 }
 
 #[test]
