@@ -128,7 +128,7 @@ pub fn run_cli<A: AsRef<str>>(args: &[A]) -> CliOutput {
 
 /// Runs a command line whose arguments are separated by single spaces.
 pub fn run_line(line: &str) -> CliOutput {
-    run_cli(&line.split(' ').collect::<Vec<_>>())
+    run_cli(&line.split_whitespace().collect::<Vec<_>>())
 }
 
 /// A transcript of several command lines, with their output and exit status.

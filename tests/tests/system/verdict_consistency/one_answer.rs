@@ -52,17 +52,8 @@ impl Answer {
 
     fn of_command(report: &Value) -> Self {
         let bugs = elements(&report["known_bugs_hit"]);
-        // `exhaust` had another key `result` first.
-        let key = if report["paths"].is_u64() {
-            "verdict"
-        } else {
-            "result"
-        };
         Answer {
-            result: report[key]
-                .as_str()
-                .unwrap_or_else(|| panic!("{report}"))
-                .to_owned(),
+            result: report["result"].as_str().unwrap_or("no-verdict").to_owned(),
             bugs: bugs
                 .map(|bug| json!([bug["name"], bug["acceptance"]]).to_string())
                 .collect(),

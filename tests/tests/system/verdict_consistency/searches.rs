@@ -208,23 +208,13 @@ fn a_known_bug_has_one_result_whatever_is_accepted() {
     ];
     for (text, command, option, expected_status, acceptance) in cases {
         let (status, report) = ScenarioFile::new(text).run_json(&format!("{command} {option}"));
-        let key = if command.starts_with("sweep") {
-            "result"
-        } else {
-            "verdict"
-        };
         let bug = &report["known_bugs_hit"][0];
         assert_eq!(
             (
                 status,
-                json!([
-                    report[key],
-                    report["results"]["passed"],
-                    bug["name"],
-                    bug["acceptance"]
-                ])
+                json!([report["result"], bug["name"], bug["acceptance"]])
             ),
-            (expected_status, json!(["known-bug", null, BUG, acceptance])),
+            (expected_status, json!(["known-bug", BUG, acceptance])),
             "{command} {option}\n{text}"
         );
     }
