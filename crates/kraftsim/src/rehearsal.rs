@@ -26,4 +26,6 @@
 #[doc(inline)]
 pub use node_input::rehearsal::{Report, Request, rehearse};
 #[doc(inline)]
-pub use rehearse::verdict::{MetadataState, Problem, ProblemKind, Requirement, Status, Verdict};
+pub use rehearse::verdict::{
+    Conclusion, MetadataState, Problem, ProblemKind, Requirement, Status, Verdict,
+};

@@ -71,6 +71,11 @@ pub struct ConfigOverride {
 }
 
 impl ConfigOverride {
+    /// Whether fewer replicas than the user has asked for can acknowledge a write.
+    pub(crate) fn weakens_durability(&self) -> bool {
+        self.in_force < self.replaced
+    }
+
     /// Describes the change, as in `lowers min.insync.replicas from 2 to 1`.
     fn change(&self, is_certain: bool) -> String {
         let verb = if self.in_force < self.replaced {
@@ -189,6 +194,8 @@ pub(crate) struct Overrides {
     pub(crate) of_given_brokers: Vec<ConfigOverride>,
     /// The values that brokers without a given file can get.
     pub(crate) of_other_brokers: BTreeSet<i32>,
+    /// The brokers without a given file that lose a higher dynamic value.
+    pub(crate) weakened: BTreeSet<NodeId>,
 }
 
 /// Dynamic values by broker; the key `None` is the cluster.
@@ -227,7 +234,9 @@ fn value_in_file(server: &ServerConfig) -> Option<i32> {
 /// The dynamic values that were set before the run. The cluster's value is not among them if the run's bootstrap has written it.
 fn requested_values(run: &Run, leader: NodeView<'_>, author: Option<Author>) -> DynamicValues {
     let is_given = author.is_some() || !leader.image().features().is_elr_enabled();
-    let owners = brokers(run).map(|machine| Some(machine.id()));
+    let registered = leader.image().cluster().brokers();
+    let registered = registered.map(|broker| NodeId(broker.broker_id));
+    let owners = brokers(run).map(Machine::id).chain(registered).map(Some);
     let owners = owners.chain(is_given.then_some(None));
     owners
         .filter_map(|owner| Some((owner, dynamic_value(leader, owner)?)))
@@ -322,6 +331,11 @@ impl Overrides {
             }
         }
         possible.entry(written).or_default();
+        let weakened = requested.iter().filter_map(|(owner, value)| {
+            let id = owner.filter(|id| run.world().machine(*id).is_none())?;
+            possible.keys().any(|new| new < value).then_some(id)
+        });
+        self.weakened.extend(weakened);
         let dynamic = |id| requested.get(&Some(id)).or(requested.get(&None)).copied();
         // A broker that is left at Kafka's default says nothing about the value that the operator wants.
         let chosen = brokers(run).filter_map(|machine| {
@@ -397,6 +411,7 @@ impl Overrides {
         Overrides {
             of_given_brokers: changes.into_iter().collect(),
             of_other_brokers,
+            ..Overrides::default()
         }
     }
 

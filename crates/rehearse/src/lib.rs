@@ -5,6 +5,7 @@
 //! [`QuorumFacts`] (voters and finalized features). [`planning`] makes plans from the steps that users type, and [`Runs`] takes
 //! them to their verdicts.
 
+mod aliases;
 mod broker_outcome;
 mod broker_roll;
 mod config_override;

@@ -36,6 +36,8 @@ pub struct Plan {
     pub attempts: u32,
     /// The fault to inject in each phase, by phase number. The first start is phase 0.
     pub troubles: BTreeMap<usize, PhaseFault>,
+    /// The bootstrap servers that reach the controllers, although no listener has their address.
+    pub aliases: Vec<config::HostAndPort>,
 }
 
 /// A moment at which a process is killed; a supervisor starts it again a second later.
@@ -316,6 +318,7 @@ impl Plan {
             way_back: RollbackCheck::NotTried,
             attempts: 1,
             troubles: BTreeMap::new(),
+            aliases: Vec::new(),
         }
     }
 }

@@ -60,7 +60,7 @@ impl<'a> PlanRunner<'a> {
     /// Creates the plan's nodes from their input directories, without starting them.
     pub(super) fn new(plan: &'a Plan) -> Self {
         let mut spec = ClusterSpec::default();
-        let configured = plan.with_edited_configs();
+        let configured = plan.as_simulated();
         let declarations = preamble::declarations(&configured);
         for declaration in &declarations {
             spec.apply(declaration, &(0..0));
@@ -304,6 +304,7 @@ impl<'a> PlanRunner<'a> {
     }
 
     pub(super) fn configure(&mut self, id: NodeId, config: &NodeConfig) {
+        let config = &self.plan.resolve_aliases(config);
         let before = self.run().spec().properties_of(id);
         for declaration in preamble::config_changes(id, &before, &config.server().lines) {
             self.cluster.record_declaration(declaration);

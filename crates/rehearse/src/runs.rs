@@ -10,7 +10,7 @@ use crate::outcome::Rehearsal;
 use crate::plan::{Plan, RollbackCheck};
 use crate::run::{first_leader, rehearse_against};
 use crate::run_results::{RunKey, RunResults};
-use crate::verdict::{Inputs, ProblemKind, Requirement, Verdict};
+use crate::verdict::{Inputs, Problem, ProblemKind, Requirement, Verdict};
 
 /// The number of seeds, unless the user asks for another.
 pub const DEFAULT_SEEDS: u64 = 32;
@@ -77,8 +77,80 @@ pub struct Runs {
 }
 
 impl Runs {
-    /// Runs the plans of `inputs`. Returns `None` if the first run is interrupted.
+    /// Runs the plans of `inputs`, and again without an assumption that may decide the answer. Returns `None` if the first run is
+    /// interrupted.
     pub fn of(inputs: &Inputs, settings: &RunSettings, workers: &impl Workers) -> Option<Self> {
+        let mut runs = Self::execute(inputs, settings, workers)?;
+        if inputs.has_testable_assumption() {
+            runs.test_assumptions(inputs, settings, workers);
+            runs.is_interrupted = workers.is_interrupted();
+        }
+        Some(runs)
+    }
+
+    fn test_assumptions(
+        &mut self,
+        inputs: &Inputs,
+        settings: &RunSettings,
+        workers: &impl Workers,
+    ) {
+        let fails = self.fails(inputs, workers);
+        let works_without_aliases = fails == Some(false)
+            && inputs
+                .without_aliases()
+                .is_some_and(|other| Self::would_fail(other, settings, workers) == Some(false));
+        // Catching up only removes differences, so the other state cannot change a success of stopped nodes, or a failure of running ones.
+        let other = (fails != Some(inputs.is_live)).then(|| inputs.with_other_state());
+        let question = other.flatten().and_then(|(assumption, other)| {
+            let is_settled = fails.is_some() && Self::would_fail(other, settings, workers) == fails;
+            (!is_settled).then_some(ProblemKind::Assumption(assumption))
+        });
+        for results in &mut self.per_plan {
+            results.works_without_aliases = works_without_aliases;
+            results.open_questions.extend(question.clone());
+        }
+    }
+
+    /// Whether a plan fails, whatever is required of it. `None` if an interruption has left that open.
+    fn fails(&self, inputs: &Inputs, workers: &impl Workers) -> Option<bool> {
+        let mut plans = inputs.plans().iter().zip(&self.per_plan);
+        let is_failure = |(plan, results)| {
+            let problems = Verdict::of(inputs, plan, results).problems;
+            problems.iter().any(Problem::is_failure)
+        };
+        let fails = workers.run_here(|| plans.any(is_failure))?;
+        (fails || !self.is_interrupted).then_some(fails)
+    }
+
+    fn would_fail(
+        mut inputs: Inputs,
+        settings: &RunSettings,
+        workers: &impl Workers,
+    ) -> Option<bool> {
+        if settings.leader.is_some() {
+            inputs.repeat_election();
+        }
+        let fails = |settings| Self::execute(&inputs, settings, workers)?.fails(&inputs, workers);
+        let one_seed = RunSettings {
+            seeds: Some(1),
+            crash_each: false,
+            ..settings.clone()
+        };
+        // A single run shows most failures.
+        Some(fails(&one_seed)? || fails(settings)?)
+    }
+
+    /// Records that no run depends on these injected bugs or rules, so that there is no verdict.
+    pub fn add_unused_changes(&mut self, ids: &[&str]) {
+        for results in &mut self.per_plan {
+            let problems = ids.iter().map(|id| (*id).to_owned());
+            results
+                .open_questions
+                .extend(problems.map(ProblemKind::UnusedChange));
+        }
+    }
+
+    fn execute(inputs: &Inputs, settings: &RunSettings, workers: &impl Workers) -> Option<Self> {
         let plans = inputs.plans();
         let keys_by_plan: Vec<Vec<RunKey>> = if settings.crash_each {
             vec![workers.run_here(|| crash_keys(&plans[0]))?]
@@ -139,7 +211,9 @@ impl Runs {
             verdict
         });
         let mut verdicts: Vec<Verdict> = verdicts.collect();
-        verdicts.sort_by_key(|it| Reverse((it.exit_status() == 1, it.status(), it.result())));
+        verdicts.sort_by_key(|it| Reverse((it.conclusion(), it.result(), it.status())));
+        let occurred = verdicts.iter().flat_map(Verdict::occurring_names).collect();
+        verdicts[0].note_unused_names(&occurred);
         verdicts
     }
 

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use clap::Args;
 use engine::describe::counted;
 use files::json;
-use rehearse::Runs;
+use rehearse::Workers as _;
 use rehearse::recovery::Diagnosis;
 use rehearse::verdict::ProblemKind;
 use summary::Block;
@@ -17,7 +17,7 @@ use terminal::{CommandError, Console, Detail, Exit};
 
 use self::deployment::NodeFiles;
 use super::rehearse::runner::Runner;
-use super::rehearse::{CopiesArgs, cluster, exit_status, report_interruption};
+use super::rehearse::{CopiesArgs, ReportFormat, cluster, exit_status, report_interruption};
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputFormat};
 
@@ -25,8 +25,8 @@ const AFTER_HELP: &str = "\
 The copies run as they are, and as they would be after each recovery procedure. A procedure is shown only if all given nodes are \
 healthy after it in every run; one that loses data is left out if another does not. The directories are only read: nothing of what \
 is proposed is done to them.\n\n\
-Exit status: 0 every given node runs, has a leader, and no loss was found; 1 something is wrong; 130 interrupted; 2 bad usage or input, \
-such as a directory that does not exist.";
+Exit status: 0 nothing is wrong that you have not accepted; 1 something is wrong; 130 interrupted; 2 no verdict, because an unconfirmed \
+assumption decides the answer, --with or --rule changed no run, or the usage or the input is bad.";
 
 /// Arguments of `kraftsim diagnose`.
 #[derive(Clone, Debug, Args)]
@@ -65,16 +65,21 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let cluster = cluster::read(&args.copies, &[], console)?;
     let (inputs, _log_guard) = (&cluster.inputs, args.log.begin());
     let runner = Runner::new(args.copies.jobs)?;
-    let Some(runs) = Runs::of(inputs, &args.copies.run_settings(), &runner) else {
+    let ran = runner.run_all(inputs, &args.copies.run_settings(), Vec::new());
+    // Some runs of the search, such as those that find the cause of a violation, use this thread.
+    let diagnosed = ran.as_ref().and_then(|(runs, _)| {
+        let files = NodeFiles(&cluster.sources);
+        let diagnose = || Diagnosis::of(inputs, &runs.per_plan[0], &files, &runner);
+        Some((runs, runner.run_here(diagnose)?))
+    });
+    let Some((runs, mut diagnosis)) = diagnosed else {
         runner.finish();
-        return report_interruption(console);
+        let format = match args.output.format() {
+            OutputFormat::Json => ReportFormat::Json,
+            OutputFormat::Text => ReportFormat::Text,
+        };
+        return report_interruption(console, format);
     };
-    let mut diagnosis = Diagnosis::of(
-        inputs,
-        &runs.per_plan[0],
-        &NodeFiles(&cluster.sources),
-        &runner,
-    );
     diagnosis.verdict.notes.extend(runs.reduced_seeds_note());
     let was_interrupted = runner.finish();
     if was_interrupted {
@@ -86,10 +91,12 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
         (OutputFormat::Json, _) => {
             json::print(console, &cluster::with_running_nodes(&cluster, &diagnosis))?;
         }
-        (OutputFormat::Text, Some(number)) => {
+        (OutputFormat::Text, Some(number))
+            if number == 0 || diagnosis.verdict.result().is_some() =>
+        {
             console.print_blocks(&[commands(&diagnosis, number)?])?;
         }
-        (OutputFormat::Text, None) => {
+        (OutputFormat::Text, _) => {
             let summary = answer::summary(&cluster, &diagnosis);
             console.print(&summary, Detail::verbose_if(args.verbose))?;
         }

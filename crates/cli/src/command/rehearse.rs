@@ -1,5 +1,6 @@
 //! `kraftsim rehearse`: simulates a start and upgrade steps on copies of real node directories, and reports the result.
 
+pub(super) mod acceptance;
 mod answer;
 mod args;
 pub(super) mod cluster;
@@ -24,15 +25,15 @@ use node_input::given::{InputNode, no_such_node};
 use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::planning::StepArg;
-use rehearse::verdict::Verdict;
-use rehearse::{RunSettings, Runs};
+use rehearse::verdict::{Conclusion, ProblemKind, Verdict};
+use rehearse::{RunSettings, Runs, Workers as _};
 use scenario::moment;
-use summary::Summary;
+use summary::{Summary, Tone};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 
-use self::args::ReportFormat;
+pub(super) use self::args::ReportFormat;
 pub use self::args::{CopiesArgs, RehearseArgs};
-use self::runner::{Runner, unused_rules};
+use self::runner::Runner;
 use super::outcomes;
 use crate::builds::Builds;
 
@@ -56,38 +57,49 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         requirements: args.require.iter().copied().map(Into::into).collect(),
         ..args.copies.run_settings()
     };
-    let runs = Runs::of(&cluster.inputs, &settings, &runner);
-    runner.finish();
-    let Some(runs) = runs else {
-        return report_interruption(console);
-    };
-    builds.check()?;
-    builds.print_notes(console)?;
     let initial = args.copies.on.iter().map(|entry| entry.release);
     let releases = initial.chain(StepArg::releases(&args.path.steps));
     let releases =
         releases.map(|release| Ok(args.copies.override_args().rules_of(release)?.release));
     let releases = releases.collect::<Result<Vec<_>, Diagnosis>>()?;
-    let changes = outcomes::changed_rules(releases, plans[0].bug_overrides());
-    let unused_rules = unused_rules(&cluster.inputs, &runs, changes);
+    let ran = runner.run_all(&cluster.inputs, &settings, releases);
+    // Finding the cause of a violation takes further runs.
+    let judged = ran.as_ref().and_then(|(runs, unused_rules)| {
+        let verdicts = runner.run_here(|| runs.verdicts(&cluster.inputs))?;
+        Some((runs, unused_rules.clone(), verdicts))
+    });
+    runner.finish();
+    let Some((runs, unused_rules, verdicts)) = judged else {
+        return report_interruption(console, args.output.format());
+    };
+    builds.check()?;
+    builds.print_notes(console)?;
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
-    let verdicts = runs.verdicts(&cluster.inputs);
     // A failed step skips the later ones, which might need the jars. So unused jars are an error only if the rehearsal succeeded.
     if exit_status(&verdicts[0]) == Exit::Success {
         builds.check_jars_ran()?;
     }
-    let mut summary = answer::summary(&cluster, &runs, &verdicts);
+    let mut summary = answer::summary(&cluster, runs, &verdicts);
     // Write errors are returned only after the results have been printed.
-    let write_result = write_outputs(args, console, (&cluster, &builds), &runs, &summary);
+    let mut write = || write_outputs(args, console, (&cluster, &builds), runs, &summary);
+    // These files need further runs. After an interruption, they are those of the partial result.
+    let write_result = if verdicts[0].has(|kind| *kind == ProblemKind::Interrupted) {
+        Some(write())
+    } else {
+        terminal::catch_interrupt(write)
+    };
+    let Some(write_result) = write_result else {
+        return report_interruption(console, args.output.format());
+    };
     match args.output.format() {
         ReportFormat::Json => {
             let secrets = Secrets::shown_if(args.show_secrets);
             let verdict = &verdicts[0];
             let document =
-                document::document(&cluster, &runs, verdict, unused_rules, &builds, secrets);
+                document::document(&cluster, runs, verdict, unused_rules, &builds, secrets);
             json::print(console, &document)?;
         }
-        ReportFormat::JUnit => junit::print(console, &cluster, &runs, &verdicts)?,
+        ReportFormat::JUnit => junit::print(console, &cluster, runs, &verdicts)?,
         ReportFormat::Markdown => write!(console.out, "{}", markdown::render(&summary))?,
         ReportFormat::Text => {
             // These sections read every log again, so they are built only on request.
@@ -159,15 +171,30 @@ fn write_outputs(
     Ok(write_result.and(report_result).and(keep_result)?)
 }
 
-pub(super) fn report_interruption(console: &mut Console) -> Result<Exit, CommandError> {
-    console.notify("interrupted before the first run ended: there is no result")?;
+/// Reports an interruption that has left not even a partial result.
+pub(super) fn report_interruption(
+    console: &mut Console,
+    format: ReportFormat,
+) -> Result<Exit, CommandError> {
+    let summary = Summary::new(Tone::Warning, "interrupted", "there is no result");
+    match format {
+        ReportFormat::Json => json::print(
+            console,
+            &serde_json::json!({ "result": null, "known_bugs_hit": [] }),
+        )?,
+        ReportFormat::Text => console.print(&summary, Detail::verbose_if(false))?,
+        ReportFormat::JUnit | ReportFormat::Markdown => {
+            console.notify("interrupted: there is no result")?
+        }
+    }
     Ok(Exit::Interrupted)
 }
 
 pub(super) fn exit_status(verdict: &Verdict) -> Exit {
-    match verdict.exit_status() {
-        0 => Exit::Success,
-        130 => Exit::Interrupted,
+    match verdict.conclusion() {
+        Conclusion::Success => Exit::Success,
+        Conclusion::Incomplete => Exit::Interrupted,
+        Conclusion::NoVerdict => Exit::BadInput,
         _ => Exit::Failed,
     }
 }

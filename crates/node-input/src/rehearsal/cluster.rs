@@ -1,15 +1,14 @@
 //! Loads the user's node files, and builds the plans (sequences of upgrade steps) to simulate on them.
 
 use config::ProcessRole;
-use engine::judge::{AcceptedBugs, canonical_name};
 use engine::run::BugOverrides;
 use node::{AdvertisedRouting, NodeConfig};
 use records::NodeId;
-use rehearse::diagnose::Cause;
+use rehearse::diagnose::{Assumption, Cause};
 use rehearse::planning::{self, Assignment, LaterNodes, NextConfigs, StepArg};
-use rehearse::verdict::{EarlyExit, Inputs, NodeInput};
+use rehearse::verdict::{AcceptError, Accepted, EarlyExit, Inputs, NodeInput};
 use rehearse::{Plan, PlannedNode, UnreadFolder};
-use releases::{KNOWN_BUGS, Release, Rules};
+use releases::{Release, Rules};
 use terminal::Diagnosis;
 
 use super::plan_error::diagnosis;
@@ -33,7 +32,7 @@ pub struct ClusterFiles {
     pub live_copies: bool,
     /// The kinds of assumptions that the user confirms.
     pub assumptions: Vec<String>,
-    /// The names of the known bugs that the user accepts, or only `none`.
+    /// The names of the known bugs and problems that the user accepts.
     pub accepted: Vec<String>,
 }
 
@@ -42,12 +41,15 @@ pub struct LoadedCluster {
     pub sources: Vec<InputNode>,
     pub inputs: Inputs,
     pub copied_while_running: bool,
+    /// Whether the user has stated that the nodes without an archive were stopped.
+    pub is_stop_confirmed: bool,
 }
 
 impl LoadedCluster {
     /// Reads the nodes, and builds the plans that start them and then apply the steps. `warnings` may explain an error, too.
     pub fn read(files: &ClusterFiles, warnings: &mut Vec<String>) -> Result<Self, Diagnosis> {
-        let accepted = files.accepted_bugs()?;
+        let accepted = files.accepted()?;
+        let is_stop_confirmed = files.is_stop_confirmed()?;
         let (rules, later) = (files.rules()?, LaterNodes::of(&files.steps));
         let mut sources = files
             .nodes
@@ -67,10 +69,13 @@ impl LoadedCluster {
         let nodes = sources
             .iter_mut()
             .map(|source| {
-                (
-                    source.node(),
-                    node_input(source, &unverified_services, now_ms),
-                )
+                let mut node = node_input(source, &unverified_services, now_ms);
+                if source.collection.is_none() {
+                    node.was_stopped = is_stop_confirmed;
+                    node.is_state_assumed =
+                        !(is_stop_confirmed || files.live_copies || node.is_formatted_in_memory);
+                }
+                (source.node(), node)
             })
             .collect();
         let mut collections = sources.iter().filter_map(|source| source.collection);
@@ -90,35 +95,41 @@ impl LoadedCluster {
             sources,
             inputs,
             copied_while_running,
+            is_stop_confirmed,
         })
     }
 }
 
 impl ClusterFiles {
-    /// A known bug would hit the user's own data here, so each must be named.
-    fn accepted_bugs(&self) -> Result<AcceptedBugs, Diagnosis> {
-        let names: Vec<&str> = self.accepted.iter().map(|name| name.trim()).collect();
-        let unknown = names.iter().find(|name| canonical_name(name).is_none());
-        let error = match (names.as_slice(), unknown) {
-            ([], _) => return Ok(AcceptedBugs::Unspecified),
-            ([name], _) if name.eq_ignore_ascii_case("none") => return Ok(AcceptedBugs::NONE),
-            (_, None) => return Ok(AcceptedBugs::named(names)),
-            (_, Some(name)) if name.eq_ignore_ascii_case("all") => {
-                Diagnosis::new("a rehearsal accepts known bugs only by name")
-                    .advice("run it without this option, and name the bugs that it prints")
-            }
-            (_, Some(name)) if name.eq_ignore_ascii_case("none") => {
-                Diagnosis::new("`none` stands beside another value")
-                    .advice("give only that word, or only the known bugs")
-            }
-            (_, Some(name)) => {
-                let example = releases::nearest(name, KNOWN_BUGS.iter().map(|bug| bug.id));
-                Diagnosis::new(format!("`{name}` is no known bug")).advice(format!(
-                    "name a cause that a rehearsal has printed, such as {example}"
-                ))
-            }
+    fn accepted(&self) -> Result<Accepted, Diagnosis> {
+        let error = match Accepted::named(&self.accepted) {
+            // A known bug would hit the user's own data, so each must be named.
+            Ok(accepted) if accepted.has_all_bugs() && !self.nodes.new_cluster => Diagnosis::new(
+                "on the files of real nodes, known bugs are accepted only by name",
+            )
+            .advice(
+                "run it without `all`, and name the bugs that it prints; `all` needs --new-cluster",
+            ),
+            Ok(accepted) => return Ok(accepted),
+            Err(error) => Diagnosis::new(error.to_string()).advice(match error {
+                AcceptError::Unknown { nearest, .. } => {
+                    format!("give a name that a rehearsal has printed, such as {nearest}")
+                }
+                _ => "give only that word, or only the names".to_owned(),
+            }),
         };
         Err(error.at("--accept"))
+    }
+
+    fn is_stop_confirmed(&self) -> Result<bool, Diagnosis> {
+        let is_confirmed = self.assumptions.iter().any(|it| it == Assumption::STOPPED);
+        if is_confirmed && self.live_copies {
+            let error = Diagnosis::new("--live-copies and --assume stopped contradict each other");
+            return Err(error.advice(
+                "keep one of them; if only some nodes were running, use `kraftsim collect`",
+            ));
+        }
+        Ok(is_confirmed)
     }
 
     /// The releases of the first start and of the steps.

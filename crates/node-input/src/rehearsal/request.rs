@@ -38,8 +38,8 @@ pub struct Report {
 ///
 /// # Errors
 ///
-/// If the command would end with status 2, for example because a file cannot be read or a step names an unknown node. A cluster that
-/// does not start is no error, but a verdict.
+/// If the input is bad, for example because a file cannot be read or a step names an unknown node. A cluster that does not start is no
+/// error, and neither is an assumption that decides the answer: see [`Verdict::conclusion`].
 pub fn rehearse(request: &Request) -> Result<Report, Diagnosis> {
     request.check()?;
     let mut warnings = Vec::new();
@@ -155,9 +155,9 @@ impl Request {
         self
     }
 
-    /// Accepts the known bug with this name, so that its violations do not fail the verdict. A loss that it causes still does.
-    pub fn accept(mut self, bug: &str) -> Self {
-        self.files.accepted.push(bug.to_owned());
+    /// Accepts the known bug or the problem with this name, so that it does not fail the verdict. What follows from it still does.
+    pub fn accept(mut self, name: &str) -> Self {
+        self.files.accepted.push(name.to_owned());
         self
     }
 

@@ -7,7 +7,7 @@ use records::NodeId;
 use releases::Release;
 
 /// A condition that the simulation relies on and that the input files do not prove. Until the operator confirms it, the verdict is at
-/// best a warning.
+/// best a warning, and there is none if the assumption [decides the answer](Self::decides_answer).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Assumption {
@@ -40,33 +40,67 @@ pub enum Assumption {
     LowLimits { keys: Vec<&'static str> },
     /// The principals of the controllers, which only their certificates or JAAS files show, are in `super.users`.
     Principals,
+    /// Like `Principals`, in a cluster that has never shown that it can elect a leader.
+    PrincipalsOfNewCluster,
+    /// These bootstrap servers reach the controllers, although no listener has their address.
+    #[non_exhaustive]
+    Aliases { addresses: Vec<String> },
+    /// These nodes were stopped when they were copied. Nothing is wrong if they were running.
+    #[non_exhaustive]
+    Stopped { nodes: Vec<NodeId> },
+    /// These nodes were running when they were copied, as those of the archives were. Something is wrong if they were stopped.
+    #[non_exhaustive]
+    Running { nodes: Vec<NodeId> },
 }
 
 impl Assumption {
+    /// The name with which the user states that plain copies were taken from stopped nodes.
+    pub const STOPPED: &str = "stopped";
+    pub(crate) const VOTER_ADDRESSES: &str = "voter-addresses";
     pub(crate) const OBSERVERS: &str = "observers";
     pub(crate) const HOST_NAMES: &str = "host-names";
     /// The names that `--assume` accepts. `host-names` and `observers` have no variant: they suppress a finding instead.
     pub const NAMES: &[&str] = &[
-        "voter-addresses",
+        Self::VOTER_ADDRESSES,
         "machine-names",
         "deployment",
         "broker-addresses",
         "low-limits",
         "principals",
+        Self::STOPPED,
         Self::HOST_NAMES,
         Self::OBSERVERS,
     ];
 
-    /// The name in `--json` and for `--assume`.
+    /// The name in `--json`.
     pub fn name(&self) -> &'static str {
         Self::NAMES[match self {
-            Self::VoterAddresses { .. } => 0,
+            Self::VoterAddresses { .. } | Self::Aliases { .. } => 0,
             Self::MachineNames { .. } => 1,
             Self::Deployment { .. } => 2,
             Self::BrokerAddresses { .. } => 3,
             Self::LowLimits { .. } => 4,
-            Self::Principals => 5,
+            Self::Principals | Self::PrincipalsOfNewCluster => 5,
+            Self::Stopped { .. } => 6,
+            Self::Running { .. } => return "running",
         }]
+    }
+
+    /// The option that confirms it.
+    pub fn option(&self) -> String {
+        match self {
+            Self::Running { .. } => "--live-copies".to_owned(),
+            _ => format!("--assume {}", self.name()),
+        }
+    }
+
+    /// Whether the verdict would be another if the assumption is wrong.
+    pub fn decides_answer(&self) -> bool {
+        self.is_needed_for_quorum()
+            || matches!(
+                self,
+                Self::Aliases { .. } | Self::Stopped { .. } | Self::Running { .. }
+            )
     }
 
     /// An alias for [`Self::is_needed_for_quorum`].
@@ -79,9 +113,14 @@ impl Assumption {
         match self {
             Self::VoterAddresses { decides_leader, .. }
             | Self::Deployment { decides_leader, .. } => *decides_leader,
-            Self::LowLimits { .. } => true,
-            // No file that kraftsim reads can prove the principals, so they would make every secured cluster fail.
-            Self::MachineNames { .. } | Self::BrokerAddresses { .. } | Self::Principals => false,
+            Self::LowLimits { .. } | Self::PrincipalsOfNewCluster => true,
+            // A cluster with a log has elected leaders with its principals.
+            Self::Principals
+            | Self::MachineNames { .. }
+            | Self::BrokerAddresses { .. }
+            | Self::Aliases { .. }
+            | Self::Stopped { .. }
+            | Self::Running { .. } => false,
         }
     }
 
@@ -93,7 +132,7 @@ impl Assumption {
                     addresses: known, ..
                 },
             ) => addresses.iter().all(|address| known.contains(address)),
-            _ => self.name() == other.name(),
+            _ => std::mem::discriminant(self) == std::mem::discriminant(other),
         }
     }
 }
@@ -136,6 +175,20 @@ impl fmt::Display for Assumption {
             Self::Principals => f.write_str(
                 "the principals of the controllers are in super.users (there is no leader after a full restart otherwise)",
             ),
+            Self::PrincipalsOfNewCluster => f.write_str(
+                "the principals of the controllers are in super.users (there is no leader otherwise)",
+            ),
+            Self::Aliases { addresses } => write!(
+                f,
+                "the nodes reach a controller at {} of controller.quorum.bootstrap.servers, although no given listener has that address",
+                addresses.join(", ")
+            ),
+            Self::Stopped { nodes: ids } => {
+                write!(f, "Kafka was not running on {} during the copy", nodes(ids))
+            }
+            Self::Running { nodes: ids } => {
+                write!(f, "Kafka was running on {} during the copy", nodes(ids))
+            }
             Self::BrokerAddresses { addresses } => {
                 write!(
                     f,

@@ -9,6 +9,7 @@ use super::assumption::Assumption;
 use super::cause::Cause;
 use super::finding::Finding;
 use crate::facts::has_running_leader;
+use crate::inventory::Inventory;
 use crate::plan::{Edit, Plan};
 
 /// Returns the configuration findings, and the nodes that exit because of their configuration.
@@ -43,13 +44,17 @@ pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
 }
 
 /// A single controller needs no votes, so its principal does not decide an election.
-pub(super) fn principals_assumption(plan: &Plan) -> Option<Assumption> {
+pub(super) fn principals_assumption(plan: &Plan, inventory: &Inventory) -> Option<Assumption> {
     let is_controller = |server: &&config::ServerConfig| server.has_role(ProcessRole::Controller);
     let servers = plan.all_configs().map(node::NodeConfig::server);
     let is_unknown = servers.filter(is_controller).any(|server| {
         // A rejection is a finding, and needs no assumption.
         has_unknown_principal(server) && rejection(server, server, None, None).is_none()
     });
-    (is_unknown && plan.servers().filter(is_controller).count() > 1)
-        .then_some(Assumption::Principals)
+    let assumption = if inventory.is_new_cluster() {
+        Assumption::PrincipalsOfNewCluster
+    } else {
+        Assumption::Principals
+    };
+    (is_unknown && plan.servers().filter(is_controller).count() > 1).then_some(assumption)
 }

@@ -155,7 +155,7 @@ fn controller_rejection(from: &ServerConfig, to: &ServerConfig) -> Option<String
     ))
 }
 
-fn is_loopback(host: &str) -> bool {
+pub(crate) fn is_loopback(host: &str) -> bool {
     host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
 }
 
@@ -214,6 +214,7 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
     let description = "has no given controller in controller.quorum.bootstrap.servers, and may not find a new leader";
     servers
         .map(|server| Finding::for_node(Cause::OtherAddress, server.node_id, description))
+        .map(|it| it.dismissed_by(Assumption::VOTER_ADDRESSES))
         .map(|it| it.with_headline("a node may not find the next leader".to_owned()))
         .collect()
 }

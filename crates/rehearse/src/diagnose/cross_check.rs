@@ -13,7 +13,7 @@ use super::facts::NodeFacts;
 use super::finding::Finding;
 use super::partition_folders::{
     damaged_files, later_retention, renamed_folders, replicas_behind, restored_disks,
-    start_findings,
+    short_retention, start_findings,
 };
 use super::quorum::{Quorum, directory_id};
 use super::shared_procedures::write_meta_properties;
@@ -68,7 +68,10 @@ impl CrossCheck {
             });
         }
         assumptions.extend(low_limits_assumption(plan));
-        assumptions.extend(super::configuration::principals_assumption(plan));
+        assumptions.extend(super::configuration::principals_assumption(plan, inventory));
+        assumptions.extend(plan.aliases.first().map(|_| Assumption::Aliases {
+            addresses: plan.aliases.iter().map(ToString::to_string).collect(),
+        }));
         faults.extend(duplicate_directories(&quorum, inventory));
         let (split, mut warnings) = split_quorum(&quorum, plan);
         faults.extend(split);
@@ -88,6 +91,7 @@ impl CrossCheck {
             let findings = if is_fault { &mut faults } else { &mut warnings };
             findings.extend(start_findings(effect, node, replicas, inventory));
         }
+        warnings.extend(short_retention(&placement, inventory, &start));
         warnings.extend(connections::loopback_voters(plan, &quorum));
         warnings.extend(restored_disks(inventory));
         CrossCheck {

@@ -25,6 +25,7 @@ pub struct Finding {
     headline: Option<String>,
     /// Whether its node was running, and so shows the fact only at its next start.
     is_deferred: bool,
+    known_bug: Option<&'static str>,
     pub cause: Cause,
     /// The description: the node, the fact and its consequence.
     pub sentence: String,
@@ -35,10 +36,22 @@ pub struct Finding {
 
 impl Finding {
     pub(super) const DAMAGED_REPLICA: &str = "damaged-replica";
-    pub(super) const DELETING_RETENTION: &str = "deleting-retention";
+    pub(super) const DELETING_RETENTION: &str = "retention-deletes-messages";
+    pub(super) const DELETING_COMPACTION: &str = "compaction-deletes-messages";
+    pub(crate) const RESTORED_DISKS: &str = "restored-disks";
+    pub(crate) const DELETED_LOG: &str = "deleted-log";
     pub(crate) const EMPTY_LEADER: &str = "empty-leader";
     pub(super) const FETCHES_AGAIN: &str = "fetches-again";
     pub(super) const TWO_QUORUMS: &str = "two-quorums";
+    /// The tags of the findings that predict or suspect a loss, or weaker durability, although no run shows it.
+    pub(crate) const HARMS: [&str; 6] = [
+        Self::DELETING_RETENTION,
+        Self::DELETING_COMPACTION,
+        Self::EMPTY_LEADER,
+        Self::RESTORED_DISKS,
+        Self::DELETED_LOG,
+        crate::config_override::KIND,
+    ];
 
     pub fn description(&self) -> &str {
         &self.sentence
@@ -52,6 +65,7 @@ impl Finding {
             plural_fact: None,
             headline: None,
             is_deferred: false,
+            known_bug: None,
             key: (None, ""),
             sentence: shorten_nul_runs(description.into()),
             evidence: None,
@@ -132,9 +146,37 @@ impl Finding {
         self.key.1 == Self::TWO_QUORUMS
     }
 
-    /// Whether a setting deletes messages soon after the start, or an empty leader erases whatever its followers have.
-    pub(crate) fn deletes_messages(&self) -> bool {
-        [Self::DELETING_RETENTION, Self::EMPTY_LEADER].contains(&self.key.1)
+    /// Its tag, if that is one of [`Self::HARMS`].
+    pub(crate) fn harm(&self) -> Option<&'static str> {
+        Some(self.key.1).filter(|tag| Self::HARMS.contains(tag))
+    }
+
+    /// Whether a setting deletes messages soon after the start, an empty leader erases whatever its followers have, or a restore
+    /// seems to have dropped messages.
+    pub(crate) fn endangers_messages(&self) -> bool {
+        let tags = [
+            Self::DELETING_RETENTION,
+            Self::DELETING_COMPACTION,
+            Self::EMPTY_LEADER,
+            Self::RESTORED_DISKS,
+        ];
+        tags.contains(&self.key.1)
+    }
+
+    /// Lets `--assume` with this name dismiss the finding.
+    pub(crate) fn dismissed_by(mut self, name: &'static str) -> Self {
+        self.key.1 = name;
+        self
+    }
+
+    /// Names the known bug of Kafka that the finding predicts.
+    pub(crate) fn with_known_bug(mut self, bug: &'static str) -> Self {
+        self.known_bug = Some(bug);
+        self
+    }
+
+    pub(crate) fn known_bug(&self) -> Option<&'static str> {
+        self.known_bug
     }
 
     /// Whether both findings have the same cause, node, tag and evidence, regardless of their descriptions.

@@ -36,6 +36,7 @@ mod voter_sets;
 pub use assumption::Assumption;
 pub use before_start::{before_start, causes_of_loss};
 pub use cause::Cause;
+pub(crate) use connections::is_loopback;
 pub use created_node::CreatedNode;
 pub(crate) use cross_check::CrossCheck;
 pub(crate) use directories::is_blank;

@@ -134,8 +134,8 @@ fn forgetful_controllers_warning(inventory: &Inventory, newest: &StoredLog) -> O
         "exactly one record follows the snapshot of {nodes} ({bug}): restart a controller that loses the leadership right after its start"
     );
     let headline = "a controller can forget the record after its snapshot";
-    (!ids.is_empty())
-        .then(|| Finding::new(Cause::UnsafeRestart, description).with_headline(headline.to_owned()))
+    let finding = Finding::new(Cause::UnsafeRestart, description).with_known_bug(bug);
+    (!ids.is_empty()).then(|| finding.with_headline(headline.to_owned()))
 }
 
 fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
@@ -186,7 +186,8 @@ impl NextRestart {
     }
 
     fn add(&mut self, node: NodeId, release: Release, hazards: ReplayHazards) {
-        let finding = |headline, fact: String| node_finding(node, headline, &fact);
+        let finding =
+            |bug, headline, fact: String| node_finding(node, headline, &fact).with_known_bug(bug);
         if !hazards.inherited.is_empty() {
             let configs = config_list(&hazards.inherited);
             self.reported_bugs.insert(CONFIG_BUG);
@@ -197,6 +198,7 @@ impl NextRestart {
                 "a restart gives a recreated topic the config of the deleted one"
             };
             self.faults.push(finding(
+                CONFIG_BUG,
                 headline,
                 format!(
                     "can get {configs} back from a deleted topic at a restart, if it has not yet ({CONFIG_BUG}): \
@@ -208,6 +210,7 @@ impl NextRestart {
             let configs = config_list(&hazards.orphaned);
             self.reported_bugs.insert(CONFIG_BUG);
             self.warnings.push(finding(
+                CONFIG_BUG,
                 "a restart brings back the config of a deleted topic",
                 format!("can get {configs} back at a restart, for the next topic of that name ({CONFIG_BUG}): \
                      set each such key when you create that topic"),
@@ -217,6 +220,7 @@ impl NextRestart {
             let users = truncated_list(&Vec::from_iter(hazards.lost_users));
             self.reported_bugs.insert(SCRAM_BUG);
             self.faults.push(finding(
+                SCRAM_BUG,
                 "a restart loses SCRAM users",
                 format!(
                     "can lose the credentials of {users} at a restart ({SCRAM_BUG}): set them again, and then {SNAPSHOT_ADVICE}"
@@ -225,6 +229,7 @@ impl NextRestart {
         }
         if hazards.replay_fails {
             self.faults.push(finding(
+                REPLAY_BUG,
                 "a restart cannot replay the metadata log",
                 format!("cannot replay the log on {release} ({REPLAY_BUG}): start on 4.2 or later, or {SNAPSHOT_ADVICE}"),
             ));

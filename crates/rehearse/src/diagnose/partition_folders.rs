@@ -100,7 +100,7 @@ pub(super) fn start_findings<'a>(
                 "compacts {partitions} for the first time after its start, because of log.cleanup.policy in its file: that keeps only the last message of each key, so remove it first, unless that is intended"
             );
             Finding::for_node(Cause::Configuration, node, &fact)
-                .with_node_and_tag(Some(node), Finding::DELETING_RETENTION)
+                .with_node_and_tag(Some(node), Finding::DELETING_COMPACTION)
                 .with_headline("log.cleanup.policy removes messages after the start".to_owned())
         }
         Effect::FetchesAgain => {
@@ -127,6 +127,31 @@ pub(super) fn start_findings<'a>(
     }]
 }
 
+/// Reports the brokers whose files keep no message for a minute, unless `start` names the messages that they delete.
+pub(super) fn short_retention(
+    placement: &Placement,
+    inventory: &Inventory,
+    start: &BrokerStart,
+) -> Vec<Finding> {
+    let settings = inventory.partitions.short_retentions(placement);
+    let is_reported = |node| {
+        let mut effects = start.iter();
+        effects.any(|(effect, id, _)| {
+            id == node && matches!(effect, Effect::Deletes(it) if !it.is_dynamic)
+        })
+    };
+    let unreported = settings.filter(|(node, _)| !is_reported(*node));
+    let findings = unreported.map(|(node, setting)| {
+        let fact = format!(
+            "keeps messages for less than a minute, because of {setting}: raise it first, unless that is intended"
+        );
+        Finding::for_node(Cause::Configuration, node, &fact)
+            .with_node_and_tag(Some(node), Finding::DELETING_RETENTION)
+            .with_headline(format!("{setting} deletes messages after the start"))
+    });
+    findings.collect()
+}
+
 /// Reports the retention in the configurations that steps give to brokers, with the phase of each finding that is not `known` before.
 pub(super) fn later_retention(
     plan: &Plan,
@@ -141,6 +166,7 @@ pub(super) fn later_retention(
         let mut new: Vec<_> = effects
             .flat_map(|(effect, node, replicas)| start_findings(effect, node, replicas, inventory))
             .collect();
+        new.extend(short_retention(&placement, inventory, &start));
         new.retain(|it| !known.contains(it) && findings.iter().all(|(_, old)| old != it));
         findings.extend(new.into_iter().map(|finding| (phase, finding)));
     }
@@ -158,8 +184,8 @@ pub(super) fn restored_disks(inventory: &Inventory) -> Option<Finding> {
         partition_list(&names)
     );
     let headline = format!("the disks of {nodes} look older than the cluster");
-    (!names.is_empty())
-        .then(|| Finding::new(Cause::ReplicasGone, description).with_headline(headline))
+    let finding = Finding::new(Cause::ReplicasGone, description).with_headline(headline);
+    (!names.is_empty()).then(|| finding.with_node_and_tag(None, Finding::RESTORED_DISKS))
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {

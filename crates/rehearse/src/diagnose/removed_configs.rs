@@ -40,7 +40,9 @@ pub(super) fn warnings(inventory: &Inventory, release: Release) -> Vec<Finding> 
             removed_in[key],
             truncated_list(&topics)
         );
-        Finding::new(Cause::Configuration, description).with_headline("a topic has a config that was removed".to_owned())
+        Finding::new(Cause::Configuration, description)
+            .with_known_bug(releases::KnownBug::KAFKA_19851.id)
+            .with_headline("a topic has a config that was removed".to_owned())
     });
     findings.collect()
 }

@@ -77,6 +77,8 @@ fn effects(
         (own, Downtime { from_ms, to_ms })
     };
     let retention = input.deleting_retention((partition, log), (broker, placement), downtime);
+    let retention =
+        retention.or_else(|| input.retention_of_unseen_log((partition, log), (broker, placement)));
     let is_newly_compacted = partition
         .files(log)
         .zip(placement.retention.get(node))
@@ -276,10 +278,44 @@ impl Partitions {
         (broker, placement): (NodeId, &Placement),
         downtime: Downtime,
     ) -> Option<Retention> {
-        let replica = (partition.topic.as_str(), partition.files(log)?);
+        let replica = (partition.topic.as_str(), Some(partition.files(log)?));
         let file = placement.retention.get(&placement.original_id(broker))?;
         self.configs
             .deleting_retention(replica, (broker, file), downtime)
+    }
+
+    /// The setting with which `broker` would delete what it fetches from a replica that is not given, if this log has no records.
+    fn retention_of_unseen_log(
+        &self,
+        (partition, log): (&Partition, Origin),
+        (broker, placement): (NodeId, &Placement),
+    ) -> Option<Retention> {
+        let mut origins = partition
+            .replicas()
+            .map(|id| self.origin(partition, id, placement));
+        let has_records = partition.files(log).is_some_and(|it| it.log.has_records());
+        if has_records || !origins.any(|origin| origin == Origin::Unknown) {
+            return None;
+        }
+        let file = placement.retention.get(&placement.original_id(broker))?;
+        // The age of those records is unknown, so the length of the stop does not count.
+        let downtime = Downtime {
+            to_ms: self.downtime.from_ms,
+            ..self.downtime
+        };
+        self.configs
+            .deleting_retention((&partition.topic, None), (broker, file), downtime)
+    }
+
+    /// The input nodes whose files give topics a retention of less than a minute, each with that setting.
+    pub(crate) fn short_retentions(
+        &self,
+        placement: &Placement,
+    ) -> impl Iterator<Item = (NodeId, Retention)> {
+        placement.brokers.iter().filter_map(|(broker, (node, _))| {
+            let file = placement.retention.get(node)?;
+            Some((*node, self.configs.short_retention((*broker, file))?))
+        })
     }
 
     /// Whether retention or compaction can remove records of this log soon after the start of `broker`.
@@ -290,11 +326,12 @@ impl Partitions {
     ) -> bool {
         let file = placement.retention.get(&placement.original_id(broker));
         partition.files(log).zip(file).is_some_and(|(files, file)| {
-            let (replica, broker) = ((partition.topic.as_str(), files), (broker, file));
-            self.configs.may_be_cleaned(replica, broker, self.downtime)
+            let (topic, broker) = (partition.topic.as_str(), (broker, file));
+            self.configs
+                .may_be_cleaned((topic, files), broker, self.downtime)
                 || self
                     .configs
-                    .deleting_retention(replica, broker, self.downtime)
+                    .deleting_retention((topic, Some(files)), broker, self.downtime)
                     .is_some()
         })
     }

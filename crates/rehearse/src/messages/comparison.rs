@@ -132,8 +132,12 @@ impl Comparison<'_> {
             losses.extend(self.losses_after_another_election());
         }
         messages.losses.extend(losses);
-        messages.unchecked += usize::from(!unknown.is_empty());
         messages.has_checked_partition |= unknown.is_empty();
+        if unknown.is_empty() {
+            let killed = self.input.without_clean_replica(partition).into_iter();
+            unknown.extend(killed.map(|id| (id, UnknownReason::NoCleanShutdown)));
+        }
+        messages.unchecked += usize::from(!unknown.is_empty());
         messages
             .unknown
             .extend(unknown.into_iter().map(|(node, reason)| UnknownReplica {

@@ -157,28 +157,29 @@ impl LogConfigs {
         value.map_or(by_default, |_| is_true(value))
     }
 
-    /// The setting with which a broker deletes the newest records of `replica` soon after its start, or older ones that the cluster
-    /// has kept until now. `file` is the broker's `server.properties`.
-    pub(super) fn deleting_retention(
+    fn setting(
         &self,
-        (topic, replica): (&str, &ReplicaFiles),
-        (broker, file): (NodeId, &Properties),
-        downtime: Downtime,
+        topic: &str,
+        broker: (NodeId, &Properties),
+        key: &'static str,
     ) -> Option<Retention> {
-        let lookup = |key| self.lookup(topic, (broker, file), key);
-        let setting = |key| {
-            let (value, is_dynamic) = lookup(key)?;
-            Some(Retention {
-                key,
-                value: value.trim().parse().ok()?,
-                is_dynamic,
-            })
-        };
-        let is_deleted = lookup("log.cleanup.policy")
+        let (value, is_dynamic) = self.lookup(topic, broker, key)?;
+        Some(Retention {
+            key,
+            value: value.trim().parse().ok()?,
+            is_dynamic,
+        })
+    }
+
+    /// The retention by time, and its unit in milliseconds. `None` if the topic is only compacted.
+    fn retention_by_time(
+        &self,
+        topic: &str,
+        broker: (NodeId, &Properties),
+    ) -> Option<(Retention, i64)> {
+        let is_deleted = self
+            .lookup(topic, broker, "log.cleanup.policy")
             .is_none_or(|(policy, _)| policy.to_lowercase().contains("delete"));
-        if !is_deleted || !replica.log.has_records() {
-            return None;
-        }
         let units = [
             ("log.retention.ms", 1),
             ("log.retention.minutes", MINUTE_MS),
@@ -191,15 +192,37 @@ impl LogConfigs {
         };
         let mut by_time = units
             .into_iter()
-            .filter_map(|(key, unit)| Some((setting(key)?, unit)));
-        let (by_time, unit) = by_time.next().unwrap_or((default, 60 * MINUTE_MS));
+            .filter_map(|(key, unit)| Some((self.setting(topic, broker, key)?, unit)));
+        is_deleted.then(|| by_time.next().unwrap_or((default, 60 * MINUTE_MS)))
+    }
+
+    /// The retention of less than a minute that a broker's file gives every topic without a config of its own.
+    pub(super) fn short_retention(&self, broker: (NodeId, &Properties)) -> Option<Retention> {
+        let (retention, unit) = self.retention_by_time("", broker)?;
+        let is_short = (0..MINUTE_MS).contains(&retention.value.saturating_mul(unit));
+        (is_short && !retention.is_dynamic).then_some(retention)
+    }
+
+    /// The setting with which a broker deletes the newest records of `replica` soon after its start, or older ones that the cluster
+    /// has kept until now. `file` is the broker's `server.properties`. Without a `replica`, the broker fetches records that the
+    /// input does not show.
+    pub(super) fn deleting_retention(
+        &self,
+        (topic, replica): (&str, Option<&ReplicaFiles>),
+        (broker, file): (NodeId, &Properties),
+        downtime: Downtime,
+    ) -> Option<Retention> {
+        let (by_time, unit) = self.retention_by_time(topic, (broker, file))?;
+        if replica.is_some_and(|replica| !replica.log.has_records()) {
+            return None;
+        }
         // Without timestamps, only a retention that even the last possible record does not survive is seen.
         let (oldest, newest) = replica
-            .timestamps
+            .and_then(|replica| replica.timestamps)
             .unwrap_or((downtime.from_ms, downtime.from_ms));
         let expiry = |ms: i64| ms.saturating_add(by_time.value.saturating_mul(unit));
         // The records of an idle partition reach their age on a running broker too, whether or not it restarts.
-        let is_routine = replica.log.is_live_copy
+        let is_routine = replica.is_some_and(|replica| replica.log.is_live_copy)
             && expiry(0) >= OVERDUE_MS
             && downtime.to_ms.saturating_sub(downtime.from_ms) < OVERDUE_MS;
         let is_expired = !is_routine
@@ -209,8 +232,9 @@ impl LogConfigs {
             return Some(by_time);
         }
         // Between two checks, a log can exceed its limit by a few segments.
-        let bytes = replica.later_segment_bytes.unwrap_or(2 * MIN_SEGMENT_BYTES);
-        setting("log.retention.bytes")
+        let bytes = replica.and_then(|replica| replica.later_segment_bytes);
+        let bytes = bytes.unwrap_or(2 * MIN_SEGMENT_BYTES);
+        self.setting(topic, (broker, file), "log.retention.bytes")
             .filter(|limit| u64::try_from(limit.value).is_ok_and(|limit| bytes / 2 >= limit))
     }
 }

@@ -326,15 +326,25 @@ impl Partitions {
                 .all(|replica| self.restored.contains(&replica.node) || is_doubtful(replica))
     }
 
-    /// The brokers of each partition of which no in-sync replica was shut down cleanly or was running. Only a shutdown marker shows
-    /// that nothing was written later.
-    pub(crate) fn without_clean_replica(&self) -> impl Iterator<Item = (String, Vec<NodeId>)> {
+    /// The in-sync replicas, if none was shut down cleanly or was running. Only a shutdown marker shows that nothing was written later.
+    pub(super) fn without_clean_replica(&self, partition: &Partition) -> Vec<NodeId> {
         let is_final = |id: &NodeId| self.shutdown(*id) == Shutdown::Clean || self.was_running(*id);
-        self.all.iter().filter_map(move |partition| {
-            let holders = partition.on_disk.iter().map(|replica| replica.node);
-            let ids: Vec<_> = holders.filter(|id| partition.is_electable(*id)).collect();
-            (!ids.iter().any(is_final)).then(|| (partition.name(), ids))
-        })
+        let holders = partition.on_disk.iter().map(|replica| replica.node);
+        let ids: Vec<_> = holders.filter(|id| partition.is_electable(*id)).collect();
+        if ids.iter().any(is_final) {
+            Vec::new()
+        } else {
+            ids
+        }
+    }
+
+    /// Whether the files cannot be a copy of a running broker: it has shut down, or lacks a leader epoch that it has replayed.
+    pub(crate) fn shows_stop(&self, node: NodeId) -> bool {
+        let lacks_epoch = |partition: &Partition| {
+            partition.leader_without_epoch() == Some(node)
+                && self.log_ends.get(&node) > Some(&(partition.changed_at + 1))
+        };
+        self.stopped.contains(&node) || self.all.iter().any(lacks_epoch)
     }
 
     /// Whether the node has a metadata log, and yet lacks a file that the controllers' last record of its broker implies.

@@ -61,6 +61,8 @@ pub enum UnknownReason {
     UnverifiedBatches,
     /// The running broker was copied before it got the partition.
     CopiedEarlier,
+    /// No in-sync replica was shut down cleanly or was running, so later messages can have left no trace.
+    NoCleanShutdown,
     #[serde(untagged)]
     Unread(UnreadFolder),
 }
@@ -98,6 +100,7 @@ impl fmt::Display for UnknownReason {
             Self::RetentionChanges => "the retention changes, or can delete or compact records soon after the start",
             Self::UnverifiedBatches => "after a crash, Kafka verifies batches that this copy has not: `kraftsim collect` of this version does",
             Self::CopiedEarlier => "the running broker was copied before it got the partition",
+            Self::NoCleanShutdown => "without a shutdown marker, a broker's disk may be a backup, or lack its last writes",
             Self::RemoteStorageDisabled => "the topic uses tiered storage, but the broker has it disabled",
             Self::NoLeader => "the partition has no leader",
             Self::LeaderLogUnknown => "the log of the leader is unknown",

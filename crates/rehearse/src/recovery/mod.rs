@@ -98,7 +98,6 @@ impl<'a> Diagnosis<'a> {
     ) -> Self {
         let (plan, baseline) = (&inputs.plans[0], Trial::of(results));
         let mut verdict = Verdict::of(inputs, plan, results);
-        verdict.fails_from = Status::Unhealthy;
         let facts: Vec<NodeFacts> = inputs
             .original_nodes
             .iter()
@@ -123,9 +122,10 @@ impl<'a> Diagnosis<'a> {
         let commands = |plan, steps: &[ProcedureStep]| {
             script::instructions(inputs, deployment, &facts, plan, steps)
         };
-        // No edit of Kafka's files helps a node that exits before Kafka starts.
-        let can_start =
-            inputs.nodes_with(|node| node.exit.is_some()).is_empty() && results.count() > 0;
+        // No edit of Kafka's files helps a node that exits before Kafka starts, and without a verdict none is known to be needed.
+        let can_start = inputs.nodes_with(|node| node.exit.is_some()).is_empty()
+            && results.count() > 0
+            && verdict.result().is_some();
         let (mut verified, mut rejected) =
             search.verified_procedures(if can_start { &findings } else { &[] });
         let (obstacles, mut withheld) =
@@ -142,7 +142,15 @@ impl<'a> Diagnosis<'a> {
         );
         let offered = |candidate| Procedure::of(candidate, &search, &verdict, commands);
         let procedures = verified.iter().map(offered);
-        let procedures = procedures.collect();
+        let procedures: Vec<Procedure> = procedures.collect();
+        let violations = procedures.iter().flat_map(|it| &it.violations);
+        let mut occurred = verdict.occurring_names();
+        occurred.extend(
+            violations
+                .flat_map(|(bugs, _)| bugs)
+                .map(|bug| (*bug).to_owned()),
+        );
+        verdict.note_unused_names(&occurred);
         Diagnosis {
             backup: commands(plan, &backup_steps(&facts)),
             findings: causes::sorted_findings(&findings, &verdict, &baseline),
@@ -158,7 +166,10 @@ impl<'a> Diagnosis<'a> {
 
     /// A one-line summary of the state of the cluster.
     pub fn headline(&self) -> String {
-        self.verdict.headline_with_assumptions(&[self.state()])
+        let verdict = &self.verdict;
+        verdict
+            .headline_without_verdict()
+            .unwrap_or_else(|| verdict.headline_with_assumptions(&[self.state()]))
     }
 
     /// What the given metadata records, [`Self::first_line`], and which copies agree. The worst answer comes first.

@@ -16,7 +16,10 @@ pub(super) enum OutagePeriod {
     /// While all nodes are down, as the user requested.
     Downtime,
     BrokerIsDown,
+    /// At the end of a step, if a later step or a broker that is not given can end it.
     AtEnd,
+    /// At the end of the last step, so that the cluster does not work.
+    Final,
 }
 
 impl Unavailable {
@@ -35,7 +38,7 @@ impl Unavailable {
     /// Whether the partitions are still unavailable at the end of the step.
     #[doc(hidden)]
     pub fn is_lasting(&self) -> bool {
-        self.period == OutagePeriod::AtEnd
+        matches!(self.period, OutagePeriod::AtEnd | OutagePeriod::Final)
     }
 
     pub(super) fn headline(&self, step: usize) -> String {
@@ -45,7 +48,9 @@ impl Unavailable {
             "below min.insync.replicas"
         };
         match self.period {
-            OutagePeriod::AtEnd => format!("partitions are {state} after step {step}"),
+            OutagePeriod::AtEnd | OutagePeriod::Final => {
+                format!("partitions are {state} after step {step}")
+            }
             OutagePeriod::Downtime | OutagePeriod::BrokerIsDown => {
                 format!("partitions go {state} during step {step}")
             }
@@ -56,7 +61,7 @@ impl Unavailable {
         let period = match self.period {
             OutagePeriod::Downtime => "while all nodes are down",
             OutagePeriod::BrokerIsDown => "while a broker is down",
-            OutagePeriod::AtEnd => "at the end of this step",
+            OutagePeriod::AtEnd | OutagePeriod::Final => "at the end of this step",
         };
         let lists = [
             ("offline", &self.partitions.offline),

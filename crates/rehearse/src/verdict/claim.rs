@@ -60,7 +60,7 @@ impl Claim {
                     }
                     _ => continue,
                 },
-                ProblemKind::Irregularity(finding) if finding.deletes_messages() => {
+                ProblemKind::Irregularity(finding) if finding.endangers_messages() => {
                     messages = messages.max(MessageState::PossiblyLost);
                     continue;
                 }

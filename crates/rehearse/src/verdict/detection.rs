@@ -9,18 +9,19 @@ use records::feature::KRAFT_VERSION;
 use releases::Release;
 
 use super::brokers::{OutagePeriod, Unavailable};
+use super::harms;
 use super::inputs::Inputs;
 use super::problem::{Problem, ProblemKind};
 use super::stranded::StrandedPartitions;
 use super::text::LostRange;
-use crate::diagnose::{Cause, Finding, deduplicate};
+use crate::diagnose::{Assumption, Cause, Finding, deduplicate};
 use crate::facts::underlying_feature;
 use crate::{
     DamageKind, MessageLoss, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder,
     Step,
 };
 
-pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
+pub(super) fn input_problems(inputs: &Inputs, plan: &Plan, results: &RunResults) -> Vec<Problem> {
     let damage = inputs.inventory.damage().iter();
     let damage =
         damage.filter(|file| !inputs.is_live_copy(file.node) || file.kind != DamageKind::TornTail);
@@ -29,10 +30,12 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
         .iter()
         .filter_map(|(id, node)| Some(ProblemKind::EntryPoint(*id, node.exit.clone()?)));
     let check = &inputs.check;
+    let is_needless =
+        |it: &Assumption| results.works_without_aliases && matches!(it, Assumption::Aliases { .. });
     let unconfirmed = check
         .assumptions
         .iter()
-        .filter(|assumption| !inputs.is_confirmed(assumption));
+        .filter(|assumption| !inputs.is_confirmed(assumption) && !is_needless(assumption));
     let faults = deduplicate(check.faults.iter().chain(&inputs.next_restart.faults));
     let warnings = deduplicate(check.warnings.iter().chain(&inputs.next_restart.warnings));
     let ignored = ignored_properties(plan);
@@ -50,6 +53,7 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
         .chain(faults.into_iter().map(ProblemKind::Fault))
         .chain(warnings.into_iter().map(ProblemKind::Irregularity))
         .chain(unconfirmed.cloned().map(ProblemKind::Assumption))
+        .chain(results.open_questions.iter().cloned())
         .chain(ignored.into_iter().map(ProblemKind::IgnoredProperty));
     let volumes = plan
         .nodes
@@ -173,9 +177,16 @@ pub(super) fn run_problems(
         problems.extend(message_loss(results, messages, index));
         for group in results.groups() {
             let phases = &group.example.phases;
-            let mut kinds = phase_problems(step, &phases[index]);
+            let stays_down =
+                index == plan.steps.len() && harms::stays_unavailable(inputs, &phases[index]);
+            let ending = if stays_down {
+                OutagePeriod::Final
+            } else {
+                OutagePeriod::AtEnd
+            };
+            let mut kinds = phase_problems(step, &phases[index], ending);
             kinds.extend(lasting_problems(step, phases, index));
-            let stranded = StrandedPartitions::of(inputs, &group.example, index);
+            let stranded = StrandedPartitions::of(&group.example, index);
             kinds.extend(stranded.into_iter().map(ProblemKind::Stranded));
             for kind in kinds {
                 let (step, runs) = (Some(index), group.runs.len());
@@ -184,9 +195,9 @@ pub(super) fn run_problems(
                 match problems.iter_mut().find(is_same) {
                     Some(existing) => *existing.runs.get_or_insert(0) += runs,
                     None => problems.push(Problem {
-                        kind,
                         step,
                         runs: Some(runs),
+                        ..kind.into()
                     }),
                 }
             }
@@ -229,9 +240,9 @@ fn metadata_loss(results: &RunResults, index: usize) -> Option<Problem> {
         .cloned()
         .collect();
     (runs > 0).then_some(Problem {
-        kind: ProblemKind::Loss { missing, ranges },
         step: Some(index),
         runs: Some(runs),
+        ..ProblemKind::Loss { missing, ranges }.into()
     })
 }
 
@@ -250,9 +261,9 @@ fn message_loss(results: &RunResults, messages: &Messages, index: usize) -> Opti
         losses.iter().any(|loss| loss.certain == is_certain)
     });
     Some(Problem {
-        kind: ProblemKind::Messages(losses),
         step: Some(index),
         runs: Some(runs),
+        ..ProblemKind::Messages(losses).into()
     })
 }
 
@@ -281,7 +292,8 @@ fn lasting_problems(
             is_first_start: step.is_none(),
         });
     }
-    kinds.extend(empty_leader_warning(phases, index).map(ProblemKind::Irregularity));
+    kinds.extend(harms::empty_leader(phases, index).map(ProblemKind::Irregularity));
+    kinds.extend(harms::lower_min_isr(&phases[index], index).map(ProblemKind::Irregularity));
     if audit.has_late_voter {
         kinds.push(ProblemKind::Irregularity(late_voter_warning()));
     }
@@ -303,25 +315,6 @@ fn lasting_problems(
     kinds
 }
 
-/// An empty leader makes its followers discard their logs. That is no proven loss if the input does not show that they had records.
-fn empty_leader_warning(phases: &[PhaseOutcome], index: usize) -> Option<Finding> {
-    let mut names = Vec::from_iter(phases[index].audit.messages.with_empty_leader.clone());
-    for earlier in &phases[..index] {
-        names.retain(|name| !earlier.audit.messages.with_empty_leader.contains(name));
-    }
-    names.first()?;
-    let (step, partitions) = (index + 1, crate::text::partition_list(&names));
-    let description = format!(
-        "a broker without their data becomes the leader of {partitions}, so the other replicas discard all their messages; \
-         the given files do not show how many there are"
-    );
-    let headline = format!(
-        "step {step} lets an empty replica lead {partitions}, which erases the other replicas"
-    );
-    let finding = Finding::new(Cause::ReplicaBehind, description).with_headline(headline);
-    Some(finding.with_node_and_tag(None, Finding::EMPTY_LEADER))
-}
-
 fn explains_missing_effect(kind: &ProblemKind) -> bool {
     matches!(
         kind,
@@ -329,7 +322,12 @@ fn explains_missing_effect(kind: &ProblemKind) -> bool {
     )
 }
 
-fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
+/// `ending` is the period of what is unavailable at the end of the phase.
+fn phase_problems(
+    step: Option<&Step>,
+    phase: &PhaseOutcome,
+    ending: OutagePeriod,
+) -> Vec<ProblemKind> {
     let (audit, brokers) = (&phase.audit, &phase.audit.brokers);
     let down: Vec<NodeId> = phase
         .unhealthy()
@@ -355,9 +353,7 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind>
                 brokers.not_serving.clone().into_iter().collect(),
             ));
         }
-        kinds.extend(
-            Unavailable::of(&brokers.at_end, OutagePeriod::AtEnd).map(ProblemKind::Partitions),
-        );
+        kinds.extend(Unavailable::of(&brokers.at_end, ending).map(ProblemKind::Partitions));
     }
     let period = if matches!(step, Some(Step::Restart(..))) {
         OutagePeriod::Downtime

@@ -113,6 +113,8 @@ impl Problem {
             Kind::Assumption(assumption) => format!("it is assumed that {assumption}"),
             Kind::Damage(damage) => damage_headline(damage),
             Kind::UnknownLogs(ids) => text::unknown_logs(ids),
+            Kind::PossibleLoss(reason) => format!("a loss cannot be ruled out: {reason}"),
+            Kind::UnusedChange(id) => format!("{id} changed no run"),
             Kind::AllLogsTorn(ids) => all_logs_torn_headline(ids),
             Kind::MissingLogEnd(node, folder) => missing_log_end_headline(*node, folder),
             Kind::EntryPoint(id, exit) => early_exit_headline(*id, exit),

@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use config::ProcessRole;
 use engine::describe::nodes;
-use engine::judge::AcceptedBugs;
 use raft_log::SegmentOffsets;
 use records::NodeId;
 
+use super::Accepted;
+use super::copy_state::Original;
 use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NextRestart, NodeFacts, host_names};
 use crate::messages::CopySummaries;
 use crate::{Inventory, Plan, StartEvent, StartOrder, catch_up};
@@ -31,6 +32,8 @@ pub struct NodeInput {
     pub is_complete: bool,
     /// Whether the node is known to have been stopped when it was copied.
     pub was_stopped: bool,
+    /// Whether neither an archive nor the user says if it was running. There is no verdict if that decides the answer.
+    pub is_state_assumed: bool,
     /// When it starts, in ms since 1970. If no node has this, retention is judged at the time of the last metadata record.
     pub start_ms: Option<i64>,
     /// The notes about its `.lock` files, which every running or killed node has.
@@ -92,8 +95,10 @@ pub struct Inputs {
     pub(crate) is_live: bool,
     pub(crate) check: CrossCheck,
     pub(crate) next_restart: NextRestart,
-    confirmed_assumptions: Vec<String>,
-    pub(crate) accepted: AcceptedBugs,
+    pub(super) confirmed_assumptions: Vec<String>,
+    pub(crate) accepted: Accepted,
+    /// Kept only if it can matter whether the nodes were running.
+    pub(super) original: Option<Box<Original>>,
 }
 
 impl Inputs {
@@ -115,6 +120,10 @@ impl Inputs {
     }
 
     fn new(mut plans: Vec<Plan>, mut nodes: BTreeMap<NodeId, NodeInput>, is_live: bool) -> Self {
+        let original = nodes.values().any(|node| node.is_state_assumed).then(|| {
+            let (plans, nodes) = (plans.clone(), nodes.clone());
+            Box::new(Original { plans, nodes })
+        });
         let mut copies = CopySummaries::default();
         for (id, node) in &mut nodes {
             copies.segments.insert(*id, take(&mut node.segments));
@@ -132,8 +141,10 @@ impl Inputs {
             Arc::make_mut(&mut inventory.partitions).is_voter_missing |=
                 voters.any(|id| planned_nodes().all(|node| node.id() != id));
         }
+        let aliases = crate::aliases::find(&plans[0]);
         for plan in &mut plans {
             inventory.partitions.complete_disks(plan);
+            plan.aliases.clone_from(&aliases);
         }
         inventory.stopped = copies.stopped;
         // Findings are about the files as they were copied. Only the runs begin with logs that have caught up.
@@ -166,8 +177,10 @@ impl Inputs {
             is_live,
             check: CrossCheck::default(),
             confirmed_assumptions: Vec::new(),
-            accepted: AcceptedBugs::Unspecified,
+            accepted: Accepted::default(),
+            original: None,
         };
+        inputs.original = original.filter(|_| inputs.may_have_other_state());
         inputs.check = inputs.cross_check(&original_plan);
         inputs.check.warnings.extend(inputs.running_without_log());
         inputs
@@ -185,7 +198,10 @@ impl Inputs {
         let fact = "is running, but its __cluster_metadata-0 is gone: restart it while the other voters have a leader, so that it fetches the log again";
         let headline = "a running node has lost its metadata log";
         lacking
-            .map(|log| Finding::for_node(Cause::EmptyLog, log.node, fact))
+            .map(|log| {
+                Finding::for_node(Cause::EmptyLog, log.node, fact)
+                    .with_node_and_tag(Some(log.node), Finding::DELETED_LOG)
+            })
             .map(|finding| finding.with_headline(headline.to_owned()))
             .collect()
     }
@@ -193,14 +209,36 @@ impl Inputs {
     /// Records that the operator confirmed the assumptions with this name, one of [`Assumption::NAMES`].
     pub fn confirm(&mut self, name: &str) {
         self.confirmed_assumptions.push(name.to_owned());
-        self.check
-            .faults
-            .retain(|finding| !finding.is_dismissed_by(name));
+        for findings in [&mut self.check.faults, &mut self.check.warnings] {
+            findings.retain(|finding| !finding.is_dismissed_by(name));
+        }
     }
 
-    /// Sets the known bugs whose violations neither fail a run nor rule out a recovery procedure.
-    pub fn accept(&mut self, bugs: AcceptedBugs) {
-        self.accepted = bugs;
+    /// Sets the problems and known bugs that do not fail the verdict. The bugs do not rule out a recovery procedure either.
+    pub fn accept(&mut self, accepted: Accepted) {
+        self.accepted = accepted;
+    }
+
+    fn has_unconfirmed_alias(&self) -> bool {
+        let mut assumptions = self.check.assumptions.iter();
+        assumptions.any(|it| matches!(it, Assumption::Aliases { .. }) && !self.is_confirmed(it))
+    }
+
+    /// Whether further runs can tell if an assumption decides the answer.
+    pub(crate) fn has_testable_assumption(&self) -> bool {
+        self.original.is_some() || self.has_unconfirmed_alias()
+    }
+
+    /// The inputs if no alias reaches a controller. `None` if there is no alias, or the user has confirmed it.
+    pub(crate) fn without_aliases(&self) -> Option<Inputs> {
+        let mut other = self.has_unconfirmed_alias().then(|| self.clone())?;
+        other.plans.iter_mut().for_each(|plan| plan.aliases.clear());
+        Some(other)
+    }
+
+    /// Whether a finding predicts this known bug from the files. The runs then do without it.
+    pub fn predicts(&self, bug: &str) -> bool {
+        self.next_restart.reported_bugs.contains(bug)
     }
 
     /// Lets a running cluster elect its leader again, so that [`crate::RunSettings::leader`] can choose it.

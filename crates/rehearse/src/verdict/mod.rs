@@ -1,14 +1,19 @@
 //! The common verdict of `rehearse` and `diagnose`. Text, JSON, `JUnit`, Markdown, the HTML report and the exit status all derive from
 //! it.
 //!
-//! Reading order: [`Inputs`], [`ProblemKind`] and `detection`, `claim` (kept, unknown or lost), [`Verdict`], `requirements`, [`Answer`], [`VerdictReport`] (its JSON).
+//! Reading order: [`Inputs`], [`ProblemKind`] and `detection`, `claim` (kept, unknown or lost), [`Verdict`], `requirements`,
+//! [`Accepted`], [`Conclusion`] (the result and the exit status), [`Answer`], [`VerdictReport`] (its JSON).
 
+mod accepted;
 mod after_start;
 mod answers;
 mod broker_rolls;
 mod brokers;
 mod claim;
+mod conclusion;
+mod copy_state;
 mod detection;
+mod harms;
 mod headline;
 mod inputs;
 mod observations;
@@ -27,14 +32,16 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use engine::describe::nodes;
-use engine::judge::{Acceptance, KnownBugsHit, RunResult};
+use engine::judge::RunResult;
 
+pub use self::accepted::{AcceptError, Accepted};
 use self::after_start::AfterStart;
 pub use self::answers::Answer;
 pub(crate) use self::broker_rolls::finished_broker_rolls;
 pub use self::brokers::{Unavailable, named_brokers};
 pub(crate) use self::claim::Claim;
 pub use self::claim::MetadataState;
+pub use self::conclusion::Conclusion;
 pub use self::inputs::{EarlyExit, Inputs, NodeInput};
 use self::observations::{Compared, Now};
 pub use self::problem::{Problem, ProblemKind};
@@ -64,7 +71,7 @@ pub struct Verdict<'a> {
     pub plan: &'a Plan,
     /// The results of all runs, not durations. Prefer [`Self::results`].
     pub timings: &'a RunResults,
-    /// The problems, the most severe first.
+    /// The problems, the most severe first and the accepted ones last.
     pub problems: Vec<Problem>,
     /// What happens to the messages of topics in the worst run.
     pub messages: Messages,
@@ -73,8 +80,7 @@ pub struct Verdict<'a> {
     pub notes: Vec<String>,
     /// Notes that hold for most inputs, such as those about lock files.
     pub minor_notes: Vec<String>,
-    /// The failure threshold: the lowest status that results in exit status 1.
-    pub fails_from: Status,
+    accepted: Accepted,
     /// The parts of the metadata that must survive, each with its worst status in the runs.
     pub(crate) obligations: Vec<Obligation>,
     pub(crate) recorded: Now,
@@ -112,7 +118,7 @@ impl<'a> Verdict<'a> {
             after_start: AfterStart::default(),
             attribution: Attribution::of(inputs, plan, results),
             obligations,
-            fails_from: Status::Failed,
+            accepted: inputs.accepted.clone(),
         };
         verdict.notes.extend(deferred_exits_note(results));
         verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
@@ -128,7 +134,7 @@ impl<'a> Verdict<'a> {
                 .into_iter()
                 .map(Problem::from),
         );
-        verdict.add(detection::input_problems(inputs, plan));
+        verdict.add(detection::input_problems(inputs, plan, results));
         let observers = inputs.observers_finding(plan, results);
         verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));
         verdict.add(detection::timeout_warning(plan, &verdict.problems));
@@ -136,6 +142,8 @@ impl<'a> Verdict<'a> {
             verdict.add(detection::majority_behind(inputs, results).map(Problem::from));
         }
         verdict.add((results.count() == 0).then_some(ProblemKind::Interrupted.into()));
+        verdict.add(verdict.restored_disks().map(Problem::from));
+        verdict.add(verdict.possible_loss().map(Problem::from));
         verdict.after_start = AfterStart::of(plan, results, &verdict.problems, &inputs.check.start);
         verdict
     }
@@ -147,9 +155,12 @@ impl<'a> Verdict<'a> {
 
     /// Adds problems that the runs cannot show, such as an interruption.
     pub fn add(&mut self, problems: impl IntoIterator<Item = Problem>) {
-        self.problems.extend(problems);
+        for mut problem in problems {
+            problem.is_accepted = self.accepted.has_problem(self.plan, &problem.kind);
+            self.problems.push(problem);
+        }
         self.problems
-            .sort_by_key(|problem| (Reverse(problem.kind.status()), problem.kind.rank()));
+            .sort_by_key(|it| (it.is_accepted, Reverse(it.kind.status()), it.kind.rank()));
     }
 
     pub(crate) fn claim(&self) -> Claim {
@@ -185,44 +196,6 @@ impl<'a> Verdict<'a> {
         }
     }
 
-    /// What the runs have shown, in the words of every command. A cluster that does not work as requested has failed, whatever the exit
-    /// status is. `None` if the runs were interrupted before they had shown a failure.
-    pub fn result(&self) -> Option<RunResult> {
-        let has_warning = self.has(|kind| kind.status() == Status::Warning);
-        let has_failed = self.has(|kind| match kind {
-            // A known bug alone can fail these, and the problems that cause this have their own result.
-            ProblemKind::Unmet(Requirement::Healthy, _) | ProblemKind::Stranded(_) => false,
-            ProblemKind::Unmet(Requirement::NoKnownBug, _) => {
-                self.attribution.result == RunResult::Passed
-            }
-            ProblemKind::Unmet(Requirement::Passed, _) => has_warning,
-            kind => kind.status() >= Status::Unhealthy && !kind.is_violation(),
-        });
-        if has_failed || self.attribution.result == RunResult::Failed {
-            return Some(RunResult::Failed);
-        }
-        (!self.has(|kind| *kind == ProblemKind::Interrupted)).then_some(self.attribution.result)
-    }
-
-    /// The known bugs that cause violations, each with whether it fails the command. [`Requirement::NoKnownBug`] accepts none.
-    pub fn known_bugs(&self) -> KnownBugsHit {
-        let bugs = &self.attribution.known_bugs;
-        if !self.has(|kind| matches!(kind, ProblemKind::Unmet(Requirement::NoKnownBug, _))) {
-            return bugs.clone();
-        }
-        let rejected = bugs
-            .iter()
-            .map(|(name, acceptance)| (name, acceptance.min(Acceptance::NotAccepted)));
-        rejected.collect()
-    }
-
-    /// The status of the worst problem. An accepted known bug leaves it at [`Status::Passed`]: see [`Self::result`].
-    pub fn status(&self) -> Status {
-        self.problems
-            .first()
-            .map_or(Status::Passed, |problem| problem.kind.status())
-    }
-
     /// Whether the kind of any problem satisfies a predicate.
     pub fn has(&self, is_selected: impl Fn(&ProblemKind) -> bool) -> bool {
         self.problems
@@ -233,18 +206,6 @@ impl<'a> Verdict<'a> {
     /// Whether every run completed and was compared with the input, and no loss was found. Topic messages may be unchecked.
     pub fn is_lossless(&self) -> bool {
         self.claim().finds_no_loss()
-    }
-
-    /// 1 if the status is at least `fails_from` or a step of any run ends without an active controller, 130 after an interruption,
-    /// and otherwise 0.
-    pub fn exit_status(&self) -> u8 {
-        if self.status() >= self.fails_from || self.has(|kind| *kind == ProblemKind::NoController) {
-            1
-        } else if self.has(|kind| matches!(kind, ProblemKind::Interrupted)) {
-            130
-        } else {
-            0
-        }
     }
 
     /// The assumptions that the user has not confirmed.
@@ -281,6 +242,9 @@ impl<'a> Verdict<'a> {
 
     /// The result in one line, as in `kraftsim rehearse --json`.
     pub fn headline(&self) -> String {
+        if let Some(headline) = self.headline_without_verdict() {
+            return headline;
+        }
         let results = self.results();
         let frequency = text::frequency(results.count(), results);
         let claim = self.claim().text();
@@ -314,6 +278,18 @@ impl<'a> Verdict<'a> {
         self.headline_with_assumptions(&candidates)
     }
 
+    /// Why there is no verdict; `None` if there is one.
+    pub(crate) fn headline_without_verdict(&self) -> Option<String> {
+        let text = match self.open_question()? {
+            Problem {
+                kind: ProblemKind::Assumption(_),
+                ..
+            } => "the answer depends on an unconfirmed assumption".to_owned(),
+            other => other.headline(self.results()),
+        };
+        Some(self.headline_with_assumptions(&[text]))
+    }
+
     /// The distinct remedies of the problems, the most severe first.
     pub fn remedies(&self) -> Vec<String> {
         let mut remedies = Vec::new();
@@ -336,7 +312,8 @@ impl<'a> Verdict<'a> {
             1 | 2 => format!("; assumed: {}", kinds.join(", ")),
             count => format!("; {count} kinds of assumptions"),
         };
-        let bugs: Vec<_> = self.attribution.known_bugs.iter().collect();
+        let bugs = self.known_bugs();
+        let bugs: Vec<_> = bugs.iter().collect();
         let hit = match bugs.as_slice() {
             _ if self.result() != Some(RunResult::KnownBug) => String::new(),
             [(name, _)] => format!("; known bug: {name}"),

@@ -35,6 +35,8 @@ pub struct Problem {
     pub step: Option<usize>,
     /// The number of runs in which it occurs, or `None` if it does not depend on the runs.
     pub runs: Option<usize>,
+    /// Whether the user has accepted it, by [its name](ProblemKind::accept_name) or that of its known bug.
+    pub is_accepted: bool,
 }
 
 /// The category of a [`Problem`], with its details.
@@ -61,7 +63,7 @@ pub enum ProblemKind {
     MissingLogEnd(NodeId, String),
     /// A fault in the input files or configurations, which is reported even if no run shows its effect.
     Fault(Finding),
-    /// A warning: a finding that is harmful only if a run shows its effect.
+    /// A finding that does not keep the cluster from working. It is a warning, unless it endangers data.
     Irregularity(Finding),
     Assumption(Assumption),
     /// The container entry point or start script exits before Kafka runs. The simulation still starts the node.
@@ -133,6 +135,10 @@ pub enum ProblemKind {
     /// Running nodes exit after the start of the others.
     HarmfulStart(HarmfulStart),
     Stranded(StrandedPartitions),
+    /// A loss cannot be ruled out for this reason, which no other problem reports.
+    PossibleLoss(String),
+    /// The injected bug or rule with this id has changed no run.
+    UnusedChange(String),
 }
 
 impl From<ProblemKind> for Problem {
@@ -141,6 +147,7 @@ impl From<ProblemKind> for Problem {
             kind,
             step: None,
             runs: None,
+            is_accepted: false,
         }
     }
 }
@@ -163,23 +170,19 @@ impl ProblemKind {
     }
 
     /// The name in JSON, the status, and the sort order among problems with this status (lowest first).
+    #[rustfmt::skip]
     fn attributes(&self) -> (&'static str, Status, u8) {
         match self {
             Self::Loss { .. } => ("loss", Status::Failed, 0),
-            Self::Messages(losses) if losses.iter().any(|loss| loss.certain) => {
-                ("messages-lost", Status::Failed, 0)
-            }
+            Self::Messages(losses) if losses.iter().any(|loss| loss.certain) => ("messages-lost", Status::Failed, 0),
             Self::Messages(_) => ("messages-possibly-lost", Status::Unhealthy, 0),
-            Self::NoVolume {
-                is_replaced: true, ..
-            } => ("no-volume", Status::Failed, 0),
+            Self::NoVolume { is_replaced: true, .. } => ("no-volume", Status::Failed, 0),
             Self::NoVolume { .. } => ("no-volume", Status::Warning, 3),
             Self::Fault(_) => ("fault", Status::Unhealthy, 4),
+            Self::Irregularity(it) if it.harm().is_some() => ("irregularity", Status::Unhealthy, 7),
             Self::Irregularity(_) => ("irregularity", Status::Warning, 0),
             Self::Assumption(_) => ("assumption", Status::Warning, 4),
-            Self::Damage(damage) if damage.kind == DamageKind::TornTail => {
-                ("torn-tail", Status::Warning, 0)
-            }
+            Self::Damage(damage) if damage.kind == DamageKind::TornTail => ("torn-tail", Status::Warning, 0),
             Self::Damage(_) => ("damage", Status::Failed, 1),
             Self::EntryPoint(..) => ("entry-point-exits", Status::Failed, 1),
             Self::HarmfulStart(_) => ("harmful-start", Status::Failed, 1),
@@ -193,9 +196,8 @@ impl ProblemKind {
             Self::RollStopped => ("roll-stopped", Status::Unhealthy, 2),
             Self::NodesDown(_) => ("nodes-down", Status::Unhealthy, 3),
             Self::BrokersDown(_) => ("brokers-down", Status::Unhealthy, 3),
-            Self::Partitions(unavailable) if unavailable.period == OutagePeriod::Downtime => {
-                ("partitions-unavailable", Status::Passed, 0)
-            }
+            Self::Partitions(unavailable) if unavailable.period == OutagePeriod::Downtime => ("partitions-unavailable", Status::Passed, 0),
+            Self::Partitions(it) if it.period == OutagePeriod::Final => ("partitions-unavailable", Status::Unhealthy, 8),
             Self::Partitions(_) => ("partitions-unavailable", Status::Warning, 2),
             Self::BrokerWarnings(_) => ("broker-error", Status::Warning, 3),
             Self::NotCompared => ("not-compared", Status::Unhealthy, 4),
@@ -208,6 +210,7 @@ impl ProblemKind {
             Self::DynamicQuorum { is_requested: true } => ("dynamic-quorum", Status::Passed, 0),
             Self::DynamicQuorum { .. } => ("dynamic-quorum", Status::Warning, 4),
             Self::RemovedConfigs(_) => ("removed-configs", Status::Warning, 1),
+            Self::OverriddenConfigs { overrides, .. } if overrides.iter().any(ConfigOverride::weakens_durability) => (config_override::KIND, Status::Unhealthy, 7),
             Self::OverriddenConfigs { .. } => (config_override::KIND, Status::Warning, 0),
             Self::NoEffect(_) => ("no-effect", Status::Unhealthy, 5),
             Self::UnknownLogs(_) => ("unknown-logs", Status::Warning, 0),
@@ -219,16 +222,15 @@ impl ProblemKind {
             Self::Outage(_) => ("quorum-unavailable", Status::Warning, 2),
             Self::IgnoredProperty(_) => ("ignored-property", Status::Warning, 3),
             Self::KnownBug(..) => ("known-bug", Status::Passed, 1),
-            Self::FencedBrokers {
-                is_outage: true, ..
-            } => ("fenced-brokers", Status::Unhealthy, 3),
+            Self::FencedBrokers { is_outage: true, .. } => ("fenced-brokers", Status::Unhealthy, 3),
             Self::FencedBrokers { offline, .. } => (
                 "fenced-brokers",
                 Status::Warning,
                 if *offline > 0 { 0 } else { 5 },
             ),
-            Self::Stranded(it) if it.fails() => ("stranded-partitions", Status::Failed, 2),
-            Self::Stranded(_) => ("stranded-partitions", Status::Warning, 0),
+            Self::Stranded(_) => ("stranded-partitions", Status::Unhealthy, 7),
+            Self::PossibleLoss(_) => ("possible-loss", Status::Unhealthy, 7),
+            Self::UnusedChange(_) => ("unused-change", Status::Warning, 0),
             Self::OfflineNow(_) => ("offline-now", Status::Warning, 2),
             Self::Downtime => ("downtime", Status::Passed, 0),
             Self::NoRollback(_) => ("no-rollback", Status::Passed, 1),
@@ -344,6 +346,9 @@ impl ProblemKind {
     /// What the operator can do about the problem, if that needs no recovery procedure.
     pub fn remedy(&self) -> Option<String> {
         match self {
+            Self::Irregularity(finding) if finding.harm() == Some(Finding::RESTORED_DISKS) => Some(
+                "look for newer copies of these disks before any start; if nothing was restored, accept this".to_owned(),
+            ),
             Self::Leftover(leftover) => Some(leftover.remedy()),
             Self::Stranded(partitions) => Some(partitions.remedy()),
             Self::NoEffect(effect) => effect.remedy(),

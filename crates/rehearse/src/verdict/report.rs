@@ -66,11 +66,15 @@ struct AssumptionReport {
     text: String,
     #[serde(rename = "decides_leader")]
     is_needed_for_quorum: bool,
+    decides_answer: bool,
 }
 
 #[derive(Clone, Debug, Serialize)]
 struct ProblemReport {
     kind: &'static str,
+    /// The name for `--accept`.
+    name: Option<String>,
+    accepted: bool,
     status: Status,
     step: Option<usize>,
     runs: Option<usize>,
@@ -188,6 +192,8 @@ impl Verdict<'_> {
         });
         let problems = problems.map(|problem| ProblemReport {
             kind: problem.kind.name(),
+            name: problem.kind.accept_name(),
+            accepted: problem.is_accepted,
             status: problem.kind.status(),
             step: problem.step.map(|index| index + 1),
             runs: problem.runs,
@@ -210,6 +216,7 @@ impl Verdict<'_> {
             kind: assumption.name(),
             text: assumption.to_string(),
             is_needed_for_quorum: assumption.is_needed_for_quorum(),
+            decides_answer: assumption.decides_answer(),
         });
         let not_checked = self.not_checked.iter().map(|part| UncheckedReport {
             kind: part.name(),

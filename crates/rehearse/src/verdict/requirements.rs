@@ -19,9 +19,7 @@ const NO_SERVICE: &[Requirement] = &[Requirement::Available, Requirement::Quorum
 /// What no run can show if the real cluster may not start as the simulated one does.
 const ANY_OUTCOME: &[Requirement] = &[
     Requirement::Active,
-    Requirement::NoLoss,
     Requirement::Rollback,
-    Requirement::Healthy,
     Requirement::Available,
     Requirement::Messages,
     Requirement::Metadata,
@@ -32,9 +30,9 @@ impl Kind {
     /// Whether the problem breaks a requirement by itself. [`Claim`] decides those about data, from all problems and the runs.
     fn breaks(&self, requirement: Requirement) -> bool {
         let by_kind = match self {
-            Kind::Unmet(..) | Kind::Interrupted => return false,
+            Kind::Unmet(..) | Kind::Interrupted | Kind::UnusedChange(_) => return false,
             Kind::Violation(_) | Kind::KnownBug(..) => &[Requirement::NoKnownBug],
-            Kind::Assumption(assumption) if assumption.is_needed_for_quorum() => ANY_OUTCOME,
+            Kind::Assumption(_) if self.prevents_verdict() => return false,
             Kind::Fault(finding) => match finding.cause {
                 Cause::OtherAddress | Cause::DamagedFile => ANY_OUTCOME,
                 Cause::Configuration => NO_SERVICE,
@@ -45,9 +43,6 @@ impl Kind {
             Kind::NotCompared
             | Kind::Degraded(Cause::Configuration)
             | Kind::Unstable(Instability::LeaderChanges) => NO_SERVICE,
-            Kind::Stranded(partitions) if partitions.may_be_bug() => {
-                &[Requirement::Available, Requirement::NoKnownBug]
-            }
             Kind::Partitions(_) | Kind::OfflineNow(_) | Kind::Stranded(_) => &[Requirement::Available],
             Kind::Outage(_) | Kind::Downtime | Kind::NoMetadataVersion => &[Requirement::Quorum],
             Kind::NoRollback(_) => &[Requirement::Rollback],
@@ -60,6 +55,7 @@ impl Kind {
             | Kind::MissingLogEnd(..)
             | Kind::MajorityBehind(_)
             | Kind::UnknownLogs(_)
+            | Kind::PossibleLoss(_)
             // If these cost a partition or the quorum, another problem says so.
             | Kind::NodesDown(_)
             | Kind::HarmfulStart(_)
@@ -83,18 +79,22 @@ impl Kind {
         };
         by_kind.contains(&requirement)
             || requirement == Requirement::Passed && self.status() > Status::Passed
-            || requirement == Requirement::Healthy && self.status() >= Status::Unhealthy
+            || requirement == Requirement::NoKnownBug
+                && self.known_bug().is_some()
+                && self.status() >= Status::Unhealthy
     }
 
-    fn deletes_messages(&self) -> bool {
-        matches!(self, Kind::Irregularity(finding) if finding.deletes_messages())
+    pub(super) fn endangers_messages(&self) -> bool {
+        matches!(self, Kind::Irregularity(finding) if finding.endangers_messages())
     }
 }
 
 impl Verdict<'_> {
-    /// Adds a problem if the requirement is not met.
+    /// Adds a problem if the requirement is not met. Only [`Requirement::Passed`] overlooks accepted problems.
     pub fn require(&mut self, requirement: Requirement) {
-        if self.has(|kind| matches!(kind, Kind::Unmet(unmet, _) if *unmet == requirement)) {
+        if [Requirement::Healthy, Requirement::NoLoss].contains(&requirement)
+            || self.has(|kind| matches!(kind, Kind::Unmet(unmet, _) if *unmet == requirement))
+        {
             return;
         }
         // An interruption and an early exit of a start script have their own exit statuses, and do not count as a detected loss.
@@ -103,18 +103,17 @@ impl Verdict<'_> {
                 || !(problem.kind == Kind::Interrupted || problem.kind.is_start_script_exit())
         });
         let claim = Claim::of(&self.obligations, &self.messages, problems);
-        let claim_failure = claim
-            .unmet_reason(requirement)
-            .filter(|_| self.results().count() > 0 || requirement != Requirement::NoLoss);
+        let claim_failure = claim.unmet_reason(requirement);
         // A problem about data only supplies the message.
         let is_reason = |problem: &&Problem| {
             let kind = &problem.kind;
-            kind.breaks(requirement)
+            kind.breaks(requirement) && !(problem.is_accepted && requirement == Requirement::Passed)
                 || claim_failure.is_some()
-                    && (kind.is_loss() || kind.deletes_messages() || self.may_hide_loss(problem))
+                    && (kind.is_loss() || kind.endangers_messages() || self.may_hide_loss(problem))
         };
         let unmet = self.problems.iter().find(is_reason).map(|problem| Problem {
             kind: Kind::Unmet(requirement, problem.headline(self.results())),
+            is_accepted: false,
             ..*problem
         });
         self.add(unmet.or(claim_failure.map(|why| Kind::Unmet(requirement, why).into())));

@@ -9,7 +9,9 @@ pub enum Status {
     Warning,
     /// The command was interrupted before all runs had completed.
     Incomplete,
-    /// The cluster does not behave as requested. `rehearse` fails for this only if no controller is active, or with `--require`.
+    /// An unconfirmed assumption decides the answer, or an injected change had no effect. No single problem has this status.
+    NoVerdict,
+    /// The cluster does not behave as requested, or its data is at risk. This and the next status fail, unless they are accepted.
     Unhealthy,
     /// Loss, corruption, a violated invariant or an unmet requirement.
     Failed,
@@ -22,6 +24,7 @@ impl Status {
             Status::Passed => "passed",
             Status::Warning => "warning",
             Status::Incomplete => "incomplete",
+            Status::NoVerdict => "no-verdict",
             Status::Unhealthy => "unhealthy",
             Status::Failed => "failed",
         }
@@ -34,8 +37,10 @@ impl Status {
 pub enum Requirement {
     /// A controller is active after every step, and no rolling restart stops halfway.
     Active,
+    /// No loss is predicted or suspected. That is always required, so this adds nothing.
     NoLoss,
     Rollback,
+    /// No problem is worse than a warning. That is always required, so this adds nothing.
     Healthy,
     /// Like `Active`, and no partition is ever offline or below `min.insync.replicas`.
     Available,
@@ -45,7 +50,7 @@ pub enum Requirement {
     Metadata,
     /// Like `Active`, and a majority of the voters stays up after the first start.
     Quorum,
-    /// The status is [`Status::Passed`], so there is no warning.
+    /// There is no warning, other than those that are accepted.
     Passed,
     /// No invariant is violated, not even by a known bug that is accepted.
     NoKnownBug,

@@ -2,9 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use engine::judge::{Acceptance, AcceptedBugs};
-
-use super::Inputs;
 use crate::stranded::Outlook;
 use crate::text::partition_list;
 use crate::{PhaseOutcome, Rehearsal};
@@ -19,19 +16,12 @@ pub struct StrandedPartitions {
     outlook: Outlook,
     /// The number of the step that enables ELR while they are offline, unless the input has it enabled.
     enabling_step: Option<usize>,
-    /// Whether the known bug, if it has occurred, leaves this a warning.
-    acceptance: Acceptance,
 }
 
 impl StrandedPartitions {
     /// Those that are new after the phase at `index`. A risk that comes true in a later phase is reported only there.
-    pub(super) fn of(inputs: &Inputs, run: &Rehearsal, index: usize) -> Vec<Self> {
+    pub(super) fn of(run: &Rehearsal, index: usize) -> Vec<Self> {
         let phases = &run.phases;
-        let acceptance = match &inputs.accepted {
-            AcceptedBugs::Unspecified => Acceptance::ByDefault,
-            accepted if accepted.names(BUG) => Acceptance::Explicitly,
-            _ => Acceptance::NotAccepted,
-        };
         let mut groups = BTreeMap::<_, Vec<String>>::new();
         for (name, outlook) in &phases[index].audit.brokers.stranded {
             let outlook_in = |phase: &PhaseOutcome| phase.audit.brokers.stranded.get(name).copied();
@@ -50,24 +40,13 @@ impl StrandedPartitions {
             partitions,
             outlook,
             enabling_step,
-            acceptance,
         };
         groups.into_iter().map(group).collect()
     }
 
-    /// The known bug that has occurred in the run.
-    pub(super) fn bug(&self) -> Option<(&'static str, Acceptance)> {
-        (self.outlook == Outlook::HitByBug).then_some((BUG, self.acceptance))
-    }
-
-    /// Whether the bug has occurred, and is not among those that the user accepts.
-    pub(super) fn fails(&self) -> bool {
-        self.bug().is_some_and(|(_, it)| !it.is_accepted())
-    }
-
-    /// Whether the bug has occurred, or the input cannot rule it out.
-    pub(super) fn may_be_bug(&self) -> bool {
-        self.outlook != Outlook::NoCandidate
+    /// The known bug, if it has occurred or the input cannot rule it out.
+    pub(super) fn known_bug(&self) -> Option<&'static str> {
+        (self.outlook != Outlook::NoCandidate).then_some(BUG)
     }
 
     pub(super) fn headline(&self) -> String {

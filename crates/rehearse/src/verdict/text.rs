@@ -39,8 +39,8 @@ pub(super) fn describe_assumption(assumption: &Assumption) -> String {
         _ => assumption.to_string(),
     };
     format!(
-        "it is assumed that {description}; if so, confirm it with --assume {}",
-        assumption.name()
+        "it is assumed that {description}; if so, confirm it with {}",
+        assumption.option()
     )
 }
 

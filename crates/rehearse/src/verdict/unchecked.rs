@@ -178,6 +178,7 @@ fn add_messages(
         let description = format!("the messages of {}: {reason}", partition_list(&names));
         let kind = match reason {
             UnknownReason::RestoredDisks => "restored-disks",
+            UnknownReason::NoCleanShutdown => "no-clean-shutdown",
             _ => "messages",
         };
         for id in ids {
@@ -185,14 +186,6 @@ fn add_messages(
         }
     }
     let (plan, partitions) = (&inputs.plans[0], &inputs.inventory.partitions);
-    let unknown: BTreeSet<_> = messages.unknown.iter().map(|one| &one.partition).collect();
-    let undated = partitions
-        .without_clean_replica()
-        .filter(|(name, _)| !unknown.contains(name));
-    for id in undated.flat_map(|(_, ids)| ids) {
-        let description = "messages that are on no given disk: without a shutdown marker, a broker's disk may be a backup, or lack its last writes";
-        add("no-clean-shutdown", description.to_owned(), Some(id));
-    }
     let deleted = |start: &BrokerStart| {
         let losses = start.deleted(|_| true).into_iter();
         losses.map(|loss| loss.partition).collect::<BTreeSet<_>>()

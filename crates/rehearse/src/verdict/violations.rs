@@ -2,14 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::judge::{Acceptance, AcceptedBugs, KnownBugsHit, RunResult};
+use engine::judge::{Acceptance, KnownBugsHit, RunResult};
 use invariants::known_failures::{KNOWN_FAILURES, KnownFailure};
 use invariants::{Explanation, LIVENESS_PROPERTIES, Violation};
-use releases::{KnownBug, Release, Rules};
+use releases::{KnownBug, Release};
 
-use super::Inputs;
 use super::problem::{Problem, ProblemKind};
-use super::stranded::StrandedPartitions;
+use super::{Accepted, Inputs};
 use crate::{Plan, Rehearsal, RunResults, rehearse_against};
 
 /// What the violations of all runs show.
@@ -27,12 +26,6 @@ impl Attribution {
         let rerun = |plan: &Plan| rehearse_against(plan, &inputs.inventory);
         for group in results.groups() {
             let (run, mut counted) = (&group.example, BTreeSet::new());
-            // Only strict runs have the invariant that this bug violates.
-            let phases = 0..run.phases.len();
-            let stranded = phases.flat_map(|index| StrandedPartitions::of(inputs, run, index));
-            for bug in stranded.filter_map(|partitions| partitions.bug()) {
-                attribution.add(&Causes(vec![bug]));
-            }
             for violation in &run.violations {
                 let causes = Causes::of(&inputs.accepted, (plan, &rerun), run, violation);
                 attribution.add(&causes);
@@ -75,23 +68,17 @@ pub(crate) struct Causes(Vec<(&'static str, Acceptance)>);
 
 impl Causes {
     pub(crate) fn of(
-        accepted: &AcceptedBugs,
+        accepted: &Accepted,
         (plan, rerun): Rerun<'_>,
         run: &Rehearsal,
         violation: &Violation,
     ) -> Self {
-        let acceptance = |cause| {
-            let mut injected = plan.bug_overrides().with.iter();
-            if injected.any(|name| Rules::known_bug(name) == Ok(cause)) {
-                Acceptance::Injected
-            } else if accepted.names(cause) {
-                Acceptance::Explicitly
-            } else {
-                Acceptance::NotAccepted
-            }
-        };
         let causes = causes((plan, rerun), run, violation).into_iter();
-        Causes(causes.map(|cause| (cause, acceptance(cause))).collect())
+        Causes(
+            causes
+                .map(|cause| (cause, accepted.acceptance(plan, cause)))
+                .collect(),
+        )
     }
 
     pub(crate) fn names(&self) -> Vec<&'static str> {

@@ -8,13 +8,13 @@ use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::diagnose::{Cause, Finding, NodeFacts};
 use rehearse::recovery::{Diagnosis, Rejection};
-use rehearse::verdict::{ProblemKind as Kind, Status};
+use rehearse::verdict::{Problem, ProblemKind as Kind, Status};
 use rehearse::{FileDamage, level_name};
 use summary::{Block, Summary, Tone};
 
 use super::script;
 use crate::command::rehearse::issues::{self, Issue, TO_DO};
-use crate::command::rehearse::{cluster, verbose};
+use crate::command::rehearse::{acceptance, cluster, verbose};
 use crate::output::join;
 
 /// How many more causes and procedures than the first need no `--verbose`.
@@ -24,7 +24,37 @@ const MAX_REJECTED_PROCEDURES: usize = 3;
 
 pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary {
     let verdict = &diagnosis.verdict;
+    if let Some(summary) = acceptance::unknown_state(cluster, verdict) {
+        return summary;
+    }
     let (mut findings, mut risks) = (Vec::from_iter(&diagnosis.findings), risks(diagnosis));
+    let mut summary = match acceptance::open_question(verdict) {
+        Some(question) => question
+            .with(Block::step("prediction", diagnosis.first_line()))
+            .with(cluster::running_nodes(cluster)),
+        None => opening(cluster, diagnosis, &mut findings, &mut risks),
+    };
+    summary.extend(acceptance::accept_option(std::slice::from_ref(verdict)));
+    let (losses, others): (Vec<_>, Vec<_>) = risks.iter().partition(|it| it.kind().is_loss());
+    summary.extend(losses.into_iter().map(Issue::summary));
+    summary.extend(other_findings(diagnosis, findings));
+    summary.extend(others.into_iter().map(Issue::summary));
+    summary.extend(acceptance::accepted_bugs(verdict));
+    summary.push(other_procedures(diagnosis));
+    summary.push(rejected_procedures(diagnosis));
+    summary.extend(acceptance::accept_warnings(verdict));
+    summary.extend(issues::limits(verdict));
+    summary.with_all(details(diagnosis))
+}
+
+/// The cause and what to do about it. That cause is taken out of `findings` or `risks`.
+fn opening(
+    cluster: &LoadedCluster,
+    diagnosis: &Diagnosis,
+    findings: &mut Vec<&Finding>,
+    risks: &mut Vec<Issue>,
+) -> Summary {
+    let verdict = &diagnosis.verdict;
     let (status, stopped) = (verdict.status(), cluster::stopped_nodes(cluster));
     let is_broken = status >= Status::Unhealthy;
     // Neither a mere warning nor a remark on the replicas of fenced brokers explains a cluster that does not work.
@@ -42,10 +72,9 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
     let harmful_start = harmful_start.filter(|_| cause.is_some());
     let title = match (cause, &lead) {
         _ if let Some(problem) = harmful_start => problem.headline(verdict.results()),
-        (Some(finding), _) => damage.map_or_else(
-            || finding.to_string(),
-            |file| damage_title(file, &mut findings),
-        ),
+        (Some(finding), _) => {
+            damage.map_or_else(|| finding.to_string(), |file| damage_title(file, findings))
+        }
         (_, Some(issue)) if matches!(issue.kind(), Kind::Assumption(_)) => {
             format!("no fault was found, but {}", issue.title)
         }
@@ -65,10 +94,13 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
         Some(finding) => Block::step("cause", finding.description()),
         None => Block::step("prediction", prediction),
     };
-    let mut summary = issues::headline(verdict, title).with(first);
-    if is_broken || !diagnosis.procedures.is_empty() || !diagnosis.unread_replicas.is_empty() {
+    let mut summary = acceptance::headline(verdict, title).with(first);
+    if needs_recovery(diagnosis)
+        || !diagnosis.procedures.is_empty()
+        || !diagnosis.unread_replicas.is_empty()
+    {
         summary.extend(recovery(diagnosis));
-    } else if status == Status::Warning && actions.is_empty() {
+    } else if status >= Status::Warning && actions.is_empty() {
         let text =
             "settle this before you start or restart a node; no recovery procedure is needed";
         summary.push(Block::step(TO_DO, text));
@@ -84,23 +116,17 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
             .filter(|_| damage.is_some())
             .map(|it| Block::step("damage", it.description())),
     );
-    summary.extend(
-        [
-            vec![cluster::running_nodes(cluster)],
-            facts,
-            issues::known_causes(verdict),
-        ]
-        .concat(),
-    );
-    let (losses, others): (Vec<_>, Vec<_>) = risks.iter().partition(|it| it.kind().is_loss());
-    summary.extend(losses.into_iter().map(Issue::summary));
-    summary.extend(other_findings(diagnosis, findings));
-    summary.extend(others.into_iter().map(Issue::summary));
-    summary.extend(issues::accepted_bugs(verdict));
-    summary.push(other_procedures(diagnosis));
-    summary.push(rejected_procedures(diagnosis));
-    summary.extend(issues::limits(verdict));
-    summary.with_all(details(diagnosis))
+    let nodes = vec![cluster::running_nodes(cluster)];
+    summary.with_all([nodes, facts, issues::known_causes(verdict)].concat())
+}
+
+/// Whether the cluster is broken, and not only about to be harmed by something that has a remedy of its own.
+fn needs_recovery(diagnosis: &Diagnosis) -> bool {
+    diagnosis.verdict.has(|kind| match kind {
+        Kind::Irregularity(finding) if finding.cause == Cause::Configuration => false,
+        Kind::OverriddenConfigs { .. } | Kind::Stranded(_) => false,
+        kind => kind.status() >= Status::Unhealthy || *kind == Kind::Interrupted,
+    })
 }
 
 /// The corrupt file that a finding is about.
@@ -131,8 +157,12 @@ fn damage_title(file: &FileDamage, findings: &mut Vec<&Finding>) -> String {
 }
 
 fn is_warning(diagnosis: &Diagnosis, finding: &Finding) -> bool {
-    let is_same = |kind: &Kind| matches!(kind, Kind::Irregularity(other) if other.description() == finding.description());
-    diagnosis.verdict.has(is_same)
+    problem_of(diagnosis, finding).is_some_and(|it| it.kind.status() == Status::Warning)
+}
+
+fn problem_of<'a>(diagnosis: &'a Diagnosis, finding: &Finding) -> Option<&'a Problem> {
+    let is_same = |it: &&Problem| matches!(&it.kind, Kind::Irregularity(other) if other.description() == finding.description());
+    diagnosis.verdict.problems.iter().find(is_same)
 }
 
 fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary> {
@@ -150,9 +180,10 @@ fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary
             rest,
         ));
     }
-    let warnings = warnings
-        .iter()
-        .map(|it| Summary::new(Tone::Warning, "warning", it.description()));
+    let warnings = warnings.iter().map(|it| {
+        let name = acceptance::name_step(problem_of(diagnosis, it).into_iter());
+        Summary::new(Tone::Warning, "warning", it.description()).with_all(name)
+    });
     let causes = Summary::section("Other findings").with_all(causes);
     [causes].into_iter().chain(warnings).collect()
 }
@@ -161,6 +192,10 @@ fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary
 fn risks<'a>(diagnosis: &'a Diagnosis) -> Vec<Issue<'a>> {
     let has_findings = !diagnosis.findings.is_empty();
     Issue::all(&diagnosis.verdict, |kind| match kind {
+        Kind::Irregularity(finding) if kind.status() > Status::Warning => {
+            let mut findings = diagnosis.findings.iter();
+            findings.all(|other| other.description() != finding.description())
+        }
         Kind::Fault(_) | Kind::Irregularity(_) | Kind::EntryPoint(..) => false,
         Kind::Violation(_) | Kind::HarmfulStart(_) => !has_findings,
         Kind::MajorityBehind(_) if diagnosis.verdict.worst().is_some_and(|it| it.kind == *kind) => {

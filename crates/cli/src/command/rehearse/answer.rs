@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use node_input::rehearsal::LoadedCluster;
 use rehearse::diagnose::Cause;
-use rehearse::verdict::{ProblemKind as Kind, Status, Verdict};
+use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
 use rehearse::{Runs, Step};
 use releases::Release;
 use scenario::moment;
 use summary::{Block, Summary};
 
 use super::issues::{self, Issue, in_step, is_symptom};
-use super::{cluster, phases};
+use super::{acceptance, cluster, phases};
 use crate::output::join;
 
 /// How many facts of the worst problem may come before its action, and how many characters they may have together.
@@ -22,7 +22,10 @@ const BACKUP: &str = "copy every node's directories";
 
 /// `verdicts` has one entry for each order of a roll, the worst first.
 pub(super) fn summary(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]) -> Summary {
-    let mut summary = of_plan(cluster, runs, &verdicts[0]);
+    if let Some(summary) = acceptance::unknown_state(cluster, &verdicts[0]) {
+        return summary;
+    }
+    let mut summary = of_first(cluster, runs, verdicts);
     for verdict in &verdicts[1..] {
         let (mut other, steps) = (of_plan(cluster, runs, verdict), &verdict.plan.steps);
         let all = std::mem::take(&mut other.blocks);
@@ -35,13 +38,18 @@ pub(super) fn summary(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]
 }
 
 pub(super) fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -> Summary {
+    acceptance::unknown_state(cluster, verdict)
+        .unwrap_or_else(|| of_first(cluster, runs, std::slice::from_ref(verdict)))
+}
+
+/// The answer about the first of `verdicts`, with the option that accepts the problems of all.
+fn of_first(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]) -> Summary {
+    let verdict = &verdicts[0];
     let mut all = issues(cluster, verdict);
-    let is_broken = all.first().map(|issue| issue.kind().status()) >= Some(Status::Unhealthy);
-    let mut summary = issues::headline(verdict, headline(verdict, &all, is_broken));
-    if verdict.status() == Status::Unhealthy && verdict.exit_status() == 0 {
-        let text = "0; with `--require healthy` this result fails";
-        summary.push(Block::step("exit status", text));
-    }
+    let question = acceptance::open_question(verdict);
+    let is_broken = question.is_none() && all.first().is_some_and(|it| it.problems[0].is_failure());
+    let mut summary = question
+        .unwrap_or_else(|| acceptance::headline(verdict, headline(verdict, &all, is_broken)));
     let (nodes, causes) = (
         cluster::running_nodes(cluster),
         issues::known_causes(verdict),
@@ -65,6 +73,8 @@ pub(super) fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -
             .extend(unmet.map(|it| ("also", it.kind.details().concat())));
         let [facts, actions] = lead.blocks();
         summary.extend([actions, vec![nodes], causes, facts].concat());
+        let has_own_line = acceptance::accept_option(verdicts).is_some();
+        summary.extend(acceptance::name_step(lead.problems.into_iter()).filter(|_| !has_own_line));
     } else {
         summary.extend(
             all.iter()
@@ -73,9 +83,10 @@ pub(super) fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -
         );
         summary.extend([vec![nodes], causes].concat());
     }
+    summary.extend(acceptance::accept_option(verdicts));
     let (downtimes, others): (Vec<_>, Vec<_>) = all.iter().partition(|issue| issue.is_downtime());
     summary.extend(others.into_iter().map(Issue::summary));
-    summary.extend(issues::accepted_bugs(verdict));
+    summary.extend(acceptance::accepted_bugs(verdict));
     summary.push(phases::table(verdict, runs));
     let downtimes = downtimes.iter().flat_map(|issue| &issue.facts);
     summary.extend(downtimes.map(|(_, text)| Block::step("downtime", text)));
@@ -84,6 +95,7 @@ pub(super) fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -
     let differences = differences(cluster, verdict).into_iter();
     let differences = differences.filter(|_| !loses_at_start(verdict));
     summary.extend(differences.map(|text| Block::step("note", text)));
+    summary.extend(acceptance::accept_warnings(verdict));
     summary.extend(issues::limits(verdict));
     summary.with(phases::details(verdict, runs))
 }
@@ -94,7 +106,11 @@ fn is_doubt(issue: &Issue) -> bool {
 }
 
 fn headline(verdict: &Verdict, all: &[Issue], is_broken: bool) -> String {
-    let doubts: Vec<&Issue> = all.iter().filter(|issue| is_doubt(issue)).collect();
+    let mut doubts: Vec<&Issue> = all.iter().filter(|issue| is_doubt(issue)).collect();
+    if verdict.conclusion() == Conclusion::Success {
+        // The first words say that something is accepted, so that comes next.
+        doubts.sort_by_key(|issue| !issue.problems[0].is_accepted);
+    }
     let count = if is_broken { 1 } else { MAX_TITLES_IN_HEADLINE };
     let mut parts: Vec<String> = Vec::new();
     // Beside a failed rollback, the dynamic quorum would read as its cause.
@@ -209,7 +225,9 @@ fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
     let (kind, step) = (issue.kind(), steps.min().unwrap_or(0) + 1);
     let named = format!("step {step} ({})", phases::title(verdict, step - 1));
     Some(match kind {
-        _ if kind.status() < Status::Unhealthy => return None,
+        _ if kind.status() < Status::Unhealthy || issue.problems[0].is_accepted => return None,
+        // The finding says what to do, and `diagnose` has no procedure for it.
+        Kind::Irregularity(_) if step == 1 => return None,
         Kind::Fault(finding) if finding.cause == Cause::UnsafeRestart => {
             "do not restart any node before you have done that".to_owned()
         }

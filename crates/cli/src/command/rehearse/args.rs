@@ -15,10 +15,10 @@ use crate::release_args::OverrideArgs;
 
 const AFTER_HELP: &str = "\
 A step ends when the cluster is stable and has not changed for 1.5 s, or after 12 s of simulated time. Brokers, an active controller \
-and long quorum timeouts extend that wait. The rehearsal works on copies in memory; the directories are only read. A node that stays down \
-or a refused request gives status 0 while a controller is active. In a pipeline, add --require healthy.\n\n\
-Exit status: 0 the rehearsal ran; 1 no active controller after a step, loss, a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 bad usage \
-or input, such as a directory that does not exist, or files that cannot be read completely: nothing can be concluded from a part. \
+and long quorum timeouts extend that wait. The rehearsal works on copies in memory; the directories are only read.\n\n\
+Exit status: 0 nothing is wrong that you have not accepted; 1 a predicted or suspected loss, weaker durability, a cluster that does not work, \
+a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 no verdict, because an unconfirmed assumption decides the answer, \
+--with or --rule changed no run, or the usage or the input is bad, as with files that cannot be read completely. \
 docs/limits.md says how much is read at most.";
 
 /// The options that select the nodes to copy into the simulator, and control the simulated runs.
@@ -54,11 +54,11 @@ pub struct CopiesArgs {
     /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
     #[arg(long)]
     pub live_copies: bool,
-    /// Confirm the assumptions of this kind that the verdict lists
+    /// Confirm the assumptions of this kind that the verdict lists. `stopped` says that the directories were copied from stopped nodes
     #[arg(long, value_name = "KIND", value_parser = clap::builder::PossibleValuesParser::new(Assumption::NAMES))]
     pub assume: Vec<String>,
-    /// Let these known bugs violate invariants, also in a recovery procedure; or `none`. A loss or a dead quorum still fails, and so
-    /// does a bug that --with injects
+    /// Exit with 0 although these problems or known bugs occur; the output prints their names. `all` accepts every known bug, and
+    /// needs --new-cluster. What follows from a bug needs its own name, and a bug that --with injects is never accepted
     #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
     pub accept: Vec<String>,
     /// Number of worker threads; the default is the number of processors
@@ -96,7 +96,7 @@ pub struct RehearseArgs {
     /// Run the path once for every disk operation and every arriving message, and kill that node there
     #[arg(long, conflicts_with_all = ["leader", "seeds"])]
     pub crash_each: bool,
-    /// Exit with status 1 unless this holds in every run
+    /// Also exit with status 1 unless this holds in every run
     #[arg(long, value_name = "WHAT")]
     pub require: Vec<Requirement>,
     /// Write one run per outcome as a scenario, with the directories that it loads and an HTML report, into a new folder
@@ -172,26 +172,25 @@ impl ReportArgs {
 pub enum Requirement {
     /// A controller is active at the end of every step, and no rolling restart stopped halfway
     Active,
-    /// A controller is active at the end, and no loss was found, not even a retention setting that deletes messages at the start
+    /// Always required: no loss is predicted or suspected
     NoLoss,
     /// After every step a controller is active, and the cluster can roll back to the earlier releases
     Rollback,
-    /// The verdict is passed or warning: no file is damaged, and after every step all nodes run and follow an active controller,
-    /// every given broker is unfenced, and no request is refused. It accepts nodes that a step stops, offline partitions, a quorum
-    /// that is lost during a step, and an implied roll of the brokers
+    /// Always required: no file is damaged, no request is refused, after every step all nodes run and follow an active controller,
+    /// and no partition stays unavailable
     Healthy,
     /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection.
-    /// It accepts the first start, the time of a failover, and a quorum that is lost during a step while every partition's leader runs
+    /// The first start and the time of a failover do not count; for the controllers, add quorum
     Available,
     /// The same as active, a majority of the voters stays up after the first start, and no configuration prevents a connection
     Quorum,
-    /// The verdict is passed, without any of the warnings that healthy accepts. It accepts the downtime of --then
+    /// There is no warning, other than those that --accept names. The downtime of --then is no warning
     Passed,
-    /// The same as no-loss, and the messages of every partition were checked
+    /// The messages of every partition are shown to be kept
     Messages,
-    /// The same as no-loss, every voter and broker is given, and each metadata log is shown to be kept
+    /// Every voter and broker is given, and each metadata log is shown to be kept
     Metadata,
-    /// No invariant is violated, not even by a known bug that is accepted
+    /// No known bug occurs, not even one that is accepted
     NoKnownBug,
 }
 

@@ -57,6 +57,12 @@ fn states(cluster: &LoadedCluster) -> BTreeMap<(&'static str, &'static str), Vec
         let state = match source.collection {
             Some(collection) if collection.was_running => ("running", "running"),
             Some(_) => ("not running", "not_running"),
+            None if cluster.is_stop_confirmed && source.has_lock_file => {
+                ("killed, as you have confirmed", "assumed_killed")
+            }
+            None if cluster.is_stop_confirmed => {
+                ("stopped, as you have confirmed", "assumed_stopped")
+            }
             None if cluster.copied_while_running => ("assumed to be running", "assumed_running"),
             None if source.has_lock_file => (
                 "running or killed, assumed killed (see --live-copies)",

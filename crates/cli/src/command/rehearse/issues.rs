@@ -4,13 +4,13 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use engine::describe::nodes;
-use engine::judge::{Acceptance, RunResult};
 use invariants::known_failures::KnownFailure;
 use rehearse::diagnose::Cause;
 use rehearse::entity_list;
-use rehearse::verdict::{Problem, ProblemKind as Kind, Requirement, Status, Unavailable, Verdict};
+use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Unavailable, Verdict};
 use summary::{Block, Summary, Tone};
 
+use super::acceptance::name_step;
 use crate::output::join;
 use crate::problems::{impact, known_bug_steps};
 
@@ -67,7 +67,7 @@ fn is_stranded(verdict: &Verdict, unavailable: &Unavailable) -> bool {
         && lists.offline.first.iter().all(|it| stranded.contains(it))
 }
 
-/// Sorts by status. Among warnings, an outage and an irreversible change come first.
+/// Sorts by status, the accepted problems last. Among warnings, an outage and an irreversible change come first.
 fn rank(problem: &Problem) -> impl Ord + use<> {
     let (class, offline) = match &problem.kind {
         Kind::Partitions(unavailable) => (1, unavailable.partitions().offline.count),
@@ -78,7 +78,7 @@ fn rank(problem: &Problem) -> impl Ord + use<> {
     };
     let status = problem.kind.status();
     let within = (status == Status::Warning).then_some((class, Reverse(offline)));
-    (Reverse(status), within)
+    (problem.is_accepted, Reverse(status), within)
 }
 
 impl<'a> Issue<'a> {
@@ -92,7 +92,13 @@ impl<'a> Issue<'a> {
         problems.retain(|problem| match &problem.kind {
             Kind::Violation(_) if is_explained => false,
             Kind::Unmet(..) | Kind::NoRollback(_) | Kind::KnownBug(..) => false,
-            Kind::Partitions(unavailable) if is_stranded(verdict, unavailable) => false,
+            Kind::Partitions(it) if !problem.is_failure() && is_stranded(verdict, it) => false,
+            _ if verdict
+                .open_question()
+                .is_some_and(|it| std::ptr::eq(it, *problem)) =>
+            {
+                false
+            }
             kind => is_selected(kind),
         });
         problems.sort_by_key(|problem| rank(problem));
@@ -100,7 +106,10 @@ impl<'a> Issue<'a> {
             let mut general = problem.clone();
             (general.step, general.runs) = (None, None);
             let title = || (general.kind.status(), general.headline(verdict.results()));
-            (!is_symptom(&problem.kind)).then(title)
+            (
+                problem.is_accepted,
+                (!is_symptom(&problem.kind)).then(title),
+            )
         };
         let mut groups: Vec<Vec<&Problem>> = Vec::new();
         for problem in problems {
@@ -118,12 +127,10 @@ impl<'a> Issue<'a> {
                 kind: Kind::Violation(violation),
                 ..
             }) if violation.id == "EXIT-1" => is_symptom(&problem.kind),
-            Some(worst) => {
-                worst.kind.status() >= Status::Unhealthy && std::ptr::eq(worst, *problem)
-            }
+            Some(worst) => worst.is_failure() && std::ptr::eq(worst, *problem),
             None => false,
         };
-        groups.sort_by_key(|group| !group.iter().any(is_lead));
+        groups.sort_by_key(|group| (group[0].is_accepted, !group.iter().any(is_lead)));
         let issues = groups.iter().map(|group| Issue::of(verdict, group));
         issues.collect()
     }
@@ -191,9 +198,12 @@ impl<'a> Issue<'a> {
     pub(in crate::command) fn summary(&self) -> Summary {
         let (tone, label) = match self.kind().status() {
             Status::Passed => (Tone::Strong, "note"),
+            _ if self.problems[0].is_accepted => (Tone::Warning, "accepted"),
             status => (tone(status), status.name()),
         };
-        Summary::new(tone, label, &self.title).with_all(self.blocks().concat())
+        Summary::new(tone, label, &self.title)
+            .with_all(self.blocks().concat())
+            .with_all(name_step(self.problems.iter().copied()))
     }
 }
 
@@ -306,18 +316,8 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
 pub(in crate::command) fn tone(status: Status) -> Tone {
     match status {
         Status::Passed => Tone::Good,
-        Status::Warning | Status::Incomplete => Tone::Warning,
+        Status::Warning | Status::Incomplete | Status::NoVerdict => Tone::Warning,
         _ => Tone::Bad,
-    }
-}
-
-/// The first line. A run with an accepted known bug has not passed, although its status says so.
-pub(in crate::command) fn headline(verdict: &Verdict, text: String) -> Summary {
-    match (verdict.status(), verdict.result()) {
-        (Status::Passed, Some(RunResult::KnownBug)) => {
-            Summary::new(Tone::Warning, "known bug (accepted)", text)
-        }
-        (status, _) => Summary::new(tone(status), status.name(), text),
     }
 }
 
@@ -345,32 +345,7 @@ pub(in crate::command) fn known_causes(verdict: &Verdict) -> Vec<Block> {
             names.extend(row.and_then(|row| Some(row.finding?.0)));
         }
     }
-    let steps = names.into_iter().flat_map(known_bug_steps);
-    steps.chain(accept_option(verdict)).collect()
-}
-
-pub(in crate::command) fn accepted_bugs(verdict: &Verdict) -> Vec<Summary> {
-    let bugs = verdict.known_bugs();
-    let accepted = bugs.iter().filter(|(_, state)| state.is_accepted());
-    let summary = |(name, state): (&str, _)| {
-        let is_default = state == Acceptance::ByDefault;
-        let suffix = if is_default { " by default" } else { "" };
-        let title = format!("{name} occurs, and is accepted{suffix}");
-        Summary::new(Tone::Warning, "known bug", title)
-            .with_all(known_bug_steps(name))
-            .with_all(is_default.then(|| Block::step("to fail", "add `--accept none`")))
-    };
-    accepted.map(summary).collect()
-}
-
-/// The option that accepts every known bug of the runs, if nothing else fails the command.
-fn accept_option(verdict: &Verdict) -> Option<Block> {
-    let bugs = verdict.known_bugs();
-    let helps = verdict.result() == Some(RunResult::KnownBug)
-        && bugs.iter().any(|(_, state)| !state.is_accepted())
-        && !verdict.has(|kind| matches!(kind, Kind::Unmet(Requirement::NoKnownBug, _)));
-    let option = format!("--accept {}", join(bugs.iter().map(|(name, _)| name), ","));
-    helps.then(|| Block::command("to accept", option))
+    names.into_iter().flat_map(known_bug_steps).collect()
 }
 
 /// What the files record, how they were read, and what was not checked.

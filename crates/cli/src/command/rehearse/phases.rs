@@ -46,9 +46,11 @@ pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
                 || count == 1
                 || it.kind.status() >= Status::Unhealthy && !it.kind.is_violation()
         });
-        let result = match own.map(|it| (it.kind.is_loss(), it.kind.status())).next() {
-            Some((true, Status::Failed)) => Cell::new(Tone::Bad, "LOSS"),
-            Some((_, status)) if status > Status::Passed => Cell::new(tone(status), status.name()),
+        let mut own = own.filter(|it| it.kind.status() > Status::Passed);
+        let result = match own.next().map(|it| (it, it.kind.status())) {
+            Some((it, _)) if it.is_accepted => Cell::new(Tone::Warning, "accepted"),
+            Some((it, Status::Failed)) if it.kind.is_loss() => Cell::new(Tone::Bad, "LOSS"),
+            Some((_, status)) => Cell::new(tone(status), status.name()),
             _ if verdict.has(|kind| matches!(kind, ProblemKind::Violation(_))) => {
                 "see above".into()
             }

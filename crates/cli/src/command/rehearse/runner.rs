@@ -3,11 +3,17 @@
 use std::time::Duration;
 
 use campaign::jobs::Jobs;
+use engine::run::BugOverrides;
 use indicatif::ProgressBar;
 use rehearse::verdict::Inputs;
-use rehearse::{Plan, Rehearsal, RunKey, RunResults, Runs, Workers, rehearse_against};
-use releases::RuleChange;
+use rehearse::{
+    PhaseOutcome, Plan, Rehearsal, RollbackCheck, RunKey, RunResults, RunSettings, Runs, Workers,
+    rehearse_against,
+};
+use releases::{Release, RuleChange};
 use terminal::{Diagnosis, catch_interrupt, progress_bar};
+
+use crate::command::outcomes::{changed_rules, revertible_ids, unused_rules};
 
 pub(in crate::command) struct Runner {
     jobs: Jobs,
@@ -23,6 +29,19 @@ impl Runner {
             bar.enable_steady_tick(Duration::from_millis(500));
         }
         Ok(Runner { jobs, bar })
+    }
+
+    /// Runs the plans, and checks that each injected change has an effect. Also returns the ids of the rules without one. `None` if
+    /// Ctrl-C has left no result.
+    pub(in crate::command) fn run_all(
+        &self,
+        inputs: &Inputs,
+        settings: &RunSettings,
+        releases: Vec<Release>,
+    ) -> Option<(Runs, Vec<String>)> {
+        let mut runs = Runs::of(inputs, settings, self)?;
+        let unused = self.run_here(|| find_unused_changes(inputs, &mut runs, releases))?;
+        Some((runs, unused))
     }
 
     /// Removes the progress bar, and returns whether Ctrl-C was pressed.
@@ -72,31 +91,57 @@ impl rehearse::recovery::Runner for Runner {
     }
 }
 
-/// Returns the ids of the rule changes that affect no run.
-pub(super) fn unused_rules(inputs: &Inputs, runs: &Runs, changes: Vec<RuleChange>) -> Vec<String> {
-    let plans = inputs
-        .plans()
-        .iter()
-        .zip(&runs.per_plan)
-        .flat_map(|(plan, results)| {
-            let keys = results.groups().iter().flat_map(|group| &group.runs);
-            keys.map(|key| Plan {
-                seed: key.seed,
-                crash: key.crash,
-                ..plan.clone()
-            })
-        });
+/// Finds the rule changes of `releases` and of the plan that affect no run, and returns their ids. If a whole `--with` or `--rule` has
+/// no effect, that is added to `runs`.
+fn find_unused_changes(inputs: &Inputs, runs: &mut Runs, releases: Vec<Release>) -> Vec<String> {
+    let overrides = inputs.plans()[0].bug_overrides();
+    let changes = changed_rules(releases, overrides);
+    let mut unused = unused_rules(changes, &overrides.with, |id| {
+        inputs.predicts(id) || changes_a_run(inputs, runs, id)
+    });
+    // A rule-set file is one change, which has an effect if any of its rules has.
+    let has_no_effect = |id: &&String| {
+        let with = vec![(*id).clone()];
+        let alone = BugOverrides {
+            with,
+            without: Vec::new(),
+        };
+        let changes = changed_rules([], &alone);
+        let (count, ids) = (changes.len(), revertible_ids(changes, &alone.with));
+        ids.len() >= count.max(1) && ids.iter().all(|id| unused.iter().any(|it| it == id))
+    };
+    let ineffective = overrides.with.iter().filter(has_no_effect);
+    runs.add_unused_changes(&ineffective.map(String::as_str).collect::<Vec<_>>());
+    unused.retain(|id| id.parse::<RuleChange>().is_ok());
+    unused
+}
+
+fn changes_a_run(inputs: &Inputs, runs: &Runs, id: &str) -> bool {
+    let per_plan = inputs.plans().iter().zip(&runs.per_plan);
+    let mut plans = per_plan.flat_map(|(plan, results)| {
+        let keys = results.groups().iter().flat_map(|group| &group.runs);
+        keys.map(|key| Plan {
+            seed: key.seed,
+            crash: key.crash,
+            way_back: if (key.seed, key.crash) == (runs.first.seed, None) {
+                RollbackCheck::Tried
+            } else {
+                RollbackCheck::NotTried
+            },
+            ..plan.clone()
+        })
+    });
     let fingerprint = |plan: &Plan| {
         let run = rehearse_against(plan, inputs.inventory());
         let nodes = run.phases.iter().flat_map(|phase| phase.nodes.values());
-        let file_counts = nodes.map(|node| node.disk.files_in("").count());
-        (run.hash, file_counts.collect::<Vec<_>>())
+        let file_counts: Vec<_> = nodes.map(|node| node.disk.files_in("").count()).collect();
+        let rollbacks = run.phases.iter().flat_map(PhaseOutcome::rollbacks);
+        let rollbacks: Vec<_> = rollbacks.map(|it| it.obstacle().is_some()).collect();
+        (run.hash, file_counts, rollbacks, run.violations.len())
     };
-    crate::command::outcomes::unused_rules(changes, &[], |id| {
-        plans.clone().any(|mut plan| {
-            let original = fingerprint(&plan);
-            plan.bug_overrides_mut().without.push(id.to_owned());
-            fingerprint(&plan) != original
-        })
+    plans.any(|mut plan| {
+        let original = fingerprint(&plan);
+        plan.bug_overrides_mut().without.push(id.to_owned());
+        fingerprint(&plan) != original
     })
 }

@@ -1,0 +1,115 @@
+//! What `rehearse` and `diagnose` say about their result: its first words, what is accepted, and what leaves them without a verdict.
+
+use std::collections::BTreeSet;
+
+use engine::judge::RunResult;
+use node_input::rehearsal::LoadedCluster;
+use rehearse::diagnose::Assumption;
+use rehearse::verdict::{Conclusion, Problem, ProblemKind as Kind, Status, Verdict};
+use summary::{Block, Summary, Tone};
+
+use super::cluster;
+use super::issues::TO_DO;
+use crate::output::join;
+use crate::problems::known_bug_steps;
+
+/// The first line. Its label follows from the result and the exit status.
+pub(in crate::command) fn headline(verdict: &Verdict, text: String) -> Summary {
+    let (tone, label) = match (verdict.conclusion(), verdict.result()) {
+        (Conclusion::NoVerdict, _) => (Tone::Warning, "no verdict"),
+        (_, None) => (Tone::Warning, "incomplete"),
+        (Conclusion::Failure, Some(RunResult::KnownBug)) => (Tone::Bad, "known bug"),
+        (Conclusion::Failure, _) => (Tone::Bad, "failed"),
+        (_, Some(RunResult::KnownBug)) => (Tone::Warning, "known bug (accepted)"),
+        (_, Some(RunResult::AsExpected)) => (Tone::Warning, "as expected"),
+        _ if verdict.status() == Status::Warning => (Tone::Warning, "warning"),
+        _ => (Tone::Good, "passed"),
+    };
+    Summary::new(tone, label, text)
+}
+
+/// The opening of an answer without a verdict: what is open, and how to settle it. `None` if there is a verdict.
+pub(in crate::command) fn open_question(verdict: &Verdict) -> Option<Summary> {
+    let question = verdict.open_question()?;
+    let title = question.headline(verdict.results());
+    let action = match &question.kind {
+        Kind::Assumption(Assumption::Running { .. }) => {
+            "if so, add `--live-copies`; otherwise add `--assume stopped`, and the result is a failure".to_owned()
+        }
+        Kind::Assumption(assumption) => {
+            format!("check that, and confirm it with `{}`", assumption.option())
+        }
+        _ => "leave it out, or choose releases and steps that reach it".to_owned(),
+    };
+    let title = match question.kind {
+        Kind::Assumption(_) => format!("{title}, and the answer depends on that"),
+        _ => format!("{title}, so the result says nothing about it"),
+    };
+    Some(headline(verdict, title).with(Block::step(TO_DO, action)))
+}
+
+/// The whole answer if the problems exist only in case the nodes were stopped. It gives no advice, which could harm running nodes.
+pub(in crate::command) fn unknown_state(
+    cluster: &LoadedCluster,
+    verdict: &Verdict,
+) -> Option<Summary> {
+    let nodes = verdict.assumptions().find_map(|it| match it {
+        Assumption::Stopped { nodes, .. } => Some(engine::describe::nodes(nodes)),
+        _ => None,
+    })?;
+    let title =
+        format!("the answer depends on whether Kafka was running on {nodes} during the copy");
+    let summary = if verdict.conclusion() == Conclusion::Incomplete {
+        headline(verdict, "the runs were interrupted".to_owned())
+    } else {
+        let problem = verdict.worst()?.headline(verdict.results());
+        let running = "add `--live-copies`: logs that are copied in turn end at different offsets";
+        let stopped = format!("add `--assume stopped` to see the problem: {problem}");
+        headline(verdict, title)
+            .with(Block::step("if running", running))
+            .with(Block::step("if stopped", stopped))
+    };
+    Some(summary.with(cluster::running_nodes(cluster)))
+}
+
+/// The names with which `--accept` takes these problems.
+pub(in crate::command) fn name_step<'a>(
+    problems: impl Iterator<Item = &'a Problem>,
+) -> Option<Block> {
+    let names: BTreeSet<String> = problems.filter_map(|it| it.kind.accept_name()).collect();
+    (!names.is_empty()).then(|| Block::step("name", join(names, ", ")))
+}
+
+/// The option that turns a failure into exit status 0, if there is one. `verdicts` has one entry for each order of a roll.
+pub(in crate::command) fn accept_option(verdicts: &[Verdict]) -> Option<Block> {
+    let names = verdicts.iter().map(Verdict::names_to_accept);
+    let names: BTreeSet<String> = names
+        .collect::<Option<Vec<_>>>()?
+        .into_iter()
+        .flatten()
+        .collect();
+    let option = format!("--accept {}", join(names, ","));
+    (verdicts[0].conclusion() == Conclusion::Failure).then(|| Block::command("to accept", option))
+}
+
+/// The option that accepts the warnings of a rehearsal that has not failed, and whatever is accepted already.
+pub(in crate::command) fn accept_warnings(verdict: &Verdict) -> Option<Block> {
+    let open = verdict.problems.iter().filter(|it| !it.is_accepted);
+    let mut names: BTreeSet<String> = open.filter_map(|it| it.kind.accept_name()).collect();
+    if names.is_empty() || verdict.conclusion() != Conclusion::Success {
+        return None;
+    }
+    names.extend(verdict.names_to_accept()?);
+    let option = format!("--accept {}", join(names, ","));
+    Some(Block::command("to accept", option))
+}
+
+pub(in crate::command) fn accepted_bugs(verdict: &Verdict) -> Vec<Summary> {
+    let bugs = verdict.known_bugs();
+    let accepted = bugs.iter().filter(|(_, state)| state.is_accepted());
+    let summary = |(name, _): (&str, _)| {
+        let title = format!("{name} occurs, and is accepted");
+        Summary::new(Tone::Warning, "known bug", title).with_all(known_bug_steps(name))
+    };
+    accepted.map(summary).collect()
+}

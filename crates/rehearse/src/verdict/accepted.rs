@@ -1,0 +1,175 @@
+//! The names of problems, and those that the user accepts.
+
+use std::collections::BTreeSet;
+
+use engine::judge::{Acceptance, AcceptedBugs, canonical_name};
+use releases::{KNOWN_BUGS, Rules};
+
+use super::{ProblemKind as Kind, Status};
+use crate::diagnose::{Cause, Finding};
+use crate::{Plan, config_override};
+
+const STATIC_QUORUM_TICKET: &str = "KAFKA-21426";
+const LEFTOVER_TICKET: &str = "KAFKA-20295";
+
+/// The names of the problems, apart from those of findings and known bugs.
+const NAMES: &str = "all-logs-torn assumption blocking-registration broker-error broker-outage brokers-down damage degraded \
+    dynamic-quorum entry-point-exits fenced-brokers harmful-start ignored-property leftover-registration loss majority-behind \
+    messages-lost messages-possibly-lost min-isr-raised missing-log-end no-controller no-effect no-metadata-version no-volume \
+    nodes-down not-compared offline-now old-brokers partitions-stay-unavailable partitions-unavailable possible-loss \
+    quorum-unavailable refused removed-configs replaced-container roll-stopped stranded-partitions torn-tail unknown-logs unstable \
+    voter-not-given";
+
+fn warning_name(cause: Cause) -> String {
+    format!("{}-warning", cause.name())
+}
+
+fn problem_names() -> impl Iterator<Item = String> {
+    let fixed = NAMES.split_whitespace().chain(Finding::HARMS);
+    let fixed = fixed.chain([STATIC_QUORUM_TICKET, LEFTOVER_TICKET]);
+    let fixed = fixed.chain(Cause::all().map(Cause::name));
+    fixed
+        .map(str::to_owned)
+        .chain(Cause::all().map(warning_name))
+}
+
+impl Kind {
+    /// The name with which `--accept` takes this problem. `None` for what is no problem, for a violation, whose known bugs have the
+    /// names, and for what cannot be accepted.
+    ///
+    /// Where one kind can be a warning or a failure, the names differ, so that accepting the former does not hide the latter.
+    pub fn accept_name(&self) -> Option<String> {
+        let is_warning = self.status() == Status::Warning;
+        let name = match self {
+            _ if self.status() == Status::Passed || self.prevents_verdict() => return None,
+            Self::Violation(_) | Self::Unmet(..) | Self::Interrupted => return None,
+            _ if let Some(bug) = self.known_bug() => bug,
+            Self::Fault(finding) => finding.cause.name(),
+            Self::Irregularity(finding) => match finding.harm() {
+                Some(harm) => harm,
+                None => return Some(warning_name(finding.cause)),
+            },
+            Self::OverriddenConfigs { .. } if is_warning => "min-isr-raised",
+            Self::OverriddenConfigs { .. } => config_override::KIND,
+            Self::NoVolume { .. } if !is_warning => "replaced-container",
+            Self::Partitions(_) if !is_warning => "partitions-stay-unavailable",
+            Self::FencedBrokers { .. } if !is_warning => "broker-outage",
+            Self::Leftover(it) if !is_warning && !it.is_absent_voter() => "blocking-registration",
+            _ => self.name(),
+        };
+        Some(name.to_owned())
+    }
+
+    /// The known bug that this problem predicts. Those of a violation are found by [`super::Causes`].
+    pub(crate) fn known_bug(&self) -> Option<&'static str> {
+        match self {
+            Self::Fault(finding) | Self::Irregularity(finding) => finding.known_bug(),
+            Self::Stranded(partitions) => partitions.known_bug(),
+            _ => None,
+        }
+    }
+
+    /// The ticket of Kafka that describes a warning, which `--accept` takes in place of its name.
+    fn ticket(&self) -> Option<&'static str> {
+        match self {
+            _ if self.status() != Status::Warning => None,
+            Self::DynamicQuorum { .. } => Some(STATIC_QUORUM_TICKET),
+            Self::Leftover(_) => Some(LEFTOVER_TICKET),
+            _ => None,
+        }
+    }
+}
+
+/// Why the values of `--accept` are refused.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum AcceptError {
+    #[error("`{name}` is neither a known bug nor a problem of a rehearsal")]
+    Unknown { name: String, nearest: String },
+    #[error("`none` stands beside another value")]
+    NoneBesideName,
+}
+
+/// The known bugs and the problems that do not fail a rehearsal. The default accepts nothing.
+#[derive(Clone, Debug, Default)]
+pub struct Accepted {
+    has_all_bugs: bool,
+    bugs: BTreeSet<String>,
+    problems: BTreeSet<String>,
+}
+
+impl Accepted {
+    /// Reads names in any letter case. `all` stands for every known bug, and `none` for nothing.
+    pub fn named(names: &[impl AsRef<str>]) -> Result<Self, AcceptError> {
+        let mut accepted = Accepted::default();
+        let names = || names.iter().map(|name| name.as_ref().trim());
+        let is_none = |name: &str| name.eq_ignore_ascii_case("none");
+        if names().any(is_none) {
+            let is_alone = names().all(is_none);
+            return is_alone
+                .then_some(accepted)
+                .ok_or(AcceptError::NoneBesideName);
+        }
+        for name in names() {
+            if name.eq_ignore_ascii_case("all") {
+                accepted.has_all_bugs = true;
+            } else if let Some(problem) = problem_names().find(|it| it.eq_ignore_ascii_case(name)) {
+                accepted.problems.insert(problem);
+            } else if let Some(bug) = canonical_name(name) {
+                accepted.bugs.insert(bug.to_owned());
+            } else {
+                let problems: Vec<String> = problem_names().collect();
+                let all = problems.iter().map(String::as_str);
+                let all = all.chain(KNOWN_BUGS.iter().map(|bug| bug.id));
+                return Err(AcceptError::Unknown {
+                    name: name.to_owned(),
+                    nearest: releases::nearest(name, all).to_owned(),
+                });
+            }
+        }
+        Ok(accepted)
+    }
+
+    /// Whether `all` was among the names.
+    pub fn has_all_bugs(&self) -> bool {
+        self.has_all_bugs
+    }
+
+    /// Whether a known bug fails the runs of `plan`.
+    pub(crate) fn acceptance(&self, plan: &Plan, bug: &str) -> Acceptance {
+        let mut injected = plan.bug_overrides().with.iter();
+        if injected.any(|name| Rules::known_bug(name) == Ok(bug)) {
+            Acceptance::Injected
+        } else if self.has_all_bugs || AcceptedBugs::named(&self.bugs).names(bug) {
+            Acceptance::Explicitly
+        } else {
+            Acceptance::NotAccepted
+        }
+    }
+
+    pub(super) fn has_problem(&self, plan: &Plan, kind: &Kind) -> bool {
+        match kind.known_bug() {
+            Some(bug) => self.acceptance(plan, bug).is_accepted(),
+            None if matches!(kind, Kind::KnownBug(..)) => true,
+            None => Self::names_of(kind).any(|name| self.problems.contains(&name)),
+        }
+    }
+
+    /// Every name that accepts a problem.
+    pub(super) fn names_of(kind: &Kind) -> impl Iterator<Item = String> {
+        let ticket = kind.ticket().map(str::to_owned);
+        kind.accept_name().into_iter().chain(ticket)
+    }
+
+    /// The names that accept none of the problems and known bugs that have `occurred`.
+    pub(super) fn unused(&self, occurred: &BTreeSet<String>) -> Vec<&str> {
+        let is_hit = |bug: &&String| {
+            let only = AcceptedBugs::named([bug]);
+            occurred.iter().any(|name| only.names(name))
+        };
+        let bugs = self.bugs.iter().filter(|bug| !is_hit(bug));
+        let problems = self.problems.iter().filter(|it| !occurred.contains(*it));
+        let unused = bugs.chain(problems);
+        unused.map(String::as_str).collect()
+    }
+}

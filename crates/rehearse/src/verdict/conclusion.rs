@@ -1,0 +1,197 @@
+//! Derives the result, the known bugs and the exit status of a verdict from its problems.
+
+use std::collections::BTreeSet;
+
+use engine::judge::{Acceptance, KnownBugsHit, RunResult};
+
+use super::{Accepted, Problem, ProblemKind as Kind, Requirement, Status, Verdict};
+use crate::diagnose::Assumption;
+
+/// What a verdict means for the exit status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Conclusion {
+    /// Nothing is wrong that the user has not accepted.
+    Success,
+    /// An unconfirmed assumption decides the answer, or an injected change had no effect.
+    NoVerdict,
+    /// The runs were interrupted before they had shown a failure.
+    Incomplete,
+    Failure,
+}
+
+impl Conclusion {
+    /// The exit status of the command.
+    pub fn exit_status(self) -> u8 {
+        match self {
+            Conclusion::Success => 0,
+            Conclusion::Failure => 1,
+            Conclusion::NoVerdict => 2,
+            Conclusion::Incomplete => 130,
+        }
+    }
+}
+
+impl Kind {
+    /// Whether the verdict cannot be a success with this problem, although nothing need be wrong.
+    pub fn prevents_verdict(&self) -> bool {
+        match self {
+            Self::Assumption(assumption) => assumption.decides_answer(),
+            kind => matches!(kind, Self::UnusedChange(_)),
+        }
+    }
+
+    /// Whether not even a failure answers the user's question. Other assumptions favour the cluster, so it fails without them too.
+    fn voids_failures(&self) -> bool {
+        matches!(
+            self,
+            Self::UnusedChange(_) | Self::Assumption(Assumption::Stopped { .. })
+        )
+    }
+}
+
+impl Problem {
+    /// Whether something is wrong, and the user has not accepted it.
+    pub fn is_failure(&self) -> bool {
+        !self.is_accepted && self.kind.status() >= Status::Unhealthy
+    }
+
+    fn is_open_warning(&self) -> bool {
+        !self.is_accepted && self.kind.status() == Status::Warning && !self.kind.prevents_verdict()
+    }
+}
+
+impl Verdict<'_> {
+    /// Whether the rehearsal has succeeded, has failed, or cannot tell.
+    pub fn conclusion(&self) -> Conclusion {
+        if self.problems.iter().any(Problem::is_failure) && !self.has(Kind::voids_failures) {
+            Conclusion::Failure
+        } else if self.has(|kind| *kind == Kind::Interrupted) {
+            Conclusion::Incomplete
+        } else if self.has(Kind::prevents_verdict) {
+            Conclusion::NoVerdict
+        } else {
+            Conclusion::Success
+        }
+    }
+
+    /// The exit status of the command: 0, 1, 2 or 130. See [`Conclusion`].
+    pub fn exit_status(&self) -> u8 {
+        self.conclusion().exit_status()
+    }
+
+    /// What the runs have shown, in the words of every command. `None` if they are incomplete, or there is no verdict.
+    pub fn result(&self) -> Option<RunResult> {
+        if ![Conclusion::Success, Conclusion::Failure].contains(&self.conclusion()) {
+            return None;
+        }
+        let results = self.problems.iter().map(|problem| self.result_of(problem));
+        Some(results.fold(self.attribution.result, RunResult::max))
+    }
+
+    fn result_of(&self, problem: &Problem) -> RunResult {
+        let bug = problem.kind.known_bug();
+        match (&problem.kind, bug.map(|bug| self.acceptance(bug))) {
+            _ if !problem.is_accepted && !problem.is_failure() => RunResult::Passed,
+            // The attribution has the result of a violation, and a known bug alone can break these requirements.
+            (
+                Kind::Violation(_) | Kind::KnownBug(..) | Kind::Unmet(Requirement::NoKnownBug, _),
+                _,
+            ) => RunResult::Passed,
+            (Kind::Unmet(Requirement::Passed, _), _)
+                if !self.problems.iter().any(Problem::is_open_warning) =>
+            {
+                RunResult::Passed
+            }
+            (_, Some(Acceptance::Injected)) => RunResult::Failed,
+            (_, Some(_)) => RunResult::KnownBug,
+            _ if problem.is_accepted => RunResult::AsExpected,
+            _ => RunResult::Failed,
+        }
+    }
+
+    fn acceptance(&self, bug: &str) -> Acceptance {
+        self.accepted.acceptance(self.plan, bug)
+    }
+
+    /// The known bugs that the runs hit or the files predict, each with whether it fails the command. One that is only a warning
+    /// is listed if it is accepted. [`Requirement::NoKnownBug`] accepts none.
+    pub fn known_bugs(&self) -> KnownBugsHit {
+        let mut bugs = self.attribution.known_bugs.clone();
+        let problems = self.problems.iter();
+        let counted = problems.filter(|problem| problem.is_accepted || problem.is_failure());
+        for bug in counted.filter_map(|problem| problem.kind.known_bug()) {
+            bugs.insert(bug, self.acceptance(bug));
+        }
+        if !self.has(|kind| matches!(kind, Kind::Unmet(Requirement::NoKnownBug, _))) {
+            return bugs;
+        }
+        let rejected = bugs
+            .iter()
+            .map(|(name, acceptance)| (name, acceptance.min(Acceptance::NotAccepted)));
+        rejected.collect()
+    }
+
+    /// The status of the worst problem, even if that is accepted; or why the problems are not the answer.
+    pub fn status(&self) -> Status {
+        match self.conclusion() {
+            Conclusion::Incomplete => Status::Incomplete,
+            Conclusion::NoVerdict => Status::NoVerdict,
+            Conclusion::Success | Conclusion::Failure => {
+                let statuses = self.problems.iter().map(|problem| problem.kind.status());
+                statuses.max().unwrap_or(Status::Passed)
+            }
+        }
+    }
+
+    /// The problem because of which there is no verdict.
+    pub fn open_question(&self) -> Option<&Problem> {
+        let problems = self.problems.iter();
+        let questions = problems.filter(|problem| problem.kind.prevents_verdict());
+        let question = questions.min_by_key(|problem| !problem.kind.voids_failures());
+        question.filter(|_| self.conclusion() == Conclusion::NoVerdict)
+    }
+
+    /// The names with which `--accept` gives exit status 0, including those that are accepted already. `None` if no names do.
+    pub fn names_to_accept(&self) -> Option<BTreeSet<String>> {
+        let bugs = self.known_bugs();
+        if self.attribution.result == RunResult::Failed
+            || bugs.iter().any(|(_, it)| it == Acceptance::Injected)
+        {
+            return None;
+        }
+        let has_strict_gate = self.has(|kind| matches!(kind, Kind::Unmet(Requirement::Passed, _)));
+        let mut names: BTreeSet<String> = bugs.iter().map(|(name, _)| name.to_owned()).collect();
+        for problem in &self.problems {
+            match &problem.kind {
+                Kind::Violation(_) | Kind::KnownBug(..) | Kind::Unmet(Requirement::Passed, _) => {}
+                kind if kind.prevents_verdict() => return None,
+                kind if problem.is_accepted
+                    || problem.is_failure()
+                    || has_strict_gate && problem.is_open_warning() =>
+                {
+                    names.insert(kind.accept_name()?);
+                }
+                _ => {}
+            }
+        }
+        Some(names)
+    }
+
+    /// Every name that would accept something in this verdict.
+    pub(crate) fn occurring_names(&self) -> BTreeSet<String> {
+        let problems = self.problems.iter();
+        let names = problems.flat_map(|problem| Accepted::names_of(&problem.kind));
+        let bugs = self.attribution.known_bugs.iter();
+        names.chain(bugs.map(|(name, _)| name.to_owned())).collect()
+    }
+
+    /// Adds a note about the accepted names that are not among those that have `occurred`.
+    pub(crate) fn note_unused_names(&mut self, occurred: &BTreeSet<String>) {
+        let unused = self.accepted.unused(occurred).join(", ");
+        if !unused.is_empty() && self.result().is_some() {
+            let note = format!("unused in --accept, because it did not occur: {unused}");
+            self.notes.push(note);
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! Finds the harm that is no lost record in a run: a suspected loss, weaker durability, or partitions that stay unavailable.
+
+use std::collections::BTreeSet;
+
+use engine::describe::nodes;
+
+use super::{Inputs, ProblemKind, Requirement, Status, Verdict, named_brokers};
+use crate::diagnose::{Cause, Finding};
+use crate::stranded::Outlook;
+use crate::text::partition_list;
+use crate::{PhaseOutcome, UnknownReason, config_override};
+
+/// Whether partitions are unavailable at the end of a phase, other than stranded ones, which are a problem of their own.
+///
+/// A stopped cluster has fenced its brokers. Those that are not given stay down in the runs, which says nothing about the real ones.
+pub(super) fn stays_unavailable(inputs: &Inputs, phase: &PhaseOutcome) -> bool {
+    let brokers = &phase.audit.brokers;
+    let mut unknown = inputs.inventory.fenced_absent_brokers();
+    unknown.retain(|id| !inputs.is_live && brokers.down_at_end.contains(id));
+    let groups = brokers.offline_by_candidates.iter();
+    let known = groups.filter(|(candidates, _)| !unknown.iter().any(|id| candidates.contains(id)));
+    let outlooks = brokers.stranded.values();
+    let stranded = outlooks.filter(|outlook| !matches!(outlook, Outlook::AtRisk(_)));
+    known.map(|(_, count)| count).sum::<usize>() > stranded.count()
+        || brokers.at_end.under_min_isr.count > 0 && unknown.is_empty()
+}
+
+/// An empty leader makes its followers discard their logs. That is no proven loss if the input does not show that they had records.
+pub(super) fn empty_leader(phases: &[PhaseOutcome], index: usize) -> Option<Finding> {
+    let mut names = Vec::from_iter(phases[index].audit.messages.with_empty_leader.clone());
+    for earlier in &phases[..index] {
+        names.retain(|name| !earlier.audit.messages.with_empty_leader.contains(name));
+    }
+    names.first()?;
+    let (step, partitions) = (index + 1, partition_list(&names));
+    let description = format!(
+        "a broker without their data becomes the leader of {partitions}, so the other replicas discard all their messages; \
+         the given files do not show how many there are"
+    );
+    let headline = format!(
+        "step {step} lets an empty replica lead {partitions}, which erases the other replicas"
+    );
+    let finding = Finding::new(Cause::ReplicaBehind, description).with_headline(headline);
+    Some(finding.with_node_and_tag(None, Finding::EMPTY_LEADER))
+}
+
+/// Reports the brokers that are not given, and whose dynamic `min.insync.replicas` a step replaces with a lower one.
+pub(super) fn lower_min_isr(phase: &PhaseOutcome, index: usize) -> Option<Finding> {
+    let ids = Vec::from_iter(phase.audit.overrides.weakened.clone());
+    ids.first()?;
+    let (step, brokers) = (index + 1, named_brokers(&ids));
+    let description = format!(
+        "with eligible leader replicas, a lower min.insync.replicas of the cluster replaces the dynamic one of {brokers}"
+    );
+    let finding = Finding::new(Cause::Configuration, description).with_headline(format!(
+        "step {step} lowers min.insync.replicas of {brokers}"
+    ));
+    Some(finding.with_node_and_tag(None, config_override::KIND))
+}
+
+impl Verdict<'_> {
+    /// Reports the partitions whose in-sync replicas all seem restored, unless a problem reports missing messages already.
+    pub(super) fn restored_disks(&self) -> Option<ProblemKind> {
+        let is_reported = self.has(|kind| match kind {
+            ProblemKind::Irregularity(it) => it.harm() == Some(Finding::RESTORED_DISKS),
+            kind => matches!(kind, ProblemKind::Messages(_)),
+        });
+        let replicas = self.messages.unknown.iter();
+        let (names, ids): (BTreeSet<_>, BTreeSet<_>) = replicas
+            .filter(|replica| replica.reason == UnknownReason::RestoredDisks && !is_reported)
+            .map(|replica| (replica.partition.clone(), replica.node))
+            .unzip();
+        names.first()?;
+        let nodes = nodes(&Vec::from_iter(ids));
+        let description = format!(
+            "no in-sync replica of {} has the files that the metadata implies, as after a restore or a kill during the shutdown: newer messages may be gone",
+            partition_list(&Vec::from_iter(names))
+        );
+        let finding = Finding::new(Cause::ReplicasGone, description)
+            .with_headline(format!(
+                "messages are possibly lost: the disks of {nodes} may be older than the cluster"
+            ))
+            .with_node_and_tag(None, Finding::RESTORED_DISKS);
+        Some(ProblemKind::Irregularity(finding))
+    }
+
+    /// Reports that the comparison cannot rule out a loss, unless another problem is the reason.
+    pub(super) fn possible_loss(&self) -> Option<ProblemKind> {
+        let is_explained = self.problems.iter().any(|problem| {
+            let kind = &problem.kind;
+            let is_about_data = match kind {
+                ProblemKind::Fault(finding) => finding.is_about_replicas(),
+                ProblemKind::Interrupted => true,
+                _ => kind.is_loss() || kind.is_violation() || kind.status() == Status::Failed,
+            };
+            is_about_data || kind.endangers_messages() || self.may_hide_loss(problem)
+        });
+        let reason = self.claim().unmet_reason(Requirement::NoLoss);
+        reason
+            .filter(|_| !is_explained)
+            .map(ProblemKind::PossibleLoss)
+    }
+}
