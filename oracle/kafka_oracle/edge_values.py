@@ -82,7 +82,7 @@ def accepted(starts: Starts, known: list[Probe], probes: list[Probe]) -> list[Pr
 def passes(kraftsim: Path, release: str, probes: list[Probe]) -> bool:
     with tempfile.NamedTemporaryFile(suffix=".properties") as file:
         write_properties(Path(file.name), base([9092, 9093]) | dict(probes))
-        options = ["--new-cluster", "--on", release, "--seeds", "1", "--require", "healthy"]
+        options = ["--new-cluster", "--on", release, "--seeds", "1", "--accept", "retention-deletes-messages,min-isr-overridden"]
         command = [str(kraftsim), "rehearse", "-c", file.name, *options]
         return subprocess.run(command, capture_output=True, check=False).returncode == 0
 

@@ -25,7 +25,7 @@ class RecoveryError(Exception):
 
 def proposed(kraftsim: Path, folder: Path, release: str, kind: str) -> dict[str, Any]:
     configs = [f"--config={config.name}" for config in sorted(folder.glob("*.properties"))]
-    command = [str(kraftsim.resolve()), "diagnose", *configs, "--on", release, "--json", "--verbose"]
+    command = [str(kraftsim.resolve()), "diagnose", *configs, "--on", release, "--assume", "stopped", "--json", "--verbose"]
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     if done.returncode != 1:
         raise RecoveryError(f"diagnose exited with {done.returncode}: {done.stderr}")

@@ -91,7 +91,10 @@ fn a_voter_address_may_match_an_advertised_listener() {
          controller.quorum.voters=1@outside:19091,2@outside:19092,3@outside:19093",
     );
     let data = [1, 2, 3].map(|node| format!("{node}={}", data_dir(node)));
-    assert_metadata_kept(&rehearse(&configs, &data));
+    rehearse(&configs, &data).assert_code(2);
+    let data: Vec<&str> = data.iter().flat_map(|data| ["--data", data]).collect();
+    let line = "rehearse --on 3.9.2 --seeds 2 --now 2026-12-17 --assume voter-addresses";
+    assert_metadata_kept(&run_with_configs(&split_args(line, &data), &configs));
 }
 
 #[test]

@@ -51,7 +51,7 @@ fn a_node_of_another_cluster_is_reported() {
     for (config, cluster) in configs.iter().zip([CLUSTER, CLUSTER, OTHER_CLUSTER]) {
         run_format(config, cluster, "4.1.2").assert_code(0);
     }
-    let printed = rehearse(&configs, "4.1.2", 0);
+    let printed = rehearse(&configs, "4.1.2", 1);
     let reason = "node 3 has no leader, because its cluster id differs from that of nodes 1 and 2";
     assert_contains(&printed, reason);
     assert!(!printed.contains("node 3 is a follower"), "{printed}");
@@ -89,13 +89,10 @@ fn voters_with_mapped_ports_elect_a_leader() {
     for config in &configs {
         run_format(config, CLUSTER, "4.1.2").assert_code(0);
     }
-    let printed = rehearse(&configs, "4.1.2", 0);
-    assert!(
-        printed.contains("; assumed: ")
-            && printed
-                .starts_with("warning: a controller is active at the end in each of 32 seeds"),
-        "{printed}"
-    );
+    let printed = rehearse(&configs, "4.1.2", 2);
+    assert_contains(&printed, "--assume voter-addresses");
+    let confirmed = ["rehearse", "--on", "4.1.2", "--assume", "voter-addresses"];
+    run_with_configs(&confirmed, &configs).assert_code(0);
 }
 
 #[test]

@@ -278,7 +278,7 @@ fn a_run_that_cannot_be_exported_is_omitted() {
         let (output, html) =
             node.run_with_report("rehearse -c @1.properties -c @2.properties --seeds 1 --on 4.3.1");
         assert_eq!(runs(&html).len(), usize::from(is_exportable), "{output:?}");
-        for text in ["<strong>unhealthy:", "cannot be shown as a scenario"] {
+        for text in ["<strong>failed:", "cannot be shown as a scenario"] {
             assert_eq!(html.contains(text), !is_exportable, "{text}: {output:?}");
         }
         // A shorter text can occur by chance in the Base64 of the embedded simulator.

@@ -116,6 +116,18 @@ impl Messages {
         }
     }
 
+    /// Whether every message on the given disks is shown to be kept. Killed brokers may have had more, so the state can be unchecked.
+    pub fn keeps_given(&self) -> bool {
+        let is_killed = |it: &UnknownReplica| it.reason == UnknownReason::NoCleanShutdown;
+        let killed = self.unknown.iter().filter(|it| is_killed(it));
+        let partitions: BTreeSet<_> = killed.map(|it| &it.partition).collect();
+        self.losses.is_empty()
+            && self.is_compared
+            && !self.lacks_broker
+            && self.unknown.iter().all(is_killed)
+            && self.unchecked <= partitions.len()
+    }
+
     /// Adds the result of another run.
     pub(crate) fn add(&mut self, other: &Messages) {
         self.losses.extend(other.losses.iter().cloned());

@@ -342,9 +342,17 @@ impl Partitions {
     pub(crate) fn shows_stop(&self, node: NodeId) -> bool {
         let lacks_epoch = |partition: &Partition| {
             partition.leader_without_epoch() == Some(node)
-                && self.log_ends.get(&node) > Some(&(partition.changed_at + 1))
+                && self.log_ends.get(&node) > Some(&partition.changed_at)
         };
         self.stopped.contains(&node) || self.all.iter().any(lacks_epoch)
+    }
+
+    /// Whether a stopped broker's own files are older than the metadata. A replica that merely lags is no such sign.
+    pub(crate) fn looks_restored(&self, node: NodeId) -> bool {
+        let mut replicas = self.all.iter().flat_map(|partition| &partition.on_disk);
+        let has_old_log = self.with_outdated_log.contains(&node) && !self.was_running(node);
+        (self.is_backdated(node) || has_old_log)
+            && replicas.any(|replica| replica.node == node && replica.log.has_segment_offsets())
     }
 
     /// Whether the node has a metadata log, and yet lacks a file that the controllers' last record of its broker implies.

@@ -13,7 +13,7 @@ use super::violations::KnownViolations;
 use crate::config_override::Overrides;
 use crate::diagnose::{Finding, ProcedureKind, RecoveryProcedure, Trial};
 use crate::verdict::Inputs;
-use crate::{Edit, MessageState, Plan, RunResults};
+use crate::{Edit, Plan, RunResults};
 
 /// The maximum number of single-fault procedures (parts) that are combined into one procedure.
 const MAX_PARTS: usize = 12;
@@ -289,8 +289,8 @@ impl Search<'_> {
             .filter(|id| !can_others_run || affected.contains(id))
             .collect();
         // If the messages could not be verified, a procedure that changes files needs a backup of the partitions too.
-        let is_unverified = trial.messages.state() != MessageState::Kept
-            && procedure.kind() >= ProcedureKind::MoveDirectory;
+        let is_unverified =
+            !trial.messages.keeps_given() && procedure.kind() >= ProcedureKind::MoveDirectory;
         let writes_partition = |edit: &Edit| match edit {
             Edit::Put { file, .. } => file.ends_with(raft_log::partition_metadata::FILE_NAME),
             _ => false,

@@ -60,14 +60,17 @@ pub(super) fn lower_min_isr(phase: &PhaseOutcome, index: usize) -> Option<Findin
 
 impl Verdict<'_> {
     /// Reports the partitions whose in-sync replicas all seem restored, unless a problem reports missing messages already.
-    pub(super) fn restored_disks(&self) -> Option<ProblemKind> {
+    pub(super) fn restored_disks(&self, inputs: &Inputs) -> Option<ProblemKind> {
         let is_reported = self.has(|kind| match kind {
             ProblemKind::Irregularity(it) => it.harm() == Some(Finding::RESTORED_DISKS),
             kind => matches!(kind, ProblemKind::Messages(_)),
         });
+        let mut suspects = Vec::from_iter(self.plan.node_ids());
+        suspects.retain(|id| !is_reported && inputs.inventory.partitions.looks_restored(*id));
         let replicas = self.messages.unknown.iter();
         let (names, ids): (BTreeSet<_>, BTreeSet<_>) = replicas
-            .filter(|replica| replica.reason == UnknownReason::RestoredDisks && !is_reported)
+            .filter(|replica| replica.reason == UnknownReason::RestoredDisks)
+            .filter(|replica| suspects.contains(&replica.node))
             .map(|replica| (replica.partition.clone(), replica.node))
             .unzip();
         names.first()?;

@@ -142,7 +142,7 @@ impl<'a> Verdict<'a> {
             verdict.add(detection::majority_behind(inputs, results).map(Problem::from));
         }
         verdict.add((results.count() == 0).then_some(ProblemKind::Interrupted.into()));
-        verdict.add(verdict.restored_disks().map(Problem::from));
+        verdict.add(verdict.restored_disks(inputs).map(Problem::from));
         verdict.add(verdict.possible_loss().map(Problem::from));
         verdict.after_start = AfterStart::of(plan, results, &verdict.problems, &inputs.check.start);
         verdict

@@ -44,9 +44,9 @@ impl StrandedPartitions {
         groups.into_iter().map(group).collect()
     }
 
-    /// The known bug, if it has occurred or the input cannot rule it out.
+    /// The known bug, if it has occurred in the run.
     pub(super) fn known_bug(&self) -> Option<&'static str> {
-        (self.outlook != Outlook::NoCandidate).then_some(BUG)
+        (self.outlook == Outlook::HitByBug).then_some(BUG)
     }
 
     pub(super) fn headline(&self) -> String {

@@ -219,7 +219,7 @@ fn a_broker_cannot_roll_back_below_a_finalized_level() {
         "metadata.version 4.4-IV2",
         "wrong metadata",
     ];
-    env.check(&line, 0, &phrases);
+    env.check(&line, 1, &phrases);
 }
 
 #[test]

@@ -109,13 +109,9 @@ fn lagging_logs_pass_only_with_live_copies() {
     let mut env = TestEnv::from_case("live-copies");
     env.shell("tar xf live-copies.tar.xz && mv live/node-* .");
     (1..=3).for_each(|id| env.add_configs(&format!("node-{id}")));
-    let phrases = [
-        "LOSS",
-        "prefixes of each other in one epoch",
-        "3 minutes apart",
-        "add --live-copies",
-    ];
-    env.check("rehearse --on 3.9.2 --seeds 8", 1, &phrases);
+    let line = "rehearse --on 3.9.2 --seeds 8";
+    env.check(line, 2, &["--live-copies", "--assume stopped"]);
+    env.check(&format!("{line} --assume stopped"), 1, &["LOSS"]);
     let live_copies_line =
         "rehearse --on 3.9.2 --roll 4.4.0 --seeds 8 --live-copies --require healthy";
     env.check(live_copies_line, 0, &["metadata is kept", "catch up"]);
@@ -238,7 +234,7 @@ fn a_config_value_that_can_prevent_startup_fails() {
     for (key, value, codes) in [
         ("metrics.recording.level", "WARN", [1, 1]),
         ("log.flush.interval.ms", "-2", [1, 1]),
-        ("socket.request.max.bytes", "100", [1, 0]),
+        ("socket.request.max.bytes", "100", [2, 0]),
         ("socket.send.buffer.bytes", "-1", [0, 0]),
     ] {
         let env = TestEnv::combined();

@@ -27,7 +27,10 @@ fn recorded_clusters_lose_nothing() {
         "l6-interrupted-4.4.0",
     ] {
         let release = name.rsplit('-').next().unwrap();
-        let line = format!("rehearse --on {release} --then {release} --seeds 1");
+        // Some were recorded with a partition that has no leader.
+        let line = format!(
+            "rehearse --on {release} --then {release} --seeds 1 --accept partitions-stay-unavailable"
+        );
         let verdict = &TestEnv::from_history(name, "final").json(&line)["verdict"];
         assert!(
             verdict["lossless"] == true && verdict["exit_status"] == 0,
@@ -127,7 +130,7 @@ fn a_partition_folder_without_its_topic_or_broker_is_a_loss() {
     set_property(renumbered.path("data-1/meta.properties"), "node.id", "2");
     fs::remove_file(renumbered.log_path(0).join("quorum-state")).unwrap();
     // The directory id is still registered to broker 1, so broker 2 is refused before it touches a partition.
-    renumbered.check("rehearse --on 3.9.2 --require no-loss", 0, &[]);
+    renumbered.check("rehearse --on 3.9.2 --accept brokers-down", 0, &[]);
     renumbered.check("diagnose --on 3.9.2", 1, &["broker 1 has such a directory"]);
     renumbered.shell("sed -i /directory.id/d data-1/meta.properties");
     for (env, message_after_deletion) in [
@@ -305,7 +308,7 @@ fn logs_that_are_all_torn_may_hide_a_loss() {
     for (index, code) in [(0, 0), (1, 0), (2, 1)] {
         append_torn_batch(&env, index);
         env.check(
-            "rehearse --accept KAFKA-18106 --on 3.9.2 --seeds 2 --require no-loss",
+            "rehearse --accept KAFKA-18106 --on 3.9.2 --seeds 2 --assume stopped",
             code,
             &["incomplete batch"],
         );
@@ -320,15 +323,9 @@ fn every_verdict_reports_that_all_logs_are_torn() {
     }
     let headline = "a loss cannot be ruled out: the logs of nodes 1, 2 and 3";
     let run = |line: &str| env.run(&format!("{line} --on 3.9.2 --seeds 2"));
-    assert_output(&run("diagnose"), 1, &[headline]);
-    assert_output(&run("rehearse"), 0, &[headline]);
-    for name in ["healthy", "no-loss"] {
-        let line = format!("--require {name} is not met");
-        assert_output(
-            &run(&format!("rehearse --require {name}")),
-            1,
-            &[headline, &line],
-        );
+    for command in ["diagnose", "rehearse"] {
+        assert_output(&run(command), 2, &[headline]);
+        assert_output(&run(&format!("{command} --assume stopped")), 1, &[headline]);
     }
     assert_output(&run("rehearse --live-copies --require healthy"), 0, &[]);
 

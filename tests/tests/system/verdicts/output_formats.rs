@@ -13,11 +13,11 @@ fn all_formats_and_the_exit_status_agree() {
     for (env, steps, status, code) in [
         (&three_voters, "--require healthy", "passed", 0),
         (&three_voters, irreversible_upgrade, "warning", 0),
-        (&three_voters, refused_upgrade, "unhealthy", 0),
+        (&three_voters, refused_upgrade, "unhealthy", 1),
         (
             &three_voters,
             &format!("{refused_upgrade} --require healthy"),
-            "failed",
+            "unhealthy",
             1,
         ),
         (
@@ -44,8 +44,9 @@ fn all_formats_and_the_exit_status_agree() {
         for output in [&text, &markdown, &junit] {
             assert_output(output, code, &parts);
         }
-        assert_starts_with(&text.out, &format!("{status}: "));
-        assert_starts_with(&markdown.out, &format!("### {status}: "));
+        let label = if code == 1 { "failed" } else { status };
+        assert_starts_with(&text.out, &format!("{label}: "));
+        assert_starts_with(&markdown.out, &format!("### {label}: "));
         assert_output(&junit, code, &[verdict["headline"].as_str().unwrap()]);
         let is_failure = !["passed", "warning"].contains(&status);
         assert_eq!(junit.out.contains("<failure"), is_failure, "{steps}");
@@ -58,7 +59,7 @@ fn all_formats_and_the_exit_status_agree() {
 #[test]
 fn without_a_leader_no_requirement_is_met() {
     let env = TestEnv::from_case("moved-metadata-dir");
-    for requirement in ["active", "no-loss", "rollback", "healthy"] {
+    for requirement in ["active", "rollback", "quorum", "available"] {
         env.check(
             &format!("rehearse --on 3.9.2 --require {requirement}"),
             1,
@@ -73,7 +74,7 @@ fn a_follower_that_exits_is_reported_in_the_first_line() {
     std::fs::write(env.log_path(2).join("quorum-state"), "garbage").unwrap();
     assert_starts_with(
         &env.run("rehearse --on 3.9.2").out,
-        "unhealthy: node 3 is down",
+        "failed: node 3 is down",
     );
 }
 

@@ -150,8 +150,8 @@ fn requested_changes_are_not_reported_as_loss() {
 }
 
 #[test]
-fn a_removed_value_of_a_broker_is_a_warning_unless_every_controller_writes_the_same() {
-    const REMOVED: &[&str] = &["old-brokers", "removed-configs", DYNAMIC];
+fn a_removed_value_of_a_broker_fails_unless_every_controller_writes_the_same() {
+    const REMOVED: &[&str] = &["irregularity", "old-brokers", "removed-configs", DYNAMIC];
     let env = with_brokers("alter-config broker 11 set min.insync.replicas 2");
     assert_problems(&env, PATH_4_4, REMOVED);
     set_property(&env.configs[0], "min.insync.replicas", "2");
@@ -175,7 +175,7 @@ fn a_retired_observer_is_reported_and_its_remedy_works() {
         "unregister-controller --id 2",
     ];
     env.check("diagnose --on 4.4.0", 0, &remedy);
-    assert_output(&run(&env, PATH_4_4), 0, &remedy);
+    assert_output(&run(&env, PATH_4_4), 1, &remedy);
     assert_problems(&env, PATH_4_4, &[STALE_NODE, "refused"]);
     assert_problems(
         &env,

@@ -123,7 +123,9 @@ fn opening(
 /// Whether the cluster is broken, and not only about to be harmed by something that has a remedy of its own.
 fn needs_recovery(diagnosis: &Diagnosis) -> bool {
     diagnosis.verdict.has(|kind| match kind {
-        Kind::Irregularity(finding) if finding.cause == Cause::Configuration => false,
+        Kind::Irregularity(it) if it.cause == Cause::Configuration || kind.remedy().is_some() => {
+            false
+        }
         Kind::OverriddenConfigs { .. } | Kind::Stranded(_) => false,
         kind => kind.status() >= Status::Unhealthy || *kind == Kind::Interrupted,
     })

@@ -275,13 +275,13 @@ fn the_cause_comes_first_and_general_limits_need_verbose() {
         (
             "dead-node",
             "3.9.2",
-            "unhealthy: 70 partitions are offline until broker 1 returns",
+            "failed: 70 partitions are offline until broker 1 returns",
             "nodes 2 and 3: running",
         ),
         (
             "swapped-volumes",
             "4.3.1",
-            "unhealthy: node 11 has the disk of broker 13",
+            "failed: node 11 has the disk of broker 13",
             "nodes 1, 2, 3, 11, 12 and 13: not running",
         ),
     ] {
@@ -324,14 +324,14 @@ fn messages_that_real_kafka_lost_are_not_called_kept() {
             "4.3.1",
             "orders-0",
             "restored-disks",
-            "warning",
+            "unhealthy",
         ),
         (
             "retention-typo",
             "3.9.2",
             "orders-0",
             "retention-changes",
-            "warning",
+            "unhealthy",
         ),
     ] {
         let document = diagnose(name, release);

@@ -29,6 +29,12 @@ fn a_folder_with_the_id_of_another_topic_does_not_stop_the_broker() {
     assert_eq!(document["verdict"]["exit_status"], 1);
 }
 
+/// Whether a rehearsal succeeds, and shows that all messages on the disks of these killed brokers are kept.
+fn keeps_messages(incident: &Incident) -> bool {
+    let verdict = &incident.json(&format!("rehearse {OPTIONS}"))["verdict"];
+    verdict["exit_status"] == 0 && super::keeps_given_messages(&verdict["messages"])
+}
+
 /// Whether the cluster passes `kraftsim rehearse --require` with this requirement.
 fn satisfies(incident: &Incident, requirement: &str) -> bool {
     let line = format!("rehearse {OPTIONS} --require {requirement}");
@@ -37,7 +43,7 @@ fn satisfies(incident: &Incident, requirement: &str) -> bool {
 
 #[test]
 fn every_checkpoint_that_a_broker_reads_is_checked() {
-    assert!(satisfies(&cluster_after("true"), "messages"));
+    assert!(keeps_messages(&cluster_after("true")));
     let names = "replication-offset recovery-point-offset log-start-offset cleaner-offset logs-0/leader-epoch";
     for (name, content) in names.split(' ').zip([
         "x",
@@ -49,7 +55,7 @@ fn every_checkpoint_that_a_broker_reads_is_checked() {
         let incident = cluster_after(&format!("printf '{content}\\n' > data-1/{name}-checkpoint"));
         let line = format!("diagnose {OPTIONS}");
         assert_eq!(causes(&incident.json(&line)), ["damaged-file"], "{name}");
-        assert!(!satisfies(&incident, "messages"), "{name}");
+        assert!(!keeps_messages(&incident), "{name}");
         incident.shell(&incident.text(&format!("{line} --procedure 1")));
         assert_eq!(
             incident.json(&line)["verdict"]["status"],
@@ -97,7 +103,7 @@ fn the_only_copy_of_a_partition_is_renamed_back() {
     let line = format!("diagnose {OPTIONS}");
     assert_eq!(list(&incident.json(&line)["procedures"]).len(), 1);
     incident.shell(&incident.text(&format!("{line} --procedure 1")));
-    assert!(satisfies(&incident, "messages") && satisfies(&incident, "healthy"));
+    assert!(keeps_messages(&incident) && satisfies(&incident, "healthy"));
 }
 
 #[test]
@@ -118,8 +124,11 @@ fn a_longer_copy_of_a_partition_is_never_reported_as_kept() {
         ));
         let archives = incident.collect(&[1, 2, 3]);
         let collected = incident.0.json(&format!("diagnose {archives} {OPTIONS}"));
-        [incident.json(&format!("diagnose {OPTIONS}")), collected]
-            .map(|document| document["verdict"]["messages"]["state"].as_str().unwrap() == "kept")
+        [incident.json(&format!("diagnose {OPTIONS}")), collected].map(|document| {
+            let verdict = &document["verdict"];
+            super::keeps_given_messages(&verdict["messages"])
+                && !strings_at(&verdict["not_checked"], "kind").contains(&"unloaded-copy")
+        })
     };
     assert_eq!(is_kept(":"), [true; 2]);
     for way in crate::ground_truth::copies::ways_to_copy(false) {
@@ -129,11 +138,15 @@ fn a_longer_copy_of_a_partition_is_never_reported_as_kept() {
 
 #[test]
 fn a_partition_only_on_a_restored_disk_is_unchecked() {
-    let document = Incident::new("seed-018").json(&format!("diagnose {OPTIONS}"));
+    let document = Incident::new("seed-018").json(&format!("diagnose {OPTIONS} --assume stopped"));
     let messages = &document["procedures"][0]["then"]["messages"];
     assert_eq!(messages["state"], "unchecked");
     // The other brokers were killed, so their disks may be as old, unless they have more records.
-    assert_eq!(messages["unchecked_partitions"], 5);
+    let unknown = list(&messages["unknown"]).iter();
+    let restored = unknown.filter(|it| it["reason"] != "no-clean-shutdown");
+    let names: std::collections::BTreeSet<_> =
+        restored.map(|it| it["partition"].as_str()).collect();
+    assert_eq!(names.len(), 5);
 }
 
 #[test]
@@ -149,8 +162,9 @@ fn brokers_that_cannot_replicate_are_unhealthy() {
         let incident = cluster_after(script);
         let document = incident.json(&format!("diagnose {OPTIONS}"));
         assert!(causes(&document).contains(&"configuration"), "{script}");
+        let accepts = |it| satisfies(&incident, &format!("{it} --accept configuration"));
         assert!(
-            !satisfies(&incident, "available") && satisfies(&incident, "active"),
+            !satisfies(&incident, "active") && !accepts("available") && accepts("active"),
             "{script}"
         );
     }
@@ -173,7 +187,7 @@ fn a_file_or_a_setting_that_stops_a_node_gets_the_smallest_repair() {
         assert!(causes(&document).contains(&"damaged-file"), "{script}");
         assert_eq!(document["procedures"][0]["kind"], "move-aside", "{script}");
         incident.shell(&incident.text(&format!("{line} --procedure 1")));
-        assert!(satisfies(&incident, "messages"), "{script}");
+        assert!(keeps_messages(&incident), "{script}");
     }
     for script in [
         "echo authorizer.class.name=StandardAuthorizer >> 1.properties",
@@ -279,9 +293,10 @@ fn unassigned_partition_folders_are_reported() {
 /// After a clean shutdown, Kafka derives the log end from the index, so a wrong entry can make a follower truncate its log.
 #[test]
 fn messages_are_unchecked_if_an_index_entry_has_a_wrong_position() {
-    let state = |script| diagnose_after(script)["verdict"]["messages"]["state"].clone();
+    let state =
+        |script| super::keeps_given_messages(&diagnose_after(script)["verdict"]["messages"]);
     let corrupt_index = r"printf '\0\0\0\5\0\0\0\120' >$(ls data-1/logs-0/*.index | tail -1)";
-    assert_eq!([state("true"), state(corrupt_index)], ["kept", "unchecked"]);
+    assert_eq!([state("true"), state(corrupt_index)], [true, false]);
 }
 
 /// Real Kafka brokers exit on the `-future` folder and on the dangling link.
@@ -326,8 +341,8 @@ fn trailing_zeros_are_harmless_only_if_log_recovery_removes_them() {
     let clean_shutdown = format!(
         "{pad_last}; echo '{{\"version\":0,\"brokerEpoch\":9}}' > data-1/.kafka_cleanshutdown"
     );
-    let passes = [pad_first, pad_last, &clean_shutdown]
-        .map(|script| satisfies(&cluster_after(script), "messages"));
+    let passes =
+        [pad_first, pad_last, &clean_shutdown].map(|script| keeps_messages(&cluster_after(script)));
     assert_eq!(passes, [false, true, false]);
 }
 

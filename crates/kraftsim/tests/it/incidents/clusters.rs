@@ -130,7 +130,7 @@ fn the_gate_fails_at_the_step_that_gives_any_broker_a_deleting_retention() {
         let steps = "--then-config 1=new.properties --roll 4.4.0";
         let rehearsal = dir.json(&format!("rehearse {ALL} --seeds 1 {steps} {GATE}"));
         let problems = list(&rehearsal["verdict"]["problems"]).iter();
-        let failures = problems.filter(|it| it["status"] == "failed");
+        let failures = problems.filter(|it| it["status"] == "unhealthy");
         failures.map(|it| it["step"].clone()).collect::<Value>()
     };
     assert_eq!(
@@ -255,7 +255,7 @@ fn a_running_quorum_keeps_its_leader_although_its_authorizer_would_block_a_full_
     };
     assert_eq!(
         outcome("--live-copies --roll 4.4.0"),
-        json!([0, "unhealthy"])
+        json!([1, "unhealthy"])
     );
     assert_eq!(outcome("--live-copies --then 4.4.0"), json!([1, "failed"]));
     assert_eq!(outcome("--jobs 1"), json!([1, "failed"]));
@@ -328,13 +328,13 @@ fn diagnose_running_after(change: &str) -> Value {
 }
 
 #[test]
-fn a_running_voter_without_its_metadata_log_is_a_warning() {
+fn a_running_voter_without_its_metadata_log_fails() {
     assert_eq!(
         diagnose_running_after("true")["verdict"]["status"],
         "passed"
     );
     let diagnosis = diagnose_running_after("rm -r __cluster_metadata-0");
-    assert_eq!(diagnosis["verdict"]["status"], "warning");
+    assert_eq!(diagnosis["verdict"]["status"], "unhealthy");
     assert_eq!(super::causes(&diagnosis), ["empty-log"]);
 }
 

@@ -171,7 +171,9 @@ fn unreadable_files_leave_messages_unchecked() {
         incident.shell("chmod -R a+rX .");
         assert!(output.status.success(), "{files}: {output:?}");
         fs::write(folder.join("host-11.tar.gz"), output.stdout).unwrap();
-        let verdict = rehearsal_verdict(folder, ARCHIVES);
+        // The archives have today's date, by which the recorded messages have expired.
+        let options = format!("{ARCHIVES} --accept retention-deletes-messages");
+        let verdict = rehearsal_verdict(folder, &options);
         assert_eq!(verdict["messages"]["state"], "unchecked", "{files}");
         assert_eq!(verdict["exit_status"], 0, "{files}: {verdict}");
         assert!(list(&verdict["messages"]["losses"]).is_empty(), "{files}");

@@ -129,7 +129,9 @@ fn messages_are_not_reported_as_kept_if_all_replicas_have_the_same_damaged_tail(
         let incident = cluster_after(&format!(
             "for log in $(find data-*/orders-0 -name '*.log' -size +0); do {damage}; done"
         ));
-        incident.json("diagnose --on 4.4.0 --seeds 1")["verdict"]["messages"]["state"] == "kept"
+        super::keeps_given_messages(
+            &incident.json("diagnose --on 4.4.0 --seeds 1")["verdict"]["messages"],
+        )
     };
     assert!(is_kept("true"));
     for bytes in [2, 30, 100, 4096] {
@@ -147,7 +149,9 @@ fn a_log_with_a_missing_batch_or_from_another_partition_is_never_reported_as_kep
     let is_kept = |nodes: &str, damage: &str| {
         let incident = Incident::new("empty-partitions");
         incident.shell(&format!("for folder in n{nodes}/data/orders-0; do (cd $folder; log=$(echo *.log); {damage}); done"));
-        incident.json("diagnose --on 4.3.1 --seeds 1")["verdict"]["messages"]["state"] == "kept"
+        super::keeps_given_messages(
+            &incident.json("diagnose --on 4.3.1 --seeds 1")["verdict"]["messages"],
+        )
     };
     assert!(is_kept("?", "true"));
     assert!(!is_kept(
@@ -185,7 +189,7 @@ fn a_wrong_node_id_is_not_reported_as_data_loss() {
         let document = incident.json("diagnose --on 4.4.0 --seeds 1");
         assert_eq!(document["verdict"]["status"], "unhealthy", "{node} {id}");
         assert_eq!(document["verdict"]["messages"]["losses"], json!([]));
-        let is_kept = document["procedures"][0]["then"]["messages"]["state"] == "kept";
+        let is_kept = super::keeps_given_messages(&document["procedures"][0]["then"]["messages"]);
         assert_eq!(is_kept, omitted_node == 0, "{node} {id}");
     }
 }

@@ -30,13 +30,18 @@ fn on_all_replicas(partition: &str, head_or_tail: &str, damage: &str) -> String 
 
 #[test]
 fn destroyed_messages_are_never_reported_as_kept() {
-    assert_eq!(verdict_after("true")["messages"]["state"], "kept");
+    assert!(super::keeps_given_messages(
+        &verdict_after("true")["messages"]
+    ));
     for partition in ["orders-0", "state-0"] {
         for head_or_tail in ["head", "tail"] {
             for damage in DAMAGE_COMMANDS {
                 let script = on_all_replicas(partition, head_or_tail, damage);
                 let verdict = verdict_after(&script);
-                assert_ne!(verdict["messages"]["state"], "kept", "{script}");
+                assert!(
+                    !super::keeps_given_messages(&verdict["messages"]),
+                    "{script}"
+                );
             }
         }
     }

@@ -12,9 +12,7 @@ use node_input::given::NodesArgs;
 use rehearse::diagnose::{ProcedureKind, Trial};
 use rehearse::recovery::{Condition, Diagnosis, Procedure, ProcedureStep, Sequential, replay};
 use rehearse::verdict::{Inputs, NodeInput, Status};
-use rehearse::{
-    Edit, Entity, MessageState, Plan, PlannedNode, RunResults, UnknownReason, rehearse_against,
-};
+use rehearse::{Edit, Entity, Plan, PlannedNode, RunResults, rehearse_against};
 use terminal::{Console, Style};
 
 use super::evidence::strip_segments;
@@ -175,9 +173,7 @@ impl IncidentInput {
 
     fn violations(&self, full: &Outcome, partial: &Outcome) -> Vec<Violation> {
         let mut violations = Vec::new();
-        if !full.baseline.messages.losses.is_empty()
-            && partial.baseline.messages.state() == MessageState::Kept
-        {
+        if !full.baseline.messages.losses.is_empty() && partial.baseline.messages.keeps_given() {
             violations.push(Violation::HiddenLoss);
         }
         if full.status < Status::Unhealthy && partial.baseline.has_losses() {

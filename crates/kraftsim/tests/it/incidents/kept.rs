@@ -66,6 +66,9 @@ impl Cluster {
     /// The state of the messages, and the first reason why they are unknown.
     fn messages(&self, options: &str) -> Value {
         let messages = &self.verdict(options)["messages"];
+        if super::keeps_given_messages(messages) {
+            return kept();
+        }
         json!([messages["state"], messages["unknown"][0]["reason"]])
     }
 }

@@ -93,12 +93,20 @@ impl Cluster {
     /// Each change as `[step, nodes, in_file, replaced, in_force, if_active]`.
     fn changes(&self, options: &str) -> Value {
         let (verdict, mut changes) = (self.verdict(options), Vec::new());
-        assert!(
-            ["passed", "warning"].contains(&verdict["status"].as_str().unwrap()),
-            "{verdict}"
-        );
+        let names = super::strings_at(&verdict["problems"], "kind");
+        for (problem, kind) in list(&verdict["problems"]).iter().zip(names) {
+            assert!(
+                problem["status"] == "warning" || kind == "min-isr-overridden",
+                "{verdict}"
+            );
+        }
         for problem in of_kind(&verdict["problems"]) {
-            assert_eq!(problem["status"], "warning");
+            let mut overrides = list(&problem["overrides"]).iter();
+            let lowers = overrides.any(|it| it["in_force"].as_i64() < it["replaced"].as_i64());
+            assert_eq!(
+                problem["status"],
+                if lowers { "unhealthy" } else { "warning" }
+            );
             for change in list(&problem["overrides"]) {
                 assert_eq!(change["key"], "min.insync.replicas");
                 let values = ["nodes", "in_file", "replaced", "in_force", "if_active"]
@@ -142,13 +150,13 @@ fn a_step_that_enables_elr_lowers_the_value() {
 }
 
 #[test]
-fn a_bootstrap_fails_only_require_passed_until_the_remedy_is_followed() {
+fn a_bootstrap_fails_until_the_remedy_is_followed() {
     let cluster = Cluster::new(&ONLY_BROKERS_HAVE_2);
     assert_eq!(cluster.changes(NEW), json!([[1, [11, 12], 2, 2, 1, []]]));
     let status = |requirement| {
         cluster.verdict(&format!("{NEW} --require {requirement}"))["exit_status"].take()
     };
-    assert_eq!([status("healthy"), status("passed")], [0, 1]);
+    assert_eq!([status("healthy"), status("passed")], [1, 1]);
     let verdict = cluster.verdict(NEW);
     let remedy = of_kind(&verdict["problems"])[0]["remedy"].as_str().unwrap();
     let setting = remedy.rsplit(' ').next().unwrap();
@@ -214,7 +222,8 @@ fn freshly_formatted_directories_are_checked() {
     );
     let output = cluster
         .dir
-        .run_ok(&format!("diagnose --on 4.4.0 --seeds 1 {}", cluster.inputs));
+        .run(&format!("diagnose --on 4.4.0 --seeds 1 {}", cluster.inputs));
+    assert_eq!(output.status.code(), Some(1));
     assert_contains(
         &String::from_utf8_lossy(&output.stdout),
         "in the file: 2; in force: 1",
@@ -259,7 +268,7 @@ fn the_remedy_lowers_the_value_of_no_broker() {
 }
 
 #[test]
-fn a_value_in_force_is_a_warning_only_if_the_controller_wrote_it() {
+fn a_value_in_force_is_reported_only_if_the_controller_wrote_it() {
     const ENABLE: &str = "admin upgrade-feature eligible.leader.replicas.version 1";
     for (release, commands, expected) in [
         ("4.4.0", "", json!([[1, [11], 2, 2, 1, []]])),
@@ -285,7 +294,7 @@ fn a_value_in_force_is_a_warning_only_if_the_controller_wrote_it() {
 }
 
 #[test]
-fn a_lower_value_that_only_a_snapshot_has_is_a_warning_if_the_controller_can_have_written_it() {
+fn a_lower_value_that_only_a_snapshot_has_is_reported_if_the_controller_can_have_written_it() {
     let settings = "set metadata.log.max.record.bytes.between.snapshots 1024\n";
     let set = |value| format!("alter-config cluster set min.insync.replicas {value}\n");
     for (release, command, expected) in [
@@ -338,7 +347,7 @@ fn a_procedure_that_formats_a_new_cluster_warns() {
 }
 
 #[test]
-fn a_file_that_is_changed_under_a_dynamic_value_is_a_warning() {
+fn a_file_that_is_changed_under_a_dynamic_value_is_reported() {
     let cluster = Cluster::collected("4.4.0", "alter-config cluster set min.insync.replicas 1");
     cluster.dir.shell("cat kept/a/node-11/server.properties >new.properties; echo min.insync.replicas=3 >>new.properties");
     let changes = cluster.changes("--on 4.4.0 --then-config 11=new.properties --roll 4.4.0");

@@ -23,6 +23,7 @@ mod recorded;
 mod replicas;
 mod returning_brokers;
 mod stable_steps;
+mod statuses;
 mod stranded;
 mod unsafe_procedures;
 
@@ -46,6 +47,14 @@ fn strings(array: &Value) -> impl Iterator<Item = &str> {
 
 fn causes(document: &Value) -> Vec<&str> {
     strings_at(&document["findings"], "cause")
+}
+
+/// Whether every given message is shown to be kept. For killed brokers, the state is `unchecked` even then.
+fn keeps_given_messages(messages: &Value) -> bool {
+    let reasons = strings_at(&messages["unknown"], "reason");
+    let are_only_killed =
+        !reasons.is_empty() && reasons.iter().all(|reason| *reason == "no-clean-shutdown");
+    messages["state"] == "kept" || messages["state"] == "unchecked" && are_only_killed
 }
 
 fn incidents_with(file: &str) -> Vec<String> {

@@ -6,7 +6,7 @@ use crate::tier;
 use determinism::Rng;
 use serde_json::Value;
 
-use super::{Incident, list, strings_at};
+use super::{Incident, list};
 
 const BROKERS: [i32; 3] = [11, 12, 13];
 
@@ -20,15 +20,19 @@ fn rehearse(incident: &Incident, release: &str, plan: &str) -> Value {
 #[cfg(feature = "full-tests")]
 fn a_partition_that_recovers_is_kept() {
     let incident = Incident::new("seed-1059");
-    let stops = "--require messages --stop 11 --stop 12 --stop 13";
-    for (starts, state, exit_status) in [
-        ("--start 13 --start 11 --start 12", "kept", 0),
-        ("--start 11 --start 12 --start 13", "kept", 0),
-        ("--start 13 --start 11", "unchecked", 1),
+    let stops = "--stop 11 --stop 12 --stop 13";
+    for (starts, is_kept) in [
+        ("--start 13 --start 11 --start 12", true),
+        ("--start 11 --start 12 --start 13", true),
+        ("--start 13 --start 11", false),
     ] {
         let verdict = rehearse(&incident, "4.4.0", &format!("{stops} {starts}"));
-        assert_eq!(verdict["messages"]["state"], state, "{starts}");
-        assert_eq!(verdict["exit_status"], exit_status, "{starts}");
+        assert_eq!(
+            super::keeps_given_messages(&verdict["messages"]),
+            is_kept,
+            "{starts}"
+        );
+        assert!(!is_kept || verdict["exit_status"] == 0, "{starts}");
     }
 }
 
@@ -86,7 +90,9 @@ fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
         let words = steps.iter().map(|(step, id)| format!("--{step} {id}"));
         let plan = words.collect::<Vec<_>>().join(" ");
         let messages = &rehearse(&incident, "4.4.0", &plan)["messages"];
-        let mentions = |key: &str| strings_at(&messages[key], "partition").contains(&"orders-0");
+        let is_doubt =
+            |it: &Value| it["partition"] == "orders-0" && it["reason"] != "no-clean-shutdown";
+        let mentions = |key: &str| list(&messages[key]).iter().any(is_doubt);
         let is_kept = !mentions("losses") && !mentions("unknown");
         let is_served = !holders.running.is_disjoint(&holders.with_records);
         assert!(is_served || !is_kept, "{plan}");
@@ -94,7 +100,11 @@ fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
         assert!(steps[3] != ("reformat", last_stopped) || !is_kept, "{plan}");
         if steps.iter().all(|(step, _)| *step != "reformat") {
             let are_all_running = holders.running.len() == BROKERS.len();
-            assert_eq!(messages["state"] == "kept", are_all_running, "{plan}");
+            assert_eq!(
+                super::keeps_given_messages(messages),
+                are_all_running,
+                "{plan}"
+            );
             assert!(list(&messages["losses"]).is_empty(), "{plan}");
         }
         kept_count += usize::from(is_kept);

@@ -169,7 +169,7 @@ fn executed_procedures_leave_a_healthy_cluster_with_all_messages() {
         );
         let verdict = &repair_and_diagnose(&incident, options)["verdict"];
         assert!(
-            verdict["status"] == "passed" && verdict["messages"]["state"] == "kept",
+            verdict["status"] == "passed" && super::keeps_given_messages(&verdict["messages"]),
             "{name}: {verdict}"
         );
     }
@@ -215,10 +215,16 @@ fn a_start_script_with_another_cluster_id_exits() {
 }
 
 #[test]
-fn an_assumption_is_a_warning_until_it_is_confirmed() {
-    for (name, release, kind, fails_require_healthy) in [
-        ("renamed-hosts", "4.3.1", "voter-addresses", true),
-        ("unadvertised-listener", "3.9.1", "machine-names", false),
+fn an_assumption_is_a_warning_or_leaves_no_verdict_until_it_is_confirmed() {
+    for (name, release, kind, status, code) in [
+        ("renamed-hosts", "4.3.1", "voter-addresses", "no-verdict", 2),
+        (
+            "unadvertised-listener",
+            "3.9.1",
+            "machine-names",
+            "warning",
+            0,
+        ),
     ] {
         let incident = Incident::new(name);
         let line = format!("rehearse --on {release} --require healthy");
@@ -228,11 +234,11 @@ fn an_assumption_is_a_warning_until_it_is_confirmed() {
                 &verdict["status"],
                 strings_at(&verdict["assumptions"], "kind")
             ),
-            (&json!("warning"), vec![kind])
+            (&json!(status), vec![kind])
         );
         let text = crate::common::unwrapped(&incident.text(&format!("diagnose --on {release}")));
         assert!(
-            text.starts_with("warning: ")
+            text.starts_with(&status.replace('-', " "))
                 && text.contains(&format!("--assume {kind}"))
                 && text
                     .matches(strings_at(&verdict["assumptions"], "text")[0])
@@ -240,11 +246,7 @@ fn an_assumption_is_a_warning_until_it_is_confirmed() {
                     == 1,
             "{text}"
         );
-        assert_eq!(
-            incident.exit_code(&line),
-            Some(fails_require_healthy.into()),
-            "{name}"
-        );
+        assert_eq!(incident.exit_code(&line), Some(code), "{name}");
         assert_eq!(
             incident.json(&format!("{line} --assume {kind}"))["verdict"]["status"],
             "passed"

@@ -79,7 +79,9 @@ fn check_incident(name: &str) -> Option<bool> {
     let seeds = tier::by_tier(2, 4, 32);
     // Most restarts of killed brokers on 3.9 hit this bug. Accepting it keeps their recorded procedures in the comparison.
     let options = format!("--seeds {seeds} --jobs 1 --accept KAFKA-18106");
-    let line = format!("diagnose {options} {}", arguments.join(" "));
+    let is_plain = arguments.contains(&"-c") && !arguments.contains(&"--live-copies");
+    let state = if is_plain { " --assume stopped" } else { "" };
+    let line = format!("diagnose {options}{state} {}", arguments.join(" "));
     // `plain` is the real start without repair. `held` describes the disks before that start: it lists the partitions that had already
     // lost all (`gone`) or some (`diminished`) of their messages.
     let (unrepaired_run, prior_losses) = (&recording["plain"], &recording["held"]["gone"]);

@@ -171,7 +171,7 @@ fn messages_are_unchecked_if_the_input_omits_shutdown_markers() {
         let verdict = &incident.json(&line)["verdict"];
         assert_eq!(
             (&verdict["messages"]["state"], &verdict["exit_status"]),
-            (&json!("unchecked"), &json!(0)),
+            (&json!("unchecked"), &json!(1)),
             "{name}"
         );
         assert!(
@@ -243,8 +243,15 @@ fn the_live_copies_option_does_not_hide_a_damaged_replica() {
         ),
     ] {
         let stopped = message_verdict(&incident, "");
-        assert_ne!(stopped["state"], "kept");
-        assert_eq!(message_verdict(&incident, " --live-copies"), stopped);
+        assert!(!super::keeps_given_messages(&stopped));
+        let live = message_verdict(&incident, " --live-copies");
+        let mut reasons = unknown_reasons(&stopped);
+        reasons.remove("no-clean-shutdown");
+        assert_eq!(unknown_reasons(&live), reasons);
+        assert_eq!(
+            [&live["state"], &live["losses"]],
+            [&stopped["state"], &stopped["losses"]]
+        );
     }
 }
 

@@ -64,15 +64,12 @@ fn a_wipe_loses_its_messages_even_if_the_partition_stays_offline() {
         "0\n1\norders 0 20\n",
     );
     dir.write("kept/a/node-12/data/orders-0/00000000000000000000.log", "");
-    let status = |steps| {
-        verdict(
-            &dir,
-            &format!("rehearse {steps} --require no-loss"),
-            &[1, 11, 12],
-        )["exit_status"]
-            .take()
-    };
-    assert_eq!([status("--reformat 12"), status("--reformat 11")], [0, 1]);
+    let status =
+        |steps| verdict(&dir, &format!("rehearse {steps}"), &[1, 11, 12])["lossless"].take();
+    assert_eq!(
+        ["--reformat 12", "--reformat 11"].map(status),
+        [true, false]
+    );
 }
 
 #[test]

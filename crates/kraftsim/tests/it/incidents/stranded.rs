@@ -97,7 +97,7 @@ fn a_broker_that_was_stopped_cleanly_leads_again() {
 }
 
 #[test]
-fn a_partition_that_has_no_candidate_already_is_a_warning_and_no_prediction() {
+fn a_partition_that_has_no_candidate_already_fails_and_is_no_prediction() {
     let dir = cluster(&format!("crash 11\nrun 15s\n{ENABLE}\nstart 11\nrun 15s"));
-    assert_eq!(gate(&dir, &[1, 11, 12], ""), ("passed".into(), 0, 1));
+    assert_eq!(gate(&dir, &[1, 11, 12], ""), ("failed".into(), 1, 1));
 }

@@ -272,7 +272,7 @@ fn unverified_addresses_and_commands_are_reported() {
         project("kafka.example", "kN:919N", ""),
         project("k", "kN:919N", "    command: sleep infinity\n"),
     ] {
-        case.report(options, 1);
+        case.report(options, 2);
         case.report(
             &format!("{options} --assume deployment --assume voter-addresses"),
             0,

@@ -83,7 +83,9 @@ fn topic_data_is_neither_loaded_nor_counted() {
             0,
             &["not inspected: 1", "no damage"],
         );
-        case.rehearse(&format!("-c c --data 1={data} --keep kept-{index}"), 0, &[]);
+        // Without its shutdown marker, the disk looks restored.
+        let options = format!("-c c --data 1={data} --keep kept-{index} --accept restored-disks");
+        case.rehearse(&options, 0, &[]);
         assert_eq!(
             case.sh(&format!("ls $(find kept-{index} -name orders-0)")),
             "leader-epoch-checkpoint partition.metadata"

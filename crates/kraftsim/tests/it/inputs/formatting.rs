@@ -73,7 +73,8 @@ fn a_docker_image_formats_a_broker_without_static_voters() {
     for image in ["apache", "confluent"] {
         let options = format!("--image {image} -c 1.env -c 2.env --unformatted 1,2");
         case.write("1.env", format!("{common}{controller}\n{voters}"));
-        let report = case.report(&options, 0);
+        // The broker starts, although it cannot register with a static quorum.
+        let report = case.report(&format!("{options} --accept brokers-down"), 0);
         assert_eq!(report.0["phases"][0]["nodes"]["2"]["exited"], false);
         assert_eq!(report.startup_errors(), "");
         // The storage tool requires a flag such as `--standalone` only for controllers, and the Docker images pass none.

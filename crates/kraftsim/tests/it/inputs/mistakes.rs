@@ -11,7 +11,11 @@ const CONFIGS: &str = "-c 1.properties -c 2.properties -c 3.properties";
 /// Runs `diagnose`, asserts the verdict's `status` and that the text output contains all `parts`, and returns that text.
 #[track_caller]
 fn diagnose(case: &Case, options: &str, status: &str, parts: &[&str]) -> String {
-    let exit = i32::from(!["passed", "warning"].contains(&status));
+    let exit = match status {
+        "passed" | "warning" => 0,
+        "no-verdict" => 2,
+        _ => 1,
+    };
     let text = case.expect(&format!("{DIAGNOSE} {options}"), exit, parts);
     let document = case.json(&format!("{DIAGNOSE} {options} --json 2>/dev/null"), exit);
     assert_eq!(document["verdict"]["status"], status, "{text}");
@@ -72,7 +76,7 @@ fn an_unknown_host_name_passes_only_with_the_host_names_assumption() {
         &["c2 for kafka-2"],
     );
     assert!(
-        text.starts_with("unhealthy: no service is named kafka-1"),
+        text.starts_with("failed: no service is named kafka-1"),
         "{text}"
     );
     diagnose(
@@ -91,10 +95,10 @@ fn an_unknown_host_name_passes_only_with_the_host_names_assumption() {
         (
             "kafka-#",
             "    extra_hosts: ['kafka-1:192.0.2.1']",
-            "warning",
+            "no-verdict",
         ),
-        ("proxy-#", "  proxy-#: {image: haproxy}", "warning"),
-        ("kafka-#.example.org", "", "warning"),
+        ("proxy-#", "  proxy-#: {image: haproxy}", "no-verdict"),
+        ("kafka-#.example.org", "", "no-verdict"),
     ] {
         diagnose(&project(voter, extra_yaml), options, status, &[]);
     }

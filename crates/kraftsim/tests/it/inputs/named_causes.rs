@@ -12,7 +12,11 @@ const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
 #[track_caller]
 fn diagnose(case: &Case, options: &str, status: &str) -> Value {
-    let exit = i32::from(!["passed", "warning"].contains(&status));
+    let exit = match status {
+        "passed" | "warning" => 0,
+        "no-verdict" => 2,
+        _ => 1,
+    };
     let document = case.json(
         &format!("kraftsim diagnose --seeds 2 --json {options} 2>/dev/null"),
         exit,
@@ -52,14 +56,14 @@ fn a_super_user_must_be_able_to_match_a_certificate() {
     for (lines, status) in [
         ("super.users=User:*", "unhealthy"),
         ("super.users=User:kafka;User:ANONYMOUS", "unhealthy"),
-        ("super.users=User:CN=kafka", "warning"),
+        ("super.users=User:CN=kafka", "no-verdict"),
         (
             "super.users=User:kafka ssl.principal.mapping.rules=RULE:a/b/",
-            "warning",
+            "no-verdict",
         ),
         (
             "super.users=User:ANONYMOUS ssl.client.auth=requested",
-            "warning",
+            "no-verdict",
         ),
         ("super.users=User:ANONYMOUS ssl.client.auth=none", "passed"),
     ] {

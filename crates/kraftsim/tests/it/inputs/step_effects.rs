@@ -13,7 +13,13 @@ fn static_quorum() -> Case {
 #[track_caller]
 fn assert_effect(case: &Case, steps: &str, has_effect: bool) {
     let command = format!("{REHEARSE} {steps} --require healthy --json 2>/dev/null");
-    let report = Report(case.json(&command, i32::from(!has_effect)));
+    // The rule of these tests changes no run, which leaves no verdict.
+    let status = if steps.contains("--rule") {
+        2
+    } else {
+        i32::from(!has_effect)
+    };
+    let report = Report(case.json(&command, status));
     assert_eq!(
         report.entries("problems", "no-effect").is_empty(),
         has_effect,

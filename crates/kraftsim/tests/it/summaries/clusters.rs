@@ -86,7 +86,7 @@ fn a_rehearsal_blames_the_step_that_does_the_harm() {
         ),
         (
             "--stop 12 --reformat 11 --start 12",
-            0,
+            1,
             "step 4 lets an empty replica lead 1 partition (orders-0)",
         ),
     ] {
