@@ -150,9 +150,11 @@ fn final_outage(
 }
 
 fn diagnose(kraftsim: &Kraftsim, base: &Path, node_args: Vec<String>) -> Result<Diagnosis, String> {
-    let mut arguments = ["diagnose", "--json", "--seeds", SEED_COUNT]
-        .map(str::to_owned)
-        .to_vec();
+    let mut arguments = [
+        "diagnose", "--json", "--assume", "stopped", "--seeds", SEED_COUNT,
+    ]
+    .map(str::to_owned)
+    .to_vec();
     arguments.extend(node_args);
     if let Some(now) = newest_record_time(base) {
         arguments.extend(["--now".to_owned(), now]);

@@ -127,8 +127,8 @@ fn rehearse(
             output.exit, output.stderr_tail
         )
     })?;
-    // Status 1 means a violated invariant. That is expected where real Kafka violates it too.
-    if !matches!(output.exit, Some(0 | 1)) {
+    // The run is compared whatever its verdict, and also if an assumption leaves none.
+    if !matches!(output.exit, Some(0..=2)) {
         return Err(format!("exit {:?}: {}", output.exit, output.stderr_tail));
     }
     let mut phases = document.phases.into_iter();

@@ -12,7 +12,7 @@ use node_input::given::NodesArgs;
 use rehearse::diagnose::{ProcedureKind, Trial};
 use rehearse::recovery::{Condition, Diagnosis, Procedure, ProcedureStep, Sequential, replay};
 use rehearse::verdict::{Inputs, NodeInput, Status};
-use rehearse::{Edit, Entity, Plan, PlannedNode, RunResults, rehearse_against};
+use rehearse::{Edit, Entity, Plan, PlannedNode, RunResults, UnknownReason, rehearse_against};
 use terminal::{Console, Style};
 
 use super::evidence::strip_segments;

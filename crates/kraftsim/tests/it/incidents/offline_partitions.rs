@@ -125,7 +125,7 @@ fn an_emptied_elr_is_named_as_the_cause_of_a_loss() {
     let plan = "--release-version 4.2 --stop 13 --stop 11 --stop 12 --reformat 12 --start 11";
     for (release, has_bug) in [("4.2.1", true), ("4.3.1", false)] {
         let verdict = rehearse(&incident, release, plan);
-        let lost = strings_at(&verdict["messages"]["losses"], "partition");
+        let lost = super::strings_at(&verdict["messages"]["losses"], "partition");
         assert_eq!(lost.contains(&"orders-0"), has_bug, "{release}");
         let names_cause = verdict["problems"]
             .to_string()
