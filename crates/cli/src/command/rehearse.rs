@@ -184,7 +184,7 @@ pub(super) fn report_interruption(
         )?,
         ReportFormat::Text => console.print(&summary, Detail::verbose_if(false))?,
         ReportFormat::JUnit | ReportFormat::Markdown => {
-            console.notify("interrupted: there is no result")?
+            console.notify("interrupted: there is no result")?;
         }
     }
     Ok(Exit::Interrupted)

@@ -121,9 +121,11 @@ impl Accepted {
                 let problems: Vec<String> = problem_names().collect();
                 let all = problems.iter().map(String::as_str);
                 let all = all.chain(KNOWN_BUGS.iter().map(|bug| bug.id));
+                let longer = all.clone().find(|other| other.starts_with(name));
+                let nearest = longer.unwrap_or_else(|| releases::nearest(name, all));
                 return Err(AcceptError::Unknown {
                     name: name.to_owned(),
-                    nearest: releases::nearest(name, all).to_owned(),
+                    nearest: nearest.to_owned(),
                 });
             }
         }

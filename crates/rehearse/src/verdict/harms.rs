@@ -65,7 +65,7 @@ impl Verdict<'_> {
             ProblemKind::Irregularity(it) => it.harm() == Some(Finding::RESTORED_DISKS),
             kind => matches!(kind, ProblemKind::Messages(_)),
         });
-        let mut suspects = Vec::from_iter(self.plan.node_ids());
+        let mut suspects: Vec<_> = self.plan.node_ids().collect();
         suspects.retain(|id| !is_reported && inputs.inventory.partitions.looks_restored(*id));
         let replicas = self.messages.unknown.iter();
         let (names, ids): (BTreeSet<_>, BTreeSet<_>) = replicas

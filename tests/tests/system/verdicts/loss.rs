@@ -27,10 +27,9 @@ fn recorded_clusters_lose_nothing() {
         "l6-interrupted-4.4.0",
     ] {
         let release = name.rsplit('-').next().unwrap();
-        // Some were recorded with a partition that has no leader.
-        let line = format!(
-            "rehearse --on {release} --then {release} --seeds 1 --accept partitions-stay-unavailable"
-        );
+        // Some were recorded with a partition that has no leader, or through proxies.
+        let options = "--accept partitions-stay-unavailable --assume voter-addresses";
+        let line = format!("rehearse --on {release} --then {release} --seeds 1 {options}");
         let verdict = &TestEnv::from_history(name, "final").json(&line)["verdict"];
         assert!(
             verdict["lossless"] == true && verdict["exit_status"] == 0,

@@ -63,6 +63,7 @@ fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
         write!(from_archives, " {config}.tar.gz").unwrap();
     }
     incident.shell(script);
+    from_dirs.push_str(" --assume stopped");
     [from_dirs, from_archives].map(|line| {
         let output = incident.0.run(&line);
         // Only an invalid configuration may prevent the JSON output. The exit status is then compared instead.
@@ -95,14 +96,11 @@ fn every_incident_has_the_same_diagnosis() {
     let stride = crate::tier::by_tier(12, 12, 1);
     let mismatches = names.iter().step_by(stride).filter(|name| {
         let [mut from_dirs, mut from_archives] = diagnose_both(name, "");
-        // Only an archive records whether its node was running, and only plain directories get the hint about `--live-copies`.
+        // Only an archive records whether its node was running.
         for document in [&mut from_dirs, &mut from_archives] {
             if let Some(keys) = document.as_object_mut() {
                 keys.remove("when_copied");
             }
-        }
-        if let Some(Value::Array(notes)) = from_dirs.pointer_mut("/verdict/notes") {
-            notes.retain(|note| !note.as_str().unwrap().ends_with("--live-copies"));
         }
         without_tags(&from_dirs) != without_tags(&from_archives)
     });

@@ -162,6 +162,7 @@ fn messages_are_unchecked_if_the_input_omits_shutdown_markers() {
         ("unclean-replica-without-folder", OPTIONS_4_4, false),
         ("eligible-replica-without-disk", OPTIONS_4_3, true),
     ] {
+        let options = format!("{options} --assume stopped");
         let (incident, line) = (Incident::new(name), format!("rehearse {options}"));
         assert_eq!(
             incident.json(&line)["verdict"]["messages"]["losses"] != json!([]),

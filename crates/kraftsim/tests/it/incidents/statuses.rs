@@ -228,7 +228,9 @@ mod recorded {
                 continue;
             }
             let incident = Incident::new(name);
-            let arguments = Vec::from_iter(strings(&recording["arguments"])).join(" ");
+            let arguments = strings(&recording["arguments"])
+                .collect::<Vec<_>>()
+                .join(" ");
             for command in ["rehearse", "diagnose"] {
                 let status = |seeds| {
                     incident.exit_code(&format!("{command} --jobs 1 --seeds {seeds} {arguments}"))
