@@ -22,8 +22,10 @@ pub struct RunResults {
     pub losses: Vec<Loss>,
     /// For each phase, the number of runs that ended it with each node as the active controller; the key `None` means no controller.
     pub active: Vec<BTreeMap<Option<NodeId>, usize>>,
-    /// What further runs, with another input or other rules, have shown to stand in the way of a verdict.
-    pub(crate) open_questions: Vec<crate::verdict::ProblemKind>,
+    /// What is assumed about the state of the copied nodes, unless further runs have shown that it does not matter.
+    pub(crate) deciding_state: Option<crate::diagnose::Assumption>,
+    /// The injected bugs and rules on which no run depends.
+    pub(crate) unused_changes: Vec<String>,
     /// Whether further runs have shown that nothing fails if [`crate::Plan::aliases`] reach no controller.
     pub(crate) works_without_aliases: bool,
 }

@@ -103,11 +103,11 @@ impl Runs {
         let other = (fails != Some(inputs.is_live)).then(|| inputs.with_other_state());
         let question = other.flatten().and_then(|(assumption, other)| {
             let is_settled = fails.is_some() && Self::would_fail(other, settings, workers) == fails;
-            (!is_settled).then_some(ProblemKind::Assumption(assumption))
+            (!is_settled).then_some(assumption)
         });
         for results in &mut self.per_plan {
             results.works_without_aliases = works_without_aliases;
-            results.open_questions.extend(question.clone());
+            results.deciding_state.clone_from(&question);
         }
     }
 
@@ -143,10 +143,7 @@ impl Runs {
     /// Records that no run depends on these injected bugs or rules, so that there is no verdict.
     pub fn add_unused_changes(&mut self, ids: &[&str]) {
         for results in &mut self.per_plan {
-            let problems = ids.iter().map(|id| (*id).to_owned());
-            results
-                .open_questions
-                .extend(problems.map(ProblemKind::UnusedChange));
+            results.unused_changes = ids.iter().map(|id| (*id).to_owned()).collect();
         }
     }
 

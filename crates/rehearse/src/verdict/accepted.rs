@@ -1,16 +1,15 @@
-//! The names of problems, and those that the user accepts.
+//! The names that `--accept` takes, and those that the user has given.
 
 use std::collections::BTreeSet;
 
 use engine::judge::{Acceptance, AcceptedBugs, canonical_name};
 use releases::{KNOWN_BUGS, Rules};
 
-use super::{ProblemKind as Kind, Status};
+use crate::Plan;
 use crate::diagnose::{Cause, Finding};
-use crate::{Plan, config_override};
 
-const STATIC_QUORUM_TICKET: &str = "KAFKA-21426";
-const LEFTOVER_TICKET: &str = "KAFKA-20295";
+pub(super) const STATIC_QUORUM_TICKET: &str = "KAFKA-21426";
+pub(super) const LEFTOVER_TICKET: &str = "KAFKA-20295";
 
 /// The names of the problems, apart from those of findings and known bugs.
 const NAMES: &str = "all-logs-torn assumption blocking-registration broker-error broker-outage brokers-down damage degraded \
@@ -20,7 +19,7 @@ const NAMES: &str = "all-logs-torn assumption blocking-registration broker-error
     quorum-unavailable refused removed-configs replaced-container roll-stopped stranded-partitions torn-tail unknown-logs unstable \
     voter-not-given";
 
-fn warning_name(cause: Cause) -> String {
+pub(super) fn warning_name(cause: Cause) -> String {
     format!("{}-warning", cause.name())
 }
 
@@ -31,53 +30,6 @@ fn problem_names() -> impl Iterator<Item = String> {
     fixed
         .map(str::to_owned)
         .chain(Cause::all().map(warning_name))
-}
-
-impl Kind {
-    /// The name with which `--accept` takes this problem. `None` for what is no problem, for a violation, whose known bugs have the
-    /// names, and for what cannot be accepted.
-    ///
-    /// Where one kind can be a warning or a failure, the names differ, so that accepting the former does not hide the latter.
-    pub fn accept_name(&self) -> Option<String> {
-        let is_warning = self.status() == Status::Warning;
-        let name = match self {
-            _ if self.status() == Status::Passed || self.prevents_verdict() => return None,
-            Self::Violation(_) | Self::Unmet(..) | Self::Interrupted => return None,
-            _ if let Some(bug) = self.known_bug() => bug,
-            Self::Fault(finding) => finding.cause.name(),
-            Self::Irregularity(finding) => match finding.harm() {
-                Some(harm) => harm,
-                None => return Some(warning_name(finding.cause)),
-            },
-            Self::OverriddenConfigs { .. } if is_warning => "min-isr-raised",
-            Self::OverriddenConfigs { .. } => config_override::KIND,
-            Self::NoVolume { .. } if !is_warning => "replaced-container",
-            Self::Partitions(_) if !is_warning => "partitions-stay-unavailable",
-            Self::FencedBrokers { .. } if !is_warning => "broker-outage",
-            Self::Leftover(it) if !is_warning && !it.is_absent_voter() => "blocking-registration",
-            _ => self.name(),
-        };
-        Some(name.to_owned())
-    }
-
-    /// The known bug that this problem predicts. Those of a violation are found by [`super::Causes`].
-    pub(crate) fn known_bug(&self) -> Option<&'static str> {
-        match self {
-            Self::Fault(finding) | Self::Irregularity(finding) => finding.known_bug(),
-            Self::Stranded(partitions) => partitions.known_bug(),
-            _ => None,
-        }
-    }
-
-    /// The ticket of Kafka that describes a warning, which `--accept` takes in place of its name.
-    fn ticket(&self) -> Option<&'static str> {
-        match self {
-            _ if self.status() != Status::Warning => None,
-            Self::DynamicQuorum { .. } => Some(STATIC_QUORUM_TICKET),
-            Self::Leftover(_) => Some(LEFTOVER_TICKET),
-            _ => None,
-        }
-    }
 }
 
 /// Why the values of `--accept` are refused.
@@ -149,18 +101,8 @@ impl Accepted {
         }
     }
 
-    pub(super) fn has_problem(&self, plan: &Plan, kind: &Kind) -> bool {
-        match kind.known_bug() {
-            Some(bug) => self.acceptance(plan, bug).is_accepted(),
-            None if matches!(kind, Kind::KnownBug(..)) => true,
-            None => Self::names_of(kind).any(|name| self.problems.contains(&name)),
-        }
-    }
-
-    /// Every name that accepts a problem.
-    pub(super) fn names_of(kind: &Kind) -> impl Iterator<Item = String> {
-        let ticket = kind.ticket().map(str::to_owned);
-        kind.accept_name().into_iter().chain(ticket)
+    pub(super) fn has_name(&self, problem: &str) -> bool {
+        self.problems.contains(problem)
     }
 
     /// The names that accept none of the problems and known bugs that have `occurred`.

@@ -1,19 +1,10 @@
 //! Plain copies do not record whether their nodes were running. This builds the inputs for the other possibility.
 
-use std::collections::BTreeMap;
-
 use records::NodeId;
 
-use super::{Inputs, NodeInput};
+use super::inputs::{Inputs, Original};
+use crate::DamageKind;
 use crate::diagnose::Assumption;
-use crate::{DamageKind, Plan};
-
-/// The arguments from which [`Inputs`] were made.
-#[derive(Clone, Debug)]
-pub(super) struct Original {
-    pub(super) plans: Vec<Plan>,
-    pub(super) nodes: BTreeMap<NodeId, NodeInput>,
-}
 
 impl Inputs {
     /// The nodes of which neither the user nor the files say whether they were running.

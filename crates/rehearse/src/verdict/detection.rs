@@ -53,7 +53,14 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan, results: &RunResults)
         .chain(faults.into_iter().map(ProblemKind::Fault))
         .chain(warnings.into_iter().map(ProblemKind::Irregularity))
         .chain(unconfirmed.cloned().map(ProblemKind::Assumption))
-        .chain(results.open_questions.iter().cloned())
+        .chain(results.deciding_state.clone().map(ProblemKind::Assumption))
+        .chain(
+            results
+                .unused_changes
+                .iter()
+                .cloned()
+                .map(ProblemKind::UnusedChange),
+        )
         .chain(ignored.into_iter().map(ProblemKind::IgnoredProperty));
     let volumes = plan
         .nodes

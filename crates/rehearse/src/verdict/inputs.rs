@@ -10,7 +10,6 @@ use raft_log::SegmentOffsets;
 use records::NodeId;
 
 use super::Accepted;
-use super::copy_state::Original;
 use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NextRestart, NodeFacts, host_names};
 use crate::messages::CopySummaries;
 use crate::{Inventory, Plan, StartEvent, StartOrder, catch_up};
@@ -81,6 +80,13 @@ impl EarlyExit {
             is_container: false,
         }
     }
+}
+
+/// The arguments from which [`Inputs`] were made.
+#[derive(Clone, Debug)]
+pub(super) struct Original {
+    pub(super) plans: Vec<Plan>,
+    pub(super) nodes: BTreeMap<NodeId, NodeInput>,
 }
 
 /// The input nodes, read and cross-checked once.

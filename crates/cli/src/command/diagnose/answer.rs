@@ -183,7 +183,7 @@ fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary
         ));
     }
     let warnings = warnings.iter().map(|it| {
-        let name = acceptance::name_step(problem_of(diagnosis, it).into_iter());
+        let name = issues::name_step(problem_of(diagnosis, it).into_iter());
         Summary::new(Tone::Warning, "warning", it.description()).with_all(name)
     });
     let causes = Summary::section("Other findings").with_all(causes);

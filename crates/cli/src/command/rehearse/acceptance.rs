@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use engine::judge::RunResult;
 use node_input::rehearsal::LoadedCluster;
 use rehearse::diagnose::Assumption;
-use rehearse::verdict::{Conclusion, Problem, ProblemKind as Kind, Status, Verdict};
+use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
 use summary::{Block, Summary, Tone};
 
 use super::cluster;
@@ -70,14 +70,6 @@ pub(in crate::command) fn unknown_state(
             .with(Block::step("if stopped", stopped))
     };
     Some(summary.with(cluster::running_nodes(cluster)))
-}
-
-/// The names with which `--accept` takes these problems.
-pub(in crate::command) fn name_step<'a>(
-    problems: impl Iterator<Item = &'a Problem>,
-) -> Option<Block> {
-    let names: BTreeSet<String> = problems.filter_map(|it| it.kind.accept_name()).collect();
-    (!names.is_empty()).then(|| Block::step("name", join(names, ", ")))
 }
 
 /// The option that turns a failure into exit status 0, if there is one. `verdicts` has one entry for each order of a roll.

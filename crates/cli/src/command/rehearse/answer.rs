@@ -74,7 +74,7 @@ fn of_first(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]) -> Summa
         let [facts, actions] = lead.blocks();
         summary.extend([actions, vec![nodes], causes, facts].concat());
         let has_own_line = acceptance::accept_option(verdicts).is_some();
-        summary.extend(acceptance::name_step(lead.problems.into_iter()).filter(|_| !has_own_line));
+        summary.extend(issues::name_step(lead.problems.into_iter()).filter(|_| !has_own_line));
     } else {
         summary.extend(
             all.iter()

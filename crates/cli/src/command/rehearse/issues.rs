@@ -10,7 +10,6 @@ use rehearse::entity_list;
 use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Unavailable, Verdict};
 use summary::{Block, Summary, Tone};
 
-use super::acceptance::name_step;
 use crate::output::join;
 use crate::problems::{impact, known_bug_steps};
 
@@ -205,6 +204,14 @@ impl<'a> Issue<'a> {
             .with_all(self.blocks().concat())
             .with_all(name_step(self.problems.iter().copied()))
     }
+}
+
+/// The names with which `--accept` takes these problems.
+pub(in crate::command) fn name_step<'a>(
+    problems: impl Iterator<Item = &'a Problem>,
+) -> Option<Block> {
+    let names: BTreeSet<String> = problems.filter_map(|it| it.kind.accept_name()).collect();
+    (!names.is_empty()).then(|| Block::step("name", join(names, ", ")))
 }
 
 pub(super) fn in_step(index: Option<usize>, text: &str) -> String {
