@@ -19,7 +19,7 @@ use files::parsed::parse_with_files;
 use files::scenarios;
 use releases::Release;
 use search::InputFiles;
-use search::exhaust::{Bounds, ExhaustiveSearch, Reductions, Start};
+use search::exhaust::{Bounds, ExhaustiveSearch, Reductions};
 use terminal::{CommandError, Console, Exit, catch_interrupt, progress_bar};
 
 use self::reproduce::Reproducer;
@@ -52,7 +52,7 @@ pub struct ExhaustArgs {
     #[arg(value_name = "FILE")]
     pub scenario: PathBuf,
     /// Begin the faults at this line, and run it and the later lines on every path. The default is the end of the scenario or, if the
-    /// cluster has settled there, the last line that changes something
+    /// cluster has settled there, the last change after which a node writes or sends something
     #[arg(long, value_name = "N", value_parser = start::parse_line_number)]
     pub from_line: Option<usize>,
     /// The known bugs that give exit status 0.
@@ -147,16 +147,13 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
             ExhaustiveSearch::beginning_at(start, &scenario, settings, &inputs, args.bounds())
         })
     };
-    let mut start = args.from_line.map_or(Ok(Start::End), |line| {
-        start::at_line(&source, &scenario, line)
-    })?;
-    let mut search = search_from(start, &options);
-    if let Some(Err(reason)) = &search
-        && start == Start::End
-        && let Some(line) = start::fallback(&scenario, reason)
-    {
-        (start, search) = (line, search_from(line, &options));
-    }
+    let (start, search) = match args.from_line {
+        Some(line) => {
+            let start = start::at_line(&source, &scenario, line)?;
+            (start, search_from(start, &options))
+        }
+        None => start::choose(&scenario, |start| search_from(start, &options)),
+    };
     let reproducer = Reproducer {
         source: &source,
         scenario: &scenario,

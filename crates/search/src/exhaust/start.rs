@@ -19,9 +19,10 @@ pub enum Start {
 }
 
 impl Start {
-    /// The last line that changes something; `None` if all lines only declare, wait, print or check.
-    pub fn at_last_change(scenario: &Scenario) -> Option<Self> {
-        scenario.lines.iter().rposition(is_change).map(Start::Line)
+    /// The lines that change something, the last one first. The others only declare, wait, print or check.
+    pub fn at_changes(scenario: &Scenario) -> impl Iterator<Item = Self> {
+        let lines = scenario.lines.iter().enumerate().rev();
+        lines.filter_map(|(index, line)| is_change(line).then_some(Start::Line(index)))
     }
 }
 

@@ -6,7 +6,7 @@ use files::scenarios::ScenarioText;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, LineColumn, Scenario, ScenarioLine, Statement};
-use search::exhaust::{Start, StartError};
+use search::exhaust::{ExhaustiveSearch, Start, StartError};
 use summary::{Block, Summary, Tone, whole};
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 
@@ -86,9 +86,29 @@ pub(super) fn at_line(
     )
 }
 
-/// The line to begin at if a search from the end is refused for this reason. A cluster at rest has nothing to disturb, and only a search
-/// from a line can go on past a violation that the scenario expects.
-pub(super) fn fallback(scenario: &Scenario, reason: &StartError) -> Option<Start> {
+/// A search, or why it cannot begin; `None` after Ctrl-C.
+type Attempt = Option<Result<ExhaustiveSearch, StartError>>;
+
+/// Begins at the end of the scenario if that is possible, and else at the last change after which a node writes or sends something.
+pub(super) fn choose(
+    scenario: &Scenario,
+    search_from: impl Fn(Start) -> Attempt,
+) -> (Start, Attempt) {
+    let mut chosen = (Start::End, search_from(Start::End));
+    if matches!(&chosen.1, Some(Err(reason)) if needs_a_line(scenario, reason)) {
+        for start in Start::at_changes(scenario) {
+            chosen = (start, search_from(start));
+            if !matches!(chosen.1, Some(Err(StartError::Idle))) {
+                break;
+            }
+        }
+    }
+    chosen
+}
+
+/// Whether to begin at a line if a search from the end is refused for this reason. A cluster at rest has nothing to disturb, and only a
+/// search from a line can go on past a violation that the scenario expects.
+fn needs_a_line(scenario: &Scenario, reason: &StartError) -> bool {
     let expects_violation = scenario.all_statements().iter().any(|statement| {
         matches!(
             statement.command.value.as_assertion(),
@@ -96,9 +116,9 @@ pub(super) fn fallback(scenario: &Scenario, reason: &StartError) -> Option<Start
         )
     });
     match reason {
-        StartError::Settled => Start::at_last_change(scenario),
-        StartError::Scenario(_) if expects_violation => Start::at_last_change(scenario),
-        _ => None,
+        StartError::Settled => true,
+        StartError::Scenario(_) => expects_violation,
+        _ => false,
     }
 }
 
