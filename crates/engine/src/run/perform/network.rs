@@ -180,9 +180,21 @@ impl Run {
         self.warn_if_no_link(&a, &b, span);
         let has_open_requests =
             |link: &Direction| self.world.has_requests_between(link.from, link.to);
-        if !links.iter().any(has_open_requests) {
-            self.effects
-                .no_effect("no request is in flight between these nodes");
+        // A replica keeps its connection to the leader between two fetches. Whether one is in flight at this instant is chance.
+        let is_fetching = |from, to| {
+            let state = self.world.network().state(Direction { from, to });
+            let leader = self.process(from).and_then(node::NodeView::leader);
+            leader == Some(to) && self.is_up(to) && state != LinkState::Cut
+        };
+        let is_connected = |link: &Direction| {
+            has_open_requests(link)
+                || is_fetching(link.from, link.to)
+                || is_fetching(link.to, link.from)
+        };
+        if !links.iter().any(is_connected) {
+            self.effects.no_effect(
+                "no request is in flight between these nodes, and neither fetches from the other",
+            );
         }
         for link in links {
             self.world.break_connections(link.from, link.to);
