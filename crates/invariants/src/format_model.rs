@@ -139,6 +139,12 @@ impl FormatOptions<'_> {
             .map(|(_, level)| *level)
     }
 
+    fn has_forbidden_unstable_level(&self, table: &FeatureTable) -> bool {
+        let mut features = table.features.iter();
+        !self.allows_unstable_versions
+            && features.any(|it| self.requested_level(it.name) > Some(it.latest_production))
+    }
+
     /// Why the tool must refuse these options; `None` if it must accept them.
     fn rejection_reason(&self, table: &FeatureTable) -> Option<&'static str> {
         let newest = if self.allows_unstable_versions {
@@ -203,6 +209,7 @@ impl FormatOptions<'_> {
             _ if !other_features.all(|(name, level)| is_valid_level(name, *level)) => {
                 Some("a feature level is unknown, or lacks a dependency")
             }
+            _ if self.has_forbidden_unstable_level(table) => Some("a feature level is unstable"),
             _ if self
                 .scram_arguments
                 .iter()

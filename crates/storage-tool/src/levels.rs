@@ -118,10 +118,13 @@ fn check_level(
             .iter()
             .filter(|level| is_usable(level))
             .map(|level| level.level.to_string());
-        let expected = format!(
+        let mut expected = format!(
             "one of the levels {}",
             numbers.collect::<Vec<_>>().join(", ")
         );
+        if feature.level(chosen_level).is_some() {
+            expected += ", or unstable.feature.versions.enable=true";
+        }
         return Err(ValidationError::FeatureLevel {
             name: feature.name.to_owned(),
             found: chosen_level,
