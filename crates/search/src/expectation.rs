@@ -25,7 +25,7 @@ use super::fewer_nodes::without_node;
 use super::judge::ScenarioInputs;
 use super::removable::{Removable, ends_fault};
 use super::script::{Script, action_of, command_count, is_wait, only_prints_or_checks};
-use super::shrink::{FindFirst, file_loader};
+use super::shrink::{FindFirst, file_loader, find_first_result, is_stopped};
 
 /// The shortest scenario that was found in which the same expectation fails with the same message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -198,9 +198,9 @@ type CandidateFn<'a> = dyn Fn(&Search<'_>, usize) -> Option<Vec<Statement>> + Sy
 struct Search<'a> {
     /// The shortest failing scenario so far. Its statements keep their source spans, which distinguish equal expectations.
     best: Vec<Statement>,
-    /// The source span of the failed expectation.
     /// The violations of the input whose causes it accepts. A shorter scenario may have them too.
     accepted: BTreeSet<Failure>,
+    /// The source span of the failed expectation.
     span: Span,
     message: String,
     /// The cluster state at the original failure; `None` until the commands after the failure are removed.
@@ -244,11 +244,10 @@ impl Search<'_> {
         let lengths: Vec<usize> = (0..=self.best.len()).collect();
         let length = lengths.partition_point(|length| {
             self.runs += 1;
-            self.reproduce(&self.best[..*length]).is_none()
+            self.examine(&self.best[..*length], |_| ()).is_none()
         });
         self.best.truncate(length);
-        let failed = self.reproduce(&self.best)?;
-        self.context = Some(FailureContext::of(&failed));
+        self.context = Some(self.examine(&self.best, FailureContext::of)?);
         // Waits are removed last: which of them give the cluster time to recover depends on the actions that remain.
         self.remove_ranges(false);
         loop {
@@ -280,12 +279,21 @@ impl Search<'_> {
         .then_some(trial)
     }
 
+    /// Like [`Self::reproduce`], for a single run that a stop of the search must abort.
+    fn examine<T: Send>(&self, statements: &[Statement], view: fn(&Trial) -> T) -> Option<T> {
+        let test = |_| self.reproduce(statements).as_ref().map(view);
+        find_first_result(self.find_first, 1, test).map(|(_, result)| result)
+    }
+
     /// Accepts the first of `count` candidates that fails in the same way. Returns whether there was one.
     fn try_candidates(&mut self, count: usize, candidate: &CandidateFn<'_>) -> bool {
+        if is_stopped(self.find_first) {
+            return false;
+        }
         let cost = self.events + 100;
         let max_runs = usize::try_from(self.event_budget / cost).unwrap_or(usize::MAX);
         let indexes = (0..count).filter(|index| candidate(self, *index).is_some());
-        let mut indexes: Vec<usize> = indexes.collect();
+        let mut indexes: Vec<usize> = indexes.take(max_runs.saturating_add(1)).collect();
         self.is_cut_short |= indexes.len() > max_runs;
         indexes.truncate(max_runs);
         let fails = |index: usize| {
@@ -346,11 +354,15 @@ impl Search<'_> {
     /// Removes the commands that have no effect on the run, such as a `heal` whose network partition was removed.
     fn remove_ineffective(&mut self) {
         let hash = |search: &Self, statements: &[Statement]| {
-            let trial = search.reproduce(statements)?;
-            Some((trial.run.world().hash(), trial.run.now()))
+            search.examine(statements, |trial| {
+                (trial.run.world().hash(), trial.run.now())
+            })
         };
         let original = hash(self, &self.best);
         for index in (0..self.best.len()).rev() {
+            if is_stopped(self.find_first) {
+                return;
+            }
             let mut shorter = self.best.clone();
             if !is_ever_removable(&shorter.remove(index).command.value) {
                 continue;

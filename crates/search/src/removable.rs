@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use invariants::LIVENESS_PROPERTIES;
+use engine::run::Run;
+use invariants::{LIVENESS_PROPERTIES, Symptom};
 use scenario::Command;
 use scenario::action::{
     Action, ClockChange, Declaration, DiskAction, MachineAction, NetworkAction, NodeSelector,
@@ -20,6 +21,8 @@ pub(super) enum Removable {
     Anything,
     /// Only faults. Removing a command that ends a fault, or a request, could make a liveness condition unreachable.
     Faults,
+    /// Faults and requests. If every node runs on its own disk and reaches the others, no request is needed to elect a leader.
+    FaultsAndRequests,
 }
 
 impl Removable {
@@ -31,6 +34,24 @@ impl Removable {
             Removable::Faults
         } else {
             Removable::Anything
+        }
+    }
+
+    /// Like [`Self::of`], if the `run` of `script` up to the failure is known.
+    pub(super) fn after(failure: &Failure, script: &Script, run: &Run) -> Self {
+        let mut actions = script
+            .commands()
+            .iter()
+            .filter_map(action_of)
+            .skip_while(|action| !matches!(action, Action::Process(ProcessAction::Start(..))));
+        let mut machines = run.world().machines();
+        let is_whole = run.world().network().is_healthy()
+            && machines.all(|machine| machine.process().is_some() && !machine.is_paused())
+            && !actions.any(|action| matches!(action, Action::Disk(_)));
+        if failure.symptom == Symptom::NoActiveController && is_whole {
+            Removable::FaultsAndRequests
+        } else {
+            Self::of(failure)
         }
     }
 
@@ -48,6 +69,9 @@ impl Removable {
                 )
             ),
             Removable::Faults => action_of(command).is_some_and(is_fault),
+            Removable::FaultsAndRequests => {
+                Removable::Faults.allows(command) || command.client_action().is_some()
+            }
         }
     }
 }

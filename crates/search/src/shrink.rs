@@ -1,10 +1,14 @@
 //! Delta debugging of a scenario: removes everything that its failure does not need.
 
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
 use determinism::Time;
 use engine::playback::{InputFiles, Options, Trial};
 use engine::run::Files;
 use engine::{ViolationFilter, run_partially};
 use invariants::Violation;
+use invariants::known_failures::KnownFailure;
 use scenario::{Problem, Scenario};
 
 use super::failure::Failure;
@@ -30,13 +34,36 @@ const ROUNDING_STEPS: [Time; 5] = [
 /// How much longer a candidate may run than the last failing run.
 const EXTRA_TIME: Time = Time::from_secs(2);
 
-/// Takes a candidate count and a test, and returns the lowest index that reproduces the failure. It may test several in parallel.
+/// Takes a candidate count and a test, and returns the lowest index that reproduces the failure. It may test several in parallel. To
+/// stop a search, it aborts the tests and returns `None` from then on.
 pub type FindFirst<'a> =
     dyn Fn(usize, &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> + Sync + 'a;
 
 /// Tries one candidate after the other.
 pub fn find_sequentially(count: usize, fails: &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> {
     (0..count).find(|at| fails(*at))
+}
+
+/// Whether `find_first` has stopped the search.
+pub(super) fn is_stopped(find_first: &FindFirst<'_>) -> bool {
+    find_first(1, &|_| true).is_none()
+}
+
+/// The first of `count` candidates for which `test` gives a result, with that result. Every run of a search goes through
+/// `find_first`, because only that can abort it.
+pub(super) fn find_first_result<T: Send>(
+    find_first: &FindFirst<'_>,
+    count: usize,
+    test: impl Fn(usize) -> Option<T> + Sync,
+) -> Option<(usize, T)> {
+    let results = Mutex::new(BTreeMap::new());
+    let store = |index| {
+        let result = test(index)?;
+        results.lock().ok()?.insert(index, result);
+        Some(())
+    };
+    let index = find_first(count, &|index| store(index).is_some())?;
+    results.into_inner().ok()?.remove_entry(&index)
 }
 
 /// The shortest scenario found that reproduces the failure. It is never longer than the input.
@@ -119,7 +146,7 @@ pub fn shrink_within_budget(
     let violation_before = failing_run.violation.clone();
     let failure = Failure::of(&failing_run.violation);
     let mut search = Search {
-        removable: Removable::of(&failure),
+        removable: Removable::after(&failure, &script, &trial.run),
         requires_intact_majority: majority_keeps_its_disks(&script),
         failure,
         filter,
@@ -157,6 +184,8 @@ pub fn shrink_within_budget(
 #[derive(Debug)]
 struct FailingRun {
     violation: Violation,
+    /// The finding whose mechanism the violation has.
+    finding: Option<&'static KnownFailure>,
     events: u64,
     hash: u64,
     /// Whether every command before the violation succeeded.
@@ -169,10 +198,12 @@ struct FailingRun {
 impl FailingRun {
     fn of(trial: &Trial, filter: ViolationFilter) -> Option<Self> {
         let mut violations = trial.judgement.violations().map(|entry| &entry.violation);
+        let violation = violations.find(|violation| filter.matches(violation))?;
+        let (symptom, exit) = (violation.breach.symptom(), violation.breach.exit_reason());
+        let held = (trial.judgement.check_summary()).preconditions_at(violation.at, exit);
         Some(FailingRun {
-            violation: violations
-                .find(|violation| filter.matches(violation))?
-                .clone(),
+            violation: violation.clone(),
+            finding: KnownFailure::observed(symptom, exit, &held),
             events: trial.run.world().events(),
             hash: trial.run.world().hash(),
             commands_succeeded: trial.failures.is_empty(),
@@ -223,7 +254,7 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn minimize(&mut self) {
-        if self.removable == Removable::Faults {
+        if self.removable != Removable::Anything {
             self.remove_ranges();
             return self.remove_commands_without_effect();
         }
@@ -248,26 +279,25 @@ impl Search<'_> {
         count: usize,
         candidate: &(dyn Fn(&Script, usize) -> Option<Script> + Sync),
     ) -> Option<usize> {
+        if is_stopped(self.find_first) {
+            return None;
+        }
         // A passing run continues to its end, which takes about twice as many events.
         let cost = 2 * self.failing_run.events + 100;
         let max_runs = usize::try_from(self.event_budget / cost).unwrap_or(usize::MAX);
         self.is_cut_short |= count > max_runs;
         let count = count.min(max_runs);
         let (search, max_events) = (&*self, self.failing_run.events * 4 + 10_000);
-        let fails = |at: usize| {
-            let candidate = candidate(&search.script, at);
-            let candidate = candidate.filter(|candidate| *candidate != search.script);
-            let failing_run = candidate.and_then(|script| search.reproduce(&script, max_events));
-            failing_run.is_some()
-        };
-        let accepted = (self.find_first)(count, &fails);
-        let runs = accepted.map_or(count, |at| at + 1) as u64;
+        let accepted = find_first_result(self.find_first, count, |at| {
+            let script = candidate(&search.script, at).filter(|script| *script != search.script)?;
+            Some((search.reproduce(&script, max_events)?, script))
+        });
+        let runs = accepted.as_ref().map_or(count, |(at, _)| at + 1) as u64;
         self.runs += runs;
         self.event_budget = self.event_budget.saturating_sub(runs * cost);
-        let script = candidate(&self.script, accepted?)?;
-        self.failing_run = self.reproduce(&script, max_events)?;
-        self.script = script;
-        accepted
+        let (at, result) = accepted?;
+        (self.failing_run, self.script) = result;
+        Some(at)
     }
 
     fn reproduce(&self, script: &Script, max_events: u64) -> Option<FailingRun> {
@@ -277,6 +307,7 @@ impl Search<'_> {
         let trial = run(script, (self.filter, max_events), self.files).ok()?;
         let failing_run = FailingRun::of(&trial, self.filter)?;
         let is_same = Failure::of(&failing_run.violation) == self.failure
+            && failing_run.finding == self.failing_run.finding
             && failing_run.has_real_node == self.failing_run.has_real_node;
         (is_same && (failing_run.commands_succeeded || !self.failing_run.commands_succeeded))
             .then_some(failing_run)
@@ -307,6 +338,9 @@ impl Search<'_> {
 
     fn remove_commands_without_effect(&mut self) {
         for at in (0..self.script.len()).rev() {
+            if is_stopped(self.find_first) {
+                return;
+            }
             let max_events = self.failing_run.events;
             let Some(event_budget) = self.event_budget.checked_sub(max_events) else {
                 self.is_cut_short = true;
@@ -315,9 +349,11 @@ impl Search<'_> {
             self.event_budget = event_budget;
             let shorter = self.script.without(at..at + 1, |_| true);
             self.runs += 1;
-            if let Some(failing_run) = self.reproduce(&shorter, max_events)
-                && failing_run.hash == self.failing_run.hash
-            {
+            let has_same_events = |_| {
+                let failing_run = self.reproduce(&shorter, max_events);
+                failing_run.is_some_and(|run| run.hash == self.failing_run.hash)
+            };
+            if (self.find_first)(1, &has_same_events).is_some() {
                 self.script = shorter;
             }
         }
@@ -350,6 +386,9 @@ impl Search<'_> {
 
     /// Looks for a simpler script that fails with at least one of the tried seeds. Returns whether it found one.
     fn simplify(&mut self) -> bool {
+        if is_stopped(self.find_first) {
+            return false;
+        }
         let removable = self.removable;
         let simpler = self.script.candidates(|command| removable.allows(command));
         self.try_with_seeds(&simpler, MAX_SEEDS)

@@ -94,3 +94,35 @@ fn shrinking_keeps_lan_if_the_failure_needs_it_and_drops_its_times() {
         "{text}"
     );
 }
+
+/// A stop unwinds every run outside `find_first`, and with it the shortest scenario so far.
+#[test]
+fn a_stopped_search_makes_no_further_run() {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    static CALLS_LEFT: AtomicUsize = AtomicUsize::new(0);
+    let is_stopped = || CALLS_LEFT.load(Ordering::Relaxed) == 0;
+    let find_first = |count, fails: &(dyn Fn(usize) -> bool + Sync)| {
+        let found = (!is_stopped()).then(|| find_sequentially(count, fails))?;
+        CALLS_LEFT.fetch_sub(1, Ordering::Relaxed);
+        found
+    };
+    let start = "version 5\nenvironment ideal\ncontrollers 1\nformat 1 scram alice\nstart 1\nrun until stable\nrestart 1\n\
+                 run until stable\ncrash 1\n";
+    let files = InputFiles::new();
+    for calls in 1..30 {
+        for end in ["expect active", "run until active within 1s else LIVE-1"] {
+            let scenario = parse(&format!("{start}{end}\n")).unwrap();
+            CALLS_LEFT.store(calls, Ordering::Relaxed);
+            let has_result = determinism::unless_stopped(is_stopped, || {
+                if end.ends_with("LIVE-1") {
+                    matches!(shrink(&scenario, &files, &find_first, 50_000), Ok(Some(_)))
+                } else {
+                    let shrunk = crate::shrink_expectation(&scenario, &files, &find_first, 50_000);
+                    matches!(shrunk, Ok(Some(_)))
+                }
+            });
+            assert_eq!(has_result, Some(true), "{end}, {calls}");
+        }
+    }
+}

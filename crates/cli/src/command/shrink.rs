@@ -20,9 +20,9 @@ use releases::Release;
 use scenario::without_secrets;
 use search::{DEFAULT_EVENT_BUDGET, ShrunkScenario};
 use summary::{Block, Summary};
-use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
+use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style, catch_interrupt};
 
-use self::result::{ShrinkResult, shrink, with_violation_comment};
+use self::result::{ShrinkResult, shrink, with_violation_comment, without_try};
 pub(crate) use self::shrinker::{Shrinker, filter_for};
 use super::run;
 use super::run::report::{RunReport, with_text};
@@ -35,7 +35,7 @@ const AFTER_HELP: &str = "\
 The result preserves the first violation that no known bug explains, or else the first one that is not accepted: the same invariant, violated in the same \
 way. Without a violation, it preserves the first failed expectation, with the same actual value. Everything that is not needed is \
 removed: commands, nodes, settings, the seed. Times are rounded. The result does not depend on the number of jobs. Ctrl-C stops the \
-search, and the shortest scenario so far is the result.\n\n\
+search, and the shortest scenario so far is the result; it has the same violation, but its cause is not confirmed again.\n\n\
 Exit status: 0 a shorter scenario was found, or there is none; 1 no invariant or expectation fails, or only accepted known bugs occur; 2 the scenario cannot be read, or bad usage; 130 \
 interrupted.";
 
@@ -100,14 +100,17 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
     jars_args::check_drivers(jar_releases.iter().copied())?;
     let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
-        Ok(None) => return report_nothing_to_shrink(args, source, jar_releases, console),
+        Ok(None) => {
+            let report = || report_nothing_to_shrink(args, source, jar_releases, console);
+            return catch_interrupt(report).unwrap_or(Ok(Exit::Interrupted));
+        }
         Ok(Some(shrunk)) => shrunk,
         Err(problem) => return reject(console, &problem),
     };
     let text = if shrunk.is_unchanged {
         source.text.clone()
     } else {
-        run_text(source, jar_releases, &shrunk.text)?.file_text_with(shrunk.refusals)
+        file_text(source, jar_releases, &shrunk)?
     };
     let write_result = match &args.write {
         Some(path) => rebase_paths(&text, &source.path, path)
@@ -142,6 +145,20 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
     }
     write_result?;
     Ok(Exit::interrupted_if(interrupted))
+}
+
+/// The result with only the `try` prefixes that it needs. That takes a run, so after Ctrl-C it is the text of the search.
+fn file_text(
+    source: &ScenarioText,
+    jar_releases: &[Release],
+    shrunk: &ShrinkResult,
+) -> Result<String, Diagnosis> {
+    let text = match shrunk.violation {
+        Some(_) => without_try(&shrunk.text),
+        None => shrunk.text.clone(),
+    };
+    let convert = || Ok(run_text(source, jar_releases, &text)?.file_text_with(shrunk.refusals));
+    catch_interrupt(convert).unwrap_or_else(|| Ok(shrunk.text.clone()))
 }
 
 /// What to do with the result, which is in the file `written` or else is printed.
@@ -210,7 +227,8 @@ pub(crate) fn run_shrunk_scenario(
     causes: Vec<&'static str>,
 ) -> Result<RunReport, Diagnosis> {
     let source = &original.source;
-    let text = run_text(source, &original.jars, &with_violation_comment(shrunk))?.file_text();
+    let text = without_try(&with_violation_comment(shrunk));
+    let text = run_text(source, &original.jars, &text)?.file_text();
     let report = run::run_scenario_without_causes(
         with_text(source, &text),
         &original.jars,

@@ -6,6 +6,7 @@ use engine::playback::{self, Options};
 use serde::Serialize;
 use serde_json::Value;
 use summary::{Block, Summary, Tone, whole};
+use terminal::catch_interrupt;
 
 use super::result::ShrinkResult;
 use crate::accept::{KnownBugDocument, known_bugs_document};
@@ -77,7 +78,9 @@ fn problem(judgement: &Judgement, entry: &JudgedViolation, text: &str) -> Proble
     problem.is_accepted = false;
     if let Ok(scenario) = scenario::parse(text)
         && !scenario.has_jars()
-        && let Ok(run) = playback::run(&scenario, &Options::default(), &mut |_| Err(String::new()))
+        && let Some(Ok(run)) = catch_interrupt(|| {
+            playback::run(&scenario, &Options::default(), &mut |_| Err(String::new()))
+        })
     {
         let end = run
             .journal

@@ -12,7 +12,7 @@ use scenario::Scenario;
 use search::{ScenarioInputs, ShrunkExpectation, ShrunkScenario, shrink_expectation};
 use terminal::catch_interrupt;
 
-use super::shrinker::{Shrinker, filter_for};
+use super::shrinker::{Shrinker, filter_for, with_progress_line};
 use crate::command::run::insertion::FileLines;
 
 pub(super) struct ShrinkResult {
@@ -104,8 +104,17 @@ impl ShrinkResult {
     }
 }
 
-/// Shrinks the scenario's failure. Returns `None` if nothing fails, or if Ctrl-C interrupted the first run.
+/// Shrinks the scenario's failure. Returns `None` if nothing fails, or if Ctrl-C came before the search.
 pub(super) fn shrink(
+    input: (&ScenarioText, &FileLines),
+    jar_releases: &[Release],
+    jobs: &Jobs,
+    max_events: u64,
+) -> Result<Option<ShrinkResult>, LocatedProblem> {
+    catch_interrupt(|| judge_and_shrink(input, jar_releases, jobs, max_events)).unwrap_or(Ok(None))
+}
+
+fn judge_and_shrink(
     (source, lines): (&ScenarioText, &FileLines),
     jar_releases: &[Release],
     jobs: &Jobs,
@@ -116,10 +125,6 @@ pub(super) fn shrink(
     let locate = |problem| lines.locate(source, problem);
     let options = Options::default();
     let inputs = ScenarioInputs::new(&scenario, &options, &loaded);
-    let Some(judgement) = catch_interrupt(|| inputs.judge_up_to_error()) else {
-        return Ok(None);
-    };
-    let judgement = judgement.map_err(locate)?;
     let message = format!("looking for a shorter {}", escape_unprintable(&source.name));
     let shrinker = Shrinker {
         jobs,
@@ -127,6 +132,10 @@ pub(super) fn shrink(
         deadline: None,
         message,
     };
+    let judgement = with_progress_line("finding the failure and its cause", || {
+        inputs.judge_up_to_error()
+    });
+    let judgement = judgement.map_err(locate)?;
     // If the scenario passes, shrink a violation that it declares as expected.
     let status = if judgement.assertions_hold() {
         Status::Expected
@@ -143,17 +152,9 @@ pub(super) fn shrink(
         let shrunk = shrinker.with_progress(|find_first| {
             shrink_expectation(&scenario, &loaded, find_first, max_events)
         });
-        return match shrunk {
-            // An interrupted initial run returns an error, which is not a problem of the scenario.
-            Err(_) if jobs.interrupted() => Ok(None),
-            shrunk => Ok(shrunk.map_err(locate)?.as_ref().map(|shrunk| {
-                ShrinkResult::from_expectation(
-                    shrunk,
-                    Vec::from_iter(judgement.causes()),
-                    judgement.clone(),
-                )
-            })),
-        };
+        let bugs = Vec::from_iter(judgement.causes());
+        return Ok((shrunk.map_err(locate)?)
+            .map(|shrunk| ShrinkResult::from_expectation(&shrunk, bugs, judgement.clone())));
     };
     let bugs = target.causes.clone().unwrap_or_default();
     let shrunk = shrinker
@@ -175,13 +176,16 @@ pub(super) fn shrink(
     )
 }
 
-/// The search puts `try` before every command. The text has none, so that converting it to a file adds only those that it needs.
-pub(super) fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
-    let (violation, scenario) = (&shrunk.violation, shrunk.scenario.to_string());
-    let lines = scenario.split_inclusive('\n');
-    let scenario: String = lines
+/// The search puts `try` before every command. Without them, converting the text to a file adds only those that it needs.
+pub(super) fn without_try(text: &str) -> String {
+    let lines = text.split_inclusive('\n');
+    lines
         .map(|line| line.strip_prefix("try ").unwrap_or(line))
-        .collect();
+        .collect()
+}
+
+pub(super) fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
+    let (violation, scenario) = (&shrunk.violation, &shrunk.scenario);
     let rule = match violation.breach.exit_justification() {
         Some(justification) => format!("{}.", justification.explanation()),
         None => format!("{}: {}", violation.id, violation.statement()),

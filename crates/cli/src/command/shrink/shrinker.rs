@@ -1,6 +1,6 @@
 //! The search for a shorter scenario on several threads, for `shrink` and `explore`.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use campaign::jobs::Jobs;
 use engine::ViolationFilter;
@@ -11,7 +11,10 @@ use search::{
     Failure, FindFirst, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially,
     shrink_until, shrink_within_budget,
 };
-use terminal::progress_bar;
+use terminal::{catch_interrupt, progress_bar};
+
+/// One run can take seconds, so the progress line is redrawn by a timer.
+const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The filter that selects `target` among the `violations` of its run, of which several can be of one invariant.
 pub(crate) fn filter_for<'a>(
@@ -27,6 +30,16 @@ pub(crate) fn filter_for<'a>(
     } else {
         filter
     }
+}
+
+/// Shows `message` and the elapsed time during `work`, if standard error is a terminal.
+pub(super) fn with_progress_line<T>(message: &str, work: impl FnOnce() -> T) -> T {
+    let progress = progress_bar(0, "{msg}, {elapsed}");
+    progress.set_message(message.to_owned());
+    progress.enable_steady_tick(REDRAW_INTERVAL);
+    let result = work();
+    progress.finish_and_clear();
+    result
 }
 
 /// A search for a shorter scenario. It stops after `max_events` simulated events, at Ctrl-C, or at `deadline`.
@@ -48,18 +61,16 @@ impl Shrinker<'_> {
 
     /// Runs `search` with a progress bar, and passes it a function that finds the first failing candidate, testing in parallel.
     pub(super) fn with_progress<T>(&self, search: impl FnOnce(&FindFirst<'_>) -> T) -> T {
-        let progress = progress_bar(0, "{msg}, {elapsed}");
-        progress.set_message(self.message.clone());
-        let result = search(&|count, fails| {
-            progress.tick();
-            self.jobs
-                .find_first(count, &|index| !self.should_stop() && fails(index))
-        });
-        progress.finish_and_clear();
-        result
+        with_progress_line(&self.message, || {
+            search(&|count, fails| {
+                self.jobs
+                    .find_first(count, &|index| !self.should_stop() && fails(index))
+            })
+        })
     }
 
     /// Shrinks `scenario` while preserving the violation `target`. Returns the original if the shrunk one's causes differ from `bugs`.
+    /// That comparison takes many runs, so Ctrl-C skips it.
     pub(crate) fn run(
         &self,
         scenario: &Scenario,
@@ -81,11 +92,15 @@ impl Shrinker<'_> {
             shrink_within_budget(scenario, target, loaded, find_first, self.max_events)
         });
         let has_same_cause = |shrunk: &ShrunkScenario| {
-            let causes = ScenarioInputs::new(&shrunk.scenario, &Options::default(), loaded)
-                .causes_of(target);
-            causes.is_some_and(|causes| {
+            let options = Options::default();
+            let inputs = ScenarioInputs::new(&shrunk.scenario, &options, loaded);
+            let causes = with_progress_line("confirming the cause", || {
+                catch_interrupt(|| inputs.causes_of(target))
+            });
+            let is_same = |causes: Vec<&str>| {
                 causes.len() == bugs.len() && causes.iter().all(|bug| bugs.contains(bug))
-            })
+            };
+            causes.is_none_or(|causes| causes.is_some_and(is_same))
         };
         match shrunk? {
             // `is_given` means that nothing shorter was found. A budget of 0 events returns the original scenario.
