@@ -158,6 +158,8 @@ breaches! {
         log_owners(*first, *second), if *earlier { "before it" } else { "there" });
     NoMajority "no-majority" { offset: i64, holding: usize, voters: usize } => (
         "the high watermark is {offset}, and {holding} of {voters} voters have everything before it");
+    MajorityLost "majority-lost" { offset: i64, holding: usize, voters: usize } => (
+        "offset {offset} is committed, and after a power loss only {holding} of {voters} voters still have it");
     SeveralVoterChanges "several-voter-changes" { offset: i64, before: i64, new: usize, gone: usize } => (
         "the voter set at offset {offset} has {new} new members and lacks {gone} of the one at offset {before}");
     VoterChangeTooEarly "voter-change-too-early" { offset: i64, before: i64 } => (
@@ -262,6 +264,8 @@ breaches! {
     // The promises about metadata name what is wrong, such as a broker or a replica, and the offset of the record that shows it.
     @metadata
     FormattedRecordLost "formatted-record-lost" "it is in a bootstrap file, and not among the records that the controller writes";
+    FormattedUserLost "formatted-user-lost" "it was formatted on another controller, but not on the one that bootstraps; format all \
+        controllers with the same users";
     RecordWithoutSubject "record-without-subject" "it refers to something that does not exist";
     CreatedTwice "created-twice" "it creates what exists already";
     InvalidRecord "invalid-record" "its content is not valid";

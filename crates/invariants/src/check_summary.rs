@@ -136,6 +136,12 @@ impl CheckSummary {
         }
     }
 
+    /// Removes a precondition as if it had never held.
+    pub(crate) fn retract(&mut self, precondition: Precondition) {
+        self.preconditions_mut().remove(&precondition);
+        self.periods.remove(&precondition);
+    }
+
     pub(crate) fn end_period(&mut self, now: Time, precondition: Precondition) {
         if let Some([.., (_, to)]) = self.periods.get_mut(&precondition).map(Vec::as_mut_slice) {
             *to = now.min(*to);

@@ -54,6 +54,9 @@ pub enum Fact<'a> {
         offset: i64,
         epoch: i32,
     },
+    PowerLoss {
+        end: i64,
+    },
     Activated {
         epoch: i32,
         end_offset: i64,
@@ -184,6 +187,7 @@ impl<'a> Fact<'a> {
     pub(crate) fn from_inspection(event: &Inspection<'a>) -> Option<Self> {
         Some(match *event {
             Inspection::Committed { offset, epoch } => Fact::LeaderCommittedIn { offset, epoch },
+            Inspection::PowerLoss { end } => Fact::PowerLoss { end },
             Inspection::Event {
                 now,
                 node,

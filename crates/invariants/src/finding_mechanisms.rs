@@ -48,6 +48,8 @@ pub(crate) struct FindingMechanisms {
     pub(crate) is_bootstrap_replaced: bool,
     /// Whether a feature level of a zero checkpoint has got into a node's metadata, from where snapshots spread it.
     has_unlogged_levels: bool,
+    /// How many processes have ended other than by a clean stop.
+    pub(crate) unclean_exits: u64,
     /// The size of all committed batches.
     pub(crate) committed_bytes: usize,
     /// The numbers of the requests that delete ACLs, and have no response yet.

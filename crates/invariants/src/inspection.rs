@@ -18,12 +18,14 @@ use crate::format_model::FormatOptions;
 use crate::known_failures::Precondition;
 use crate::observation::ObservedImage;
 
-/// An inspection of one node. Except for the `Audited*` variants, inspections occur only in strict runs.
+/// An inspection of one node. Except for `PowerLoss` and the `Audited*` variants, inspections occur only in strict runs.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Inspection<'a> {
     /// A leader's high watermark advanced.
     Committed { offset: i64, epoch: i32 },
+    /// The machine has lost power. Its log and its snapshots now reach this end offset. The loss is not yet observed otherwise.
+    PowerLoss { end: i64 },
     /// A process has handled an event.
     Event {
         now: Time,
@@ -174,6 +176,8 @@ pub struct Bootstrap<'a> {
     pub written: &'a [VersionedRecord],
     /// The metadata records of the zero checkpoint and of `bootstrap.checkpoint`, even if the server has deleted a file since.
     pub files: [&'a [VersionedRecord]; 2],
+    /// The records that the storage tool has written for the other controllers, on disks that no command has changed since.
+    pub of_other_controllers: &'a [VersionedRecord],
 }
 
 /// What one run of the storage tool has done to a disk.

@@ -6,6 +6,7 @@
 mod bugs;
 mod consequences;
 mod findings;
+mod occasion;
 mod row;
 
 use std::collections::BTreeSet;
@@ -19,7 +20,8 @@ use releases::admin::TWO_PHASE_COMMIT;
 
 use self::bugs::BUG_ROWS;
 use self::findings::FINDING_ROWS;
-pub use self::findings::FORGOTTEN_OLD_EPOCHS;
+pub use self::findings::{FORGOTTEN_OLD_EPOCHS, MIN_ISR_OVERRIDDEN};
+pub use self::occasion::Occasion;
 pub(crate) use self::row::SignaturePattern;
 pub use self::row::{KnownFailure, Precondition};
 use crate::breach::Symptom;
@@ -56,15 +58,13 @@ impl KnownFailure {
 
     /// The row of a known bug, or of the finding with this name.
     pub fn named(name: &str) -> Option<&'static KnownFailure> {
-        let is_named = |row: &&KnownFailure| {
-            let mut names = row
-                .bugs
-                .iter()
-                .copied()
-                .chain(row.finding.map(|(name, _)| name));
-            names.any(|known| known.eq_ignore_ascii_case(name))
-        };
-        KNOWN_FAILURES.iter().find(is_named)
+        KNOWN_FAILURES.iter().find(|row| row.is_named(name))
+    }
+
+    fn is_named(&self, name: &str) -> bool {
+        let finding = self.finding.map(|(name, _)| name);
+        let mut names = self.bugs.iter().copied().chain(finding);
+        names.any(|known| known.eq_ignore_ascii_case(name))
     }
 
     /// Whether the known bug or finding of this name makes Kafka exit within the fault model, so that a restart is all that it needs.
@@ -73,6 +73,15 @@ impl KnownFailure {
         rows.any(|row| {
             Self::named(name) == Some(row) || row.case_of.is_some_and(|bug| bug.id == name)
         })
+    }
+}
+
+impl Occasion {
+    /// The occasion of the known bug, finding or side effect with this name.
+    pub fn of(name: &str) -> Self {
+        let side_effect = Some(&MIN_ISR_OVERRIDDEN).filter(|row| row.is_named(name));
+        let row = side_effect.or_else(|| KnownFailure::named(name));
+        row.map_or(Occasion::Operation, |row| row.occasion)
     }
 }
 

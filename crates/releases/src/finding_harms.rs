@@ -14,6 +14,7 @@ const FINDING_HARMS: &[(&str, Harm)] = &[
     ("leader-with-an-empty-disk", Harm::new(Low, "One start of a reformatted controller fails.")),
     ("voter-of-a-lost-directory",
         Harm::new(Medium, "The quorum has one working voter fewer than it lists, so one more failure can stop it.")),
+    ("leader-of-two-removes-itself", Harm::new(Medium, "After the removal of one of two voters, no controller becomes the leader again.")),
     ("removed-voter-answers", Harm::new(Low, "The active controller exits, and the other voters elect a new one.")),
     ("vote-left-by-4.x", Harm::new(Low, "One start of one controller fails.")),
     ("formatted-by-4.4-for-an-older-server",

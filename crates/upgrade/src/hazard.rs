@@ -1,6 +1,6 @@
 //! Describes the triggers and workarounds of the known Kafka problems that upgrades can hit.
 
-use invariants::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
+use invariants::known_failures::{self, KNOWN_FAILURES, KnownFailure};
 use releases::replication::EligibleLeaders;
 use releases::{KnownBug, Release};
 
@@ -17,45 +17,25 @@ pub struct Hazard {
     pub workaround: Option<&'static str>,
 }
 
-/// The bugs that need a change of the release or of a feature level.
-const BUGS_OF_UPGRADES: [&KnownBug; 8] = [
-    KnownBug::KAFKA_18979,
-    KnownBug::REFUSED_UPGRADE,
-    KnownBug::ELR_NOT_IN_SNAPSHOT,
-    KnownBug::KAFKA_17305,
-    KnownBug::KAFKA_18281,
-    KnownBug::KAFKA_16842,
-    KnownBug::KAFKA_19192,
-    KnownBug::KAFKA_19851,
-];
-
-/// The preconditions that only such a change can make true.
-const PRECONDITIONS_OF_UPGRADES: [Precondition; 11] = [
-    Precondition::UnregisteredVoter,
-    Precondition::OfflineWithoutElr,
-    Precondition::DisabledElr,
-    Precondition::OldFirstLevel,
-    Precondition::Downgrade,
-    Precondition::OldVote,
-    Precondition::KRaftVersionUpgrade,
-    Precondition::KRaftVersionTooEarly,
-    Precondition::OlderThanTool,
-    Precondition::MixedReleases,
-    Precondition::RetiredController,
-];
-
 impl Hazard {
     /// Kafka documents this behaviour (4.4:docs/operations/eligible-leader-replicas.md), so no path fails because of it.
-    pub const MIN_ISR_OVERRIDDEN: Hazard = Hazard {
-        name: "min-isr-overridden",
-        precondition: "Eligible leader replicas get enabled: by their feature, or from 4.1 on by `upgrade --release-version` or at bootstrap. \
-            Unless the cluster has a dynamic min.insync.replicas, the value in the active controller's file, by default 1, then overrides \
-            the brokers' files. Dynamic values of single brokers are removed.",
-        workaround: Some(
-            "Set min.insync.replicas in the server.properties of all controllers, or run \
-            `kafka-configs.sh --alter --broker-defaults --add-config min.insync.replicas=N`.",
-        ),
-    };
+    pub const MIN_ISR_OVERRIDDEN: Hazard =
+        Self::of_finding(&known_failures::MIN_ISR_OVERRIDDEN).expect("the row has a name");
+
+    /// `None` for the row of a known bug.
+    const fn of_finding(row: &KnownFailure) -> Option<Self> {
+        let Some((name, description)) = row.finding else {
+            return None;
+        };
+        Some(Hazard {
+            name,
+            precondition: match row.upgrade_trigger {
+                Some(trigger) => trigger,
+                None => description,
+            },
+            workaround: row.workaround,
+        })
+    }
 
     /// The hazards that an upgrade between one of these pairs of releases can have although every step succeeds. The old release does not
     /// matter, because a cluster keeps its feature levels until it is finalized.
@@ -72,34 +52,21 @@ impl Hazard {
     /// Whether an upgrade between one of these pairs of releases causes the hazard: it needs another release or level, or the upgrade brings the bug.
     /// The other hazards also come with restarts and maintenance on the old release.
     pub fn is_of_upgrade(&self, pairs: &[(Release, Release)]) -> bool {
-        let needs = KnownFailure::named(self.name).map_or(&[][..], |row| row.needs);
-        needs
-            .iter()
-            .any(|needed| PRECONDITIONS_OF_UPGRADES.contains(needed))
+        let is_brought = |bug: &KnownBug| {
+            let mut pairs = pairs.iter();
+            pairs.any(|(from, to)| !bug.is_in(*from) && bug.is_in(*to))
+        };
+        KnownFailure::named(self.name).is_some_and(|row| row.is_of_upgrade)
             || Self::side_effects(pairs).contains(self)
-            || KnownBug::named(self.name).is_ok_and(|bug| {
-                BUGS_OF_UPGRADES.contains(&bug)
-                    || pairs
-                        .iter()
-                        .any(|(from, to)| !bug.is_in(*from) && bug.is_in(*to))
-            })
+            || KnownBug::named(self.name).is_ok_and(is_brought)
     }
 
     /// Looks up a bug by its id, or a finding or side effect by its name.
     pub fn named(name: &str) -> Option<Self> {
-        if name.eq_ignore_ascii_case(Self::MIN_ISR_OVERRIDDEN.name) {
-            return Some(Self::MIN_ISR_OVERRIDDEN);
-        }
-        let finding = KNOWN_FAILURES.iter().find_map(|row| {
-            let (name, description) = row
-                .finding
-                .filter(|(known, _)| known.eq_ignore_ascii_case(name))?;
-            Some(Hazard {
-                name,
-                precondition: row.upgrade_trigger.unwrap_or(description),
-                workaround: row.workaround,
-            })
-        });
+        let findings = KNOWN_FAILURES.iter().filter_map(Self::of_finding);
+        let finding = findings
+            .chain([Self::MIN_ISR_OVERRIDDEN])
+            .find(|hazard| hazard.name.eq_ignore_ascii_case(name));
         finding.or_else(|| {
             let bug = KnownBug::named(name).ok()?;
             Some(Hazard {

@@ -397,10 +397,10 @@ impl Machine {
         self.epoch_responses.push((replica, now));
     }
 
-    /// Whether the machine ever lost power after a process had started on a log that was not durable.
+    /// Whether the last process has started on a log that was not durable.
     #[doc(hidden)]
-    pub fn has_lost_unsynced_tail(&self) -> bool {
-        self.lost_unsynced_log
+    pub fn has_started_with_unsynced_log(&self) -> bool {
+        self.started_with_unsynced_log
     }
 
     pub(super) fn record_fetch(&mut self, replica: NodeId, now: Time) {

@@ -22,7 +22,7 @@ fn one_voter_survives_every_crash_in_each_state_of_kip_1170() {
                 &format!("--kafka {release} --json"),
             );
             let report: serde_json::Value = serde_json::from_str(&output.out).unwrap();
-            let (code, verdict) = if (state, release) == (3, "4.3.1") {
+            let (code, verdict) = if state >= 3 && release == "4.3.1" {
                 (1, "known-bug")
             } else {
                 (0, "passed")

@@ -31,8 +31,7 @@ fn every_known_bug_has_one_short_sentence_in_any_letter_case() {
 }
 
 /// The pages that neither have the name of a known bug, nor are cited by one.
-const OTHER_PAGES: [(&str, &[&str]); 4] = [
-    ("leader-of-two-removes-itself", &[]),
+const OTHER_PAGES: [(&str, &[&str]); 3] = [
     ("lost-truncation", &[]),
     (
         "no-voters-after-a-checkpoint",

@@ -54,6 +54,7 @@ mod latest;
 mod library;
 mod limits_page;
 mod loading;
+mod mechanisms;
 mod metadata_requests;
 mod misconfigurations;
 mod museum_page;

@@ -56,26 +56,30 @@ pub(super) fn decision(activation: &Activation) -> ActivationDecision {
     }
 }
 
+pub(super) fn legacy_path(machine: &Machine) -> String {
+    path::join(machine.metadata_dir(), legacy::FILE_NAME)
+}
+
 /// The records of `bootstrap.checkpoint`; empty if the file is missing or unreadable.
 pub fn legacy_records(machine: &Machine) -> Vec<VersionedRecord> {
-    let path = path::join(machine.metadata_dir(), legacy::FILE_NAME);
-    let file = machine.disk().peek(&path);
+    let file = machine.disk().peek(&legacy_path(machine));
     let parsed = file.and_then(|file| LegacyFile::parse(legacy::FILE_NAME, &file).ok());
     parsed.map_or_else(Vec::new, |file| file.records().cloned().collect())
 }
 
 /// Whether `bootstrap.checkpoint` exists, and has no readable record.
 pub(super) fn has_empty_legacy_file(machine: &Machine) -> bool {
-    let path = path::join(machine.metadata_dir(), legacy::FILE_NAME);
-    machine.disk().file(&path).is_some() && legacy_records(machine).is_empty()
+    machine.disk().file(&legacy_path(machine)).is_some() && legacy_records(machine).is_empty()
 }
 
 /// The zero checkpoint and `bootstrap.checkpoint`. A missing file is empty.
 pub(super) fn bootstrap_files(machine: &Machine) -> [Bytes; 2] {
-    let legacy_path = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     [
         snapshot_file(machine, checkpoint::BOOTSTRAP_SNAPSHOT_ID),
-        machine.disk().peek(&legacy_path).unwrap_or_default(),
+        machine
+            .disk()
+            .peek(&legacy_path(machine))
+            .unwrap_or_default(),
     ]
 }
 

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use config::meta_properties;
+use config::{ProcessRole, meta_properties};
 use invariants::inspection::Damage;
 use raft_log::quorum_state;
 use records::NodeId;
+use records::metadata::VersionedRecord;
 use world::SimDisk;
 
-use super::activation::bootstrap_files;
+use super::activation::{bootstrap_files, data_records, legacy_path};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiskChange {
@@ -40,8 +41,10 @@ pub(super) struct DiskChanges {
     first_states: BTreeMap<NodeId, FileState>,
     /// The nodes with changed files besides segments and snapshots, which Kafka never replaces.
     other_files: BTreeSet<NodeId>,
-    /// Each node's bootstrap files after the last command that touched its disk.
+    /// Each node's bootstrap files as commands have left them, even if the server has deleted one since.
     pub(super) bootstrap_files: BTreeMap<NodeId, [Bytes; 2]>,
+    /// The controllers whose disks were last changed by the storage tool.
+    formatted_controllers: BTreeSet<NodeId>,
 }
 
 /// The highest epoch and the end offset that changed files can have affected.
@@ -94,7 +97,7 @@ impl DiskChanges {
     /// Records a command's change to the disk of `machine`. `before` is the disk before the command.
     pub(super) fn record(&mut self, machine: &world::Machine, before: SimDisk, change: DiskChange) {
         let (node, disk) = (machine.id(), machine.disk());
-        self.bootstrap_files.insert(node, bootstrap_files(machine));
+        self.record_bootstrap_files(machine, &before, change);
         let damage = self.damage.entry(node).or_default();
         let (original, earlier_damage) = self
             .originals
@@ -126,6 +129,37 @@ impl DiskChanges {
         {
             self.originals.remove(&node);
         }
+    }
+
+    fn record_bootstrap_files(
+        &mut self,
+        machine: &world::Machine,
+        before: &SimDisk,
+        change: DiskChange,
+    ) {
+        let (node, disk) = (machine.id(), machine.disk());
+        let mut files = bootstrap_files(machine);
+        let legacy_path = legacy_path(machine);
+        let has_only_edited_other_files = change == DiskChange::Edited
+            && disk.files_in("").next().is_some()
+            && before.peek(&legacy_path) == disk.peek(&legacy_path);
+        if has_only_edited_other_files && let Some([_, legacy]) = self.bootstrap_files.remove(&node)
+        {
+            files[1] = legacy;
+        }
+        self.bootstrap_files.insert(node, files);
+        if change == DiskChange::Formatted && machine.has_role(ProcessRole::Controller) {
+            self.formatted_controllers.insert(node);
+        } else if change != DiskChange::LeftUnformatted {
+            self.formatted_controllers.remove(&node);
+        }
+    }
+
+    /// The bootstrap records of the other controllers whose disks were last changed by the storage tool.
+    pub(super) fn formatted_records_except(&self, node: NodeId) -> Vec<VersionedRecord> {
+        let others = self.formatted_controllers.iter().filter(|id| **id != node);
+        let files = others.filter_map(|id| self.bootstrap_files.get(id));
+        files.flatten().flat_map(data_records).collect()
     }
 
     /// Records an unspecified change, which may have damaged any file.

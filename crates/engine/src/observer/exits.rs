@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use invariants::inspection::{Damage, Exit};
+use invariants::inspection::{Damage, Exit, Inspection};
 use invariants::known_failures::Precondition;
 use invariants::logs::Logs;
-use node::{ExitReason, NodeView};
+use node::{ExitReason, NodeView, Termination};
 use raft::Role;
 use raft_log::batch::{Batch, MAX_BATCH_SIZE_BYTES};
 use records::feature::METADATA_VERSION;
@@ -17,7 +17,9 @@ use releases::raft::PreVote;
 use world::{DownReason, FaultEffect};
 
 use super::activation::has_empty_legacy_file;
+use super::expected_bootstrap::latest_snapshot;
 use super::feature_levels::{Levels, committed_levels, has_unsupported_level, stored_levels};
+use super::log_reader;
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
 use super::results::Results;
@@ -86,6 +88,9 @@ impl MachineObserver<'_> {
     /// Reports a process that has ended or failed to start to the invariants, with the context of its exit.
     pub(super) fn on_exit(&mut self, state: &mut MachineState) {
         let machine = self.machine;
+        if machine.down_reason() != Some(&DownReason::Ended(Termination::Stopped)) {
+            self.results.invariants.on_unclean_exit();
+        }
         let has_io_error = self.has_io_error();
         let faults = self.injected_faults();
         (faults.earlier_errors, faults.was_error_injected) = (machine.disk().errors(), false);
@@ -215,12 +220,20 @@ impl MachineObserver<'_> {
             .collect()
     }
 
+    /// Reports what a power loss has left of the log, before the observer reads the shorter log.
+    pub(super) fn on_power_loss(&mut self) {
+        if self.machine.has_started_with_unsynced_log() {
+            let invariants = &mut self.results.invariants;
+            invariants.begin_precondition(self.now, Precondition::LostUnsyncedTail);
+        }
+        let snapshot_end = latest_snapshot(self.machine).map_or(0, |id| id.offset);
+        let end = log_reader::end_offset(self.machine).max(snapshot_end);
+        self.inspect(&Inspection::PowerLoss { end });
+    }
+
     /// Records the preconditions of known bugs that become true when a process starts.
     pub(super) fn track_start(&mut self) {
         let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
-        if self.machine.has_lost_unsynced_tail() {
-            invariants.begin_precondition(self.now, Precondition::LostUnsyncedTail);
-        }
         if AdminRules::of(self.machine.started_rules().release).highest_operation < TWO_PHASE_COMMIT
         {
             invariants.begin_precondition(self.now, Precondition::NoTwoPhaseCommit);

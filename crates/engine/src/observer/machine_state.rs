@@ -19,6 +19,8 @@ pub(super) struct MachineState {
     /// The number of processes started on this machine so far.
     pub(super) starts: u32,
     pub(super) up: bool,
+    /// If the machine has lost power since its last start, the number of starts until then.
+    pub(super) power_loss_after: Option<u32>,
     pub(super) epoch: Option<i32>,
     pub(super) role: Option<raft::Role>,
     pub(super) has_contract_violation: bool,

@@ -413,7 +413,13 @@ impl Observer {
             id,
             only_thread,
         };
+        let is_without_power = machine.process().is_none() && machine.disk().has_lost_power();
+        let power_loss_after = is_without_power.then(|| machine.starts());
+        if is_without_power && state.power_loss_after != power_loss_after {
+            observer.on_power_loss();
+        }
         observer.observe_process(state);
+        state.power_loss_after = power_loss_after;
         self.results.record_new_violations();
     }
 

@@ -78,12 +78,16 @@ impl MachineObserver<'_> {
                 .unwrap_or_else(|| bootstrap_files(self.machine))
                 .map(|file| data_records(&file).collect::<Vec<_>>())
         });
+        let others = files
+            .is_some()
+            .then(|| self.results.disks.formatted_records_except(self.id));
         self.inspect(&Inspection::Activated {
             epoch: activation.epoch,
             settings: LeaderSettings::of(node.config()),
             bootstrap: files.as_ref().map(|[zero_checkpoint, legacy]| Bootstrap {
                 written: &activation.written,
                 files: [zero_checkpoint, legacy],
+                of_other_controllers: others.as_deref().unwrap_or_default(),
             }),
         });
     }

@@ -213,7 +213,7 @@ fn trimmed_log_warning(run: &Run, fact: &Fact) -> Option<String> {
     ))
 }
 
-/// Warns if a release with modified rules committed bootstrap records that differ from the storage tool's. No invariant forbids that.
+/// Lists how the bootstrap records of a release with modified rules differ from the storage tool's. BOOT-4 names only the first lost one.
 pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
     let mut activations = run.observer().activations().iter();
     let is_modified = activations.any(|activation| !activation.release.changes().is_empty())

@@ -5,10 +5,11 @@ use invariants::Breach;
 use invariants::known_failures::Precondition;
 use node::{ExitReason, NodeView};
 use raft::Role;
+use records::feature::METADATA_VERSION;
 use records::metadata::MetadataRecord;
 use records::{NodeId, ReplicaKey};
 use releases::raft::{ElectionBackoff, ObserverFetchTimeout, PreVote, ZeroCheckpointOffer};
-use scenario::condition::{Clause, Condition, Fact, Polarity};
+use scenario::condition::{Clause, Condition, Entity, Fact, Polarity};
 use scenario::{Problem, duration};
 use world::Machine;
 
@@ -20,6 +21,13 @@ const MAX_SPLIT_VOTE: Time = Time::from_secs(900);
 
 /// How far back to look for an exit when detecting a crash loop. The window exceeds the delay before an automatic restart.
 const CRASH_LOOP_WINDOW: Time = Time::from_secs(5);
+
+fn is_about_partitions(fact: &Fact) -> bool {
+    match fact {
+        Fact::Exists(entity, _) => matches!(**entity, Entity::Partition { .. }),
+        _ => matches!(fact, Fact::Partitions(..) | Fact::InIsr(_)),
+    }
+}
 
 impl Run {
     /// Waits until a condition holds, but at most for `within`. After a timeout, the inner `Err` describes the actual state, and the
@@ -145,11 +153,12 @@ impl Run {
         if let Some(id) = id {
             let (now, breach) = (self.now(), self.classify_stall(condition, message.clone()));
             for clause in &condition.clauses {
-                if self.is_blocked_by_retired_controller(&clause.fact) {
+                let fact = clause.fact.unquantified();
+                if self.is_blocked_by_retired_controller(fact) {
                     self.observer
                         .record_precondition(now, Precondition::RetiredController);
                 }
-                if matches!(clause.fact, Fact::Partitions(..)) && self.has_cleared_elr() {
+                if is_about_partitions(fact) && self.has_cleared_elr() {
                     self.observer
                         .record_precondition(now, Precondition::ClearedElr);
                 }
@@ -182,6 +191,9 @@ impl Run {
         let split_vote = self
             .has_passing_split_vote()
             .then_some(Precondition::PassingSplitVote);
+        let withheld_vote = self
+            .lacks_vote_of_removed_voter()
+            .then_some(Precondition::RemovedVoterWithholdsVote);
         let download = self
             .has_stuck_download()
             .then_some(Precondition::PartialDownload);
@@ -196,6 +208,7 @@ impl Run {
         preconditions
             .chain(candidate)
             .chain(split_vote)
+            .chain(withheld_vote)
             .chain(download)
             .chain(zero_checkpoint.into_iter().flatten())
             .chain(lost_voter)
@@ -229,6 +242,30 @@ impl Run {
                     && voters.voter_keys().next().is_some()
                     && voters.voter_keys().filter(can_vote).count() <= voters.len() / 2
             })
+    }
+
+    /// See [`Precondition::RemovedVoterWithholdsVote`].
+    fn lacks_vote_of_removed_voter(&self) -> bool {
+        let is_voter = |node: &NodeView<'_>| node.voters().voter(node.id()).is_some();
+        let log_end = |node: NodeView<'_>| node.log_end().map(|end| (end.epoch, end.offset));
+        // Whether a candidate wins, and whether it would with the votes of the removed voters.
+        let election = |candidate: NodeView<'_>| {
+            let voters = candidate.voters().voter_keys().filter_map(|key| {
+                let node = self.process(key.id)?;
+                (key.directory_id.is_none_or(|id| id == node.directory_id())).then_some(node)
+            });
+            let (granting, refusing): (Vec<_>, Vec<_>) =
+                voters.partition(|node| log_end(*node) <= log_end(candidate));
+            let removed = refusing
+                .iter()
+                .filter(|node| !is_voter(node) && node.voters_offset() > candidate.voters_offset());
+            let counts = [granting.len(), granting.len() + removed.count()];
+            counts.map(|count| count > candidate.voters().len() / 2)
+        };
+        let elections: Vec<_> = self.processes().filter(is_voter).map(election).collect();
+        self.processes().all(|node| node.role() != Role::Leader)
+            && elections.iter().all(|[wins, _]| !wins)
+            && elections.iter().any(|[_, would_win]| *would_win)
     }
 
     /// See [`Precondition::PartialDownload`].
@@ -311,16 +348,26 @@ impl Run {
 
     /// Whether the fact needs a feature level that a stopped but still registered non-voter does not support.
     fn is_blocked_by_retired_controller(&self, fact: &Fact) -> bool {
-        let (Fact::Feature(name, level @ 1.., _), Some(active)) = (fact, self.active_process())
-        else {
+        let Some(active) = self.active_process() else {
+            return false;
+        };
+        let awaited = match fact {
+            Fact::Feature(name, level @ 1.., _) => Some((name.as_str(), *level)),
+            Fact::MetadataVersion(Some(name), _) => {
+                let info = active.rules().features.metadata_version_named(name);
+                info.map(|info| (METADATA_VERSION, info.version.0))
+            }
+            _ => None,
+        };
+        let Some((name, level)) = awaited else {
             return false;
         };
         active.image().cluster().controllers().any(|registration| {
             let id = NodeId(registration.controller_id);
             let is_supported = registration.features.iter().any(|feature| {
-                feature.name == *name
+                feature.name == name
                     && (feature.min_supported_version..=feature.max_supported_version)
-                        .contains(level)
+                        .contains(&level)
             });
             !is_supported && !self.is_up(id) && active.voters().voter(id).is_none()
         })

@@ -4,10 +4,12 @@ use determinism::Time;
 use node::{Callback, Listener};
 use records::NodeId;
 use records::build::Schemas;
-use releases::Release;
+use releases::{KnownBug, Release};
 
 use super::Invariants;
+use crate::explanation::Explanation;
 use crate::inspection::Inspection;
+use crate::known_failures::Precondition;
 use crate::mechanisms::{Checked, Compared};
 use crate::observation::{Observation, Observed};
 use crate::skip::Skip;
@@ -114,6 +116,11 @@ impl Invariants {
             (violation.clone(), explanation)
         });
         let explained: Vec<_> = explained.collect();
+        let forgets_epochs = |(_, explanation): &(Violation, Option<Explanation>)| matches!(explanation, Some(Explanation::Complete(ids)) if ids[..] == [KnownBug::MISSING_EPOCHS.id]);
+        if self.findings.unclean_exits == 0 && explained.iter().any(forgets_epochs) {
+            self.begin_precondition(now, Precondition::ForgottenAfterCleanStops);
+            self.end_precondition(now, Precondition::ForgottenAfterCleanStops);
+        }
         self.reports.summary.explanations.extend(explained);
     }
 }

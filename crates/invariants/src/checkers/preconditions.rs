@@ -25,6 +25,13 @@ impl Invariants {
         self.reports.summary.end_period(now, precondition);
     }
 
+    /// Records that a process has ended other than by a clean stop. That also concerns epochs that were forgotten earlier: DUR-3 reports
+    /// only its first violation, which would otherwise hide a harmful one.
+    pub fn on_unclean_exit(&mut self) {
+        self.findings.unclean_exits += 1;
+        (self.reports.summary).retract(Precondition::ForgottenAfterCleanStops);
+    }
+
     /// Records that a server before 4.4 has found bootstrap records in its zero checkpoint.
     pub fn record_older_server(&mut self, now: Time, node: NodeId) {
         self.begin_precondition(now, Precondition::OlderThanTool);

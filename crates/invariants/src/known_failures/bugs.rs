@@ -6,6 +6,7 @@ use releases::KnownBug as Bug;
 #[allow(clippy::enum_glob_use, reason = "the table names most of them")]
 use {super::row::Precondition::*, crate::breach::Symptom::*};
 
+use super::Occasion::{BeforeDowngrade, BeforeFinalizing, BeforeRoll, UnusualRequest};
 use super::row::SignaturePattern::{Prefix, PrefixIf};
 use super::row::{KnownFailure, bug};
 use crate::breach::Symptom;
@@ -18,6 +19,7 @@ pub(super) const LOST_RECORDS: &[Symptom] = &[
     CommittedMissing,
     CommittedReplaced,
     LeaderIncomplete,
+    MajorityLost,
 ];
 /// A replica fails to detect where its log diverges.
 pub(super) const WRONG_EPOCHS: &[Symptom] = &[LogsDiffer, CommittedReplaced, EpochsIncomplete];
@@ -57,7 +59,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_20839).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion]),
     // A controller whose memory differs from its log fails the check that it has caught up.
     bug(Bug::RECORD_AFTER_CHECKPOINT).symptoms(&[&[ImageDiffers, NodeBehind]]).exits(&[Exit::Transaction]),
-    bug(Bug::ELR_NOT_IN_SNAPSHOT).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
+    bug(Bug::ELR_NOT_IN_SNAPSHOT).of_upgrade(BeforeDowngrade).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
     bug(Bug::CONFIG_OF_A_DELETED_TOPIC).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
     bug(Bug::LOST_SCRAM_USERS).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
     // A broker whose replay fails before its own registration stays fenced.
@@ -68,10 +70,10 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::LATE_REGISTRATION).symptoms(&[&[NoProgress]]),
     bug(Bug::STALE_ELR_INDEX).symptoms(&[&[UnexpectedError, OtherEffect]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/RuntimeException-in-ReplicationControlManager.generateLeaderAndIsrUpdates")]),
-    bug(Bug::REFUSED_UPGRADE).symptoms(&[&[WrongResponse, WrongResult, FeatureChangePending, UpgradedThoughRefused]])
+    bug(Bug::REFUSED_UPGRADE).of_upgrade(BeforeFinalizing).symptoms(&[&[WrongResponse, WrongResult, FeatureChangePending, UpgradedThoughRefused]])
         .signatures(&[Prefix("LIVE-1/feature-change-pending/kraft.version/1")]),
     // A rerun alone cannot confirm this bug, because its fix adds a sync at startup and so changes every run.
-    bug(Bug::UNSYNCED_TAIL).symptoms(&[LOST_RECORDS, DIVERGED_METADATA]).needs(&[LostUnsyncedTail]),
+    bug(Bug::UNSYNCED_TAIL).symptoms(&[LOST_RECORDS, DIVERGED_METADATA, &[NoMajority]]).needs(&[LostUnsyncedTail]),
     bug(Bug::KAFKA_12619).symptoms(&[LOST_RECORDS, DIVERGED_METADATA, &[HighWatermarkDecreased, EarlierEpochCommitted]]),
     // A node registers only with a leader that is among its voters. A majority of the wrong voters can elect a leader that lacks
     // committed records, and its followers exit when they must truncate them.
@@ -100,13 +102,13 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     // Other bugs end in the same exit, and the additional sync of the fix could hide them by changing the schedule.
     bug(Bug::UNSYNCED_BOOTSTRAP).exits(&[Exit::NoMetadataVersion]).needs(&[EmptyLegacyFile])
         .signatures(&[PrefixIf("EXIT-1/process-exits/BootstrapMetadata.fromRecords", EmptyLegacyFile)]),
-    bug(Bug::KAFKA_16842).exits(&[Exit::Configuration]),
-    bug(Bug::KAFKA_18281).exits(&[Exit::Configuration]),
+    bug(Bug::KAFKA_16842).of_upgrade(BeforeRoll).exits(&[Exit::Configuration]),
+    bug(Bug::KAFKA_18281).of_upgrade(BeforeRoll).exits(&[Exit::Configuration]),
     bug(Bug::KAFKA_17608).symptoms(&[MISSING_VERSION, &[WrongResponse, OtherResponse]]).exits(&[Exit::Controller]),
     bug(Bug::KAFKA_18001).symptoms(&[&[NoActiveController]]).exits(&[Exit::Raft]),
     bug(Bug::KAFKA_18345).symptoms(&[&[NoActiveController]]),
-    bug(Bug::KAFKA_18979).symptoms(&[&[FeaturesDiffer]]).signatures(&[Prefix("FEAT-1/features-differ")]),
-    bug(Bug::KAFKA_19192).exits(&[Exit::LevelTooOld]),
+    bug(Bug::KAFKA_18979).of_upgrade(BeforeFinalizing).symptoms(&[&[FeaturesDiffer]]).signatures(&[Prefix("FEAT-1/features-differ")]),
+    bug(Bug::KAFKA_19192).of_upgrade(BeforeRoll).exits(&[Exit::LevelTooOld]),
     bug(Bug::KAFKA_19354).symptoms(&[&[VoterChangePending, NodeBehind, NoProgress]]).exits(&[Exit::BrokerRegistration]),
     bug(Bug::OLD_LEADER_ADDRESS).symptoms(&[&[VoterChangePending, NodeBehind, NoProgress]]).exits(&[Exit::BrokerRegistration]),
     bug(Bug::KAFKA_14145).symptoms(&[&[NodeBehind, NoProgress]]),
@@ -123,11 +125,11 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::PARTIAL_NEW_PARTITIONS).symptoms(&[&[PartitionsPartlyPlaced]]),
     bug(Bug::OFFLINE_REPLICA_ELECTED).symptoms(&[&[ElectedWhileGoingOffline]]).shown_by_records(),
     bug(Bug::REMOVED_REPLICA_IN_ELR).symptoms(&[&[RemovedReplicaIsEligible]]).shown_by_records(),
-    bug(Bug::KAFKA_13503).symptoms(&[&[UnexpectedError]])
+    bug(Bug::KAFKA_13503).occasion(UnusualRequest).symptoms(&[&[UnexpectedError]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/NumberFormatException-in-ReplicationControlManager.getTopicEffectiveMinIsr")]),
-    bug(Bug::KAFKA_18907).symptoms(&[&[UnexpectedError]])
+    bug(Bug::KAFKA_18907).occasion(UnusualRequest).symptoms(&[&[UnexpectedError]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/RuntimeException-in-ConfigRecord.addSize")]),
-    bug(Bug::KAFKA_20532).symptoms(&[&[UnexpectedError]])
+    bug(Bug::KAFKA_20532).occasion(UnusualRequest).symptoms(&[&[UnexpectedError]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/NumberFormatException-in-ReplicationControlManager.getTopicEffectiveMinIsr")]),
     bug(Bug::KAFKA_21129).symptoms(&[&[UnexpectedError]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/IllegalArgumentException-in-KafkaRaftClient.append")]),
@@ -141,7 +143,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_20914).symptoms(&[&[FetchWaits]]).signatures(&[Prefix("LIVE-4/fetch-waits")]),
     bug(Bug::KAFKA_21234).symptoms(&[DIVERGED_METADATA, &[BrokerImageDiffers, BrokerAhead, SnapshotUncommitted, NodeBehind]])
         .exits(&[Exit::Replay]).needs(&[LargeLog]),
-    bug(Bug::KAFKA_21252).symptoms(&[&[ReplicationFactorMismatch]]).signatures(&[Prefix("LIN-3/other-replication-factor")]),
+    bug(Bug::KAFKA_21252).occasion(UnusualRequest).symptoms(&[&[ReplicationFactorMismatch]]).signatures(&[Prefix("LIN-3/other-replication-factor")]),
     bug(Bug::VOTER_UPDATE_SPINS).symptoms(&[&[RaftSpins]]).signatures(&[Prefix("LIVE-5/raft-spins")]),
     bug(Bug::KAFKA_21657).symptoms(&[&[RaftSpins]]).signatures(&[Prefix("LIVE-5/raft-spins")]),
     bug(Bug::KAFKA_19964).symptoms(&[&[FeaturesGuessed]]).signatures(&[Prefix("FEAT-1/features-guessed")]),
@@ -150,24 +152,24 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_15665).symptoms(&[&[ReassignmentEndsEarly]]).shown_by_records(),
     bug(Bug::KAFKA_16624).symptoms(&[&[NeedlessChange]]).shown_by_records(),
     bug(Bug::KAFKA_16952).symptoms(&[&[RunningBrokerChanged]]).shown_by_records(),
-    bug(Bug::KAFKA_17305).symptoms(&[&[LevelNotSupported, BrokerLacksFeature]]).shown_by_records(),
+    bug(Bug::KAFKA_17305).of_upgrade(BeforeFinalizing).symptoms(&[&[LevelNotSupported, BrokerLacksFeature]]).shown_by_records(),
     bug(Bug::KAFKA_17713).symptoms(&[&[SnapshotInsideBatch]]),
     bug(Bug::KAFKA_18028).symptoms(&[&[DynamicFormatRefused]]),
-    bug(Bug::KAFKA_18051).symptoms(&[&[InvalidRecord]]).shown_by_records(),
+    bug(Bug::KAFKA_18051).occasion(UnusualRequest).symptoms(&[&[InvalidRecord]]).shown_by_records(),
     bug(Bug::KAFKA_18106).symptoms(&[&[ReplacedBrokerStays, ElrMemberDropped, ElrMemberNotAdded]]).shown_by_records(),
-    bug(Bug::KAFKA_18928).symptoms(&[&[KnownResourceRefused]]),
+    bug(Bug::KAFKA_18928).occasion(UnusualRequest).symptoms(&[&[KnownResourceRefused]]),
     bug(Bug::KAFKA_19130).symptoms(&[&[DeadSessionBlocks]]),
-    bug(Bug::KAFKA_19522).symptoms(&[&[FencedLeaderElected]]).shown_by_records(),
-    bug(Bug::KAFKA_17870).symptoms(&[&[PartitionLimitBypassed]]),
-    bug(Bug::PARTITION_COUNT_OVERFLOW).symptoms(&[&[PartitionLimitBypassed]]),
-    bug(Bug::KAFKA_19673).symptoms(&[&[PartitionsPartlyCreated]]),
-    bug(Bug::KAFKA_19851).symptoms(&[&[RemovedConfigBlocks]]),
+    bug(Bug::KAFKA_19522).occasion(BeforeFinalizing).symptoms(&[&[FencedLeaderElected]]).shown_by_records(),
+    bug(Bug::KAFKA_17870).occasion(UnusualRequest).symptoms(&[&[PartitionLimitBypassed]]),
+    bug(Bug::PARTITION_COUNT_OVERFLOW).occasion(UnusualRequest).symptoms(&[&[PartitionLimitBypassed]]),
+    bug(Bug::KAFKA_19673).occasion(UnusualRequest).symptoms(&[&[PartitionsPartlyCreated]]),
+    bug(Bug::KAFKA_19851).of_upgrade(BeforeRoll).symptoms(&[&[RemovedConfigBlocks]]),
     bug(Bug::KAFKA_19975).symptoms(&[&[ReassignmentWaits]]).shown_by_records(),
     bug(Bug::KAFKA_20832).symptoms(&[&[PlacedOnCordonedBroker]]).shown_by_records(),
     bug(Bug::LOST_FETCH_SNAPSHOT).symptoms(&[&[SlowRetry]]),
     bug(Bug::STALE_VOTER_ADDRESS).symptoms(&[&[AddressNotReported]]),
     bug(Bug::SOLE_CANDIDATE_RESTART).exits(&[Exit::Assertion(Assertion::IsNotLeader)]),
-    bug(Bug::KAFKA_19411).symptoms(&[&[UnexpectedError]]),
+    bug(Bug::KAFKA_19411).occasion(UnusualRequest).symptoms(&[&[UnexpectedError]]),
     bug(Bug::DUPLICATE_FETCH).exits(&[Exit::Raft]),
     bug(Bug::IGNORED_LEADER_ADDRESS).exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]),
 ];

@@ -6,11 +6,22 @@ use releases::KnownBug as Bug;
 #[allow(clippy::enum_glob_use, reason = "the table names many of them")]
 use {super::row::Precondition::*, crate::breach::Symptom::*};
 
+use super::Occasion::{BeforeDowngrade, BeforeFinalizing, BeforeRoll, UnusualRequest};
 use super::bugs::{DIVERGED_METADATA, LOST_RECORDS, MISSING_VERSION};
 use super::row::{KnownFailure, finding};
 
-/// The name of the finding for an upgrade path that shows [`Bug::MISSING_EPOCHS`] although it follows the workaround.
+/// The name of the finding for a run that shows [`Bug::MISSING_EPOCHS`] although it follows the workaround.
 pub const FORGOTTEN_OLD_EPOCHS: &str = "forgotten-old-epochs";
+
+/// A side effect of an upgrade. Kafka documents it (4.4:docs/operations/eligible-leader-replicas.md), so no run fails because of it.
+#[rustfmt::skip]
+pub const MIN_ISR_OVERRIDDEN: KnownFailure =
+    finding("min-isr-overridden", "Eligible leader replicas get enabled: by their feature, or from 4.1 on by `upgrade --release-version` \
+                   or at bootstrap. Unless the cluster has a dynamic min.insync.replicas, the value in the active controller's file, by \
+                   default 1, then overrides the brokers' files. Dynamic values of single brokers are removed.")
+        .occasion(BeforeFinalizing)
+        .workaround("Set min.insync.replicas in the server.properties of all controllers, or run \
+            `kafka-configs.sh --alter --broker-defaults --add-config min.insync.replicas=N`.");
 
 const RESTART: &str = "Start the process again.";
 
@@ -19,11 +30,13 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("first-level-too-old", "A cluster that was created below metadata.version 3.3-IV3 and raised later cannot be \
                    upgraded to 4.x until a snapshot replaces the record of its first level.")
         .exits(&[Exit::LevelTooOld]).needs(&[OldFirstLevel, ReplayedOldLevel]).with_page()
+        .of_upgrade(BeforeRoll)
         .workaround("If the cluster was created below 3.3-IV3, let every node write a snapshot on the old release: wait an hour, or \
             lower metadata.log.max.snapshot.interval.ms."),
     finding("lowered-level-in-the-log", "After metadata.version was lowered, an older release does not start until a snapshot \
                    replaces the record of the higher level.")
         .exits(&[Exit::LevelTooNew]).needs(&[Downgrade, ReplayedNewLevel]).with_page()
+        .of_upgrade(BeforeDowngrade)
         .workaround("Between `kafka-features.sh downgrade` and a rollback, let every node write a snapshot: wait an hour, or lower \
             metadata.log.max.snapshot.interval.ms."),
     finding("new-controller-killed-early", "A new controller that is killed after it learns of the leader, and before it has \
@@ -44,7 +57,12 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("voter-of-a-lost-directory", "If a node was reformatted, an upgrade to kraft.version 1 can record it under its old \
                    directory id. The quorum then has one voter fewer than its voter set lists.")
         .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[KRaftVersionUpgrade, LostVoterBlocks]).with_page()
+        .of_upgrade(BeforeFinalizing)
         .workaround("After the start of a reformatted controller, wait a minute before `kafka-features.sh upgrade` raises kraft.version."),
+    finding("leader-of-two-removes-itself", "If one of two voters is removed, and the leader fails when only the removed voter has that \
+                   record, no node leads again. The removed voter does not stand for election, and refuses the other one its vote.")
+        .symptoms(&[&[NoActiveController]]).exits(&[Exit::BrokerRegistration]).needs(&[RemovedVoterWithholdsVote]).with_page()
+        .workaround("Of two voters, run `kafka-metadata-quorum.sh remove-controller` only while the one that stays is the leader."),
     finding("removed-voter-answers", "A leader exits when a voter that was just removed responds to its BeginQuorumEpoch request.")
         .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).documented_exit().with_page()
         .workaround(RESTART),
@@ -52,12 +70,14 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    start, on 4.x or after a rollback to 3.9.")
         .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).documented_exit()
         .with_page()
+        .of_upgrade(BeforeRoll)
         .workaround("If a controller exits at its start, start it again after the others have elected a leader."),
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.4 never writes the bootstrap records of the zero checkpoint to the log. Up to 4.2, it \
                    treats them as committed; 4.3 ignores them and uses its own defaults.")
         .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers,
             FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController, LevelNotSupported]])
         .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool, MisreadZeroCheckpoint]).with_page()
+        .of_upgrade(BeforeRoll)
         .workaround("Run `kafka-storage.sh format` of the release that will start the node first."),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
                    differently.")
@@ -65,6 +85,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .needs(&[KRaftVersionTooEarly, MixedReleases, MisreadKRaftVersion]).with_page()
         .in_upgrades("`upgrade --release-version` reaches a controller before 4.1, which records kraft.version 1 without using it. 3.9 \
             then reads other metadata than 4.x, and an older release does not start.")
+        .of_upgrade(BeforeFinalizing)
         .workaround("Until every controller runs 4.1 or later, run `kafka-features.sh upgrade` with --feature, and leave out \
             kraft.version."),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
@@ -76,6 +97,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("retired-controller-blocks-upgrade", "A controller that was retired on an older release stays registered, so every level \
                    that it did not support is refused (KAFKA-20295).")
         .symptoms(&[&[FeatureChangePending]]).needs(&[RetiredController])
+        .of_upgrade(BeforeFinalizing)
         .workaround("If a controller was retired, run an observer with its node.id on the new release during `kafka-features.sh \
             upgrade`. From 4.4-IV2 on, unregister it."),
     finding("cleared-elr", "If min.insync.replicas is set while a partition is offline, as during the restart of its only replica, \
@@ -94,22 +116,26 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("elr-disabled-while-in-use", "Disabling ELR leaves the ELRs of partitions in place, and stops maintaining them. A replica \
                    that has lost messages can then be elected, and an offline partition can stay without a leader.")
         .symptoms(&[&[StaleElrWhileDisabled, CandidatesLostWhileDisabled, IneligibleReplicaInElr]]).needs(&[DisabledElr, StaleElr])
+        .of_upgrade(BeforeDowngrade)
         .workaround("Disable ELR with kafka-features.sh only while `kafka-topics.sh --describe` shows a leader and an empty Elr for \
             every partition."),
     finding("stored-config-rejected", "A topic has a config value that the old release accepted and the new one does not. No broker \
                    starts on the new release.")
         .exits(&[Exit::TopicConfig]).needs(&[MixedReleases, ConfigOfOtherRelease])
+        .of_upgrade(BeforeRoll)
         .workaround("Before the roll, delete the config with `kafka-configs.sh --alter --delete-config`, or give it a value that the new \
             release accepts."),
     finding("acl-operation-unknown", "No metadata.version guards an ACL for TWO_PHASE_COMMIT. A release before 4.1 replaces the \
                    operation with UNKNOWN, also in its snapshots, and reports an error when it deletes the ACL.")
         .symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers, OtherResponse, RefusedWithEffect]])
         .needs(&[TwoPhaseCommitAcl, NoTwoPhaseCommit, MisreadAcl])
+        .occasion(BeforeRoll)
         .workaround("Create an ACL for TWO_PHASE_COMMIT only after finalizing, and run `kafka-acls.sh --remove` for it before a \
             rollback."),
     finding("repeated-quota-entity", "A quota request that names an entity twice is refused for that entity, but its first entry is \
                    written.")
         .symptoms(&[&[RepeatedEntityWritten]]).needs(&[RepeatedQuotaEntity])
+        .occasion(UnusualRequest)
         .workaround("Put all quotas of an entity into one entry of Admin.alterClientQuotas."),
     finding("stuck-snapshot-download", "From 4.2 on, a broker never finishes its download of a snapshot if the only controller of \
                    controller.quorum.voters restarts meanwhile.")
@@ -124,11 +150,13 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .symptoms(&[&[OfflineBeforeElr]]).needs(&[OfflineWithoutElr]).with_page()
         .in_upgrades("`upgrade --release-version` enables ELR from 4.1 on. A partition that is offline at that moment stays without a \
             leader if its last leader returns from an unclean shutdown.")
+        .of_upgrade(BeforeFinalizing)
         .workaround("Run `kafka-features.sh upgrade` only while `kafka-topics.sh --describe --unavailable-partitions` prints nothing. To \
             repair a partition, start its last leader, stop its other replicas, and run `kafka-leader-election.sh --election-type unclean`."),
     finding("unregistered-voter-of-a-dynamic-quorum", "A dynamic quorum finalizes a feature level without asking a voter that has not \
                    registered. If that voter's release lacks the level, it exits (apache/kafka#23038).")
         .symptoms(&[&[LevelNotOfVoter]]).exits(&[Exit::LevelTooNew]).needs(&[UnregisteredVoter])
+        .of_upgrade(BeforeFinalizing)
         .workaround("Before `kafka-features.sh upgrade`, check that every voter of `kafka-metadata-quorum.sh describe --status` runs \
             the new release. Start a voter that has exited on that release."),
     finding("snapshot-of-an-older-epoch", "A follower exits after it downloads a snapshot whose epoch is below that of its last, \
@@ -146,6 +174,6 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
             voters have caught up."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")
-        .case_of(Bug::MISSING_EPOCHS)
+        .symptoms(&[&[EpochsIncomplete]]).needs(&[ForgottenAfterCleanStops]).case_of(Bug::MISSING_EPOCHS)
         .workaround("Keep stopping controllers with kafka-server-stop.sh, not `kill -9`."),
 ];

@@ -3,6 +3,7 @@
 use node::ExitReason;
 use releases::KnownBug;
 
+use super::Occasion;
 use crate::breach::Symptom;
 
 /// A precondition of a known failure.
@@ -107,6 +108,12 @@ pub enum Precondition {
     LargeLog,
     /// A leader was elected while most voters lacked a committed record, one of them since its disk was erased. It holds from then on.
     ErasedMajority,
+    /// A wait has ended while no voter could win an election, and one would with the votes of replicas that have their own removal in
+    /// their logs. These do not stand for election, and refuse a candidate whose log is shorter.
+    RemovedVoterWithholdsVote,
+    /// The node's leader epochs begin at a snapshot of an earlier process, and no process of the whole run has ended other than by a
+    /// clean stop.
+    ForgottenAfterCleanStops,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. It says what a failure on real nodes resembles,
@@ -121,6 +128,10 @@ pub(crate) enum SignaturePattern {
 /// A row of [`KNOWN_FAILURES`](super::KNOWN_FAILURES).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
+#[allow(
+    clippy::struct_excessive_bools,
+    reason = "the columns of a table are independent"
+)]
 pub struct KnownFailure {
     /// The name and description of the finding; `None` for the row of a known bug.
     pub finding: Option<(&'static str, &'static str)>,
@@ -134,6 +145,10 @@ pub struct KnownFailure {
     pub has_page: bool,
     /// How an upgrade meets the finding, if its description does not say so.
     pub upgrade_trigger: Option<&'static str>,
+    /// Whether the failure needs a change of the release or of a feature level.
+    pub is_of_upgrade: bool,
+    /// When an operator must act on it.
+    pub occasion: Occasion,
     /// What an operator can do about the finding. The workaround of a known bug is part of its declaration.
     pub workaround: Option<&'static str>,
     /// The bug of which this finding is a case with a name of its own. To accept the bug is to accept the finding too.
@@ -154,6 +169,8 @@ const EMPTY: KnownFailure = KnownFailure {
     needs: &[],
     has_page: false,
     upgrade_trigger: None,
+    is_of_upgrade: false,
+    occasion: Occasion::Operation,
     workaround: None,
     case_of: None,
     is_shown_by_records: false,
@@ -231,6 +248,17 @@ impl KnownFailure {
         KnownFailure {
             upgrade_trigger: Some(trigger),
             ..self
+        }
+    }
+
+    pub(super) const fn occasion(self, occasion: Occasion) -> Self {
+        KnownFailure { occasion, ..self }
+    }
+
+    pub(super) const fn of_upgrade(self, occasion: Occasion) -> Self {
+        KnownFailure {
+            is_of_upgrade: true,
+            ..self.occasion(occasion)
         }
     }
 

@@ -1,8 +1,10 @@
 //! BOOT-4: what `kafka-storage format` has written reaches the log.
 
-use records::metadata::VersionedRecord;
+use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::{Fact, Promise};
+use crate::content::{CommittedBatch, sets_metadata_version};
+use crate::inspection::Bootstrap;
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
@@ -10,8 +12,8 @@ pub(crate) struct FormattedRecordsAreWritten;
 
 impl Promise for FormattedRecordsAreWritten {
     const ID: &str = "BOOT-4";
-    const STATEMENT: &str = "A controller that bootstraps the cluster writes all records of one of the bootstrap files that it was given, \
-        if either file had any.";
+    const STATEMENT: &str = "A controller that bootstraps the cluster writes all records of its zero checkpoint or, if that has none, of its \
+        bootstrap.checkpoint. It omits no SCRAM user with which another controller was formatted.";
     const SOURCE: &str = "KIP-778; KIP-900; KIP-1170";
     const EXERCISED_BY: &str = "a bootstrap by a formatted controller";
 
@@ -19,24 +21,44 @@ impl Promise for FormattedRecordsAreWritten {
         let Fact::Bootstrap { offset, bootstrap } = *fact else {
             return Ok(());
         };
-        let is_written = |record: &&VersionedRecord| {
-            bootstrap
-                .written
-                .iter()
-                .any(|written| written.record == record.record)
+        // Only a tool of 4.4 or later puts records into the zero checkpoint, so a legacy file beside it is a leftover (KIP-1170).
+        let file = bootstrap.files.into_iter().find(|file| !file.is_empty());
+        cx.coverage.mark_if(file.is_some());
+        let is_missing = |record: &&VersionedRecord| {
+            let mut written = bootstrap.written.iter();
+            written.all(|written| written.record != record.record)
         };
-        let files = bootstrap.files.iter().filter(|records| !records.is_empty());
-        let mut missing = files.map(|records| records.iter().find(|record| !is_written(record)));
-        let Some(first) = missing.next() else {
-            return Ok(());
-        };
-        cx.coverage.mark();
-        match first.filter(|_| missing.all(|record| record.is_some())) {
-            Some(record) => Err(Breach::FormattedRecordLost {
-                subject: super::describe(&record.record),
+        if let Some(record) = file.into_iter().flatten().find(is_missing) {
+            let subject = super::describe(&record.record);
+            return Err(Breach::FormattedRecordLost { subject, offset });
+        }
+        // Once a bootstrap is committed, the files of the other controllers have no further use.
+        let mut committed = cx
+            .logs
+            .committed()
+            .iter()
+            .flat_map(CommittedBatch::metadata);
+        match omitted_user(bootstrap) {
+            Some(user) if !committed.any(sets_metadata_version) => Err(Breach::FormattedUserLost {
+                subject: format!("SCRAM user {user}"),
                 offset,
             }),
-            None => Ok(()),
+            _ => Ok(()),
         }
     }
+}
+
+/// A user that only other controllers were formatted with. Their feature levels do not count: they differ by default between the
+/// tools of two releases, and a cluster can have only one of them.
+fn omitted_user(bootstrap: Bootstrap<'_>) -> Option<&str> {
+    // Each run of the tool draws another salt, so the records themselves always differ.
+    fn users(records: &[VersionedRecord]) -> impl Iterator<Item = (&str, i8)> {
+        records.iter().filter_map(|record| match &record.record {
+            MetadataRecord::UserScramCredential(user) => Some((&*user.name, user.mechanism)),
+            _ => None,
+        })
+    }
+    let is_omitted = |user: &(&str, i8)| users(bootstrap.written).all(|written| written != *user);
+    let (name, _) = users(bootstrap.of_other_controllers).find(is_omitted)?;
+    Some(name)
 }

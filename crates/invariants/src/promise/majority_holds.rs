@@ -1,18 +1,40 @@
 //! LOG-3: a majority of the voters has every committed record.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use raft_log::batch::Batch;
 use records::NodeId;
 
 use super::{Fact, Promise};
+use crate::logs::Logs;
 use crate::observation::Voters;
 use crate::{Breach, Context};
 
 /// Checks that a majority of the current voters has the records that a leader treats as committed.
-#[derive(Clone, Debug, Default)]
-pub struct MajorityHolds;
+#[derive(Clone, Default)]
+pub struct MajorityHolds {
+    /// The highest high watermark of a leader.
+    committed_end: i64,
+    /// The size of that leader's voter set, and its members that had their listed directories.
+    voter_count: usize,
+    intact_voters: Vec<NodeId>,
+    /// The nodes whose disks were changed from outside since then. A power loss is not to blame for what they lack.
+    replaced_disks: BTreeSet<NodeId>,
+    /// The log end offsets of the nodes that have not started since a power loss. [`Logs`] follows only running processes.
+    ends_after_power_loss: BTreeMap<NodeId, i64>,
+}
+
+/// This output is hashed to detect equal simulation states, which the logs and the disks already tell apart.
+impl fmt::Debug for MajorityHolds {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("MajorityHolds").finish_non_exhaustive()
+    }
+}
 
 impl Promise for MajorityHolds {
     const ID: &str = "LOG-3";
-    const STATEMENT: &str = "A majority of the current voters has all records below the high watermark, and a leader \
+    const STATEMENT: &str = "A majority of the current voters has all records below the high watermark, even after a power loss, and a leader \
         commits no record before one of its own epoch.";
     const SOURCE: &str =
         "Raft §5.3; KIP-595; Kafka's raft simulation: MajorityReachedHighWatermark";
@@ -21,29 +43,81 @@ impl Promise for MajorityHolds {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
-            Fact::LeaderCommitted { offset, voters } => check_majority(cx, offset, voters),
-            Fact::LeaderCommittedIn { offset, epoch } => check_epoch(cx, offset, epoch),
-            _ => Ok(()),
+            Fact::LeaderCommitted { offset, voters } => return self.on_commit(cx, offset, voters),
+            Fact::LeaderCommittedIn { offset, epoch } => return check_epoch(cx, offset, epoch),
+            Fact::PowerLoss { end } => return self.on_power_loss(cx, end),
+            Fact::Started => _ = self.ends_after_power_loss.remove(&cx.node),
+            Fact::DiskReplaced => _ = self.replaced_disks.insert(cx.node),
+            _ => {}
         }
+        Ok(())
     }
 }
 
-fn check_majority(cx: &mut Context<'_>, offset: i64, voters: Voters<'_>) -> Result<(), Breach> {
-    cx.coverage.mark();
-    let has_offset = |id: &&NodeId| {
-        cx.logs
-            .replica(**id)
-            .is_some_and(|log| log.end_offset() >= offset)
-    };
-    let replica_count = voters.intact().iter().filter(has_offset).count();
-    if replica_count > voters.count / 2 {
-        return Ok(());
+impl MajorityHolds {
+    fn on_commit(
+        &mut self,
+        cx: &mut Context<'_>,
+        offset: i64,
+        voters: Voters<'_>,
+    ) -> Result<(), Breach> {
+        cx.coverage.mark();
+        if offset >= self.committed_end {
+            (self.committed_end, self.voter_count) = (offset, voters.count);
+            voters.intact().clone_into(&mut self.intact_voters);
+            self.replaced_disks.clear();
+        }
+        // An acknowledgement can still be on its way when its sender loses power, so this takes the logs of the last processes.
+        let has_offset = |id: &&NodeId| {
+            cx.logs
+                .replica(**id)
+                .is_some_and(|log| log.end_offset() >= offset)
+        };
+        let replica_count = voters.intact().iter().filter(has_offset).count();
+        if replica_count > voters.count / 2 {
+            return self.check_disks(cx.logs);
+        }
+        Err(Breach::NoMajority {
+            offset,
+            holding: replica_count,
+            voters: voters.count,
+        })
     }
-    Err(Breach::NoMajority {
-        offset,
-        holding: replica_count,
-        voters: voters.count,
-    })
+
+    fn on_power_loss(&mut self, cx: &Context<'_>, end: i64) -> Result<(), Breach> {
+        self.ends_after_power_loss.insert(cx.node, end);
+        self.check_disks(cx.logs)
+    }
+
+    /// Checks that the power losses have not taken the majority from the last committed record. Log matching implies the earlier ones.
+    fn check_disks(&self, logs: &Logs) -> Result<(), Breach> {
+        if self.ends_after_power_loss.is_empty() {
+            return Ok(());
+        }
+        let offset = self.committed_end - 1;
+        let epoch = logs.committed_at(offset).map(Batch::leader_epoch);
+        let had_record = |id: &&NodeId| {
+            self.replaced_disks.contains(id)
+                || logs.replica(**id).is_some_and(|log| {
+                    let stored = log.batch_at(offset).map(|it| it.batch.leader_epoch());
+                    log.end_offset() > offset && stored.zip(epoch).is_none_or(|(a, b)| a == b)
+                })
+        };
+        let has_kept_it = |id: &&NodeId| {
+            self.replaced_disks.contains(id)
+                || (self.ends_after_power_loss.get(id)).is_none_or(|end| *end > offset)
+        };
+        let before = self.intact_voters.iter().filter(had_record);
+        let holding = before.clone().filter(has_kept_it).count();
+        if holding == before.count() || holding > self.voter_count / 2 {
+            return Ok(());
+        }
+        Err(Breach::MajorityLost {
+            offset,
+            holding,
+            voters: self.voter_count,
+        })
+    }
 }
 
 /// Checks that the last record below a leader's high watermark is of the leader's epoch. A record of an earlier epoch can still be

@@ -56,7 +56,7 @@ fn loses_alice(outcome: &Value) -> bool {
 
 #[test]
 fn every_way_to_select_a_rule_set_gives_the_same_outcome() {
-    let scenario = format!("{BOTH_FILES}start 1 on ../my.toml\nrun 3s\n");
+    let scenario = format!("{BOTH_FILES}start 1 on ../my.toml\nrun 3s\nexpect violation BOOT-4\n");
     let folder = Folder::new(&[("sub/b.scenario", &scenario)]);
     assert!(!loses_alice(&folder.outcome("run a.scenario")));
     let expected = folder.outcome("run sub/b.scenario");
@@ -69,7 +69,7 @@ fn every_way_to_select_a_rule_set_gives_the_same_outcome() {
     ] {
         let outcome = folder.outcome(&format!("run a.scenario {options}"));
         assert_eq!(outcome, expected, "{options}");
-        let (status, _) = folder.run(&format!("run a.scenario --deny-warnings {options}"));
+        let (status, _) = folder.run(&format!("run a.scenario {options}"));
         assert_eq!(status, 1, "{options}");
     }
     assert_eq!(folder.run("run sub/b.scenario --bless").0, 0);
@@ -324,7 +324,8 @@ fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
     let folder = Folder::new(&[]);
     let affected_scenarios = |options: &str| -> Vec<(String, bool)> {
         let (status, document) = folder.run(&format!("run simulations/deletion {options}"));
-        assert_eq!(status, 0);
+        // Only a deletion loses the formatted records.
+        assert_eq!(status, i32::from(!options.is_empty()));
         let outcomes = list(&document["scenarios"]).iter().filter_map(|scenario| {
             let name = scenario["file"].as_str()?.rsplit('/').next()?;
             let exits = scenario["outcome"]["exited"] != json!([]);

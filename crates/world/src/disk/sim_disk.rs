@@ -148,7 +148,8 @@ impl SimDisk {
         std::mem::take(&mut self.sync_count)
     }
 
-    pub(crate) fn has_lost_power(&self) -> bool {
+    /// Whether the power has failed since the last [`Self::recover`].
+    pub fn has_lost_power(&self) -> bool {
         self.has_lost_power
     }
 

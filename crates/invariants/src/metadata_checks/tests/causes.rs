@@ -93,6 +93,7 @@ fn the_bootstrap_causes_each_record_once() {
     assert_needs_cause(|cluster, wrong| {
         cluster.activate(Some(Bootstrap {
             written: &[credential()],
+            of_other_controllers: &[],
             files: [&[], &[]],
         }));
         cluster.commit(&vec![credential(); 1 + usize::from(wrong)])

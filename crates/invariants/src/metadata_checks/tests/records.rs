@@ -38,15 +38,22 @@ fn set_retention<'a>(
 }
 
 #[test]
-fn a_bootstrap_writes_one_of_the_files() {
+fn a_bootstrap_writes_the_zero_checkpoint_or_else_the_legacy_file() {
     let [old, new, default] = [21, 25, 30].map(|level| [feature_record(METADATA_VERSION, level)]);
-    assert_only_if_wrong(Symptom::FormattedRecordLost, |cluster, wrong| {
-        cluster.activate(Some(Bootstrap {
-            written: if wrong { &default } else { &old },
-            files: [&new, &old],
-        }));
-        cluster
-    });
+    for (files, right, other) in [
+        ([&new[..], &old], &new, &old),
+        ([&new, &[]], &new, &default),
+        ([&[], &old], &old, &default),
+    ] {
+        assert_only_if_wrong(Symptom::FormattedRecordLost, |cluster, wrong| {
+            cluster.activate(Some(Bootstrap {
+                written: if wrong { other } else { right },
+                files,
+                of_other_controllers: &default,
+            }));
+            cluster
+        });
+    }
 }
 
 #[test]
