@@ -98,6 +98,8 @@ impl CliCommand {
             CliCommand::Matrix(args) => Some(&args.output),
             CliCommand::Merge(args) => Some(&args.output),
             CliCommand::Sweep(args) => Some(&args.output),
+            CliCommand::Rehearse(args) => Some(&args.output),
+            CliCommand::Diagnose(args) => Some(&args.output),
             _ => None,
         }
     }

@@ -14,6 +14,7 @@ use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 
 use self::junit::Case;
+use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::output::{join, strings};
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::problems::sentence;
@@ -82,15 +83,6 @@ impl<'a> Verdict<'a> {
     }
 }
 
-/// An entry of the JSON key `known_bugs_hit`.
-#[derive(Serialize)]
-pub(crate) struct KnownBugDocument {
-    name: String,
-    severity: Option<&'static str>,
-    harm: Option<&'static str>,
-    acceptance: &'static str,
-}
-
 /// The keys that mean the same in the JSON of every command.
 #[derive(Serialize)]
 pub(crate) struct BatchDocument {
@@ -104,18 +96,11 @@ pub(crate) struct BatchDocument {
 
 impl BatchDocument {
     pub(crate) fn of<V: Ord + Clone>(batch: &Batch<V>) -> Self {
-        let bugs = batch.known_bugs();
-        let bugs = bugs.iter().map(|(name, acceptance)| KnownBugDocument {
-            name: name.to_owned(),
-            severity: releases::harm(name).map(|harm| harm.severity.name()),
-            harm: releases::harm(name).map(|harm| harm.sentence),
-            acceptance: acceptance.name(),
-        });
         BatchDocument {
             passed: batch.conclusion() == Conclusion::Success,
             result: batch.result(),
             results: batch.results(),
-            known_bugs_hit: bugs.collect(),
+            known_bugs_hit: known_bugs_document(&batch.known_bugs()),
             doubts: strings(batch.as_one_run().doubts),
         }
     }

@@ -66,14 +66,6 @@ impl KnownFailure {
         let mut names = self.bugs.iter().copied().chain(finding);
         names.any(|known| known.eq_ignore_ascii_case(name))
     }
-
-    /// Whether the known bug or finding of this name makes Kafka exit within the fault model, so that a restart is all that it needs.
-    pub fn is_documented_exit(name: &str) -> bool {
-        let mut rows = KNOWN_FAILURES.iter().filter(|row| row.is_documented_exit);
-        rows.any(|row| {
-            Self::named(name) == Some(row) || row.case_of.is_some_and(|bug| bug.id == name)
-        })
-    }
 }
 
 impl Occasion {

@@ -50,6 +50,7 @@ pub use engine::playback::InputFiles;
 pub use expectation::{ShrunkExpectation, shrink_expectation};
 pub use failure::Failure;
 pub use judge::{ScenarioInputs, generated_verdict, observed_verdict};
+pub use rerunnable::{ModelRun, Rerun};
 pub use shrink::{
     DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, file_loader, find_sequentially, shrink,
     shrink_violation,

@@ -55,7 +55,7 @@ impl<'a> RunOnJars<'a> {
         }
         let observed = |violation| {
             Some(match self.summary.explanation(violation)? {
-                Explanation::Complete(causes) => causes.clone(),
+                Explanation::Complete(causes) => self.with_special_case(violation, causes),
                 _ => Vec::new(),
             })
         };
@@ -134,12 +134,26 @@ impl<'a> RunOnJars<'a> {
         (!bugs.is_empty()).then_some(Likeness::IfCausedBy(bugs))
     }
 
-    fn finding(self, violation: &Violation) -> Causes {
+    fn observed_row(self, violation: &Violation) -> Option<&'static KnownFailure> {
         let (breach, summary) = (&violation.breach, self.summary);
         let held = summary.preconditions_at(violation.at, breach.exit_reason());
         let exit = invariants::modelled_exit(violation, summary);
-        let row = KnownFailure::observed(breach.symptom(), exit, &held);
-        Vec::from_iter(row.and_then(|row| Some(row.finding?.0)))
+        KnownFailure::observed(breach.symptom(), exit, &held)
+    }
+
+    fn finding(self, violation: &Violation) -> Causes {
+        Vec::from_iter(
+            self.observed_row(violation)
+                .and_then(|row| Some(row.finding?.0)),
+        )
+    }
+
+    /// The finding that stands for these bugs, if its mechanism was observed; otherwise the bugs.
+    fn with_special_case(self, violation: &Violation, bugs: &[&'static str]) -> Causes {
+        match self.observed_row(violation).and_then(|row| row.case_of) {
+            Some(bug) if bugs == [bug.id] => self.finding(violation),
+            _ => bugs.to_vec(),
+        }
     }
 }
 

@@ -70,7 +70,6 @@ impl Machine {
             starts,
             resumed_as_leader,
             started_with_unsynced_log,
-            lost_unsynced_log,
             buffered_messages,
             wall_clock,
             unskewed_start_ms,
@@ -111,7 +110,6 @@ impl Machine {
         hasher.add(&(
             resumed_as_leader,
             started_with_unsynced_log,
-            lost_unsynced_log,
             buffered_messages,
             wall_clock,
             unskewed_start_ms,

@@ -115,8 +115,6 @@ pub struct Machine {
     pub(super) resumed_as_leader: bool,
     /// Whether a log segment was not durable when the last process started.
     pub(super) started_with_unsynced_log: bool,
-    /// Whether the machine ever lost power while `started_with_unsynced_log` was set.
-    pub(super) lost_unsynced_log: bool,
     /// The keys in `World::messages` of the messages that arrived during a pause.
     pub(super) buffered_messages: Vec<u32>,
     /// The messages that wait for a sync, each with the time at which that ends.
@@ -211,7 +209,6 @@ impl Machine {
             refusal: None,
             resumed_as_leader: false,
             started_with_unsynced_log: false,
-            lost_unsynced_log: false,
             halt_reason: None,
             stopped_threads: [false; Thread::ALL.len()],
             pause_generation: 0,

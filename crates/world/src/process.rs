@@ -126,18 +126,12 @@ impl World {
     pub fn power_loss(&mut self, id: NodeId, torn_write_seed: Option<u64>) {
         self.write_back(id);
         if let Some(machine) = self.machine_mut(id) {
-            machine.lost_unsynced_log |= machine.started_with_unsynced_log;
             match torn_write_seed {
                 Some(seed) => machine.disk.torn_power_loss(seed),
                 None => machine.disk.power_loss(),
             }
         }
         self.terminate(id, DownReason::Killed);
-    }
-
-    /// Whether any node lost power after its process had started with log data that was not yet synced to disk.
-    pub fn has_lost_unsynced_tail(&self) -> bool {
-        self.machines().any(|machine| machine.lost_unsynced_log)
     }
 
     /// Requests a clean stop. The process continues until it has stopped, and is killed after [`STOP_TIMEOUT`].

@@ -45,7 +45,7 @@ fn an_upgrade_report_is_short_and_identifies_the_irreversible_step() {
     assert!(lines.len() <= 32, "{}", output.out);
     assert_starts_with(
         &output.out,
-        "warning: a controller is active at the end, but partitions go offline during step 4",
+        "passed with warnings: a controller is active at the end, but partitions go offline during step 4",
     );
     assert_contains(&output.out, "3. roll to 4.4.0, the leader last");
     let verbose = rehearse(&configs, &[&UPGRADE[..], &["--seeds", "1", "-v"]].concat());

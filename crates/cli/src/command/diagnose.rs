@@ -8,18 +8,17 @@ use std::path::PathBuf;
 
 use clap::Args;
 use engine::describe::counted;
-use files::json;
 use rehearse::Workers as _;
 use rehearse::recovery::Diagnosis;
 use rehearse::verdict::ProblemKind;
 use summary::Block;
-use terminal::{CommandError, Console, Detail, Exit};
+use terminal::{CommandError, Console, Exit};
 
 use self::deployment::NodeFiles;
 use super::rehearse::runner::Runner;
-use super::rehearse::{CopiesArgs, ReportFormat, cluster, exit_status, report_interruption};
+use super::rehearse::{CopiesArgs, cluster, report_interruption};
 use crate::log_args::LogArgs;
-use crate::output_args::{OutputArgs, OutputFormat};
+use crate::verdict::{Verdict, VerdictArgs, exit_status};
 
 const AFTER_HELP: &str = "\
 The copies run as they are, and as they would be after each recovery procedure. A procedure is shown only if all given nodes are \
@@ -39,7 +38,7 @@ pub struct DiagnoseArgs {
     #[arg(long = "path", value_name = "FILE")]
     pub path_file: Option<PathBuf>,
     /// Print the commands of the recovery procedure with this number; 0 is the backup alone
-    #[arg(long, value_name = "N", conflicts_with_all = ["json", "verbose"])]
+    #[arg(long, value_name = "N", conflicts_with_all = ["json", "junit", "markdown", "verbose"])]
     pub procedure: Option<usize>,
     /// Show every cause, limit and procedure with its commands, the logs of the nodes, and what Kafka's tools would print
     #[arg(short, long)]
@@ -49,7 +48,7 @@ pub struct DiagnoseArgs {
     pub log: LogArgs,
     /// The output format.
     #[command(flatten)]
-    pub output: OutputArgs,
+    pub output: VerdictArgs,
 }
 
 /// Runs the command.
@@ -74,11 +73,7 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     });
     let Some((runs, mut diagnosis)) = diagnosed else {
         runner.finish();
-        let format = match args.output.format() {
-            OutputFormat::Json => ReportFormat::Json,
-            OutputFormat::Text => ReportFormat::Text,
-        };
-        return report_interruption(console, format);
+        return report_interruption("diagnose", &args.output, console);
     };
     diagnosis.verdict.notes.extend(runs.reduced_seeds_note());
     let was_interrupted = runner.finish();
@@ -87,21 +82,17 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
         // The search is incomplete and may have missed the safest procedure, so recommend none.
         diagnosis.procedures.clear();
     }
-    match (args.output.format(), args.procedure) {
-        (OutputFormat::Json, _) => {
-            json::print(console, &cluster::with_running_nodes(&cluster, &diagnosis))?;
-        }
-        (OutputFormat::Text, Some(number))
-            if number == 0 || diagnosis.verdict.result().is_some() =>
-        {
-            console.print_blocks(&[commands(&diagnosis, number)?])?;
-        }
-        (OutputFormat::Text, _) => {
-            let summary = answer::summary(&cluster, &diagnosis);
-            console.print(&summary, Detail::verbose_if(args.verbose))?;
-        }
+    let batch = diagnosis.verdict.batch();
+    if let Some(number) = args.procedure
+        && (number == 0 || batch.result().is_some())
+    {
+        console.print_blocks(&[commands(&diagnosis, number)?])?;
+        return Ok(exit_status(&batch));
     }
-    Ok(exit_status(&diagnosis.verdict))
+    let summary = answer::summary(&cluster, &diagnosis);
+    let verdict = Verdict::new("diagnose", &batch, &summary);
+    let document = || cluster::with_running_nodes(&cluster, &diagnosis);
+    args.output.give(console, &verdict, document)
 }
 
 /// The commands of the procedure `number`, counted from 1. Number 0 is the backup alone.

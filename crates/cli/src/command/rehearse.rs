@@ -9,33 +9,32 @@ mod document;
 mod export;
 pub(super) mod issues;
 mod jars;
-mod junit;
 mod logs;
-mod markdown;
 pub(crate) mod path_file;
 mod phases;
 pub(super) mod runner;
 mod steps;
 pub(super) mod verbose;
 
-use files::json;
+use engine::judge::Batch;
 use files::json::Secrets;
 use files::new_folder::{check_different, check_new_folder};
 use node_input::given::{InputNode, no_such_node};
 use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::planning::StepArg;
-use rehearse::verdict::{Conclusion, ProblemKind, Verdict};
+use rehearse::verdict::{Conclusion, ProblemKind};
 use rehearse::{RunSettings, Runs, Workers as _};
 use scenario::moment;
-use summary::{Summary, Tone};
-use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
+use summary::Summary;
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
-pub(super) use self::args::ReportFormat;
 pub use self::args::{CopiesArgs, RehearseArgs};
 use self::runner::Runner;
 use super::outcomes;
 use crate::builds::Builds;
+use crate::verdict::junit::Case;
+use crate::verdict::{self, VerdictArgs};
 
 /// Runs the command.
 pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandError> {
@@ -70,13 +69,13 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     });
     runner.finish();
     let Some((runs, unused_rules, verdicts)) = judged else {
-        return report_interruption(console, args.output.format());
+        return report_interruption("rehearse", &args.output, console);
     };
     builds.check()?;
     builds.print_notes(console)?;
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
     // A failed step skips the later ones, which might need the jars. So unused jars are an error only if the rehearsal succeeded.
-    if exit_status(&verdicts[0]) == Exit::Success {
+    if verdicts[0].conclusion() == Conclusion::Success {
         builds.check_jars_ran()?;
     }
     let mut summary = answer::summary(&cluster, runs, &verdicts);
@@ -89,28 +88,36 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         terminal::catch_interrupt(write)
     };
     let Some(write_result) = write_result else {
-        return report_interruption(console, args.output.format());
+        return report_interruption("rehearse", &args.output, console);
     };
-    match args.output.format() {
-        ReportFormat::Json => {
-            let secrets = Secrets::shown_if(args.show_secrets);
-            let verdict = &verdicts[0];
-            let document =
-                document::document(&cluster, runs, verdict, unused_rules, &builds, secrets);
-            json::print(console, &document)?;
-        }
-        ReportFormat::JUnit => junit::print(console, &cluster, runs, &verdicts)?,
-        ReportFormat::Markdown => write!(console.out, "{}", markdown::render(&summary))?,
-        ReportFormat::Text => {
-            // These sections read every log again, so they are built only on request.
-            if args.verbose {
-                summary.extend(verbose::sections(&cluster.sources, &runs.first));
-            }
-            console.print(&summary, Detail::verbose_if(args.verbose))?;
-        }
+    // These sections read every log again, so they are built only on request.
+    if args.verbose {
+        summary.extend(verbose::sections(&cluster.sources, &runs.first));
     }
+    let mut batch = Batch::default();
+    let mut cases = Vec::new();
+    for (number, verdict) in (1..).zip(&verdicts) {
+        batch.merge(verdict.batch());
+        let order = (verdicts.len() > 1).then(|| format!("order {number}: "));
+        cases.extend(
+            phases::test_cases(verdict, runs)
+                .into_iter()
+                .map(|case| Case {
+                    name: order.clone().unwrap_or_default() + &case.name,
+                    ..case
+                }),
+        );
+    }
+    let answer = verdict::Verdict {
+        cases,
+        ..verdict::Verdict::new("rehearse", &batch, &summary)
+    };
+    let exit = args.output.give(console, &answer, || {
+        let secrets = Secrets::shown_if(args.show_secrets);
+        document::document(&cluster, runs, &verdicts[0], unused_rules, &builds, secrets)
+    })?;
     write_result?;
-    Ok(exit_status(&verdicts[0]))
+    Ok(exit)
 }
 
 /// Validates the options early, so that an error does not appear only after all runs.
@@ -173,28 +180,13 @@ fn write_outputs(
 
 /// Reports an interruption that has left not even a partial result.
 pub(super) fn report_interruption(
+    command: &'static str,
+    output: &VerdictArgs,
     console: &mut Console,
-    format: ReportFormat,
 ) -> Result<Exit, CommandError> {
-    let summary = Summary::new(Tone::Warning, "interrupted", "there is no result");
-    match format {
-        ReportFormat::Json => json::print(
-            console,
-            &serde_json::json!({ "result": null, "known_bugs_hit": [] }),
-        )?,
-        ReportFormat::Text => console.print(&summary, Detail::verbose_if(false))?,
-        ReportFormat::JUnit | ReportFormat::Markdown => {
-            console.notify("interrupted: there is no result")?;
-        }
-    }
-    Ok(Exit::Interrupted)
-}
-
-pub(super) fn exit_status(verdict: &Verdict) -> Exit {
-    match verdict.conclusion() {
-        Conclusion::Success => Exit::Success,
-        Conclusion::Incomplete => Exit::Interrupted,
-        Conclusion::NoVerdict => Exit::BadInput,
-        _ => Exit::Failed,
-    }
+    let mut batch = Batch::default();
+    batch.is_incomplete = true;
+    let summary = verdict::headline(&batch, "interrupted before there was a result");
+    let answer = verdict::Verdict::new(command, &batch, &summary);
+    output.give(console, &answer, serde_json::Map::new)
 }

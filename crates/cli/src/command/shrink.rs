@@ -10,7 +10,6 @@ use std::path::PathBuf;
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use engine::describe::shell;
-use engine::judge::Status;
 use engine::playback::Options;
 use files::json::Secrets;
 use files::new_folder::Access;
@@ -220,11 +219,10 @@ fn report_nothing_to_shrink(
     Ok(Exit::Failed)
 }
 
-/// Prepends a comment about the violation to the shrunk scenario, and runs it. `causes` are the known bugs behind that violation.
+/// Prepends a comment about the violation to the shrunk scenario, and runs it.
 pub(crate) fn run_shrunk_scenario(
     shrunk: &ShrunkScenario,
     original: &RunReport,
-    causes: Vec<&'static str>,
 ) -> Result<RunReport, Diagnosis> {
     let source = &original.source;
     let text = without_try(&with_violation_comment(shrunk));
@@ -235,10 +233,6 @@ pub(crate) fn run_shrunk_scenario(
         &viewer::options(),
     );
     let mut report = report.map_err(|_| reparse_error())?;
-    let judgement = &mut report.outcome.judgement;
-    if judgement.failures().count() == 1 {
-        judgement.attribute(Status::Failed, &[], |_| vec![causes]);
-    }
     run::find_causes(
         &mut report,
         files::loader::Loader::for_scenario(&source.path),

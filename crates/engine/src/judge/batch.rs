@@ -157,6 +157,17 @@ pub enum Conclusion {
     Failure,
 }
 
+impl Conclusion {
+    pub fn exit_status(self) -> u8 {
+        match self {
+            Conclusion::Success => 0,
+            Conclusion::Failure => 1,
+            Conclusion::NoVerdict => 2,
+            Conclusion::Incomplete => 130,
+        }
+    }
+}
+
 /// The runs that are alike.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Group<V> {

@@ -50,8 +50,6 @@ pub enum Acceptance {
     /// The run has put the bug into the release, so nothing accepts it.
     Injected,
     NotAccepted,
-    /// The command accepts it unless it is told otherwise.
-    ByDefault,
     /// An option or the scenario accepts it.
     Explicitly,
 }
@@ -59,7 +57,7 @@ pub enum Acceptance {
 impl Acceptance {
     /// Whether the bug leaves the exit status at 0.
     pub fn is_accepted(self) -> bool {
-        self >= Acceptance::ByDefault
+        self == Acceptance::Explicitly
     }
 
     /// The name in JSON.
@@ -67,7 +65,6 @@ impl Acceptance {
         match self {
             Acceptance::Injected => "injected",
             Acceptance::NotAccepted => "not-accepted",
-            Acceptance::ByDefault => "by-default",
             Acceptance::Explicitly => "explicitly",
         }
     }

@@ -1,7 +1,6 @@
 //! Audits a run's metadata, and gives the results of all checks.
 
 use invariants::CheckSummary;
-use invariants::known_failures::Precondition;
 
 use super::run::Run;
 
@@ -32,9 +31,6 @@ impl Run {
         let mut summary = self
             .observer
             .final_summary(&self.world, || self.readers.get(&self.spec));
-        let has_lost_tail = self.world.has_lost_unsynced_tail();
-        let lost_tail = has_lost_tail.then_some(Precondition::LostUnsyncedTail);
-        summary.preconditions_mut().extend(lost_tail);
         summary.driver_failure = self.driver_failure().map(|error| error.to_string());
         summary.outputs = self.has_used_jars().then(|| self.outputs().into());
         summary

@@ -41,10 +41,10 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
             metadata.log.max.snapshot.interval.ms."),
     finding("new-controller-killed-early", "A new controller that is killed after it learns of the leader, and before it has \
                    the voter set, exits at its next start if it contacts the leader first.")
-        .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(Bug::LEADER_WITHOUT_ADDRESS).documented_exit().with_page(),
+        .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(Bug::LEADER_WITHOUT_ADDRESS).with_page(),
     finding("sole-voter-killed-while-voting", "On 3.9, the next start of the only voter fails if it was killed between voting \
                    for itself and becoming leader.")
-        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote, OnlyVoter]).documented_exit().with_page()
+        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote, OnlyVoter]).with_page()
         .case_of(Bug::SOLE_CANDIDATE_RESTART)
         .workaround(RESTART),
     finding("removed-voter-voted-for-itself", "A removed voter whose quorum-state holds a vote for itself does not start again.")
@@ -52,7 +52,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("leader-with-an-empty-disk", "A leader that restarts immediately with an empty disk exits when the other nodes \
                    report it as the leader.")
         .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent), Exit::Raft]).needs(&[Reformat, ForgottenLeadership])
-        .documented_exit().with_page()
+        .with_page()
         .workaround("Start the process again after the others have elected a leader."),
     finding("voter-of-a-lost-directory", "If a node was reformatted, an upgrade to kraft.version 1 can record it under its old \
                    directory id. The quorum then has one voter fewer than its voter set lists.")
@@ -64,11 +64,11 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .symptoms(&[&[NoActiveController]]).exits(&[Exit::BrokerRegistration]).needs(&[RemovedVoterWithholdsVote]).with_page()
         .workaround("Of two voters, run `kafka-metadata-quorum.sh remove-controller` only while the one that stays is the leader."),
     finding("removed-voter-answers", "A leader exits when a voter that was just removed responds to its BeginQuorumEpoch request.")
-        .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).documented_exit().with_page()
+        .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).with_page()
         .workaround(RESTART),
     finding("vote-left-by-4.x", "A controller that voted for itself on 4.x in the epoch of the last leader can exit at its next \
                    start, on 4.x or after a rollback to 3.9.")
-        .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).documented_exit()
+        .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote])
         .with_page()
         .of_upgrade(BeforeRoll)
         .workaround("If a controller exits at its start, start it again after the others have elected a leader."),
@@ -90,10 +90,9 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
             kraft.version."),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
         .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters, NoLeaderAddress])
-        .documented_exit()
         .workaround(RESTART),
     finding("batch-larger-than-a-segment", "With the small segments of some random runs, a process exits on a batch that does not fit.")
-        .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]).documented_exit(),
+        .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]),
     finding("retired-controller-blocks-upgrade", "A controller that was retired on an older release stays registered, so every level \
                    that it did not support is refused (KAFKA-20295).")
         .symptoms(&[&[FeatureChangePending]]).needs(&[RetiredController])

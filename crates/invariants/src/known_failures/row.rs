@@ -159,7 +159,6 @@ pub struct KnownFailure {
     symptoms: &'static [&'static [Symptom]],
     pub(super) exits: &'static [ExitReason],
     pub(crate) signatures: &'static [SignaturePattern],
-    pub(super) is_documented_exit: bool,
 }
 
 const EMPTY: KnownFailure = KnownFailure {
@@ -177,7 +176,6 @@ const EMPTY: KnownFailure = KnownFailure {
     symptoms: &[],
     exits: &[],
     signatures: &[],
-    is_documented_exit: false,
 };
 
 pub(super) const fn bug(bug: &'static KnownBug) -> KnownFailure {
@@ -212,13 +210,6 @@ impl KnownFailure {
         KnownFailure {
             bug: Some(bug),
             bugs: std::slice::from_ref(&bug.id),
-            ..self
-        }
-    }
-
-    pub(super) const fn documented_exit(self) -> Self {
-        KnownFailure {
-            is_documented_exit: true,
             ..self
         }
     }

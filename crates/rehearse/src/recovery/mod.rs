@@ -40,7 +40,7 @@ use crate::verdict::{
 };
 use crate::{Plan, RunResults, ToolOutput, entity_list};
 
-/// What `kraftsim diagnose` prints. It serializes to the document of `--json`.
+/// What `kraftsim diagnose` prints. It serializes to its own keys of `--json`.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Diagnosis<'a> {

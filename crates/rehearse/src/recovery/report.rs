@@ -6,14 +6,10 @@ use serde::{Serialize, Serializer};
 
 use super::{Diagnosis, Instruction, Procedure};
 use crate::diagnose::{NodeFacts, Trial};
-use crate::verdict::{
-    ConfigOverride, EntityReport, MessagesReport, MetadataReport, ResultReport, VerdictReport,
-};
+use crate::verdict::{ConfigOverride, EntityReport, MessagesReport, MetadataReport, VerdictReport};
 
 #[derive(Serialize)]
 struct Report<'a> {
-    #[serde(flatten)]
-    result: ResultReport,
     verdict: VerdictReport,
     /// The runs without any repair.
     now: TrialReport,
@@ -125,7 +121,6 @@ impl Diagnosis<'_> {
         });
         Report {
             rejected_procedures: rejected.collect(),
-            result: self.verdict.result_report(),
             verdict: self.verdict.report_with(self.headline(), self.first_line()),
             now: trial_report(&self.now),
             findings: findings.collect(),

@@ -45,15 +45,15 @@ impl KnownViolations {
                 .violations
                 .iter()
                 .any(|violation| is_given_damage(inputs, &losses, &violation.breach));
-            for violation in &run.violations {
-                if is_expected(inputs, schedule, violation)
+            let mut violations = run.violations.clone();
+            violations.retain(|violation| {
+                !(is_expected(inputs, schedule, violation)
                     || is_announced_loss(&losses, &violation.breach)
                     || is_given_damage(inputs, &losses, &violation.breach)
-                    || lacks_version && violation.breach.symptom() == Symptom::ActiveWithoutVersion
-                {
-                    continue;
-                }
-                let causes = Causes::of(&inputs.accepted, (plan, &rerun), run, violation);
+                    || lacks_version && violation.breach.symptom() == Symptom::ActiveWithoutVersion)
+            });
+            let all = Causes::of_each(&inputs.accepted, (plan, &rerun), run, &violations);
+            for (violation, causes) in violations.iter().zip(all) {
                 if !causes.are_known() {
                     return Err(Rejection::Violation(violation.id));
                 }

@@ -2,35 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use engine::judge::{Acceptance, KnownBugsHit, RunResult};
+use engine::judge::{
+    Acceptance, Batch, Conclusion, Doubt, FailureKey, KnownBugsHit, RunKind, RunResult,
+};
 
 use super::{Accepted, Problem, ProblemKind as Kind, Requirement, Status, Verdict};
 use crate::diagnose::Assumption;
-
-/// What a verdict means for the exit status.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum Conclusion {
-    /// Nothing is wrong that the user has not accepted.
-    Success,
-    /// An unconfirmed assumption decides the answer, or an injected change had no effect.
-    NoVerdict,
-    /// The runs were interrupted before they had shown a failure.
-    Incomplete,
-    Failure,
-}
-
-impl Conclusion {
-    /// The exit status of the command.
-    pub fn exit_status(self) -> u8 {
-        match self {
-            Conclusion::Success => 0,
-            Conclusion::Failure => 1,
-            Conclusion::NoVerdict => 2,
-            Conclusion::Incomplete => 130,
-        }
-    }
-}
 
 impl Kind {
     /// Whether the verdict cannot be a success with this problem, although nothing need be wrong.
@@ -43,10 +20,7 @@ impl Kind {
 
     /// Whether not even a failure answers the user's question. Other assumptions favour the cluster, so it fails without them too.
     fn voids_failures(&self) -> bool {
-        matches!(
-            self,
-            Self::UnusedChange(_) | Self::Assumption(Assumption::Stopped { .. })
-        )
+        matches!(self, Self::Assumption(Assumption::Stopped { .. }))
     }
 }
 
@@ -62,17 +36,32 @@ impl Problem {
 }
 
 impl Verdict<'_> {
+    /// The verdict as one run of a batch, in which each order of a roll is a variant.
+    pub fn batch(&self) -> Batch {
+        let mut kind = RunKind::default();
+        if !self.has(Kind::voids_failures) {
+            let results = self.problems.iter().map(|problem| self.result_of(problem));
+            kind.result = results.fold(self.attribution.result, RunResult::max);
+            let bugs = self.known_bugs();
+            kind.failures
+                .extend(bugs.iter().map(|(name, acceptance)| FailureKey {
+                    causes: vec![(name.to_owned(), acceptance)],
+                    ..FailureKey::default()
+                }));
+            let has_failure = self.problems.iter().any(Problem::is_failure);
+            kind.failures.extend(has_failure.then(FailureKey::default));
+        }
+        let mut batch = Batch::from(kind);
+        batch
+            .doubts
+            .extend(self.has(Kind::prevents_verdict).then_some(Doubt::Unchecked));
+        batch.is_incomplete = self.has(|kind| *kind == Kind::Interrupted);
+        batch
+    }
+
     /// Whether the rehearsal has succeeded, has failed, or cannot tell.
     pub fn conclusion(&self) -> Conclusion {
-        if self.problems.iter().any(Problem::is_failure) && !self.has(Kind::voids_failures) {
-            Conclusion::Failure
-        } else if self.has(|kind| *kind == Kind::Interrupted) {
-            Conclusion::Incomplete
-        } else if self.has(Kind::prevents_verdict) {
-            Conclusion::NoVerdict
-        } else {
-            Conclusion::Success
-        }
+        self.batch().conclusion()
     }
 
     /// The exit status of the command: 0, 1, 2 or 130. See [`Conclusion`].
@@ -82,11 +71,7 @@ impl Verdict<'_> {
 
     /// What the runs have shown, in the words of every command. `None` if they are incomplete, or there is no verdict.
     pub fn result(&self) -> Option<RunResult> {
-        if ![Conclusion::Success, Conclusion::Failure].contains(&self.conclusion()) {
-            return None;
-        }
-        let results = self.problems.iter().map(|problem| self.result_of(problem));
-        Some(results.fold(self.attribution.result, RunResult::max))
+        self.batch().result()
     }
 
     fn result_of(&self, problem: &Problem) -> RunResult {

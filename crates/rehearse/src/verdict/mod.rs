@@ -36,6 +36,8 @@ use std::collections::BTreeSet;
 use engine::describe::nodes;
 use engine::judge::RunResult;
 
+pub use engine::judge::Conclusion;
+
 pub use self::accepted::{AcceptError, Accepted};
 use self::after_start::AfterStart;
 pub use self::answers::Answer;
@@ -43,12 +45,11 @@ pub(crate) use self::broker_rolls::finished_broker_rolls;
 pub use self::brokers::{Unavailable, named_brokers};
 pub(crate) use self::claim::Claim;
 pub use self::claim::MetadataState;
-pub use self::conclusion::Conclusion;
 pub use self::inputs::{EarlyExit, Inputs, NodeInput};
 use self::observations::{Compared, Now};
 pub use self::problem::{Problem, ProblemKind};
+pub use self::report::VerdictReport;
 pub(crate) use self::report::{EntityReport, MessagesReport, MetadataReport};
-pub use self::report::{ResultReport, VerdictReport};
 pub use self::status::{Requirement, Status};
 pub use self::stranded::StrandedPartitions;
 pub(crate) use self::text::message_losses;

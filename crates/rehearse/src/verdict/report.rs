@@ -30,22 +30,6 @@ pub struct VerdictReport {
     notes: Vec<String>,
 }
 
-/// The keys `result` and `known_bugs_hit`, which the JSON of every command has.
-#[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
-pub struct ResultReport {
-    result: Option<&'static str>,
-    known_bugs_hit: Vec<KnownBugReport>,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct KnownBugReport {
-    name: String,
-    severity: Option<&'static str>,
-    harm: Option<&'static str>,
-    acceptance: &'static str,
-}
-
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct EntityReport {
     kind: &'static str,
@@ -166,21 +150,6 @@ impl Verdict<'_> {
     /// What `rehearse --json` prints as `verdict`.
     pub fn report(&self) -> VerdictReport {
         self.report_with(self.headline(), self.headline())
-    }
-
-    /// [`Self::result`] and [`Self::known_bugs`] as `--json` prints them.
-    pub fn result_report(&self) -> ResultReport {
-        let bugs = self.known_bugs();
-        let bugs = bugs.iter().map(|(name, acceptance)| KnownBugReport {
-            name: name.to_owned(),
-            severity: releases::harm(name).map(|harm| harm.severity.name()),
-            harm: releases::harm(name).map(|harm| harm.sentence),
-            acceptance: acceptance.name(),
-        });
-        ResultReport {
-            result: self.result().map(RunResult::name),
-            known_bugs_hit: bugs.collect(),
-        }
     }
 
     /// `prediction` is the text of the answer about a start.

@@ -216,7 +216,7 @@ fn shrink_failure(
         Diagnosis::new(format!("seed {} does not fail as a scenario", replay.seed))
             .advice("this is a bug in kraftsim: please report it with the command that you ran")
     })?;
-    let report = run_shrunk_scenario(&shrunk, &original, bugs)?;
+    let report = run_shrunk_scenario(&shrunk, &original)?;
     Ok((original, Some(shrunk), report))
 }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use engine::judge::RunResult;
 use node_input::rehearsal::LoadedCluster;
 use rehearse::diagnose::Assumption;
 use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
@@ -15,17 +14,11 @@ use crate::problems::known_bug_steps;
 
 /// The first line. Its label follows from the result and the exit status.
 pub(in crate::command) fn headline(verdict: &Verdict, text: String) -> Summary {
-    let (tone, label) = match (verdict.conclusion(), verdict.result()) {
-        (Conclusion::NoVerdict, _) => (Tone::Warning, "no verdict"),
-        (_, None) => (Tone::Warning, "incomplete"),
-        (Conclusion::Failure, Some(RunResult::KnownBug)) => (Tone::Bad, "known bug"),
-        (Conclusion::Failure, _) => (Tone::Bad, "failed"),
-        (_, Some(RunResult::KnownBug)) => (Tone::Warning, "known bug (accepted)"),
-        (_, Some(RunResult::AsExpected)) => (Tone::Warning, "as expected"),
-        _ if verdict.status() == Status::Warning => (Tone::Warning, "warning"),
-        _ => (Tone::Good, "passed"),
-    };
-    Summary::new(tone, label, text)
+    let mut summary = crate::verdict::headline(&verdict.batch(), text);
+    if verdict.status() == Status::Warning {
+        crate::verdict::qualify(&mut summary, " with warnings");
+    }
+    summary
 }
 
 /// The opening of an answer without a verdict: what is open, and how to settle it. `None` if there is a verdict.

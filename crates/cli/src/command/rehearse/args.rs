@@ -124,47 +124,7 @@ pub struct RehearseArgs {
     pub show_secrets: bool,
     /// The output format.
     #[command(flatten)]
-    pub output: ReportArgs,
-}
-
-/// How a rehearsal is printed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReportFormat {
-    Text,
-    Json,
-    JUnit,
-    Markdown,
-}
-
-/// Mutually exclusive options that choose a [`ReportFormat`].
-#[derive(Clone, Debug, Args)]
-#[group(multiple = false)]
-#[expect(
-    clippy::doc_markdown,
-    reason = "the docs of the options are help texts"
-)]
-pub struct ReportArgs {
-    /// Print one JSON document instead of text
-    #[arg(long)]
-    json: bool,
-    /// Print a JUnit report: a test suite with a case for each step
-    #[arg(long)]
-    junit: bool,
-    /// Print Markdown, for a pull request
-    #[arg(long)]
-    markdown: bool,
-}
-
-impl ReportArgs {
-    /// The requested format.
-    pub fn format(&self) -> ReportFormat {
-        match self {
-            ReportArgs { json: true, .. } => ReportFormat::Json,
-            ReportArgs { junit: true, .. } => ReportFormat::JUnit,
-            ReportArgs { markdown: true, .. } => ReportFormat::Markdown,
-            _ => ReportFormat::Text,
-        }
-    }
+    pub output: crate::verdict::VerdictArgs,
 }
 
 /// A condition that `--require` checks in every run.

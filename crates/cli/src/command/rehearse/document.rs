@@ -10,7 +10,7 @@ use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::Runs;
 use rehearse::diagnose::deduplicate;
-use rehearse::verdict::{ResultReport, Verdict, VerdictReport};
+use rehearse::verdict::{Verdict, VerdictReport};
 use rehearse::{
     Audit, Availability, Loss, NodeOutcome, PartitionList, PhaseEnd, PhaseOutcome, Plan,
     QuorumFacts, Rehearsal, Rollback, RunGroup,
@@ -33,8 +33,6 @@ impl<T: Serialize> Serialize for ByNode<T> {
 
 #[derive(Serialize)]
 struct Document {
-    #[serde(flatten)]
-    result: ResultReport,
     #[serde(rename = "found")]
     inputs: ByNode<InputFiles>,
     phases: Vec<Phase>,
@@ -65,7 +63,6 @@ pub(super) fn document(
             groups.map(|group| outcome(plan, group))
         });
     let document = Document {
-        result: verdict.result_report(),
         inputs: ByNode(sources.iter().map(input_files).collect()),
         phases: rehearsal
             .phases

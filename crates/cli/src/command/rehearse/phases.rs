@@ -5,13 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::observer::ResponseCode;
 use records::NodeId;
 use rehearse::diagnose::deduplicate;
-use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, run_noun};
+use rehearse::verdict::{
+    Conclusion, Problem, ProblemKind, Status, Verdict, named_brokers, run_noun,
+};
 use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, Rollback, RunResults, Runs};
-use summary::{Block, Cell, Table, Tone};
+use summary::{Block, Cell, Summary, Table, Tone};
+use terminal::Exit;
 
 use super::descriptions;
 use super::issues::{COUNTS_NOTE, tone};
 use crate::output::join;
+use crate::verdict::junit::Case;
 
 /// The problems of a phase, the most severe first. One without a step is attributed to the first start.
 pub(super) fn problems<'a>(
@@ -207,4 +211,28 @@ pub(super) fn outcomes(results: &RunResults) -> Vec<Block> {
         Block::step(label, format!("{ending}, such as {example}"))
     });
     steps.chain([Block::step("note", COUNTS_NOTE)]).collect()
+}
+
+/// A test case for each phase.
+pub(super) fn test_cases(verdict: &Verdict, runs: &Runs) -> Vec<Case> {
+    let case = |index| {
+        let failure = problems(verdict, index).find(|problem| problem.is_failure());
+        let failure = failure.filter(|_| verdict.conclusion() == Conclusion::Failure);
+        let (exit, tone, label, text) = match failure {
+            Some(problem) => (
+                Exit::Failed,
+                Tone::Bad,
+                "failed",
+                problem.headline(verdict.results()),
+            ),
+            None => (Exit::Success, Tone::Good, "", title(verdict, index)),
+        };
+        let lines = lines(verdict, runs, index).into_iter().map(Block::text);
+        Case {
+            name: format!("{}. {}", index + 1, title(verdict, index)),
+            exit,
+            summary: Summary::new(tone, label, text).with_all(lines),
+        }
+    };
+    (0..verdict.results().active.len()).map(case).collect()
 }

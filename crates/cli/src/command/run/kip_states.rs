@@ -61,19 +61,12 @@ fn key(report: &RunReport) -> Option<(usize, usize, Release)> {
     ))
 }
 
-/// Whether the controller has ignored records on its disk. BOOT-4 permits that if it has used the other file.
-fn loses_records(state: usize, report: &RunReport) -> bool {
-    let bootstrap = &report.outcome.bootstrap;
-    let is_ignored = STATES[state].1 && bootstrap.source != Some(SourceKind::ZeroCheckpoint);
-    is_ignored && !bootstrap.differences.is_empty()
-        || report
-            .outcome
-            .violations
-            .iter()
-            .any(|violation| violation.id == "BOOT-4")
+fn loses_records(report: &RunReport) -> bool {
+    let mut violations = report.outcome.violations.iter();
+    violations.any(|violation| violation.id == "BOOT-4")
 }
 
-fn cell(state: usize, report: &RunReport) -> Cell {
+fn cell(report: &RunReport) -> Cell {
     let Some(activation) = report.outcome.activations.first() else {
         return Cell::new(Tone::Warning, "no active controller");
     };
@@ -85,7 +78,7 @@ fn cell(state: usize, report: &RunReport) -> Cell {
         SourceKind::None => "nothing",
     };
     let mut events = report.outcome.journal.iter();
-    if loses_records(state, report) {
+    if loses_records(report) {
         Cell::new(Tone::Bad, format!("LOST: uses {source}"))
     } else if events.any(|entry| matches!(entry.what, JournalEvent::Warned(_))) {
         format!("{source}, warns").into()
@@ -109,7 +102,7 @@ impl<'a> KipStates<'a> {
     pub(super) fn losses(&self) -> Option<String> {
         let mut states = BTreeMap::<Release, BTreeSet<&str>>::new();
         for ((state, _, release), (_, report)) in &self.0 {
-            if loses_records(*state, report) {
+            if loses_records(report) {
                 states.entry(*release).or_default().insert(STATES[*state].0);
             }
         }
@@ -137,7 +130,7 @@ impl<'a> KipStates<'a> {
                 let runs = releases
                     .iter()
                     .map(|release| self.0.get(&(state, quorum, *release)));
-                let cells = runs.map(|run| Some(cell(state, run?.1).opening(run?.0)));
+                let cells = runs.map(|run| Some(cell(run?.1).opening(run?.0)));
                 cells.map(Option::unwrap_or_default).collect::<Vec<Cell>>()
             });
             let variants = if fixed.iter().zip(&dynamic).all(|(a, b)| a.text == b.text) {
