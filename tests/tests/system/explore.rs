@@ -92,7 +92,7 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     let file = folder.arg("path.scenario");
     let steps = crate::support::PATH_WITH_OLD_FIRST_LEVEL;
     let (exit, printed) = explore(&[
-        "--to", "4.4.0", "--steps", steps, "--seed", "1", "--write", &file,
+        "--to", "4.4.0", "--steps", steps, "--seed", "1", "--write", &file, "-v",
     ]);
     assert_eq!(exit, Exit::Failed, "{printed}");
     assert_contains(&printed, "<- known bug");

@@ -30,6 +30,9 @@ assumption decides the answer, --with or --rule changed no run, or the usage or 
 /// Arguments of `kraftsim diagnose`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(arg = crate::output_args::verbose_flag().help(
+    "Show every cause, limit and procedure with its commands, the logs of the nodes, and what Kafka's tools would print"
+))]
 pub struct DiagnoseArgs {
     /// The available nodes and their releases.
     #[command(flatten)]
@@ -40,9 +43,6 @@ pub struct DiagnoseArgs {
     /// Print the commands of the recovery procedure with this number; 0 is the backup alone
     #[arg(long, value_name = "N", conflicts_with_all = ["json", "junit", "markdown", "verbose"])]
     pub procedure: Option<usize>,
-    /// Show every cause, limit and procedure with its commands, the logs of the nodes, and what Kafka's tools would print
-    #[arg(short, long)]
-    pub verbose: bool,
     /// Logging of the model crates.
     #[command(flatten)]
     pub log: LogArgs,

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use engine::describe::counted;
+use engine::judge::RunResult;
 use engine::playback::old::with_version_to_reseed;
 use engine::playback::{Options, Refusals};
 use engine::with_expected_violations;
@@ -39,7 +40,7 @@ pub struct MigrateArgs {
     /// of version 0 needs this, because its seed gives another run
     #[arg(long)]
     pub reseed: bool,
-    /// Add `expect violation` for each violation and exit that fails a file
+    /// Add `expect violation` for each violation and exit that fails a file, and `accept` for each check that it stops
     #[arg(long)]
     pub expect_violations: bool,
 }
@@ -153,7 +154,9 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
                 .map(|id| Block::text(format!("It expects a violation of {id}."))),
         );
     }
-    if is_current && before.source.text == source.text {
+    let stopped = before.outcome.judgement.stopped_checks();
+    let stopped: Vec<_> = stopped.filter(|_| args.expect_violations).collect();
+    if is_current && before.source.text == source.text && stopped.is_empty() {
         return Ok(None);
     }
     let mut text = before.file_text_with(Refusals::AsWritten);
@@ -163,13 +166,25 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
         let new = parse(&text)?;
         text = new.bless(&text, &keeping_differences(&before, &new));
     }
-    let run = run_text(&text)?;
+    let mut run = run_text(&text)?;
     changes.extend(lines_to_review(&before, &run));
+    for line in stopped.iter().map(|skip| format!("accept {}", skip.name())) {
+        changes.push(Block::text(format!("It has the line `{line}`.")));
+        text = after_version(&text, &line);
+        run = run_text(&text)?;
+    }
     Ok(Some(Migration {
         text,
         run: Some(run),
         changes,
     }))
+}
+
+fn after_version(text: &str, declaration: &str) -> String {
+    let mut lines: Vec<&str> = text.lines().collect();
+    let version = lines.iter().position(|line| line.starts_with("version "));
+    lines.insert(version.map_or(0, |index| index + 1), declaration);
+    lines.join("\n") + "\n"
 }
 
 /// The transcript of `new`, but with the old lines wherever they have failed, so that they still do.
@@ -185,7 +200,8 @@ fn keeping_differences(before: &RunReport, new: &Scenario) -> Vec<Vec<String>> {
 
 /// Another seed would only hide a violation.
 fn may_depend_on_seed(run: &RunReport) -> bool {
-    !run.outcome.judgement.passed() && run.outcome.unexpected_violations().next().is_none()
+    run.outcome.judgement.result() == RunResult::Failed
+        && run.outcome.unexpected_violations().next().is_none()
 }
 
 impl Migration {
@@ -210,9 +226,7 @@ impl Migration {
         let advice = match (may_depend_on_seed(run), args.reseed) {
             (true, false) => Some("If it depended on its seed, try --reseed."),
             (true, true) => None,
-            (false, _) => {
-                Some("If the violation is what the file shall show, use --expect-violations.")
-            }
+            (false, _) => Some("If that is what the file shall show, use --expect-violations."),
         };
         Summary::new(Tone::Warning, "migrated, and fails", whole(name))
             .with_all(self.changes.clone())

@@ -27,7 +27,7 @@ use rehearse::verdict::{Conclusion, ProblemKind};
 use rehearse::{RunSettings, Runs, Workers as _};
 use scenario::moment;
 use summary::Summary;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 
 pub use self::args::{CopiesArgs, RehearseArgs};
 use self::runner::Runner;
@@ -91,7 +91,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         return report_interruption("rehearse", &args.output, console);
     };
     // These sections read every log again, so they are built only on request.
-    if args.verbose {
+    if args.output.detail() == Detail::Verbose {
         summary.extend(verbose::sections(&cluster.sources, &runs.first));
     }
     let mut batch = Batch::default();

@@ -319,9 +319,11 @@ impl Judgement {
     pub fn checks(&self) -> Checks {
         let mut checks = Checks::of(&self.summary);
         for entry in self.violations() {
-            // An exit that EXIT-1 has not reported counts against it only if it fails the run, and EXIT-1 does not permit it.
+            // An exit that EXIT-1 has not reported counts against it only if it fails the run, and EXIT-1 does not permit it
+            // or a known bug causes it.
             let status = self.status(entry);
-            let is_permitted = entry.violation.breach.exit_justification().is_some();
+            let is_permitted = entry.violation.breach.exit_justification().is_some()
+                && entry.causes.as_ref().is_none_or(Vec::is_empty);
             if entry.origin == Origin::Check || status >= Status::Accepted && !is_permitted {
                 let causes = entry.causes.clone();
                 checks.add_violated(entry.violation.id, status, causes.into_iter().collect());

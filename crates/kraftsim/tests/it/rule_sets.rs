@@ -242,7 +242,10 @@ fn the_legacy_file_is_deleted_at_the_configured_stage() {
         );
         let folder = Folder::new(&[("a.scenario", &text)]);
         let line = format!("run a.scenario --with simulations/deletion/{deletion}.toml");
-        folder.run(&line).0 == 0
+        // If the file stays, the rule has changed nothing, and there is no verdict.
+        let (status, report) = folder.run(&line);
+        assert!(status != 2 || report["doubts"].is_array(), "{report}");
+        status != 1
     };
     let stages = [
         "start 1\nrun 5s",

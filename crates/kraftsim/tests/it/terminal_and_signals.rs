@@ -131,7 +131,7 @@ fn a_killed_explore_resumes_from_its_last_saved_counts() {
     let seed_count = finished_seeds();
     let seeds = format!("1..{}", seed_count + 3);
     let stdout = String::from_utf8(explore(&seeds).output().unwrap().stdout).unwrap();
-    assert_contains(&stdout, "no failure in 2 seeds");
+    assert_contains(&stdout, &format!("no failure in {} seeds", seed_count + 2));
     assert_eq!(finished_seeds(), seed_count + 2);
 }
 

@@ -92,7 +92,7 @@ fn a_seed_with_an_accepted_bug_has_not_passed() {
         assert_eq!((status, &report["result"]), (expected, &json!("known-bug")));
         assert_eq!(
             report["results"],
-            json!({"passed": 0, "as-expected": 0, "known-bug": 1, "failed": 0})
+            json!({"passed": 0, "as-expected": 0, "no-verdict": 0, "known-bug": 1, "failed": 0})
         );
         assert_eq!(report["known_bugs_hit"][0]["acceptance"], acceptance);
         assert_eq!(

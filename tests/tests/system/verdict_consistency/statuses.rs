@@ -147,7 +147,7 @@ fn one_form_is_printed_and_no_foreign_file_is_replaced() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn every_search_follows_the_rule() {
-    let idle = Folder::with("version 5\ncontrollers 1\nformat all\nrun 1s\n");
+    let idle = Folder::with("version 5\ncontrollers 1\nformat all\nstart all\n");
     idle.assert_verdict("sweep $/a --only losses", 2, "no verdict");
     let folder = Folder::with(START);
     folder.assert_verdict(

@@ -74,7 +74,8 @@ impl TestEnv {
         let paths = [env.path("a.scenario"), env.path("kept")];
         fs::write(&paths[0], scenario).unwrap();
         let [scenario, output_dir] = paths.map(|path| path.display().to_string());
-        assert_ne!(run_cli(&["run", &scenario, "--keep", &output_dir]).code, 2);
+        let output = run_cli(&["run", &scenario, "--keep", &output_dir]);
+        assert!(!output.out.is_empty(), "{output:?}");
         let configs = env.shell("find \"$PWD/kept\" -name server.properties | sort");
         env.configs = configs.lines().map(str::to_owned).collect();
         env

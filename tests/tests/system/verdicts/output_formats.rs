@@ -83,8 +83,9 @@ fn all_roll_orders_share_one_junit_document() {
     let output = TestEnv::from_case("two-voters")
         .run("rehearse --on 3.9.2 --roll 4.0.2 every-order --junit");
     assert_eq!(
-        ["<?xml", "<testsuite "].map(|tag| output.out.matches(tag).count()),
-        [1, 2]
+        ["<?xml", "name=\"order 1: ", "name=\"order 2: "]
+            .map(|tag| output.out.matches(tag).count()),
+        [1, 2, 2]
     );
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use engine::judge::RunResult;
 use node_input::rehearsal::LoadedCluster;
 use rehearse::diagnose::Assumption;
 use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
@@ -15,7 +16,7 @@ use crate::problems::known_bug_steps;
 /// The first line. Its label follows from the result and the exit status.
 pub(in crate::command) fn headline(verdict: &Verdict, text: String) -> Summary {
     let mut summary = crate::verdict::headline(&verdict.batch(), text);
-    if verdict.status() == Status::Warning {
+    if verdict.status() == Status::Warning && verdict.result() == Some(RunResult::Passed) {
         crate::verdict::qualify(&mut summary, " with warnings");
     }
     summary

@@ -83,6 +83,9 @@ impl CopiesArgs {
 /// Arguments of `kraftsim rehearse`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(arg = crate::output_args::verbose_flag().help(
+    "Show the files that were found, the logs, what Kafka's tools would print, and what a real start would have changed, under the first seed"
+))]
 pub struct RehearseArgs {
     /// The nodes and their initial releases.
     #[command(flatten)]
@@ -112,10 +115,6 @@ pub struct RehearseArgs {
     /// Use only runs in which this node wins the first election, if there are any
     #[arg(long, value_name = "ID", allow_negative_numbers = true)]
     pub leader: Option<i32>,
-    /// Show the files that were found, the logs, what Kafka's tools would print, and what a real start would have changed,
-    /// under the first seed
-    #[arg(short, long)]
-    pub verbose: bool,
     /// The log output of the simulated nodes.
     #[command(flatten)]
     pub log: LogArgs,

@@ -26,6 +26,7 @@ impl<'a> Archives<'a> {
     fn collect(history: &'a History) -> Self {
         let folder = Workdir::new();
         let text = history.lines.join("\n");
+        let text = text.replacen('\n', "\naccept LOG-1/changed-files\n", 1);
         folder.write("past.scenario", &text);
         // A restart after log retention leaves the first offsets of a segment without their epochs, also in real Kafka.
         let output = folder.run("run past.scenario --keep kept --accept MISSING-EPOCHS");

@@ -404,7 +404,7 @@ fn explore_and_explain_list_it_for_every_release_with_elr() {
         ("3.9.1", "3.9.2", false),
     ] {
         let line =
-            format!("explore --from {from} --to {to} --seeds 1 --voters 1 --jobs 1 --no-failures");
+            format!("explore --from {from} --to {to} --seeds 1 --voters 1 --jobs 1 --accept all");
         let document = dir.json(&line);
         let mut hazards = list(&document["hazards"]).iter();
         assert_eq!(

@@ -238,8 +238,11 @@ fn an_assumption_is_a_warning_or_leaves_no_verdict_until_it_is_confirmed() {
         );
         let text = crate::common::unwrapped(&incident.text(&format!("diagnose --on {release}")));
         assert!(
-            text.starts_with(&status.replace('-', " "))
-                && text.contains(&format!("--assume {kind}"))
+            text.starts_with(if code == 0 {
+                "passed with warnings"
+            } else {
+                "no verdict"
+            }) && text.contains(&format!("--assume {kind}"))
                 && text
                     .matches(strings_at(&verdict["assumptions"], "text")[0])
                     .count()

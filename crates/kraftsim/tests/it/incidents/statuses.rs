@@ -23,7 +23,7 @@ fn configurations(of_both: &str, of_broker: &str) -> Workdir {
 #[track_caller]
 fn check(dir: &Workdir, line: &str, label: &str) -> (String, Value) {
     let (result, status) = match label {
-        "passed" | "warning" => (json!("passed"), 0),
+        "passed" | "passed with warnings" => (json!("passed"), 0),
         "as expected" => (json!("as-expected"), 0),
         "failed" => (json!("failed"), 1),
         "no verdict" => (Value::Null, 2),
@@ -69,7 +69,7 @@ fn a_lower_minimum_isr_fails_and_a_higher_one_is_a_warning() {
         &format!("{STATIC}min.insync.replicas=2\n"),
         "min.insync.replicas=1\n",
     );
-    let (text, _) = check(&dir, &line, "warning");
+    let (text, _) = check(&dir, &line, "passed with warnings");
     assert_contains(offered(&text), "min-isr-raised");
 }
 

@@ -13,8 +13,8 @@ fn static_quorum() -> Case {
 #[track_caller]
 fn assert_effect(case: &Case, steps: &str, has_effect: bool) {
     let command = format!("{REHEARSE} {steps} --require healthy --json 2>/dev/null");
-    // The rule of these tests changes no run, which leaves no verdict.
-    let status = if steps.contains("--rule") {
+    // The rule of these tests changes no run, which leaves no verdict unless something fails.
+    let status = if has_effect && steps.contains("--rule") {
         2
     } else {
         i32::from(!has_effect)

@@ -30,6 +30,7 @@ fn change(row: &[String], run: &Value) -> String {
         parts.insert("transcript");
     }
     match (row[4] == "passed", run["passed"] == true) {
+        (true, false) if run["result"].is_null() => _ = parts.insert("no-verdict"),
         (true, false) => {
             let violations = list(&run["violations"]).iter();
             let unexpected = violations.filter(|violation| violation["expected"] == false);
@@ -100,6 +101,19 @@ fn each_kind_of_change_is_noticed() {
             expected
         );
     }
+}
+
+#[test]
+fn migrate_accepts_a_stopped_check_on_request() {
+    let (files, name) = (
+        files_of("0.1.3"),
+        "simulations/museum/PARTIAL-BOOTSTRAP.scenario",
+    );
+    let status = || files.run(&format!("run {name}")).status.code();
+    files.run_ok(&format!("migrate {name}"));
+    assert_eq!(status(), Some(2));
+    files.run_ok(&format!("migrate --expect-violations {name}"));
+    assert_eq!(status(), Some(0));
 }
 
 /// Their seeds had other runs, so their events are not compared.

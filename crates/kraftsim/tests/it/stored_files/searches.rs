@@ -52,9 +52,15 @@ fn assert_reported(files: &Workdir, name: &str, release: &str) {
 
     let (status, text) = output(files, &format!("merge {name}"));
     let [from, to] = ["from", "to"].map(|key| shard["seeds"][key].as_u64().unwrap());
-    let expected = match (stored["failed"].as_u64().unwrap(), ran == to - from) {
-        (0, true) => 0,
-        (0, false) => 2,
+    // No known bug is accepted, whatever the shard's release has accepted by default.
+    let known_bugs = report["results"]["known-bug"].as_u64().unwrap();
+    let is_accepted = list(&report["known_bugs_hit"])
+        .iter()
+        .all(|bug| bug["acceptance"] == "explicitly");
+    let is_clean = stored["failed"] == 0 && (known_bugs == 0 || is_accepted);
+    let expected = match (is_clean, ran == to - from) {
+        (true, true) => 0,
+        (true, false) => 2,
         _ => 1,
     };
     assert_eq!(

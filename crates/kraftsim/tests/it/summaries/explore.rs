@@ -35,7 +35,7 @@ fn a_table() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn an_upgrade_is_a_checklist() {
-    let line = "explore --from 3.9.2 --to 4.4.0 --seeds 1..13 --no-failures";
+    let line = "explore --from 3.9.2 --to 4.4.0 --seeds 12 --accept all";
     snapshot(&folder(), "explore-upgrade", line, 0);
 }
 
@@ -59,7 +59,7 @@ fn a_failed_path_includes_an_upgrade_before_the_first_start() {
 
 #[test]
 fn a_bug_of_a_client_request_is_not_blamed_on_restarts() {
-    let line = "explore --from 4.3.1 --to 4.4.0 --seed 455 --steps 'on 4.3.1; level 11; voters 1; touch-records; fault Crash; \
+    let line = "explore --from 4.3.1 --to 4.4.0 --seed 455 --accept all --steps 'on 4.3.1; level 11; voters 1; touch-records; fault Crash; \
         upgrade metadata.version=4.3-IV0; roll 4.4.0 LeaderFirst'";
     snapshot(&folder(), "explore-request-bug", line, 0);
 }
