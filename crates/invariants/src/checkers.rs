@@ -51,6 +51,9 @@ pub struct Invariants {
     replaced_disks: BTreeSet<NodeId>,
     /// The nodes that were formatted and have not started since.
     formatted_disks: BTreeSet<NodeId>,
+    /// Whether this cluster, and whether an earlier one, has confirmed a client's change.
+    has_confirmed: bool,
+    earlier_has_confirmed: bool,
     /// The end offset and the hash of the last batch that the previous cluster committed, until the new one has committed that offset.
     previous_commit: Option<(i64, u64)>,
 }
@@ -394,6 +397,9 @@ impl Invariants {
                 self.reports.diverged_nodes.remove(&observation.node);
                 self.replaced_disks.remove(&observation.node);
             }
+            Observed::Answered { answer, .. } => {
+                self.has_confirmed |= answer == crate::observation::AdminOutcome::Confirmed;
+            }
             Observed::DiskReplaced => {
                 self.replaced_disks.insert(observation.node);
                 if !self.started_nodes.is_empty()
@@ -401,6 +407,7 @@ impl Invariants {
                 {
                     self.reports.summary.checked = self.checked_ids();
                     self.skip_previous_cluster(now);
+                    self.earlier_has_confirmed |= std::mem::take(&mut self.has_confirmed);
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
                     if let Some(history) = &mut self.history {

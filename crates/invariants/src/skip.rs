@@ -231,7 +231,7 @@ skips! {
     BrokerRequest, "LIN-3/broker-request", Omitted, ["LIN-3"],
         "The response of a real controller to a simulated broker is not observed.";
     ChangedFiles, "LOG-1/changed-files", Stopped, ["LOG-1"],
-        "Every node's files were changed, and not by formatting. Whether the earlier commits survive is not checked; use a condition.";
+        "Every node's files were changed, or were erased after a confirmed change. Whether the earlier commits survive is not checked; use a condition.";
     DivergedNode, "META-1/diverged-node", Omitted, METADATA_PROMISES,
         "A node's metadata differ from the committed log, which is reported. Until it restarts, the wrong decisions that follow are not.";
     Handover, "LIVE-4/no-successor", NotApplicable, ["LIVE-4"],

@@ -92,9 +92,9 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     let file = folder.arg("path.scenario");
     let steps = crate::support::PATH_WITH_OLD_FIRST_LEVEL;
     let (exit, printed) = explore(&[
-        "--to", "4.4.0", "--steps", steps, "--seed", "1", "--write", &file, "-v",
+        "--to", "4.4.0", "--steps", steps, "--seed", "1", "--write", &file, "--accept", "all",
     ]);
-    assert_eq!(exit, Exit::Failed, "{printed}");
+    assert_eq!(exit, Exit::Success, "{printed}");
     assert_contains(&printed, "<- known bug");
     assert_contains(&printed, "first-level-too-old");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];

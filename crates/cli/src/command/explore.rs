@@ -73,7 +73,7 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
     }
     if args.needs_one_seed() && args.seeds.count() != 1 {
         let message = "--write, --keep, --trace and --log are for one seed";
-        let seed = args.seeds.from;
+        let seed = args.seeds.to - 1;
         return Err(Diagnosis::new(message)
             .found(format!("--seeds {}..{}", args.seeds.from, args.seeds.to))
             .advice(format!("name one, such as --seed {seed}")));

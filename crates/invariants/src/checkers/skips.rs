@@ -135,9 +135,10 @@ impl Invariants {
         }
     }
 
-    /// Formatting asks for a new cluster. A node that starts on other changed files claims to continue the old one.
+    /// Formatting asks for a new cluster, which is harmless until the old one has confirmed a change. A node that starts on other
+    /// changed files claims to continue the old cluster.
     pub(super) fn record_start_on_changed_files(&mut self, now: Time, node: NodeId) {
-        if !self.formatted_disks.remove(&node)
+        if (!self.formatted_disks.remove(&node) || self.earlier_has_confirmed)
             && self.replaced_disks.contains(&node)
             && let Some((end, _)) = self.previous_commit
         {

@@ -29,7 +29,11 @@ use crate::stored_files::{files_of, output};
 use crate::workdir::{Workdir, assert_contains, list, repo_root};
 
 /// The parts of command lines that are refused, each with what the error must name instead.
-const BREAKS: [(&str, &str); 4] = [
+const BREAKS: [(&str, &str); 5] = [
+    (
+        "explore --profile bootstrap --seeds 448 --kafka 4.4.0 --with KAFKA-20839 --write failure.scenario",
+        "--seed 448",
+    ),
     ("explore --profile all", "latest"),
     ("explore --profile full", "latest"),
     ("explore --profile upgrade", "--from"),

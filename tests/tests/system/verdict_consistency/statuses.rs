@@ -64,6 +64,14 @@ fn a_stopped_safety_check_gives_no_verdict_unless_the_scenario_accepts_it() {
 }
 
 #[test]
+fn formatting_every_disk_again_gives_no_verdict_after_a_confirmed_change() {
+    let again = "stop 1\nformat all again\nstart 1\nrun until stable\n";
+    Folder::with(&format!("{START}{again}")).assert_verdict("run $/a", 0, "passed");
+    let text = format!("{START}admin set-credential alice SCRAM-SHA-256\n{again}");
+    Folder::with(&text).assert_verdict("run $/a", 2, "no verdict");
+}
+
+#[test]
 fn an_injected_change_without_effect_gives_no_verdict() {
     let folder = Folder::with(START);
     for command in [
@@ -149,7 +157,7 @@ fn one_form_is_printed_and_no_foreign_file_is_replaced() {
 fn every_search_follows_the_rule() {
     let idle = Folder::with("version 5\ncontrollers 1\nformat all\nstart all\n");
     idle.assert_verdict("sweep $/a --only losses", 2, "no verdict");
-    let folder = Folder::with(START);
+    let folder = Folder::with(&START.replace("controllers", "release 3.9.2\ncontrollers"));
     folder.assert_verdict(
         "sweep $/a --only crashes --accept all",
         0,

@@ -50,8 +50,8 @@ struct WrittenFailure {
     run: Option<RunReport>,
 }
 
-/// Shrinks the worst failure of each group, unexplained ones first, and writes it to a folder. After Ctrl-C, failures are written
-/// unshrunk. After the `--for` deadline, the remaining failures are skipped, provided that at least one was written.
+/// Shrinks the worst failure of each group, unexplained ones first, and writes it to a folder. After Ctrl-C, only those that
+/// are new or on jars are written, unshrunk. After the `--for` deadline, the remaining failures are skipped, provided that at least one was written.
 pub(super) fn write_all(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -78,10 +78,20 @@ pub(super) fn write_all(
                     failure.violation.id
                 );
                 let shrinker = shrinker_for(args, runner, failure, message, count - at);
-                let (result, methods) = write(args, campaign, failure, &name, &shrinker)?;
-                (written, changed_methods) = (Some(result), methods);
+                let write = || write(args, campaign, failure, &name, &shrinker);
+                // Writing takes several reruns, and the seed of a known bug repeats it at any time.
+                let result = if args.has_jars() || failure.violation.known_bugs.is_empty() {
+                    Some(write())
+                } else if runner.jobs.interrupted() {
+                    None
+                } else {
+                    terminal::catch_interrupt(write)
+                };
+                if let Some((result, methods)) = result.transpose()? {
+                    (written, changed_methods) = (Some(result), methods);
+                }
             }
-            folder = Some(args.failures.join(name));
+            folder = (exists || written.is_some()).then(|| args.failures.join(name));
         }
         let existing_folders = group.failures.iter().map(|member| {
             if folder.is_none() || *member == failure {

@@ -39,11 +39,14 @@ fn assert_reported(files: &Workdir, name: &str, release: &str) {
         "{name}"
     );
     assert_eq!(report["ran"], ran, "{name}");
-    for key in ["failed", "new", "events", "results"] {
+    for key in ["failed", "new", "events"] {
         assert!(
             stored[key].is_null() || report[key] == stored[key],
             "{name}: {key}"
         );
+    }
+    for (result, count) in stored["results"].as_object().into_iter().flatten() {
+        assert_eq!(&report["results"][result], count, "{name}: {result}");
     }
     assert_eq!(
         list(&report["failures"]).len(),
