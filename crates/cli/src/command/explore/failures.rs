@@ -79,14 +79,8 @@ pub(super) fn write_all(
                 );
                 let shrinker = shrinker_for(args, runner, failure, message, count - at);
                 let write = || write(args, campaign, failure, &name, &shrinker);
-                // Writing takes several reruns, and the seed of a known bug repeats it at any time.
-                let result = if args.has_jars() || failure.violation.known_bugs.is_empty() {
-                    Some(write())
-                } else if runner.jobs.interrupted() {
-                    None
-                } else {
-                    terminal::catch_interrupt(write)
-                };
+                let is_known = !failure.violation.known_bugs.is_empty();
+                let result = unless_interrupted(args, runner, is_known, write);
                 if let Some((result, methods)) = result.transpose()? {
                     (written, changed_methods) = (Some(result), methods);
                 }
@@ -110,6 +104,22 @@ pub(super) fn write_all(
         });
     }
     Ok(folders)
+}
+
+/// Writes a failure's folder. That takes several reruns, so Ctrl-C skips it for a known bug of the model, which its seed repeats at any time.
+pub(super) fn unless_interrupted<R>(
+    args: &ExploreArgs,
+    runner: &Runner,
+    is_known: bool,
+    write: impl FnOnce() -> R,
+) -> Option<R> {
+    if args.has_jars() || !is_known {
+        Some(write())
+    } else if runner.jobs.interrupted() {
+        None
+    } else {
+        terminal::catch_interrupt(write)
+    }
 }
 
 /// Configures the shrinking of one failure. The time left is split equally among the `remaining` failures, including this one.

@@ -32,7 +32,7 @@ pub(super) struct FailedPath {
     /// Whether an earlier invocation had already written `folder`.
     existed: bool,
     commands: Option<usize>,
-    known_bugs: Vec<String>,
+    pub(super) known_bugs: Vec<String>,
     /// Empty unless the failure occurred on real Kafka jars.
     #[serde(rename = "probably", skip_serializing_if = "Vec::is_empty")]
     likely_causes: Vec<String>,

@@ -53,7 +53,11 @@ pub(super) fn conclude(
     let folders = failed_paths
         .iter_mut()
         .filter(|_| args.writes_failures())
-        .try_for_each(|path| path.write(args, campaign))
+        .try_for_each(|path| {
+            let is_known = !path.known_bugs.is_empty();
+            failures::unless_interrupted(args, runner, is_known, || path.write(args, campaign))
+                .unwrap_or(Ok(()))
+        })
         .and_then(|()| failures::write_all(args, campaign, summary, runner));
     args.check_jars()?;
     let all_folders_written = |folders: &Vec<FailureFolder>| {
