@@ -18,12 +18,14 @@ mod defaulted_args;
 mod help;
 pub mod jars_args;
 pub mod log_args;
+mod observe;
 mod output;
 pub mod output_args;
 mod problems;
 pub mod release_args;
 mod report_file;
 pub mod trace_args;
-pub mod verdict;
+pub mod vary;
+mod verdict;
 
 pub use command_line::run;

@@ -40,8 +40,10 @@ pub mod property;
 pub mod rehearsal;
 mod scenario;
 pub mod simulator;
+pub mod vary;
 
 pub use self::scenario::{judge, play};
+pub use self::vary::vary;
 pub use ::scenario::action::{EnvironmentKind, QuorumKind};
 pub use ::scenario::rule_file::parse_rule_set as rule_set;
 pub use ::scenario::{Problem, Scenario};

@@ -6,7 +6,7 @@
 //!
 //! Reading order: [`action`] and [`condition`] (the syntax tree types, which generated runs also use), [`document`] (a
 //! scenario), [`command`] (its commands; [`verbs`] parses and prints each group), `grammar`, [`parse`](mod@parse),
-//! [`check`](mod@check), [`limits`], [`old`] (files of earlier versions).
+//! [`check`](mod@check), [`limits`], [`parameters`] and [`axis`], [`old`] (files of earlier versions).
 //!
 //! ```
 //! use scenario::parse;
@@ -18,6 +18,7 @@
 //! ```
 
 pub mod action;
+pub mod axis;
 pub mod check;
 pub mod command;
 pub mod condition;
@@ -39,6 +40,7 @@ mod names;
 mod nearest;
 mod nodes;
 pub mod old;
+pub mod parameters;
 pub mod parse;
 mod problem;
 pub mod quantifier;
@@ -63,7 +65,7 @@ pub use invariant_ids::PERMITTED_EXITS;
 pub use limits::VERSION;
 pub use names::{check_feature, feature_level};
 pub use nearest::{nearest, nearest_key};
-pub use parse::{parse, parse_command};
+pub use parse::{expand_parameters, parse, parse_command};
 pub use problem::Problem;
 pub use secrets::without_secrets;
 pub use span::{LineColumn, Span, Spanned};

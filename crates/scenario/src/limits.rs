@@ -19,5 +19,8 @@ pub const MAX_TRACE_EVENTS: u64 = 2_000_000;
 /// Maximum output of all commands together, in bytes: 64 MiB.
 pub const MAX_PRINTED_BYTES: usize = 64 << 20;
 
+/// Maximum number of combinations of the values of parameters.
+pub const MAX_COMBINATIONS: usize = 1_000;
+
 /// The version of the language.
 pub const VERSION: u32 = 5;

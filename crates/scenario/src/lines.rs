@@ -12,6 +12,7 @@ use super::document::{ExpectedOutcome, Scenario, ScenarioLine, Statement};
 use super::furthest_failure::FurthestFailure;
 use super::grammar::{end_of_line, nesting_error};
 use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
+use super::parameters::Parameters;
 use super::token::tokenize;
 use super::verbs::time::{Timing, end};
 use crate::{Problem, Span, Spanned};
@@ -25,7 +26,7 @@ pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
     }
     check_version(text)?;
     let mut lines = source_lines(text).into_iter().peekable();
-    let body = parse_body(&mut lines, &[])?;
+    let body = parse_body(&mut lines, &Parameters::of(text)?, &[])?;
     Ok(Scenario { lines: body.lines })
 }
 
@@ -36,7 +37,7 @@ pub fn parse_command(text: &str) -> Result<Command, Problem> {
         start: 0,
         end: text.len(),
     };
-    match parse_line(&line)? {
+    match parse_line(&line, &Parameters::default())? {
         // Reject a `try` or `refused` prefix: it sets the statement's expected outcome (`demand`), which a `Command` cannot hold.
         ParsedLine::Statement(statement)
             if statement.expected_outcome() == ExpectedOutcome::Effect =>
@@ -84,14 +85,18 @@ struct Body {
 }
 
 /// Parses lines up to the end of the text, or up to the `end` of the innermost `repeat`, the last of `open_repeats`.
-fn parse_body(lines: &mut Lines<'_>, open_repeats: &[Span]) -> Result<Body, Problem> {
+fn parse_body(
+    lines: &mut Lines<'_>,
+    parameters: &Parameters,
+    open_repeats: &[Span],
+) -> Result<Body, Problem> {
     let repeat = open_repeats.last();
     let mut body = Vec::new();
     let mut end = 0;
     while let Some(line) = lines.next() {
         end = line.end;
         let error = |message| Problem::new(line.start..line.start + line.text.len(), message);
-        match parse_line(&line)? {
+        match parse_line(&line, parameters)? {
             ParsedLine::Blank => body.push(ScenarioLine::Blank),
             ParsedLine::Comment(comment) => body.push(ScenarioLine::Comment(comment)),
             ParsedLine::Output(_) => return Err(error("there is no command above this output")),
@@ -100,7 +105,7 @@ fn parse_body(lines: &mut Lines<'_>, open_repeats: &[Span]) -> Result<Body, Prob
             ParsedLine::Statement(statement) => {
                 body.push(ScenarioLine::Statement(finish_statement(
                     statement,
-                    lines,
+                    (lines, parameters),
                     &line,
                     open_repeats,
                 )?));
@@ -116,7 +121,7 @@ fn parse_body(lines: &mut Lines<'_>, open_repeats: &[Span]) -> Result<Body, Prob
 /// Consumes the lines that belong to a statement: the body of a `repeat`, and the expected output.
 fn finish_statement(
     mut statement: Statement,
-    lines: &mut Lines<'_>,
+    (lines, parameters): (&mut Lines<'_>, &Parameters),
     line: &SourceLine<'_>,
     open_repeats: &[Span],
 ) -> Result<Statement, Problem> {
@@ -126,7 +131,7 @@ fn finish_statement(
         if open_repeats.len() >= MAX_DEPTH {
             return Err(nesting_error(span));
         }
-        let body = parse_body(lines, &[open_repeats, &[span]].concat())?;
+        let body = parse_body(lines, parameters, &[open_repeats, &[span]].concat())?;
         *inner = body.lines;
         end = body.end;
     }
@@ -148,7 +153,7 @@ fn parse_output(lines: &mut Lines<'_>) -> Result<(Vec<String>, Option<Span>), Pr
     let mut output = Vec::new();
     let mut last = None;
     while let Some(line) = lines.next_if(|line| line.text.trim_start().starts_with('|')) {
-        if let ParsedLine::Output(text) = parse_line(&line)? {
+        if let ParsedLine::Output(text) = parse_line(&line, &Parameters::default())? {
             output.push(text);
         }
         last = Some(line.start..line.end);
@@ -156,7 +161,7 @@ fn parse_output(lines: &mut Lines<'_>) -> Result<(Vec<String>, Option<Span>), Pr
     Ok((output, last))
 }
 
-fn parse_line(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
+fn parse_line(line: &SourceLine<'_>, parameters: &Parameters) -> Result<ParsedLine, Problem> {
     let text = line.text.trim_start();
     if let Some(output) = text.strip_prefix('|') {
         let output = output.strip_prefix(' ').unwrap_or(output).trim_end();
@@ -168,7 +173,12 @@ fn parse_line(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
             format!("this line has {length} bytes, and at most {MAX_LINE_BYTES} are read");
         return Err(Problem::new(line.start..line.start, message));
     }
-    let lexed = tokenize(line.text, line.start)?;
+    // A printed scenario has the values in its commands, so the declaration only says where they came from.
+    if parameters.is_declared_by(text) {
+        return Ok(ParsedLine::Comment(format!(" {}", text.trim_end())));
+    }
+    let mut lexed = tokenize(line.text, line.start)?;
+    lexed.tokens = parameters.substitute(lexed.tokens);
     let (Some(first), Some(last)) = (lexed.tokens.first(), lexed.tokens.last()) else {
         return Ok(lexed.comment.map_or(ParsedLine::Blank, ParsedLine::Comment));
     };

@@ -102,9 +102,11 @@ pub fn release_words(text: &str) -> Vec<Spanned<String>> {
         if tokens.first().is_none_or(|first| is_free_text(&first.kind)) {
             continue;
         }
+        let is_default = is_word(&tokens[0].kind, &[crate::parameters::KEYWORD]);
         for pair in tokens
             .windows(2)
-            .filter(|pair| is_word(&pair[0].kind, &["on", "to", "with", "release"]))
+            .skip(usize::from(is_default))
+            .filter(|pair| is_default || is_word(&pair[0].kind, &["on", "to", "with", "release"]))
         {
             if let TokenKind::Word(word) | TokenKind::Text(word) = &pair[1].kind {
                 words.push(Spanned::new(word.clone(), pair[1].span.clone()));

@@ -6,9 +6,10 @@ use releases::{is_known_key, may_be_secret};
 
 use crate::action::{ClientAction, Declaration, MetadataRequest};
 use crate::condition::{Condition, Entity, Fact};
+use crate::lines::parse_command;
 use crate::token::tokenize;
 use crate::verbs::declaration::NODE_GROUPS;
-use crate::{Action, Command, Problem, Span, mask_urls, parse_command};
+use crate::{Action, Command, Problem, Span, mask_urls};
 
 /// Masks each value whose property may be a secret, and the credentials in URLs.
 ///

@@ -108,6 +108,8 @@ pub struct Sweep<'a> {
     pub judgement: Judgement,
     policy: Policy,
     planner: Planner,
+    /// The journal index at which each statement of the fault-free run began.
+    began: Vec<usize>,
     /// The processes that are down after each statement of the fault-free run.
     outages: Vec<DownAfterStatement>,
     recovery: Recovery,
@@ -191,6 +193,7 @@ impl<'a> Sweep<'a> {
             start_line,
             points,
             planner,
+            began: outcome.began.clone(),
             outages: overlaps.outages.unwrap_or_default(),
             without: classify(&outcome.judgement),
             recovery: Recovery::of(scenario, options, files, &outcome)?,
@@ -205,6 +208,12 @@ impl<'a> Sweep<'a> {
     /// The liveness property, if any, that the scenario leaves unmet even without a fault. Runs with a fault are exempt from it.
     pub fn unmet_liveness_property(&self) -> Option<&'static str> {
         self.recovery.unmet_property()
+    }
+
+    /// The points from the beginning of the statement with this index on.
+    pub fn points_from(&self, statement: usize) -> &[SweepPoint] {
+        let began = self.began.get(statement).copied().unwrap_or(usize::MAX);
+        &self.points[self.planner.positions.partition_point(|at| *at < began)..]
     }
 
     pub fn files(&self) -> &InputFiles {

@@ -24,6 +24,7 @@ fn constants() -> BTreeMap<&'static str, String> {
         kraftsim::limits::MIN_UNPACK_LIMIT_BYTES,
         kraftsim::simulator::scenario::limits::MAX_NODES,
         kraftsim::simulator::scenario::limits::MAX_COMMANDS,
+        kraftsim::simulator::scenario::limits::MAX_COMBINATIONS,
         kraftsim::simulator::scenario::limits::MAX_EVENTS,
         kraftsim::simulator::scenario::limits::MAX_TRACE_EVENTS,
     ];

@@ -64,6 +64,7 @@ mod natural_scenarios;
 mod new_releases;
 mod opened_by_kafka;
 mod output_files;
+mod parameters;
 mod preflight;
 mod random_plans;
 mod rare_situations;

@@ -278,7 +278,7 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
     for (source, (name, _)) in sources.iter_mut().zip(&files) {
         (*name).clone_into(&mut source.name);
     }
-    let exit = run_sources(args, sources, console)?;
+    let exit = run_sources(args, &sources, console)?;
     if exit == Exit::Failed {
         console.notify(&format!(
             "the temporary copy is removed; to repeat a scenario, {extract_advice}"

@@ -4,7 +4,7 @@ mod document;
 mod render;
 mod reproduce;
 mod results;
-mod start;
+pub(super) mod start;
 
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -58,6 +58,10 @@ pub struct ExhaustArgs {
     /// The known bugs that give exit status 0.
     #[command(flatten)]
     pub accept: AcceptArgs,
+    #[command(flatten)]
+    vary: crate::vary::VaryArgs,
+    #[command(flatten)]
+    observe: crate::observe::ObserveArgs,
     /// Maximum number of process crashes per path: before any disk operation, or after a write or a send
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = count_parser())]
     pub crashes: u32,
@@ -133,9 +137,12 @@ impl ExhaustArgs {
 /// Runs the command.
 pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandError> {
     check_output_file(args.write.as_deref(), "--write")?;
-    let source = scenarios::find_one(&args.scenario)?;
+    let variant = args.vary.only(&scenarios::find_one(&args.scenario)?)?;
+    let (flags, source) = (variant.flags() + &args.accept.flag(), variant.source);
+    args.observe.check(&source)?;
     let (jobs, started_at) = (Jobs::new(args.jobs)?, Instant::now());
-    let options = args.quirks.options(args.kafka)?;
+    let mut options = args.quirks.options(args.kafka)?;
+    options.questions = args.observe.questions();
     let (scenario, inputs) = match parse_with_files(&source) {
         Ok(parsed) => parsed,
         Err(problem) => return reject(console, &problem),
@@ -158,7 +165,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         source: &source,
         scenario: &scenario,
         options: &options,
-        flags: args.accept.flag(),
+        flags,
     };
     let mut search = match search {
         None => return Ok(Exit::Interrupted),
@@ -176,9 +183,11 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     summary.changes =
         ScenarioChanges::of(&search, &source.text, from_line, args.from_line.is_some());
     let expect_line = summary.changes.moved_lines.first().copied();
-    summary.rows = results::rows(&summary.results, &source.masked_text(), |end, commands| {
+    let repeat = |end: &_, commands: &_| {
         reproducer.command(summary.results.scripts.get(end), (expect_line, commands))
-    });
+    };
+    summary.rows = results::rows(&summary.results, &source.masked_text(), repeat);
+    summary.observed = results::observed(&summary.results, &options, repeat);
     let changes = outcomes::scenario_rule_changes(&source.text, &options);
     let additions = (changes, &options.bug_overrides().with[..]);
     let search_without = |id: &str| search_from(start, &outcomes::revert_rule(&options, id))?.ok();

@@ -59,6 +59,12 @@ impl Findings {
         entries.any(|entry| entry.finding.is_failure() && entry.trigger.faults.is_empty())
     }
 
+    /// The most severe problem, and the command that repeats it.
+    pub(super) fn worst(&self, noun: &str) -> Option<(Summary, String)> {
+        let entry = self.0.first()?;
+        Some((entry.summary(noun), entry.trigger.repeat_command.clone()))
+    }
+
     /// `noun` is what the search calls a run. `report_run` finds the run of a trigger in the report.
     fn blocks(&self, noun: &str, report_run: &dyn Fn(&Trigger) -> Option<usize>) -> Vec<Block> {
         let mut all = self.0.iter().map(|entry| {

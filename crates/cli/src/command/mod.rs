@@ -20,7 +20,7 @@ pub mod live;
 pub mod man;
 pub mod matrix;
 pub mod migrate;
-mod outcomes;
+pub(crate) mod outcomes;
 pub mod playground;
 pub mod random_uuid;
 pub mod rehearse;

@@ -7,7 +7,7 @@ use engine::describe::shell;
 use engine::judge::{Checks, Doubt};
 use engine::observer::{BootstrapOutcome, Difference};
 use engine::playback::{Options, ScenarioOutcome};
-use engine::run::BugOverrides;
+use engine::run::{Answer, BugOverrides};
 use files::scenarios::ScenarioText;
 use releases::{Release, RuleChange};
 use scenario::Command;
@@ -21,6 +21,8 @@ use crate::output::node_numbers;
 pub(crate) struct Tally<Run> {
     /// For each outcome, the number of runs and the first of them.
     counts: BTreeMap<BootstrapOutcome, (u64, Run)>,
+    /// The same for the answers to `--observe`.
+    answers: BTreeMap<Vec<Answer>, (u64, Run)>,
     pub(crate) checks: Checks,
 }
 
@@ -28,16 +30,24 @@ impl<Run> Default for Tally<Run> {
     fn default() -> Self {
         Tally {
             counts: BTreeMap::new(),
+            answers: BTreeMap::new(),
             checks: Checks::default(),
         }
     }
 }
 
-impl<Run> Tally<Run> {
+impl<Run: Clone> Tally<Run> {
     pub(crate) fn add(&mut self, outcome: &ScenarioOutcome, run: Run) {
+        let answers = self.answers.entry(outcome.answers.clone());
+        answers.or_insert_with(|| (0, run.clone())).0 += 1;
         let bootstrap = outcome.bootstrap.clone();
         self.counts.entry(bootstrap).or_insert((0, run)).0 += 1;
         self.checks.merge(outcome.judgement.checks());
+    }
+
+    /// Each list of answers with its number of runs, and the first of them.
+    pub(crate) fn answers(&self) -> impl Iterator<Item = (&Vec<Answer>, u64, &Run)> {
+        (self.answers.iter()).map(|(answers, (count, run))| (answers, *count, run))
     }
 
     /// Each outcome with the first run that had it.

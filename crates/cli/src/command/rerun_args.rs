@@ -31,6 +31,8 @@ pub(crate) struct RerunArgs {
     #[command(flatten)]
     overrides: OverrideArgs,
     #[command(flatten)]
+    vary: crate::vary::VaryArgs,
+    #[command(flatten)]
     accept: AcceptArgs,
     /// Turn the wire encoding of messages on or off
     #[arg(long, value_name = "on|off", value_parser = parse_wire)]
@@ -48,6 +50,7 @@ impl RerunArgs {
         &self,
         mut source: ScenarioText,
     ) -> Result<(ScenarioText, FileLines), Diagnosis> {
+        source = self.vary.only(&source)?.source;
         let mut lines = FileLines::default();
         if let Some(commands) = &self.insert {
             lines = insertion::insert(&mut source, commands)?;

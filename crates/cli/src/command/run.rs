@@ -12,7 +12,7 @@ pub(crate) mod kafka_logs;
 pub(crate) mod keep;
 mod kip_states;
 mod likeness;
-mod measurements;
+pub(crate) mod measurements;
 pub(crate) mod notes;
 mod release_notes;
 pub(crate) mod render;
@@ -20,6 +20,7 @@ pub(crate) mod report;
 mod seed_measurements;
 mod seeds;
 mod timed_faults;
+mod varied;
 
 use std::path::PathBuf;
 
@@ -31,6 +32,7 @@ use engine::playback::Options;
 use files::json::Secrets;
 use files::loader::Loader;
 use files::new_folder::{Access, check_different};
+use files::problems::LocatedProblem;
 use files::scenarios;
 use files::scenarios::ScenarioText;
 use releases::Release;
@@ -55,6 +57,7 @@ use crate::log_args::LogArgs;
 use crate::output::overwrite;
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
 use crate::trace_args::TraceArgs;
+use crate::vary::Variant;
 use crate::verdict::VerdictArgs;
 
 /// Arguments of `kraftsim run`.
@@ -71,7 +74,7 @@ pub struct RunArgs {
     #[arg(value_name = "FILE|DIR", required = true)]
     pub paths: Vec<PathBuf>,
     /// Write what the commands print into the scenarios as their expected output
-    #[arg(long, conflicts_with_all = ["kafka", "planted", "mended", "rule", "insert", "bound"])]
+    #[arg(long, conflicts_with_all = ["kafka", "planted", "mended", "rule", "insert", "bound", "axes"])]
     pub bless: bool,
     /// Print each scenario with the output of its commands
     #[arg(long)]
@@ -85,6 +88,12 @@ pub struct RunArgs {
     /// Also check the expectations with other seeds, which vary the timing, and print how long the waits take: 1 to N, A..B without B, or A..=B
     #[arg(long, value_name = "N|A..B", value_parser = seeds::parse_seeds)]
     pub seeds: Option<Seeds>,
+    /// The values of the scenario's parameters.
+    #[command(flatten)]
+    pub vary: crate::vary::VaryArgs,
+    /// What the runs of --seeds are grouped by.
+    #[command(flatten)]
+    pub observe: crate::observe::ObserveArgs,
     /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
@@ -142,33 +151,30 @@ pub(crate) fn parse_wire(text: &str) -> Result<Wire, String> {
 
 /// Runs the command.
 pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    run_sources(args, scenarios::find(&args.paths)?, console)
+    run_sources(args, &scenarios::find(&args.paths)?, console)
 }
 
 /// Runs these scenarios instead of those in `args.paths`.
 pub(crate) fn run_sources(
     args: &RunArgs,
-    sources: Vec<ScenarioText>,
+    sources: &[ScenarioText],
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     args.output.check()?;
     let _log = args.log.begin();
     let options = options(args)?;
-    check_different(&[("--keep", &args.keep), ("--report", &args.report)])?;
-    if let Some(dir) = &args.keep {
-        keep::check(&sources, dir)?;
-    }
-    crate::report_file::check(args.report.as_deref())?;
-    if args.baseline.is_some() && args.tested_jars().next().is_none() {
-        let error = Diagnosis::new("--baseline compares two builds of Kafka");
-        return Err(error
-            .advice("name the other one with --kafka jars:DIR or --jars RELEASE=DIR")
-            .into());
-    }
+    args.check(sources)?;
     let jvm_guard = JvmGuard::new(args.jar_releases());
+    if args.vary.is_table() {
+        return varied::run(args, &options, sources, console);
+    }
     let (mut reports, unreadable_count) = run_each(args, &options, sources, console)?;
     if let Some(seeds) = args.seeds {
-        seeds::run_all(&mut reports, seeds, &Jobs::new(args.jobs)?);
+        let template = "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left";
+        let progress = progress_bar(seeds.count() * reports.len() as u64, template);
+        seeds::run_all(&mut reports, seeds, &Jobs::new(args.jobs)?, &|| {
+            progress.inc(1);
+        });
     }
     let has_summary = args.report.is_some() || args.output.needs_summary();
     let injected = &options.bug_overrides().with;
@@ -233,6 +239,68 @@ pub(crate) fn run_sources(
 }
 
 impl RunArgs {
+    /// Checks the options, so that a long run fails early.
+    fn check(&self, sources: &[ScenarioText]) -> Result<(), Diagnosis> {
+        check_different(&[("--keep", &self.keep), ("--report", &self.report)])?;
+        if let Some(dir) = &self.keep {
+            keep::check(sources, dir)?;
+        }
+        crate::report_file::check(self.report.as_deref())?;
+        if self.baseline.is_some() && self.tested_jars().next().is_none() {
+            let error = Diagnosis::new("--baseline compares two builds of Kafka");
+            return Err(
+                error.advice("name the other one with --kafka jars:DIR or --jars RELEASE=DIR")
+            );
+        }
+        if self.seeds.is_none() && !self.observe.questions().is_empty() {
+            return Err(Diagnosis::new("--observe groups several runs").advice("add --seeds N"));
+        }
+        if self.vary.is_table() && sources.len() > 1 {
+            return Err(
+                Diagnosis::new("--vary makes the table of one scenario").advice("name one file")
+            );
+        }
+        sources
+            .iter()
+            .try_for_each(|source| self.observe.check(source))
+    }
+
+    /// Runs a scenario with its own seed, or that of `--seed`. The inner error is one of the scenario.
+    fn first_run(
+        &self,
+        options: &Options,
+        variant: &Variant,
+    ) -> Result<Result<RunReport, LocatedProblem>, Diagnosis> {
+        let mut source = report::with_text(&variant.source, &variant.source.text);
+        let lines = match &self.insert {
+            Some(commands) => insertion::insert(&mut source, commands)?,
+            None => FileLines::default(),
+        };
+        let (mut loader, accepted) = (Loader::for_scenario(&source.path), self.accept.resolve()?);
+        let input = (source, lines, &self.jars.bound[..]);
+        let secrets = Secrets::shown_if(self.show_secrets);
+        let report = run_once(input, options, &mut loader, self.schedule, secrets);
+        jars_args::check_drivers(self.jar_releases())?;
+        Ok(report.map(|mut report| {
+            let policy = &mut report.outcome.judgement.policy;
+            *policy = policy.clone().accepting(accepted);
+            policy.denies_warnings = self.deny_warnings;
+            find_causes(&mut report, loader);
+            if self.schedule.is_some() {
+                timed_faults::compare_with_other_seeds(&mut report);
+            }
+            report.flags = variant.flags() + &self.accept.flag();
+            report.inserted.clone_from(&self.insert);
+            // Skip the output comparison if commands were inserted, or if a `--baseline` run has no expected output.
+            if self.insert.is_some() || self.baseline.is_some() && !report.scenario.has_transcript()
+            {
+                report.outcome.ignore_transcript();
+            }
+            seeds::ignore_timing_mismatches(&mut report);
+            report
+        }))
+    }
+
     fn jar_releases(&self) -> impl Iterator<Item = Release> {
         self.tested_jars().chain(self.baseline)
     }
@@ -250,46 +318,16 @@ impl RunArgs {
 fn run_each(
     args: &RunArgs,
     options: &Options,
-    sources: Vec<ScenarioText>,
+    sources: &[ScenarioText],
     console: &mut Console,
 ) -> Result<(Vec<RunReport>, usize), CommandError> {
-    let secrets = Secrets::shown_if(args.show_secrets);
-    let accepted = args.accept.resolve()?;
     let (mut reports, mut unreadable_count) = (Vec::new(), 0);
     let progress = progress_bar(sources.len() as u64, "{pos}/{len} scenarios, {elapsed}");
-    for mut source in sources {
-        let lines = match &args.insert {
-            Some(commands) => insertion::insert(&mut source, commands)?,
-            None => FileLines::default(),
-        };
-        let mut loader = Loader::for_scenario(&source.path);
-        let report = run_once(
-            (source, lines, &args.jars.bound),
-            options,
-            &mut loader,
-            args.schedule,
-            secrets,
-        );
-        jars_args::check_drivers(args.jar_releases())?;
+    for source in sources {
+        let report = args.first_run(options, &args.vary.only(source)?)?;
         progress.inc(1);
         match report {
             Ok(mut report) => {
-                let policy = &mut report.outcome.judgement.policy;
-                *policy = policy.clone().accepting(accepted.clone());
-                policy.denies_warnings = args.deny_warnings;
-                find_causes(&mut report, loader);
-                if args.schedule.is_some() {
-                    timed_faults::compare_with_other_seeds(&mut report);
-                }
-                report.accept_flag = args.accept.flag();
-                report.inserted.clone_from(&args.insert);
-                // Skip the output comparison if commands were inserted, or if a `--baseline` run has no expected output.
-                if args.insert.is_some()
-                    || args.baseline.is_some() && !report.scenario.has_transcript()
-                {
-                    report.outcome.ignore_transcript();
-                }
-                seeds::ignore_timing_mismatches(&mut report);
                 let has_outputs = report.outcome.judgement.check_summary().outputs.is_some();
                 if let Some(baseline) = args.baseline.filter(|_| has_outputs) {
                     baseline::compare(&mut report, baseline)?;
@@ -328,6 +366,8 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
         wire: args.wire,
         detail: args.trace.detail().union(defaults.detail),
         states: defaults.states,
+        is_timed: args.vary.is_table() && args.seeds.is_none(),
+        questions: args.observe.questions(),
         ..args.quirks.options(args.kafka)?
     })
 }
@@ -355,6 +395,7 @@ fn save_html(
         || args.seeds.is_some()
         || args.schedule.is_some()
         || args.insert.is_some()
+        || args.vary.is_given()
         || options.wire.is_some()
         || !options.bug_overrides().is_empty();
     // `typed` is the command line as the user entered it.

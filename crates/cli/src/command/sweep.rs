@@ -2,6 +2,7 @@
 
 mod render;
 mod results;
+mod varied;
 
 use std::path::{Path, PathBuf};
 
@@ -20,10 +21,13 @@ use files::scenarios::{ScenarioText, rebase_paths};
 use releases::Release;
 use scenario::Scenario;
 use scenario::action::Declaration;
+use scenario::document::statements;
+use search::exhaust::Start;
 use search::{Sweep, SweepPoint};
 use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt, with_progress};
 
 use self::results::{Group, Results};
+use super::exhaust::start;
 use super::outcomes;
 use super::run::report::{RunReport, reproducer, with_text};
 use super::run::{self, html};
@@ -31,6 +35,7 @@ use crate::accept::AcceptArgs;
 use crate::builds::Builds;
 use crate::output::reject;
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
+use crate::vary::{Variant, VaryArgs};
 use crate::verdict::{Verdict, VerdictArgs};
 
 const AFTER_HELP: &str = "\
@@ -63,6 +68,13 @@ pub struct SweepArgs {
     /// Only this kind of fault
     #[arg(long, value_name = "KIND")]
     pub only: Option<SweepKind>,
+    /// Try only the faults from the beginning of this line on
+    #[arg(long, value_name = "N", value_parser = start::parse_line_number)]
+    pub from_line: Option<usize>,
+    #[command(flatten)]
+    vary: VaryArgs,
+    #[command(flatten)]
+    observe: crate::observe::ObserveArgs,
     /// The known bugs that give exit status 0.
     #[command(flatten)]
     pub accept: AcceptArgs,
@@ -93,58 +105,94 @@ pub struct SweepArgs {
 
 /// Runs the command.
 pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let secrets = Secrets::shown_if(args.show_secrets);
-    let jar_releases = args.jars.bound.as_slice();
     check_different(&[("--write", &args.write), ("--report", &args.report)])?;
     if let Some(dir) = &args.write {
         check_new_folder(dir, "--write")?;
     }
     crate::report_file::check(args.report.as_deref())?;
     let source = scenarios::find_one(&args.scenario)?;
-    let (jobs, options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
-    let (scenario, loaded) = match parse_with_files(&source) {
-        Ok(inputs) => inputs,
-        Err(problem) => return reject(console, &problem),
+    args.observe.check(&source)?;
+    let (jobs, mut options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
+    options.questions = args.observe.questions();
+    let builds = Builds::new(args.jars.bound.iter().copied().chain(args.kafka));
+    let setting = (&options, &jobs, &builds);
+    if args.vary.is_table() {
+        return varied::run(args, setting, &source, console);
+    }
+    let secrets = Secrets::shown_if(args.show_secrets);
+    let answer = |mut results: Results<'_>, unused: Vec<String>, console: &mut Console| {
+        let (source, warnings) = (results.source, &results.sweep.warnings);
+        run::render::print_warnings(console, source, warnings)?;
+        run::render::print_search_warnings(
+            console,
+            (source, results.scenario),
+            warnings,
+            &results.warnings,
+        )?;
+        builds.print_notes(console)?;
+        let requested = outcomes::requested_rules(&options);
+        results
+            .batch
+            .doubts
+            .extend(outcomes::doubts(&unused, &requested));
+        outcomes::warn_unused_rules(console, &unused, "every run is")?;
+        output_results(args, (secrets, &builds), &results, unused, console)
     };
-    let builds = Builds::new(jar_releases.iter().copied().chain(args.kafka));
+    let variant = args.vary.only(&source)?;
+    match search(args, setting, &variant, |results, unused| {
+        answer(results, unused, console)
+    })? {
+        None => Ok(Exit::Interrupted),
+        Some(Ok(exit)) => exit,
+        Some(Err(problem)) => reject(console, &problem),
+    }
+}
+
+/// What all variants of a sweep share.
+type Setting<'a> = (&'a Options, &'a Jobs, &'a Builds);
+
+/// Sweeps one variant, and passes the results and the unused changes to `answer`. `None` if Ctrl-C comes before the first fault.
+fn search<T>(
+    args: &SweepArgs,
+    (options, jobs, builds): Setting<'_>,
+    variant: &Variant,
+    answer: impl FnOnce(Results<'_>, Vec<String>) -> T,
+) -> Result<Option<Result<T, LocatedProblem>>, Diagnosis> {
+    let (source, jar_releases) = (&variant.source, args.jars.bound.as_slice());
+    let (scenario, loaded) = match parse_with_files(source) {
+        Ok(inputs) => inputs,
+        Err(problem) => return Ok(Some(Err(problem))),
+    };
     let scenario = scenario.with_jars(jar_releases);
+    let start = (args.from_line).map(|line| start::at_line(source, &scenario, line));
+    let first_statement = match start.transpose()? {
+        Some(Start::Line(index)) => statements(&scenario.lines[..index]).count(),
+        _ => 0,
+    };
     let accepted = args.accept.resolve()?;
-    let sweep = catch_interrupt(|| Sweep::accepting(&scenario, &loaded, &options, accepted));
+    let sweep = catch_interrupt(|| Sweep::accepting(&scenario, &loaded, options, accepted));
     builds.check()?;
     let sweep = match sweep {
         Some(Ok(sweep)) => sweep,
-        None => return Ok(Exit::Interrupted),
-        Some(Err(problem)) => return reject(console, &LocatedProblem::new(&source, problem)),
+        None => return Ok(None),
+        Some(Err(problem)) => return Ok(Some(Err(LocatedProblem::new(source, problem)))),
     };
     builds.check_jars_ran()?;
-    run::render::print_warnings(console, &source, &sweep.warnings)?;
     let is_selected = |point: &&SweepPoint| match args.only {
         None => true,
         Some(SweepKind::Crashes) => matches!(point, SweepPoint::Crash { .. }),
         Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
     };
-    let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_selected).collect();
-    let flags = (jar_releases, args.accept.flag());
-    let mut results = Results::compute((&source, &scenario), flags, &sweep, &points, &jobs);
+    let points = sweep.points_from(first_statement).iter();
+    let points: Vec<&SweepPoint> = points.filter(is_selected).collect();
+    let flags = (jar_releases, variant.flags() + &args.accept.flag());
+    let mut results = Results::compute((source, &scenario), flags, &sweep, &points, jobs);
     builds.check()?;
-    builds.print_notes(console)?;
-    run::render::print_search_warnings(
-        console,
-        (&source, &scenario),
-        &sweep.warnings,
-        &results.warnings,
-    )?;
     let unused_rules = with_progress("repeating some runs", || {
-        catch_interrupt(|| unused_rules(&source, &sweep, &points, &jobs)).unwrap_or_default()
+        catch_interrupt(|| unused_rules(source, &sweep, &points, jobs)).unwrap_or_default()
     });
     results.batch.is_incomplete |= jobs.interrupted();
-    let requested = outcomes::requested_rules(&options);
-    results
-        .batch
-        .doubts
-        .extend(outcomes::doubts(&unused_rules, &requested));
-    outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
-    output_results(args, (secrets, &builds), &results, unused_rules, console)
+    Ok(Some(Ok(answer(results, unused_rules))))
 }
 
 fn output_results(

@@ -38,6 +38,10 @@ pub struct Options {
     /// Which trace events the journal contains: messages, disk operations and log progress.
     pub detail: TraceOptions,
     pub states: States,
+    /// Whether the outcome has measurements. That evaluates a condition after every event.
+    pub is_timed: bool,
+    /// What the outcome answers about the end of the run.
+    pub questions: Vec<crate::run::Question>,
 }
 
 /// Whether the outcome contains the files and the metadata of all nodes after each event.
@@ -155,6 +159,7 @@ impl<'l, 's> Executor<'l, 's> {
         run.effects.is_tracked = true;
         let mut agent = ScenarioAgent::default();
         agent.policy = crate::judge::Policy::of(scenario);
+        agent.stopwatch = (options.is_timed).then(|| Box::new(super::stopwatch::Stopwatch::new()));
         agent.recorder = (options.states == States::Recorded).then(Box::<Recorder>::default);
         Ok(Executor {
             run,

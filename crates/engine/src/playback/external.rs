@@ -121,6 +121,8 @@ impl ExternalRun {
             change.entries -= violation_indexes.partition_point(|at| *at < change.entries);
         }
         ScenarioOutcome {
+            measurements: super::stopwatch::Measurements::default(),
+            answers: Vec::new(),
             title: None,
             stalled_nodes: Vec::new(),
             printed: Vec::new(),

@@ -71,6 +71,8 @@ impl Executor<'_, '_> {
         journal_starts: Vec<usize>,
         printed: Vec<Vec<String>>,
     ) -> ScenarioOutcome {
+        let stopwatch = self.agent.stopwatch.take();
+        let measurements = stopwatch.map(|stopwatch| stopwatch.finish(&self.run));
         let ineffective = self.agent.finish_pending_commands(&mut self.run);
         let checks_output = options.has_no_overrides() && scenario.has_transcript();
         let mismatches = if checks_output {
@@ -128,6 +130,8 @@ impl Executor<'_, '_> {
             events: run.world().events(),
             simulated: run.now(),
             left: final_states(&run),
+            measurements: measurements.unwrap_or_default(),
+            answers: run.answers(&options.questions),
             changes,
             steps,
             // This field comes last because it consumes `run`, to avoid copying a long journal.

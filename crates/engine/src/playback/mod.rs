@@ -43,6 +43,7 @@ mod roll_order;
 mod saver;
 mod scenario_agent;
 mod session;
+mod set_up;
 mod show;
 pub(crate) mod stopwatch;
 pub(crate) mod supervisor;
@@ -65,6 +66,7 @@ pub use recorder::{MAX_RECORDED_BYTES, StateChange, StateDelta};
 pub use requirements::IneffectiveCommand;
 pub use saver::Stop;
 pub use session::Session;
+pub use set_up::{SetUpRefusal, set_up_refusal};
 pub use trial::{Trial, attempt, run_to_end, run_to_end_with_warnings, trial};
 
 pub use crate::run::Files;

@@ -56,6 +56,10 @@ pub struct ScenarioOutcome {
     pub changes: Vec<StateChange>,
     /// For each journal entry, its step: the number of events and actions so far. Empty unless `changes` were recorded.
     pub steps: Vec<u64>,
+    /// Empty unless the options ask for them.
+    pub measurements: super::stopwatch::Measurements,
+    /// One for each question of the options.
+    pub answers: Vec<crate::run::Answer>,
 }
 
 /// The configuration and disk of a node at the end of a run. A running process is treated as if it were killed.

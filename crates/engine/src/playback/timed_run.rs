@@ -1,28 +1,26 @@
-//! Runs a scenario with a [`Stopwatch`], and measures each line that waits.
+//! Runs a scenario with a stopwatch, and measures each line that waits.
 
 use determinism::Time;
 use scenario::action::{Action, ProcessAction};
-use scenario::check::check;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Problem, Scenario, Span};
 
 use super::executor::{Executor, LoadFiles, Options};
 use super::outcome::ScenarioOutcome;
-use super::stopwatch::{Measurements, Stopwatch};
+use super::stopwatch::Measurements;
 
-/// Like [`run`](fn@super::run), with the same outcome, but also measures the run. This evaluates a condition after every event.
+/// Like [`run`](fn@super::run), with the same outcome, but also measures the run.
 pub fn run_timed(
     scenario: &Scenario,
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<(ScenarioOutcome, Measurements), Problem> {
-    check(scenario)?;
-    let mut executor = Executor::new(scenario, options, load)?;
-    executor.agent.stopwatch = Some(Box::new(Stopwatch::new()));
-    let (journal_starts, printed) = executor.execute_all(scenario)?;
-    let stopwatch = executor.agent.stopwatch.take();
-    let measurements = stopwatch.expect("it was set above").finish(&executor.run);
-    let outcome = executor.finish(scenario, options, journal_starts, printed);
+    let options = Options {
+        is_timed: true,
+        ..options.clone()
+    };
+    let mut outcome = super::run(scenario, &options, load)?;
+    let measurements = std::mem::take(&mut outcome.measurements);
     Ok((outcome, measurements))
 }
 

@@ -121,7 +121,7 @@ fn property_name(input: &mut Input<'_>) -> ParseResult<Spanned<String>> {
 }
 
 /// Parses `quorum static` or `quorum dynamic`. The word `quorum` alone is a different command, which prints the quorum.
-fn quorum(input: &mut Input<'_>) -> ParseResult<QuorumKind> {
+pub(super) fn quorum(input: &mut Input<'_>) -> ParseResult<QuorumKind> {
     preceded(keyword("quorum"), one_of("a kind of quorum", &QUORUM_KINDS)).parse_next(input)
 }
 

@@ -10,7 +10,8 @@ use winnow::stream::Stream;
 use super::metadata_text::keyword_for;
 use crate::Problem;
 use crate::action::{
-    DiskAction, Format, FormatVoters, RELEASE_VERSION, ReformatPolicy, TruncateTo, VoterListFlaw,
+    DiskAction, Format, FormatVoters, QuorumKind, RELEASE_VERSION, ReformatPolicy, TruncateTo,
+    VoterListFlaw,
 };
 use crate::condition_syntax::metadata_version;
 use crate::file_ref::file_ref;
@@ -99,7 +100,7 @@ fn truncation_point(input: &mut Input<'_>) -> ParseResult<TruncateTo> {
 
 enum FormatOption {
     Release(Release),
-    Voters(FormatVoters),
+    Voters(Option<FormatVoters>),
     ClusterId(String),
     MetadataVersion(String),
     Feature((String, i16)),
@@ -136,7 +137,11 @@ fn format_option(input: &mut Input<'_>) -> ParseResult<FormatOption> {
     ));
     alt((
         after("with", release).map(FormatOption::Release),
-        voters.map(FormatOption::Voters),
+        voters.map(Some).map(FormatOption::Voters),
+        // One line serves both kinds if a parameter names the kind.
+        super::declaration::quorum
+            .map(|kind| (kind == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers))
+            .map(FormatOption::Voters),
         after("cluster-id", text("a cluster id")).map(|id| FormatOption::ClusterId(id.value)),
         after_either(["metadata-version", RELEASE_VERSION], metadata_version)
             .map(FormatOption::MetadataVersion),
@@ -159,7 +164,9 @@ fn format(input: &mut Input<'_>) -> ParseResult<Format> {
     while let Some(option) = opt(spanned(format_option)).parse_next(input)? {
         let repeated = match option.value {
             FormatOption::Release(release) => set(&mut format.release, release, "release"),
-            FormatOption::Voters(voters) => set(&mut format.voters, voters, "choice of voters"),
+            FormatOption::Voters(voters) => {
+                voters.and_then(|voters| set(&mut format.voters, voters, "choice of voters"))
+            }
             FormatOption::ClusterId(id) => set(&mut format.cluster_id, id, "cluster id"),
             FormatOption::MetadataVersion(version) => {
                 set(&mut format.metadata_version, version, "metadata.version")

@@ -419,7 +419,11 @@ impl Task<'_> {
         }
         let (result, end) = (
             &mut self.result,
-            PathEnd::of(judgement, &outcome.bootstrap, &replays.expectations),
+            PathEnd::of(
+                judgement,
+                (&outcome.bootstrap, outcome.answers.clone()),
+                &replays.expectations,
+            ),
         );
         result.states += instant_count.max(1);
         result

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::judge::{Batch, Checks, Judgement, RunKind, RunResult};
 use engine::observer::BootstrapOutcome;
+use engine::run::Answer;
 use invariants::Violation;
 use scenario::{Command, Condition, Problem, Scenario, Span, Spanned};
 
@@ -103,6 +104,8 @@ pub struct PathEnd {
     pub failed_lines: BTreeSet<(usize, usize)>,
     /// The first invariant that the path violates.
     pub violated: Option<&'static str>,
+    /// One for each question of the options.
+    pub answers: Vec<Answer>,
 }
 
 /// The result of a part of a search.
@@ -236,7 +239,7 @@ impl SearchResult {
 impl PathEnd {
     pub(super) fn of(
         judgement: &Judgement,
-        outcome: &BootstrapOutcome,
+        (outcome, answers): (&BootstrapOutcome, Vec<Answer>),
         expectations: &[Spanned<Condition>],
     ) -> Self {
         let violated = judgement.first_failure().map(|entry| entry.violation.id);
@@ -255,6 +258,7 @@ impl PathEnd {
             unmet: (0..expectations.len()).filter(is_unmet).collect(),
             failed_lines,
             violated,
+            answers,
         }
     }
 }

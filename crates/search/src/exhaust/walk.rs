@@ -250,7 +250,8 @@ impl Walk<'_> {
     fn record_path(&mut self, state: &State, judgement: &Judgement, script_length: usize) {
         let cluster = &state.cluster;
         let bootstrap = cluster.run.observer().bootstrap_outcome();
-        let end = PathEnd::of(judgement, bootstrap, self.expectations);
+        let answers = cluster.run.answers(&self.inputs.options.questions);
+        let end = PathEnd::of(judgement, (bootstrap, answers), self.expectations);
         let (result, length) = match end.violated {
             // The lines that have failed were not due yet.
             Some(_) => {

@@ -45,6 +45,8 @@ pub(super) struct Planner {
     disks: BTreeMap<NodeId, Counter>,
     /// The step and the command of each operation that `kafka-storage format` performs, by node and number.
     formats: BTreeMap<(NodeId, u32), (u64, Format)>,
+    /// The journal index of each point.
+    pub(super) positions: Vec<usize>,
 }
 
 impl Planner {
@@ -66,6 +68,7 @@ impl Planner {
             if let (Some(node), Some(event)) = (entry.node, entry.what.as_trace()) {
                 points.extend(planner.add_event(node, event, entry.at));
             }
+            planner.positions.resize(points.len(), position);
         }
         (planner, points)
     }

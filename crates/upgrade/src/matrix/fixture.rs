@@ -101,7 +101,7 @@ impl DirectoryState {
         }
     }
 
-    fn has_legacy_file(self) -> bool {
+    pub fn has_legacy_file(self) -> bool {
         matches!(self, Self::LegacyOnly | Self::LegacyAndControl | Self::Both)
     }
 }

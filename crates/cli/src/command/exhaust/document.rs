@@ -42,6 +42,8 @@ struct Document<'a> {
     paths: u64,
     pruned: u64,
     outcomes: &'a [Row],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    observed: &'a [crate::observe::Group],
     rules_not_consulted: &'a [String],
     checks: checks::Document,
     limit: Option<&'static str>,
@@ -83,6 +85,7 @@ pub(super) fn document<'a>(
         paths: results.paths,
         pruned: results.pruned,
         outcomes: &summary.rows,
+        observed: &summary.observed,
         rules_not_consulted: &summary.unused_rules,
         checks: checks::document(&summary.results.checks),
         limit: summary.limit.map(Limit::name),

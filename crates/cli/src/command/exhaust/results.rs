@@ -9,6 +9,7 @@ use search::exhaust::{ExhaustiveSearch, PathEnd, SearchResult};
 use serde::Serialize;
 
 use crate::command::outcomes::{self, Row};
+use crate::observe::{self, Group};
 
 /// The limit that stopped a search before all its paths had run.
 #[derive(Clone, Copy, Debug)]
@@ -74,6 +75,7 @@ pub(super) struct SearchSummary {
     pub(super) changes: ScenarioChanges,
     /// One table row for each distinct final state.
     pub(super) rows: Vec<Row>,
+    pub(super) observed: Vec<Group>,
     /// The ids of the behaviour overrides (such as `--rule`) that affected no path.
     pub(super) unused_rules: Vec<String>,
     pub(super) results: SearchResult,
@@ -109,6 +111,18 @@ impl SearchSummary {
             .filter(|(state, _)| !state.failed_lines.is_empty());
         failed.map(|(_, (count, _))| count).sum()
     }
+}
+
+pub(super) fn observed(
+    results: &SearchResult,
+    options: &Options,
+    repeat_command: impl Fn(&PathEnd, &[Command]) -> String,
+) -> Vec<Group> {
+    let ends = results.outcomes.iter();
+    let paths = ends.map(|(end, (count, commands))| (&end.answers, *count, (end, commands)));
+    observe::groups(&options.questions, paths, |(end, commands)| {
+        repeat_command(end, commands)
+    })
 }
 
 pub(super) fn rows(

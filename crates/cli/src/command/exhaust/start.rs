@@ -16,7 +16,7 @@ use crate::command::run::run_scenario;
 use crate::output::reject;
 use crate::problems::{Problem, acceptance_steps};
 
-pub(super) fn parse_line_number(text: &str) -> Result<usize, String> {
+pub(in crate::command) fn parse_line_number(text: &str) -> Result<usize, String> {
     let number = text.parse().ok().filter(|number| *number > 0);
     number.ok_or_else(|| "expected the number of a line of the scenario; the first is 1".to_owned())
 }
@@ -39,7 +39,7 @@ pub(super) fn line_number(
 }
 
 /// The start for `--from-line`.
-pub(super) fn at_line(
+pub(in crate::command) fn at_line(
     source: &ScenarioText,
     scenario: &Scenario,
     number: usize,

@@ -1,12 +1,11 @@
-//! Writes the scenario that prepares the disk of a matrix cell, and starts its server.
+//! Gives the values of a cell to the shipped scenario that prepares its disk, and starts its server.
 
 use std::path::PathBuf;
 
 use engine::playback::Options;
 use files::scenarios::ScenarioText;
 use releases::Release;
-use scenario::VERSION;
-use scenario::action::QuorumKind;
+use scenario::parameters::bind;
 use terminal::{Diagnosis, Style};
 use upgrade::matrix::{Cell, DirectoryState, metadata_versions};
 
@@ -15,8 +14,8 @@ use crate::command::run::{self, report::RunReport};
 /// What a row of the matrix says about the disk.
 pub(super) trait Row: Copy + Sync {
     fn label(self) -> String;
-    /// The commands that create the disk.
-    fn commands(self, quorum: QuorumKind, server: Release) -> String;
+    /// The name of the shipped scenario, and the values of the parameters that describe the disk.
+    fn scenario(self, server: Release) -> (String, Vec<(&'static str, &'static str)>);
 }
 
 impl Row for Release {
@@ -24,8 +23,8 @@ impl Row for Release {
         format!("formatted by {self}")
     }
 
-    fn commands(self, quorum: QuorumKind, _: Release) -> String {
-        format_command(self, quorum, "")
+    fn scenario(self, _: Release) -> (String, Vec<(&'static str, &'static str)>) {
+        ("formatted".to_owned(), vec![("formatter", self.name())])
     }
 }
 
@@ -34,8 +33,11 @@ impl Row for DirectoryState {
         format!("state {}", self.number())
     }
 
-    fn commands(self, quorum: QuorumKind, server: Release) -> String {
-        state_commands(self, quorum, server)
+    fn scenario(self, server: Release) -> (String, Vec<(&'static str, &'static str)>) {
+        let [legacy, zero] = metadata_versions(server);
+        let legacy = self.has_legacy_file().then_some(("legacy", legacy));
+        let values = legacy.into_iter().chain([("zero", zero)]);
+        (format!("state-{}", self.number()), values.collect())
     }
 }
 
@@ -50,10 +52,19 @@ impl CellScenario {
     pub(super) fn of<T: Row>(cell: &Cell<T>) -> Self {
         let (quorum, server) = (cell.quorum.name(), cell.server);
         let name = format!("{}, {quorum} quorum, started on {server}", cell.row.label());
-        let commands = cell.row.commands(cell.quorum, server);
-        let text = format!(
-            "version {VERSION}\nenvironment ideal\ntitle \"{name}\"\ncontrollers 1\nquorum {quorum}\n{commands}files 1\ntry start 1 on {server}\nrun 1s\nlog 1\n"
-        );
+        let (file, mut values) = cell.row.scenario(server);
+        values.extend([("quorum", quorum), ("server", server.name())]);
+        let values = values
+            .into_iter()
+            .map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let path = format!("matrix/{file}.scenario");
+        let shipped = simulations::FILES.iter().find(|(name, _)| *name == path);
+        let text = String::from_utf8_lossy(shipped.expect("every row has a shipped scenario").1);
+        let text = bind(&text, &values.collect::<Vec<_>>()).expect("it declares these parameters");
+        let lines = text
+            .lines()
+            .filter(|line| !line.is_empty() && !line.starts_with("title "));
+        let text = format!("title \"{name}\"\n{}\n", crate::output::join(lines, "\n"));
         CellScenario { name, text }
     }
 
@@ -86,39 +97,5 @@ impl CellScenario {
         ))
         .found(actual)
         .advice("this is a bug in kraftsim: please report it")
-    }
-}
-
-fn format_command(release: Release, quorum: QuorumKind, options: &str) -> String {
-    let voters = match quorum {
-        QuorumKind::Static => "",
-        QuorumKind::Dynamic => " standalone",
-    };
-    format!("format 1 with {release}{voters}{options}\n")
-}
-
-/// The scenario commands that recreate the files of `Fixture::in_state`. `format … again` empties the directory first.
-fn state_commands(state: DirectoryState, quorum: QuorumKind, server: Release) -> String {
-    const PARTITION: &str = "1:__cluster_metadata-0";
-    let [legacy_version, zero_version] = metadata_versions(server);
-    let options = format!(" metadata-version {legacy_version}");
-    let save_legacy = format_command(Release::V3_9_2, quorum, &options)
-        + "copy 1:bootstrap.checkpoint as legacy\n";
-    let format_on_4_4 = |suffix| {
-        let options = format!(" metadata-version {zero_version}{suffix}");
-        format_command(Release::V4_4_0, quorum, &options)
-    };
-    let put_back = "put legacy at 1:bootstrap.checkpoint\n";
-    let remove = format!("remove {PARTITION}\n");
-    match state {
-        DirectoryState::Neither => format_on_4_4("") + &remove,
-        DirectoryState::LegacyOnly => save_legacy + &format_on_4_4(" again") + &remove + put_back,
-        DirectoryState::LegacyAndControl => {
-            let checkpoint = "00000000000000000000-0000000000.checkpoint";
-            let truncate = format!("truncate {PARTITION}/{checkpoint} to control batches\n");
-            save_legacy + &format_on_4_4(" again") + &truncate + put_back
-        }
-        DirectoryState::ZeroOnly => format_on_4_4(""),
-        DirectoryState::Both => save_legacy + &format_on_4_4(" again") + put_back,
     }
 }

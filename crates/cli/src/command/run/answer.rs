@@ -76,6 +76,12 @@ impl Answer<'_> {
         summary.extend(acceptance(reports, &self.batch.known_bugs()));
         summary.extend(reports.iter().flat_map(warnings));
         for report in reports {
+            let mut observed = crate::observe::section(&report.observed(), "seed");
+            if reports.len() > 1 {
+                observed.headline =
+                    format!("{} of {}", observed.headline, whole(&report.source.name));
+            }
+            summary.push(observed);
             summary.extend(seed_outcomes(report, index));
         }
         summary.extend(states.iter().flat_map(KipStates::blocks));

@@ -354,6 +354,8 @@ struct SeedRunsDocument<'a> {
     missed_faults: BTreeMap<usize, u64>,
     checks: checks::Document,
     outcomes: Vec<outcomes::Row>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    observed: Vec<crate::observe::Group>,
     warnings: usize,
     failed: Vec<FailedSeed<'a>>,
     measurements: super::measurements::Document,
@@ -379,6 +381,7 @@ fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
             .collect(),
         checks: checks::document(&runs.outcomes.checks),
         outcomes: report.outcomes(),
+        observed: report.observed(),
         warnings: runs.warning_count,
         failed: failed.collect(),
         measurements: super::measurements::document(report, runs),

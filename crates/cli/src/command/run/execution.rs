@@ -102,7 +102,7 @@ pub(super) fn run_once(
         timing_lines: Vec::new(),
         inserted: None,
         lines,
-        accept_flag: String::new(),
+        flags: String::new(),
         change: None,
         likeness: None,
         jars: jar_releases.to_vec(),

@@ -20,7 +20,7 @@ fn unmeasured(seeds: &SeedRuns) -> u64 {
 }
 
 /// Rounds up to milliseconds, so that only an instant shows as zero.
-fn seconds(micros: u64) -> String {
+pub(crate) fn seconds(micros: u64) -> String {
     let millis = micros.div_ceil(1000);
     format!("{}.{:03}s", millis / 1000, millis % 1000)
 }

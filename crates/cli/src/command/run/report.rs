@@ -38,8 +38,8 @@ pub(crate) struct RunReport {
     /// The commands that `--insert` added to the scenario, separated by semicolons.
     pub(crate) inserted: Option<String>,
     pub(crate) lines: FileLines,
-    /// `--accept` as printed commands repeat it.
-    pub(crate) accept_flag: String,
+    /// `--vary` and `--accept` as printed commands repeat them.
+    pub(crate) flags: String,
     /// The comparison with the `--baseline` build; `None` without that option, or if the scenario passes on both builds.
     pub(crate) change: Option<Change>,
     /// `None` without `--baseline`.
@@ -176,7 +176,7 @@ impl RunReport {
         let arguments = format!(
             "{seed}{}{}{}{} {file}",
             inserted.unwrap_or_default(),
-            self.accept_flag,
+            self.flags,
             outcomes::flags(&self.options),
             crate::jars_args::binding_flags(&self.jars)
         );
@@ -191,6 +191,17 @@ impl RunReport {
                 .rows(|seed| format!("{} --transcript", self.repeat_command(Some(*seed))))
         });
         rows.collect()
+    }
+
+    /// The groups of `--observe`.
+    pub(crate) fn observed(&self) -> Vec<crate::observe::Group> {
+        let runs = self
+            .seed_runs
+            .iter()
+            .flat_map(|seeds| seeds.outcomes.answers());
+        crate::observe::groups(&self.options.questions, runs, |seed| {
+            self.repeat_command(Some(*seed))
+        })
     }
 
     /// The release of `--kafka`, and the first release on which a command of the scenario would start a node.

@@ -11,7 +11,7 @@ use files::loader::Loader;
 use releases::RuleChange;
 use scenario::{Problem, Scenario};
 use search::ScenarioInputs;
-use terminal::{catch_interrupt, progress_bar};
+use terminal::catch_interrupt;
 
 use super::report::{RunReport, SeedFailure, SeedRuns, with_text};
 use super::timed_faults;
@@ -28,14 +28,12 @@ pub(super) fn parse_seeds(text: &str) -> Result<Seeds, String> {
 }
 
 /// Reruns each scenario with these seeds, and stores the results in its report.
-pub(super) fn run_all(reports: &mut [RunReport], seeds: Seeds, jobs: &Jobs) {
-    let template = "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left";
-    let progress = progress_bar(seeds.count() * reports.len() as u64, template);
+pub(super) fn run_all(reports: &mut [RunReport], seeds: Seeds, jobs: &Jobs, on_seed: &dyn Fn()) {
     for report in reports {
         let mut runs = SeedRuns::default();
         let run = |seed| (seed, run_seed(report, seed));
         let on_result = |(seed, result)| {
-            progress.inc(1);
+            on_seed();
             runs.add(report, seed, result);
             ControlFlow::Continue(())
         };
@@ -138,6 +136,7 @@ fn without_tracing(options: &Options) -> Options {
     Options {
         release: options.release,
         wire: options.wire,
+        questions: options.questions.clone(),
         ..Options::default().with_bug_overrides(options.bug_overrides().clone())
     }
 }
@@ -204,7 +203,7 @@ fn example(report: &RunReport, seed: u64) -> Option<RunReport> {
     set_policy(report, &mut run.outcome);
     super::execution::find_causes(&mut run, loader);
     run.inserted.clone_from(&report.inserted);
-    run.accept_flag.clone_from(&report.accept_flag);
+    run.flags.clone_from(&report.flags);
     let title = run.outcome.title.as_ref().unwrap_or(&run.source.name);
     run.outcome.title = Some(format!("Seed {seed} ({}): {title}", run.result()));
     Some(run)

@@ -46,6 +46,7 @@ pub(super) fn summary(results: &Results<'_>, unused_rules: &[String]) -> Summary
     let [requests, unjudged] = [requests, unjudged].map(Vec::from_iter);
     summary
         .with_all(advice)
+        .with(crate::observe::section(&results.observed(), "run"))
         .with_all(lost_responses(&counted(count, "run"), &requests, &unjudged))
         .with(Block::details("all results", details(results)))
 }
@@ -140,6 +141,8 @@ struct Document<'a> {
     #[serde(rename = "endings")]
     groups: Vec<GroupDocument<'a>>,
     outcomes: Vec<outcomes::Row>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    observed: Vec<crate::observe::Group>,
     checks: checks::Document,
     #[serde(flatten)]
     jars: Option<JarsCaveats>,
@@ -179,6 +182,7 @@ pub(super) fn document(
         unmet_liveness_property: results.sweep.unmet_liveness_property(),
         groups: rows.collect(),
         outcomes: results.outcome_rows(),
+        observed: results.observed(),
         checks: checks::document(&results.outcomes.checks),
         jars,
         runs_with_added_wait: results.waiting_runs,

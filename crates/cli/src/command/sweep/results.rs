@@ -116,8 +116,8 @@ pub(super) struct Results<'a> {
     pub(super) groups: Vec<Group<'a>>,
     /// The verdicts of all runs. The one without a fault is not counted.
     pub(super) batch: Batch,
-    /// `--accept` as printed commands repeat it.
-    accept_flag: String,
+    /// `--vary` and `--accept` as printed commands repeat them.
+    own_flags: String,
     pub(super) findings: Findings,
     pub(super) outcomes: Tally<SweepTrial>,
     /// The first warning that each scenario command produced in any run, keyed by the command's byte offset.
@@ -136,7 +136,7 @@ impl<'a> Results<'a> {
     /// Runs the scenario with a fault at each point, until Ctrl-C.
     pub(super) fn compute(
         (source, scenario): (&'a ScenarioText, &'a Scenario),
-        (jar_releases, accept_flag): (&'a [Release], String),
+        (jar_releases, own_flags): (&'a [Release], String),
         sweep: &'a Sweep<'a>,
         points: &[&'a SweepPoint],
         jobs: &Jobs,
@@ -151,7 +151,7 @@ impl<'a> Results<'a> {
             sweep,
             groups: Vec::new(),
             batch: Batch::default(),
-            accept_flag,
+            own_flags,
             findings: Findings::default(),
             outcomes: Tally::default(),
             warnings: BTreeMap::new(),
@@ -269,6 +269,13 @@ impl<'a> Results<'a> {
         self.outcomes.rows(|trial| self.repeat_command(trial))
     }
 
+    pub(super) fn observed(&self) -> Vec<crate::observe::Group> {
+        let questions = &self.sweep.options().questions;
+        crate::observe::groups(questions, self.outcomes.answers(), |trial| {
+            self.repeat_command(trial)
+        })
+    }
+
     pub(super) fn repeat_command(&self, trial: &SweepTrial) -> String {
         let text = &self.source.text;
         let line_at = |position| LineColumn::from_offset(text, position).line;
@@ -297,6 +304,6 @@ impl<'a> Results<'a> {
 
     /// The flags of printed commands, besides those for the options.
     fn flags(&self) -> String {
-        self.accept_flag.clone() + &crate::jars_args::binding_flags(self.jar_releases)
+        self.own_flags.clone() + &crate::jars_args::binding_flags(self.jar_releases)
     }
 }

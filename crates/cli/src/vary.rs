@@ -1,0 +1,129 @@
+//! `--vary`: the values for the parameters of a file.
+
+mod document;
+mod rows;
+mod scenario_cell;
+pub(crate) mod table;
+
+use clap::Args;
+use engine::describe::shell;
+use files::scenarios::ScenarioText;
+use scenario::Problem;
+use scenario::axis::{Axis, Combination, combinations};
+use scenario::rule_file::is_rule_file;
+use terminal::Diagnosis;
+
+/// The option that gives values to parameters.
+#[derive(Clone, Debug, Default, Args)]
+pub struct VaryArgs {
+    /// Give these values to a parameter of the file: a list, or a range FIRST..LAST[:STEP] that includes both. Several combinations give
+    /// one table. A/B=1/2,3/4 varies two parameters together
+    #[arg(long = "vary", value_name = "NAME=VALUE,…", value_parser = parse_axis)]
+    axes: Vec<Axis>,
+}
+
+fn parse_axis(text: &str) -> Result<Axis, String> {
+    text.parse().map_err(|problem: Problem| problem.to_string())
+}
+
+/// The error for a problem of `--vary`, or of a line of `source` with its values.
+fn diagnosis(problem: Problem, source: &ScenarioText) -> Diagnosis {
+    let problem = problem
+        .without_secrets(&source.text)
+        .with_line(&source.text);
+    let place = (problem.line).map_or("--vary".to_owned(), |line| {
+        format!("{}:{line}", source.name)
+    });
+    let error = Diagnosis::new(problem.message).at(place);
+    problem
+        .suggestion
+        .into_iter()
+        .fold(error, Diagnosis::advice)
+}
+
+/// A file with one combination of values.
+pub(crate) struct Variant {
+    pub(crate) combination: Combination,
+    pub(crate) source: ScenarioText,
+}
+
+impl Variant {
+    fn of(source: &ScenarioText, combination: Combination) -> Result<Self, Diagnosis> {
+        let mut values = combination.values.clone();
+        for (_, value) in values.iter_mut().filter(|(_, value)| is_rule_file(value)) {
+            let release = files::rule_files::release(value);
+            let release = release.map_err(|reason| Diagnosis::new(reason).at("--vary"))?;
+            release.name().clone_into(value);
+        }
+        let text = match values[..] {
+            [] => source.text.clone(),
+            _ => scenario::parameters::bind(&source.text, &values)
+                .map_err(|problem| diagnosis(problem, source))?,
+        };
+        let source = crate::command::run::report::with_text(source, &text);
+        Ok(Variant {
+            combination,
+            source,
+        })
+    }
+
+    /// The options that select this variant in a printed command, each after a space.
+    pub(crate) fn flags(&self) -> String {
+        let values = self.combination.values.iter();
+        let flags = values.flat_map(|(name, value)| {
+            [
+                " --vary ".to_owned(),
+                shell::path(format!("{name}={value}")),
+            ]
+        });
+        flags.collect()
+    }
+
+    /// Refuses a value that does not fit its line of a scenario.
+    pub(crate) fn check_scenario(&self) -> Result<(), Diagnosis> {
+        let parsed = scenario::parse(&self.source.text);
+        let checked = parsed.and_then(|scenario| scenario::check(&scenario).map(drop));
+        checked
+            .map_err(|problem| diagnosis(problem, &self.source).found(self.combination.to_string()))
+    }
+}
+
+impl VaryArgs {
+    pub(crate) fn is_given(&self) -> bool {
+        !self.axes.is_empty()
+    }
+
+    /// Whether there are several combinations, so that the answer is a table.
+    pub(crate) fn is_table(&self) -> bool {
+        self.axes.iter().any(|axis| axis.values.len() > 1)
+    }
+
+    /// The file with each combination; without the option, the file as it is.
+    pub(crate) fn variants(&self, source: &ScenarioText) -> Result<Vec<Variant>, Diagnosis> {
+        let all = combinations(&self.axes).map_err(|problem| diagnosis(problem, source))?;
+        all.into_iter()
+            .map(|combination| Variant::of(source, combination))
+            .collect()
+    }
+
+    /// The only variant, for a command that makes no table.
+    pub(crate) fn only(&self, source: &ScenarioText) -> Result<Variant, Diagnosis> {
+        if self.is_table() {
+            let error =
+                Diagnosis::new("this command takes one value for each parameter").at("--vary");
+            return Err(error.advice("`run`, `sweep` and `rehearse` take several"));
+        }
+        Ok(self.variants(source)?.remove(0))
+    }
+
+    /// Refuses the options that are given, because they are for one combination.
+    pub(crate) fn refuse_in_table(options: &[(&str, bool)]) -> Result<(), Diagnosis> {
+        let given = options.iter().find(|(_, is_given)| *is_given);
+        given.map_or(Ok(()), |(option, _)| {
+            let error = Diagnosis::new(format!(
+                "{option} is for one combination, and --vary gives several"
+            ));
+            Err(error.advice("leave it out, or give each parameter one value"))
+        })
+    }
+}

@@ -1,0 +1,328 @@
+//! The answer for several combinations: one table.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use engine::describe::counted;
+use engine::judge::{Batch, Conclusion};
+use files::json::Secrets;
+use scenario::axis::Combination;
+use summary::{Block, Summary, Tone, whole};
+use terminal::{CommandError, Console, Exit};
+
+use super::rows::{self, Row};
+use super::{VaryArgs, document};
+use crate::command::run::html::HtmlOptions;
+use crate::command::run::measurements::seconds;
+use crate::command::run::report::RunReport;
+use crate::observe::{self, Group};
+use crate::problems::acceptance_steps;
+use crate::verdict::junit::Case;
+use crate::verdict::{Verdict, VerdictArgs, exit_status, headline};
+
+/// The most waits that get a column. `--json` has all.
+const MAX_TIME_COLUMNS: usize = 2;
+/// The most distinct problems that are described without `--verbose`.
+const MAX_PROBLEMS: usize = 3;
+/// Times are alike if they are within a factor of three, or closer than this.
+const NOISE_US: u64 = 100_000;
+
+/// How long a line has waited.
+pub(crate) struct Wait {
+    pub(crate) line: usize,
+    pub(crate) command: String,
+    /// `None` if the wait has failed in half of the runs.
+    pub(crate) median_us: Option<u64>,
+}
+
+/// The answer for one combination.
+#[derive(Default)]
+pub(crate) struct Cell {
+    pub(crate) combination: Combination,
+    /// False if Kafka refuses the configuration or the format, so that nothing could run.
+    pub(crate) is_set_up: bool,
+    pub(crate) batch: Batch,
+    /// What has gone wrong, in a few words.
+    pub(crate) cause: String,
+    /// In how many of several runs, such as `17 of 50 seeds`; empty for a single run.
+    pub(crate) share: String,
+    /// The description of `cause`.
+    pub(crate) problem: Option<Summary>,
+    pub(crate) waits: Vec<Wait>,
+    pub(crate) observed: Vec<Group>,
+    /// The injected changes that have had no effect here, and leave no verdict unless they have one elsewhere.
+    pub(crate) unused: BTreeSet<engine::judge::Doubt>,
+    pub(crate) repeat_command: String,
+    /// The run for the HTML report.
+    pub(crate) run: Option<RunReport>,
+}
+
+fn are_close(one: Option<u64>, other: Option<u64>) -> bool {
+    let Some((one, other)) = one.zip(other) else {
+        return one == other;
+    };
+    one.abs_diff(other) <= NOISE_US.max(2 * one.min(other))
+}
+
+impl Cell {
+    fn has_failed(&self) -> bool {
+        self.is_set_up && self.batch.conclusion() != Conclusion::Success
+    }
+
+    fn verdict(&self) -> Summary {
+        let text = match &self.share[..] {
+            "" => self.cause.clone(),
+            share => format!("{}, in {share}", self.cause),
+        };
+        if self.is_set_up {
+            headline(&self.batch, text)
+        } else {
+            Summary::new(Tone::Faint, "cannot be set up", text)
+        }
+    }
+
+    fn time(&self, line: usize) -> Option<u64> {
+        let mut waits = self.waits.iter();
+        waits.find(|wait| wait.line == line)?.median_us
+    }
+}
+
+/// The cells of a file, in the order of their combinations. Those after a Ctrl-C are missing.
+pub(crate) struct Table<'a> {
+    pub(crate) command: &'static str,
+    pub(crate) file: &'a str,
+    pub(crate) vary: &'a VaryArgs,
+    pub(crate) cells: Vec<Cell>,
+}
+
+impl Table<'_> {
+    fn lengths(&self) -> Vec<usize> {
+        self.vary
+            .axes
+            .iter()
+            .map(|axis| axis.values.len())
+            .collect()
+    }
+
+    /// Each combination that could be set up counts as one run.
+    fn batch(&self) -> Batch {
+        let (mut batch, cells) = (
+            Batch::default(),
+            self.cells.iter().filter(|cell| cell.is_set_up),
+        );
+        for cell in cells.clone() {
+            batch.add((), cell.batch.as_one_run());
+            batch.is_incomplete |= cell.batch.is_incomplete;
+        }
+        batch.is_incomplete |= self.cells.len() < self.lengths().iter().product();
+        let unused = cells.map(|cell| cell.unused.clone());
+        batch.doubts = unused.reduce(|all, cell| &all & &cell).unwrap_or_default();
+        batch
+    }
+
+    /// The waits that get a column: those whose times differ most, or else the last one, unless its time is always the same.
+    fn columns(&self) -> Vec<&Wait> {
+        let mut waits: Vec<&Wait> = self.cells.iter().flat_map(|cell| &cell.waits).collect();
+        waits.sort_by_key(|wait| wait.line);
+        waits.dedup_by_key(|wait| wait.line);
+        let last = waits.last().copied();
+        let extremes = |wait: &Wait| {
+            // After a violation, the times say little.
+            let cells = self
+                .cells
+                .iter()
+                .filter(|cell| cell.batch.known_bugs().is_empty());
+            let times = cells.filter_map(|cell| cell.time(wait.line));
+            (times.clone().min(), times.max())
+        };
+        waits.retain(|wait| !are_close(extremes(wait).0, extremes(wait).1));
+        waits.sort_by_cached_key(|wait| {
+            let (shortest, longest) = extremes(wait);
+            std::cmp::Reverse(longest.unwrap_or(0) / (shortest.unwrap_or(0) + NOISE_US))
+        });
+        waits.truncate(MAX_TIME_COLUMNS);
+        waits.extend(last.filter(|wait| waits.is_empty() && extremes(wait).0 != extremes(wait).1));
+        waits.sort_by_key(|wait| wait.line);
+        waits
+    }
+
+    fn rows(&self) -> Vec<Row> {
+        let (lines, cells) = (self.columns(), &self.cells);
+        let observed = self.observed();
+        let are_alike = |one: usize, other: usize| {
+            let (Some(first), Some(second)) = (cells.get(one), cells.get(other)) else {
+                return one.min(other) >= cells.len();
+            };
+            let is_close = |wait: &&Wait| are_close(first.time(wait.line), second.time(wait.line));
+            first.verdict() == second.verdict()
+                && observed[one] == observed[other]
+                && lines.iter().all(is_close)
+        };
+        let mut rows = rows::merge(&self.lengths(), &are_alike);
+        rows.retain(|row| row.members[0] < cells.len());
+        rows
+    }
+
+    /// For each cell, its observations in words.
+    fn observed(&self) -> Vec<String> {
+        let all: Vec<&Group> = self.cells.iter().flat_map(|cell| &cell.observed).collect();
+        let words = observe::Words::telling_apart(&all);
+        let text = |cell: &Cell| {
+            let groups = cell.observed.iter();
+            crate::output::join(
+                groups.map(|group| format!("{}: {}", group.count, words.of(group))),
+                "; ",
+            )
+        };
+        self.cells.iter().map(text).collect()
+    }
+
+    /// `run` gives the index of a row's run in the report.
+    fn grid(&self, rows: &[Row], run: &dyn Fn(usize) -> Option<usize>) -> Vec<Block> {
+        let (waits, axes, observed) = (self.columns(), &self.vary.axes, self.observed());
+        let has_causes = self.cells.iter().any(|cell| !cell.cause.is_empty());
+        let is_observed = observed.iter().any(|text| !text.is_empty());
+        let headings = (axes.iter().map(|axis| axis.names.join("/")))
+            .chain(["result".to_owned()])
+            .chain(has_causes.then(|| "cause".to_owned()))
+            .chain(is_observed.then(|| "observed".to_owned()))
+            .chain(
+                waits
+                    .iter()
+                    .map(|wait| whole(format!("line {}", wait.line))),
+            );
+        let rows = rows.iter().map(|row| {
+            let (first, ranges) = (row.members[0], axes.iter().zip(&row.ranges));
+            let verdict = self.cells[first].verdict();
+            let mut result = summary::Cell::new(verdict.tone, whole(verdict.label));
+            result.run = run(first);
+            let time = |wait: &&Wait| {
+                let times = row
+                    .members
+                    .iter()
+                    .filter_map(|at| self.cells[*at].time(wait.line));
+                let ends = [times.clone().min(), times.max()];
+                let mut ends: Vec<String> = ends.into_iter().flatten().map(seconds).collect();
+                ends.dedup();
+                ends.join("..")
+            };
+            let values = ranges.map(|(axis, range)| rows::describe(axis, range.clone()).into());
+            let others = (has_causes.then_some(verdict.headline).into_iter())
+                .chain(is_observed.then(|| observed[first].clone()))
+                .chain(waits.iter().map(time));
+            values
+                .chain([result])
+                .chain(others.map(Into::into))
+                .collect::<Vec<summary::Cell>>()
+        });
+        let legend = waits.iter().map(|wait| {
+            Block::note(format!(
+                "line {}: the median simulated time of `{}`",
+                wait.line, wait.command
+            ))
+        });
+        std::iter::once(summary::Table::new(headings, rows).into())
+            .chain(legend)
+            .collect()
+    }
+
+    fn headline(&self, batch: &Batch) -> Summary {
+        let count: usize = self.lengths().iter().product();
+        let unset = self.cells.iter().filter(|cell| !cell.is_set_up).count();
+        let mut parts =
+            Vec::from_iter((batch.results().total() > 0).then(|| batch.results().to_string()));
+        for (count, label) in [
+            (unset, "cannot be set up"),
+            (count - self.cells.len(), "did not run"),
+        ] {
+            parts.extend((count > 0).then(|| format!("{count} {label}")));
+        }
+        let (file, all) = (whole(self.file), counted(count as u64, "combination"));
+        headline(batch, format!("{file}: of {all}, {}", parts.join(", ")))
+    }
+
+    fn summary(
+        &self,
+        batch: &Batch,
+        rows: &[Row],
+        run: &dyn Fn(usize) -> Option<usize>,
+    ) -> Summary {
+        let repeat = |at: &usize| Block::command("repeat", &self.cells[*at].repeat_command);
+        let mut seen = BTreeSet::new();
+        let mut distinct: Vec<usize> = rows.iter().map(|row| row.members[0]).collect();
+        distinct.retain(|at| seen.insert(&self.cells[*at].cause));
+        distinct.sort_by_key(|at| !self.cells[*at].has_failed());
+        let mut problems = distinct.into_iter().filter_map(|at| {
+            let cell = &self.cells[at];
+            let mut problem = cell.problem.clone()?;
+            problem.headline = format!("{}: {}", cell.combination, problem.headline);
+            problem.run = run(at);
+            problem.blocks.retain(|block| *block != repeat(&at));
+            Some(problem)
+        });
+        let failed = rows
+            .iter()
+            .filter(|row| self.cells[row.members[0]].has_failed());
+        let (firsts, others): (Vec<_>, Vec<_>) = failed
+            .map(|row| (&row.members[0], &row.members[1..]))
+            .unzip();
+        let summary = self.headline(batch).with_all(self.grid(rows, run));
+        let summary = summary.with_all(problems.by_ref().take(MAX_PROBLEMS));
+        summary
+            .with(Block::details("the other problems", problems))
+            .with_all(firsts.into_iter().map(repeat))
+            .with(Block::details(
+                "the commands for the other combinations of these rows",
+                others.concat().iter().map(repeat),
+            ))
+            .with_all(
+                acceptance_steps(&batch.known_bugs())
+                    .into_iter()
+                    .filter(|_| batch.results().known_bug > 0),
+            )
+    }
+
+    fn cases(&self) -> Vec<Case> {
+        let cells = self.cells.iter().filter(|cell| cell.is_set_up);
+        let cases = cells.map(|cell| Case {
+            name: cell.combination.to_string(),
+            exit: exit_status(&cell.batch),
+            summary: (cell.verdict().with_all(cell.problem.clone()))
+                .with(Block::command("repeat", &cell.repeat_command)),
+        });
+        cases.collect()
+    }
+
+    /// Gives the verdict, and writes the `report` with the first run of each row.
+    pub(crate) fn give(
+        mut self,
+        (output, accept): (&VerdictArgs, &[&'static str]),
+        report: Option<(&Path, Secrets)>,
+        console: &mut Console,
+    ) -> Result<Exit, CommandError> {
+        let (batch, rows) = (self.batch(), self.rows());
+        let firsts = rows.iter().map(|row| row.members[0]);
+        let runs = firsts.filter_map(|at| Some((at, self.cells[at].run.take()?)));
+        let (shown, runs): (Vec<usize>, Vec<RunReport>) = runs.unzip();
+        let summary = self.summary(&batch, &rows, &|cell| {
+            shown.iter().position(|at| *at == cell)
+        });
+        let saved = report.map(|(file, secrets)| {
+            let html = HtmlOptions {
+                command_line: Some(&console.typed),
+                secrets,
+                ..HtmlOptions::answering(&summary)
+            };
+            html.save(file, &runs).map(|access| (file, access))
+        });
+        let verdict = Verdict {
+            cases: self.cases(),
+            ..Verdict::new(self.command, &batch, &summary).accepting(accept)
+        };
+        let exit = output.give(console, &verdict, || document::document(&self))?;
+        if let Some((file, access)) = saved.transpose()? {
+            access.warn(file, console);
+        }
+        Ok(exit)
+    }
+}

@@ -1,0 +1,47 @@
+//! Finds out whether Kafka can set up the cluster of a scenario at all.
+
+use scenario::action::{Action, DiskAction, ProcessAction};
+use scenario::{Command, Problem, Scenario, ScenarioLine};
+
+use super::executor::{Executor, LoadFiles, Options};
+
+/// What Kafka refuses before any process starts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SetUpRefusal {
+    Configuration(Problem),
+    Format(Problem),
+}
+
+/// Runs a valid scenario up to its first `start`. A refusal that violates an invariant is none, because it is a failure.
+pub fn set_up_refusal(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+) -> Option<SetUpRefusal> {
+    let mut executor = match Executor::new(scenario, options, load) {
+        Ok(executor) => executor,
+        Err(problem) => return Some(SetUpRefusal::Configuration(problem)),
+    };
+    for line in &scenario.lines {
+        let ScenarioLine::Statement(statement) = line else {
+            continue;
+        };
+        let is_format = match statement.command.value {
+            Command::Timing(_) | Command::Action(Action::Process(ProcessAction::Start(..))) => {
+                break;
+            }
+            Command::Action(Action::Disk(DiskAction::Format(_))) => true,
+            _ => false,
+        };
+        // The storage tool reads the configuration by the rules of its own release.
+        if let Err(problem) = executor.execute_lines(std::slice::from_ref(line)) {
+            return is_format.then_some(SetUpRefusal::Configuration(problem));
+        }
+    }
+    let mut refused = executor.agent.finish_pending_commands(&mut executor.run);
+    refused.retain(super::IneffectiveCommand::is_refused_format);
+    let judgement = executor.agent.judge(&executor.run, &[]);
+    let is_sound = judgement.violations().next().is_none();
+    let first = refused.into_iter().next().filter(|_| is_sound)?;
+    Some(SetUpRefusal::Format(first.problem))
+}
