@@ -254,6 +254,7 @@ fn node_input(
     node.was_stopped = source
         .collection
         .is_some_and(|collection| !collection.was_running);
+    node.was_seen_running = source.collection.is_some_and(|it| it.was_running);
     node.notes = [source.notes.as_slice(), &source.loaded.notes].concat();
     let service = source.setting("node.id").service;
     node.is_vote_assumed = source.has_idle_command()

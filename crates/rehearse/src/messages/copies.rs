@@ -24,6 +24,8 @@ pub(crate) struct CopySummaries {
     pub(crate) complete: BTreeSet<NodeId>,
     /// The nodes that are known to have been stopped when they were copied.
     pub(crate) stopped: BTreeSet<NodeId>,
+    /// The nodes that `collect` has seen running.
+    pub(crate) seen_running: BTreeSet<NodeId>,
 }
 
 impl CopySummaries {

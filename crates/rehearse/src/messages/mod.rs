@@ -1,6 +1,6 @@
 //! Tracks whether topic messages survive a run. No message is read, produced or consumed: each replica is modelled by a log summary.
 //!
-//! Reading order: `log` (the summary, and log truncation), `batch_headers`, `partition`, `directory`, `shutdown` and `partitions` (the input replicas),
+//! Reading order: `log` (the summary, and log truncation), `batch_headers`, `partition`, `directory`, `shutdown`, `partitions` and `copy_age` (the input replicas),
 //! `placement` (each broker's directories), `log_configs` (retention), `broker_start` (what a start does to each replica),
 //! `replication` (followers take their leader's log), `comparison` (kept or lost),
 //! `unknown` (why neither is proven), [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
@@ -9,6 +9,7 @@ mod batch_headers;
 mod broker_start;
 mod comparison;
 mod copies;
+mod copy_age;
 mod directory;
 mod disks;
 mod elections;

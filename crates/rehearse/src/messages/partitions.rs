@@ -63,17 +63,18 @@ pub(crate) struct Partitions {
     /// Brokers whose disks may be older than the cluster, as after restoring a backup.
     pub(crate) restored: BTreeSet<NodeId>,
     /// The brokers whose metadata logs end before their own registration records.
-    with_outdated_log: BTreeSet<NodeId>,
+    pub(super) with_outdated_log: BTreeSet<NodeId>,
     /// The brokers whose disks do not show that they are as new as the controllers' last record of them.
-    undated: BTreeSet<NodeId>,
-    log_ends: BTreeMap<NodeId, i64>,
+    pub(super) undated: BTreeSet<NodeId>,
+    pub(super) log_ends: BTreeMap<NodeId, i64>,
     pub(super) configs: LogConfigs,
     pub(super) downtime: Downtime,
-    shutdowns: BTreeMap<NodeId, Shutdown>,
+    pub(super) shutdowns: BTreeMap<NodeId, Shutdown>,
     /// The ids of the log directories of each node. A node is left out if one of its ids is unknown.
     pub(super) directory_ids: BTreeMap<NodeId, BTreeSet<Uuid>>,
     /// The nodes that were not running when they were copied, as their shutdown markers or their archives show.
-    stopped: BTreeSet<NodeId>,
+    pub(super) stopped: BTreeSet<NodeId>,
+    pub(super) seen_running: BTreeSet<NodeId>,
     /// The node and name of each folder whose partition is unknown to the metadata, and was not deleted either.
     pub(crate) unlisted: Vec<(NodeId, String)>,
     /// Whether a voter is missing from the input. Its log may have partitions or leaders that the other logs lack.
@@ -81,7 +82,7 @@ pub(crate) struct Partitions {
     /// Whether a log directory has an unloaded copy of unknown content. It could be of any partition.
     pub(crate) has_unloaded_copy: bool,
     /// Whether the directories were copied while the cluster was running.
-    is_live: bool,
+    pub(super) is_live: bool,
 }
 
 impl Partitions {
@@ -145,6 +146,7 @@ impl Partitions {
         });
         let mut partitions = Partitions {
             stopped: copies.stopped.clone(),
+            seen_running: copies.seen_running.clone(),
             displaced: displaced_brokers(&metadata.addresses, &metadata.directories, dirs),
             only_metadata: without_partitions.clone().filter(has_log).collect(),
             not_copied: without_partitions
@@ -233,7 +235,7 @@ impl Partitions {
         })
     }
 
-    fn mark_restored(&mut self) {
+    pub(super) fn mark_restored(&mut self) {
         let (mut distrusted, mut possibly_restored) =
             (self.with_outdated_log.clone(), self.undated.clone());
         // A running broker has gone on after it was copied.
@@ -290,87 +292,6 @@ impl Partitions {
             skipped_count: count,
             ..Partitions::default()
         }
-    }
-
-    /// Lets the replicas that were copied from running brokers catch up. Replicas of stopped brokers are unchanged.
-    pub(crate) fn catch_up(&mut self) {
-        self.is_live = true;
-        for partition in &mut self.all {
-            partition.catch_up(|node| !self.stopped.contains(&node));
-        }
-        self.mark_restored();
-    }
-
-    pub(crate) fn was_running(&self, node: NodeId) -> bool {
-        self.is_live && !self.stopped.contains(&node)
-    }
-
-    /// Whether all replicas that should have every record are on restored disks, so that records written after the backup leave no trace.
-    pub(super) fn has_only_restored_replicas(&self, partition: &Partition) -> bool {
-        let replicas = || partition.on_disk.iter();
-        let has_electable = replicas().any(|replica| partition.is_electable(replica.node));
-        // A killed broker's disk has no exact date. If another disk is too old, this one may be as old, unless it has more records.
-        let has_backdated_disk = self.undated.iter().any(|id| self.is_backdated(*id));
-        let is_doubtful = |replica: &ReplicaFiles| {
-            let backdated = replicas().filter(|other| self.is_backdated(other.node));
-            let longest = backdated.map(|other| other.log.position()).max();
-            has_backdated_disk
-                && self.shutdown(replica.node).is_unclean()
-                && !self.was_running(replica.node)
-                && longest.is_none_or(|end| end >= replica.log.position())
-        };
-        let mut witnesses =
-            replicas().filter(|replica| partition.is_electable(replica.node) || !has_electable);
-        !partition.on_disk.is_empty()
-            && witnesses
-                .all(|replica| self.restored.contains(&replica.node) || is_doubtful(replica))
-    }
-
-    /// The in-sync replicas, if none was shut down cleanly or was running. Only a shutdown marker shows that nothing was written later.
-    pub(super) fn without_clean_replica(&self, partition: &Partition) -> Vec<NodeId> {
-        let is_final = |id: &NodeId| self.shutdown(*id) == Shutdown::Clean || self.was_running(*id);
-        let holders = partition.on_disk.iter().map(|replica| replica.node);
-        let ids: Vec<_> = holders.filter(|id| partition.is_electable(*id)).collect();
-        if ids.iter().any(is_final) {
-            Vec::new()
-        } else {
-            ids
-        }
-    }
-
-    /// Whether the files cannot be a copy of a running broker: it has shut down, or lacks a leader epoch that it has replayed.
-    pub(crate) fn shows_stop(&self, node: NodeId) -> bool {
-        let lacks_epoch = |partition: &Partition| {
-            partition.leader_without_epoch() == Some(node)
-                && self.log_ends.get(&node) > Some(&partition.changed_at)
-        };
-        self.stopped.contains(&node) || self.all.iter().any(lacks_epoch)
-    }
-
-    /// Whether a stopped broker's own files are older than the metadata. A replica that merely lags is no such sign.
-    pub(crate) fn looks_restored(&self, node: NodeId) -> bool {
-        let mut replicas = self.all.iter().flat_map(|partition| &partition.on_disk);
-        let has_old_log = self.with_outdated_log.contains(&node) && !self.was_running(node);
-        (self.is_backdated(node) || has_old_log)
-            && replicas.any(|replica| replica.node == node && replica.log.has_segment_offsets())
-    }
-
-    /// Whether the node has a metadata log, and yet lacks a file that the controllers' last record of its broker implies.
-    pub(super) fn is_backdated(&self, node: NodeId) -> bool {
-        self.undated.contains(&node)
-            && !self.was_running(node)
-            && self.log_ends.get(&node).is_some_and(|end| *end > 0)
-    }
-
-    /// Whether a running broker has no trace of a partition, and may have been copied before it learnt of it.
-    pub(super) fn is_copied_before(&self, partition: &Partition, node: NodeId) -> bool {
-        let is_behind = self
-            .log_ends
-            .get(&node)
-            .is_some_and(|end| (1..=partition.changed_at).contains(end));
-        self.was_running(node)
-            && !partition.has_files_on(node)
-            && (is_behind || partition.record.partition_epoch == 0)
     }
 
     /// The log with which a broker starts. The broker renames a folder without a topic id to `-stray`, and creates an empty log.

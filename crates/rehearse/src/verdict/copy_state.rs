@@ -14,6 +14,13 @@ impl Inputs {
         ids
     }
 
+    /// The brokers that the user or another node's archive lets count as running, although their own files show a stop.
+    pub fn stopped_despite_live_copies(&self) -> Vec<NodeId> {
+        let mut ids = self.inventory.partitions.shown_stopped();
+        ids.retain(|id| self.is_live_copy(*id));
+        ids
+    }
+
     /// Whether the copies differ as those of running nodes do. Running nodes append a record twice a second, so logs that end
     /// together were stopped.
     pub(super) fn may_have_other_state(&self) -> bool {

@@ -31,6 +31,8 @@ pub struct NodeInput {
     pub is_complete: bool,
     /// Whether the node is known to have been stopped when it was copied.
     pub was_stopped: bool,
+    /// Whether its archive records that it was running. The user's word is no such evidence.
+    pub was_seen_running: bool,
     /// Whether neither an archive nor the user says if it was running. There is no verdict if that decides the answer.
     pub is_state_assumed: bool,
     /// When it starts, in ms since 1970. If no node has this, retention is judged at the time of the last metadata record.
@@ -137,6 +139,8 @@ impl Inputs {
             copies.unloaded.insert(*id, take(&mut node.unloaded_copies));
             copies.start_ms = copies.start_ms.max(node.start_ms);
             copies.stopped.extend(node.was_stopped.then_some(*id));
+            let seen_running = node.was_seen_running.then_some(*id);
+            copies.seen_running.extend(seen_running);
             copies.complete.extend(node.is_complete.then_some(*id));
         }
         let mut inventory = Inventory::of_copies(&plans[0], &mut copies);

@@ -346,6 +346,9 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
     let skew = inputs.inventory.skew();
     let skew = skew.filter(|_| inputs.is_live || !inputs.inventory.differences().is_empty());
     let mut notes: Vec<String> = Vec::new();
+    let partitions = &inputs.inventory.partitions;
+    let mut stopped = partitions.shown_stopped().into_iter();
+    let looks_restored = stopped.any(|id| partitions.looks_restored(id));
     let fetching = inputs.inventory.fetching_snapshot();
     if inputs.is_live && !fetching.is_empty() {
         notes.push(format!(
@@ -362,6 +365,7 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
             "{skew}: --live-copies lets {behind} catch up with node {} first",
             skew.ahead
         ),
+        _ if looks_restored => skew.to_string(),
         _ => format!(
             "{skew}: if they were copied from running nodes one after the other, add --live-copies"
         ),

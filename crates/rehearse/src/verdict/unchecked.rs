@@ -175,7 +175,10 @@ fn add_messages(
     }
     for (reason, (mut names, ids)) in by_reason {
         names.dedup();
-        let description = format!("the messages of {}: {reason}", partition_list(&names));
+        let mut description = format!("the messages of {}: {reason}", partition_list(&names));
+        if reason == UnknownReason::NoCleanShutdown && inputs.is_live {
+            description += "; only `kraftsim collect` records that it was running";
+        }
         let kind = match reason {
             UnknownReason::RestoredDisks => "restored-disks",
             UnknownReason::NoCleanShutdown => "no-clean-shutdown",

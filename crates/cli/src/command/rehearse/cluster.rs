@@ -53,6 +53,7 @@ pub(in crate::command) fn stopped_nodes(cluster: &LoadedCluster) -> Vec<NodeId> 
 /// The nodes by their state when their files were copied, which has a text and a key in JSON. Only an archive records it.
 fn states(cluster: &LoadedCluster) -> BTreeMap<(&'static str, &'static str), Vec<NodeId>> {
     let mut states: BTreeMap<_, BTreeSet<NodeId>> = BTreeMap::new();
+    let contradicting = cluster.inputs.stopped_despite_live_copies();
     for source in &cluster.sources {
         let state = match source.collection {
             Some(collection) if collection.was_running => ("running", "running"),
@@ -62,6 +63,9 @@ fn states(cluster: &LoadedCluster) -> BTreeMap<(&'static str, &'static str), Vec
             }
             None if cluster.is_stop_confirmed => {
                 ("stopped, as you have confirmed", "assumed_stopped")
+            }
+            None if contradicting.contains(&source.node()) => {
+                ("not running, as the files show", "assumed_stopped")
             }
             None if cluster.copied_while_running => ("assumed to be running", "assumed_running"),
             None if source.has_lock_file => (

@@ -354,16 +354,15 @@ fn files_of_a_healthy_cluster_are_no_damage() {
         "--live-copies -c n1/server.properties -c n11/server.properties -c n12/server.properties",
     );
     stale_index.dir.shell("tar xzf nodes.tar.gz");
-    for copies in [
-        stale_index,
-        Copies::new("purged-partition", "4.4.0", "*.gz"),
-    ] {
-        let verdict = &copies.json("rehearse --require messages")["verdict"];
-        assert_eq!(
-            json!([verdict["exit_status"], verdict["messages"]["state"]]),
-            json!([0, "kept"])
-        );
-    }
+    let verdict = &stale_index.json("rehearse")["verdict"];
+    assert_eq!(verdict["exit_status"], 0);
+    assert!(super::keeps_given_messages(&verdict["messages"]));
+    let copies = Copies::new("purged-partition", "4.4.0", "*.gz");
+    let verdict = &copies.json("rehearse --require messages")["verdict"];
+    assert_eq!(
+        json!([verdict["exit_status"], verdict["messages"]["state"]]),
+        json!([0, "kept"])
+    );
 }
 
 #[test]

@@ -246,9 +246,7 @@ fn the_live_copies_option_does_not_hide_a_damaged_replica() {
         let stopped = message_verdict(&incident, "");
         assert!(!super::keeps_given_messages(&stopped));
         let live = message_verdict(&incident, " --live-copies");
-        let mut reasons = unknown_reasons(&stopped);
-        reasons.remove("no-clean-shutdown");
-        assert_eq!(unknown_reasons(&live), reasons);
+        assert_eq!(unknown_reasons(&live), unknown_reasons(&stopped));
         assert_eq!(
             [&live["state"], &live["losses"]],
             [&stopped["state"], &stopped["losses"]]

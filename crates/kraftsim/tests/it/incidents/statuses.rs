@@ -187,20 +187,27 @@ mod recorded {
         let incident = Incident::new("seed-70027");
         let nodes = "-c 1.properties -c 2.properties -c 3.properties";
         let line = format!("diagnose --seeds 1 --on 4.4.0 --now 2027-01-02T02:52:54Z {nodes}");
-        check_only_failure(&incident.0, &line, "restored-disks");
+        let text = check_only_failure(&incident.0, &line, "restored-disks");
+        assert!(!text.contains("add --live-copies"), "{text}");
+        let line = format!("{line} --live-copies");
+        let (text, document) = check(&incident.0, &line, "failed");
+        assert_contains(offered(&text), "restored-disks");
+        assert_eq!(document["verdict"]["messages"]["state"], "unchecked");
     }
 
     #[test]
     fn the_messages_of_killed_brokers_are_not_called_kept() {
         let incident = Incident::new("killed-and-restored");
-        let line = "rehearse --on 4.3.1 --seeds 1";
-        let verdict = &incident.json(line)["verdict"];
-        assert_eq!(verdict["exit_status"], 0);
-        assert_eq!(verdict["messages"]["state"], "unchecked");
-        assert_eq!(
-            incident.exit_code(&format!("{line} --require messages")),
-            Some(1)
-        );
+        for option in ["", " --live-copies"] {
+            let line = format!("rehearse --on 4.3.1 --seeds 1{option}");
+            let verdict = &incident.json(&line)["verdict"];
+            assert_eq!(verdict["exit_status"], 0);
+            assert_eq!(verdict["messages"]["state"], "unchecked");
+            assert_eq!(
+                incident.exit_code(&format!("{line} --require messages")),
+                Some(1)
+            );
+        }
     }
 
     /// Whether a node or a partition of the real cluster did not work, or something was lost.
