@@ -40,6 +40,7 @@ pub struct BrokerOutcome {
     pub(crate) stranded: Outlooks,
     /// The registered or given brokers that do not serve at the end, for whatever reason.
     pub(crate) down_at_end: Vec<NodeId>,
+    pub(crate) has_serving_broker: bool,
 }
 
 /// A broker that does not support the feature level that a step requests.
@@ -201,6 +202,7 @@ impl BrokerMonitor {
                 .chain(given.map(world::Machine::id))
                 .filter(|id| !is_serving(*id))
                 .collect(),
+            has_serving_broker: run.brokers().any(|it| run.why_fenced(it).is_none()),
             stranded: run
                 .active_process()
                 .map(|leader| self.stranded.end_phase(run, leader))

@@ -14,8 +14,8 @@ pub(super) const LEFTOVER_TICKET: &str = "KAFKA-20295";
 /// The names of the problems, apart from those of findings and known bugs.
 const NAMES: &str = "all-logs-torn assumption blocking-registration broker-error broker-outage brokers-down damage degraded \
     dynamic-quorum entry-point-exits fenced-brokers harmful-start ignored-property leftover-registration loss majority-behind \
-    messages-lost messages-possibly-lost min-isr-raised missing-log-end no-controller no-effect no-metadata-version no-volume \
-    nodes-down not-compared offline-now old-brokers partitions-stay-unavailable partitions-unavailable possible-loss \
+    messages-lost messages-possibly-lost min-isr-raised missing-log-end no-broker no-controller no-effect no-metadata-version \
+    no-volume nodes-down not-compared offline-now old-brokers partitions-stay-unavailable partitions-unavailable possible-loss \
     quorum-unavailable refused removed-configs replaced-container roll-stopped stranded-partitions torn-tail unknown-logs unstable \
     voter-not-given";
 

@@ -193,6 +193,9 @@ pub(super) fn run_problems(
             };
             let mut kinds = phase_problems(step, &phases[index], ending);
             kinds.extend(lasting_problems(step, phases, index));
+            let lacks_broker =
+                index == plan.steps.len() && harms::lacks_broker(inputs, &phases[index]);
+            kinds.extend(lacks_broker.then_some(ProblemKind::NoBroker));
             let stranded = StrandedPartitions::of(&group.example, index);
             kinds.extend(stranded.into_iter().map(ProblemKind::Stranded));
             for kind in kinds {

@@ -1,18 +1,33 @@
 //! Finds the harm that is no lost record in a run: a suspected loss, weaker durability, or partitions that stay unavailable.
 
+use records::NodeId;
+
 use super::{Inputs, named_brokers};
 use crate::diagnose::{Cause, Finding};
 use crate::stranded::Outlook;
 use crate::text::partition_list;
 use crate::{PhaseOutcome, config_override};
 
-/// Whether partitions are unavailable at the end of a phase, other than stranded ones, which are a problem of their own.
-///
 /// A stopped cluster has fenced its brokers. Those that are not given stay down in the runs, which says nothing about the real ones.
+fn brokers_of_unknown_state(inputs: &Inputs, phase: &PhaseOutcome) -> Vec<NodeId> {
+    let mut unknown = inputs.inventory.fenced_absent_brokers();
+    unknown.retain(|id| !inputs.is_live && phase.audit.brokers.down_at_end.contains(id));
+    unknown
+}
+
+/// Whether the steps have stopped the last broker. One that is down for another reason is a problem of its own.
+pub(super) fn lacks_broker(inputs: &Inputs, phase: &PhaseOutcome) -> bool {
+    let (brokers, stopped) = (&phase.audit.brokers, &phase.audit.stopped);
+    let mut unknown = brokers_of_unknown_state(inputs, phase).into_iter();
+    !brokers.has_serving_broker
+        && brokers.down_at_end.iter().any(|id| stopped.contains(id))
+        && unknown.all(|id| stopped.contains(&id))
+}
+
+/// Whether partitions are unavailable at the end of a phase, other than stranded ones, which are a problem of their own.
 pub(super) fn stays_unavailable(inputs: &Inputs, phase: &PhaseOutcome) -> bool {
     let brokers = &phase.audit.brokers;
-    let mut unknown = inputs.inventory.fenced_absent_brokers();
-    unknown.retain(|id| !inputs.is_live && brokers.down_at_end.contains(id));
+    let unknown = brokers_of_unknown_state(inputs, phase);
     let groups = brokers.offline_by_candidates.iter();
     let known = groups.filter(|(candidates, _)| !unknown.iter().any(|id| candidates.contains(id)));
     let outlooks = brokers.stranded.values();

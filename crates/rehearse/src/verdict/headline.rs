@@ -126,6 +126,7 @@ impl Problem {
             Kind::Unmet(requirement, _) => unmet_headline(*requirement),
             Kind::HarmfulStart(start) => format!("{start}{in_runs}"),
             Kind::NoController => format!("no controller is active {when}{in_runs}"),
+            Kind::NoBroker => format!("no broker serves clients {when}{in_runs}"),
             Kind::NoMetadataVersion => {
                 format!("the leader knows no metadata.version {when}{in_runs}")
             }

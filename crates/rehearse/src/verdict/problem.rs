@@ -72,6 +72,8 @@ pub enum ProblemKind {
     /// An unmet requirement, with the headline of the problem that violates it.
     Unmet(Requirement, String),
     NoController,
+    /// The steps leave the cluster without a running broker.
+    NoBroker,
     /// These voters lack records and form a majority, so they can elect a leader that loses the records.
     MajorityBehind(Vec<NodeId>),
     NoMetadataVersion,
@@ -189,6 +191,7 @@ impl ProblemKind {
             Self::Violation(_) => ("violation", Status::Failed, 2),
             Self::Unmet(..) => ("unmet-requirement", Status::Failed, 3),
             Self::NoController => ("no-controller", Status::Unhealthy, 0),
+            Self::NoBroker => ("no-broker", Status::Unhealthy, 9),
             Self::MajorityBehind(_) => ("majority-behind", Status::Unhealthy, 0),
             Self::AllLogsTorn(_) => ("all-logs-torn", Status::Unhealthy, 0),
             Self::MissingLogEnd(..) => ("missing-log-end", Status::Unhealthy, 0),
@@ -349,6 +352,7 @@ impl ProblemKind {
             Self::Irregularity(finding) if finding.harm() == Some(Finding::RESTORED_DISKS) => Some(
                 "look for newer copies of these disks before any start; if nothing was restored, accept this".to_owned(),
             ),
+            Self::NoBroker => Some("add a step that starts the brokers again".to_owned()),
             Self::Leftover(leftover) => Some(leftover.remedy()),
             Self::Stranded(partitions) => Some(partitions.remedy()),
             Self::NoEffect(effect) => effect.remedy(),

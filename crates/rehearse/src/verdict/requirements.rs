@@ -43,7 +43,9 @@ impl Kind {
             Kind::NotCompared
             | Kind::Degraded(Cause::Configuration)
             | Kind::Unstable(Instability::LeaderChanges) => NO_SERVICE,
-            Kind::Partitions(_) | Kind::OfflineNow(_) | Kind::Stranded(_) => &[Requirement::Available],
+            Kind::Partitions(_) | Kind::OfflineNow(_) | Kind::Stranded(_) | Kind::NoBroker => {
+                &[Requirement::Available]
+            }
             Kind::Outage(_) | Kind::Downtime | Kind::NoMetadataVersion => &[Requirement::Quorum],
             Kind::NoRollback(_) => &[Requirement::Rollback],
             // These concern data.

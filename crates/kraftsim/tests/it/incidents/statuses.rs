@@ -85,6 +85,14 @@ fn a_reviewed_warning_meets_the_strictest_requirement() {
 }
 
 #[test]
+fn a_cluster_that_ends_without_a_broker_fails() {
+    let dir = configurations(STATIC, "");
+    let line = format!("rehearse {NEW} --on 3.9.2 --stop 11");
+    check_only_failure(&dir, &line, "no-broker");
+    check(&dir, &format!("{line} --start 11"), "passed");
+}
+
+#[test]
 fn a_retention_of_milliseconds_fails_from_the_configuration_alone() {
     for command in ["rehearse", "diagnose"] {
         let line = format!("{command} {NEW} --on 4.4.0");
