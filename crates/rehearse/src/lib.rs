@@ -11,6 +11,7 @@ mod broker_roll;
 mod config_override;
 mod crash;
 pub mod diagnose;
+mod durability;
 mod edits;
 mod effect;
 mod facts;

@@ -194,6 +194,7 @@ fn run_phase(
         harmful_start: runner.harmful_start(),
         unregistered_former_voters: runner.unregistered_former_voters(),
         leftovers: runner.leftovers(step),
+        weaker_durability: auditor.weaker_durability(runner.run(), phase),
         messages: runner.replication.compare(&runner.cluster.run),
         ..auditor.compare(runner.run(), &runner.replication, &mut outcome.losses)
     };

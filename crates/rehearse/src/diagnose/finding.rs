@@ -43,8 +43,12 @@ impl Finding {
     pub(crate) const EMPTY_LEADER: &str = "empty-leader";
     pub(super) const FETCHES_AGAIN: &str = "fetches-again";
     pub(super) const TWO_QUORUMS: &str = "two-quorums";
+    pub(crate) const MIN_ISR_LOWERED: &str = "min-isr-lowered";
+    pub(crate) const UNCLEAN_ELECTIONS: &str = "unclean-elections-enabled";
     /// The tags of the findings that predict or suspect a loss, or weaker durability, although no run shows it.
-    pub(crate) const HARMS: [&str; 6] = [
+    pub(crate) const HARMS: [&str; 8] = [
+        Self::MIN_ISR_LOWERED,
+        Self::UNCLEAN_ELECTIONS,
         Self::DELETING_RETENTION,
         Self::DELETING_COMPACTION,
         Self::EMPTY_LEADER,

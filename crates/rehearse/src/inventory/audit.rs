@@ -14,6 +14,8 @@ use super::min_isr::min_isr_broker;
 use super::{Entity, Folder, Inventory, LogStatus};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
 use crate::config_override::{OverrideMonitor, Overrides};
+use crate::diagnose::Finding;
+use crate::durability::Durability;
 use crate::facts::requested_levels;
 use crate::leftover::LeftoverRegistration;
 use crate::loss::{LogsByNode, Loss, LossCause};
@@ -52,6 +54,7 @@ pub struct Audit {
     /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled eligible leader replicas (ELR).
     pub(crate) removed_configs: BTreeSet<Entity>,
     pub(crate) overrides: Overrides,
+    pub(crate) weaker_durability: Vec<Finding>,
 }
 
 /// Compares the phases of one run with the inventory, and reports each loss once.
@@ -65,6 +68,8 @@ pub(crate) struct Auditor<'a> {
     /// Whether a step since the last comparison has requested eligible leader replicas.
     requests_elr: bool,
     overrides: OverrideMonitor,
+    /// The settings at the end of the last phase that had a leader.
+    durability: Option<Durability>,
 }
 
 impl<'a> Auditor<'a> {
@@ -76,6 +81,7 @@ impl<'a> Auditor<'a> {
             has_compared_logs: false,
             requests_elr: false,
             overrides: OverrideMonitor::new(plan, inventory.min_isr_author),
+            durability: None,
         }
     }
 
@@ -162,6 +168,22 @@ impl<'a> Auditor<'a> {
             overrides: self.overrides.end_phase(run, leader),
             ..Audit::default()
         }
+    }
+
+    /// The settings that the step of this phase has weakened. The side effects of a feature update are among the [`Overrides`].
+    pub(crate) fn weaker_durability(&mut self, run: &Run, phase: usize) -> Vec<Finding> {
+        let steps = &self.plan.steps;
+        let can_change = |step: &Step| step.node_changes().is_some_and(|it| !it.configs.is_empty());
+        let leader = run.active_process().filter(|leader| leader.has_loaded());
+        let Some(leader) = leader.filter(|_| steps.iter().any(can_change)) else {
+            return Vec::new();
+        };
+        let now = Durability::of(run, leader.image());
+        let is_update = phase > 0 && !requested_levels(&steps[phase - 1]).is_empty();
+        let before = self.durability.as_ref().filter(|_| !is_update);
+        let findings = before.map(|before| now.weaker_than(before, phase + 1));
+        self.durability = Some(now);
+        findings.unwrap_or_default()
     }
 
     /// Marks as unknown the folders of topics that vanished at offsets that no input log covers. The metadata does not assign these

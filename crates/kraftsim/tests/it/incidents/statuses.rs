@@ -85,6 +85,21 @@ fn a_reviewed_warning_meets_the_strictest_requirement() {
 }
 
 #[test]
+fn a_new_file_with_weaker_durability_fails() {
+    let dir = configurations(STATIC, "min.insync.replicas=2\n");
+    let line =
+        format!("rehearse {NEW} --on 3.9.2 --then-config 11=new.properties --roll-brokers 3.9.2");
+    let write = |more| dir.write("new.properties", dir.read("11.properties") + more);
+    write("min.insync.replicas=1");
+    let text = check_only_failure(&dir, &line, "min-isr-lowered");
+    assert_contains(&text, "from 2 to 1");
+    write("unclean.leader.election.enable=true");
+    check_only_failure(&dir, &line, "unclean-elections-enabled");
+    write("min.insync.replicas=3\nunclean.leader.election.enable=false");
+    check(&dir, &line, "passed");
+}
+
+#[test]
 fn a_cluster_that_ends_without_a_broker_fails() {
     let dir = configurations(STATIC, "");
     let line = format!("rehearse {NEW} --on 3.9.2 --stop 11");
