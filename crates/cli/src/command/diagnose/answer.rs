@@ -8,7 +8,7 @@ use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::diagnose::{Cause, Finding, NodeFacts};
 use rehearse::recovery::{Diagnosis, Rejection};
-use rehearse::verdict::{Problem, ProblemKind as Kind, Status};
+use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Verdict};
 use rehearse::{FileDamage, level_name};
 use summary::{Block, Summary, Tone};
 
@@ -56,16 +56,19 @@ fn opening(
 ) -> Summary {
     let verdict = &diagnosis.verdict;
     let (status, stopped) = (verdict.status(), cluster::stopped_nodes(cluster));
-    let is_broken = status >= Status::Unhealthy;
     // Neither a mere warning nor a remark on the replicas of fenced brokers explains a cluster that does not work.
     let is_outage = verdict.worst().is_some_and(|it| it.kind.is_broker_outage());
+    let deciding = deciding_problems(verdict);
     let cause = findings
         .iter()
-        .position(|it| !is_broken || !is_warning(diagnosis, it));
+        .position(|it| deciding.is_empty() || explains(diagnosis, it, &deciding));
     let cause = cause.filter(|_| status > Status::Passed && !is_outage);
     let cause = cause.map(|index| findings.remove(index));
-    let has_lead = cause.is_none() && status > Status::Passed && !risks.is_empty();
-    let lead = has_lead.then(|| risks.remove(0));
+    let lead = risks
+        .iter()
+        .position(|it| deciding.is_empty() || is_among(it.problems[0], &deciding));
+    let lead = lead.filter(|_| cause.is_none() && status > Status::Passed);
+    let lead = lead.map(|index| risks.remove(index));
     let damage = cause.and_then(|finding| damaged_file(diagnosis, finding));
     let mut problems = verdict.problems.iter();
     let harmful_start = problems.find(|it| matches!(it.kind, Kind::HarmfulStart(_)));
@@ -120,6 +123,35 @@ fn opening(
     summary.with_all([nodes, facts, issues::known_causes(verdict)].concat())
 }
 
+/// The problems from which the first words follow: the failures, or else what is accepted.
+fn deciding_problems<'a>(verdict: &'a Verdict) -> Vec<&'a Problem> {
+    let problems = verdict.problems.iter();
+    let mut problems: Vec<_> = problems
+        .filter(|it| it.kind.status() > Status::Passed)
+        .collect();
+    let has_failure = problems.iter().any(|it| it.is_failure());
+    problems.retain(|it| it.is_failure() || it.is_accepted && !has_failure);
+    problems
+}
+
+fn is_among(problem: &Problem, problems: &[&Problem]) -> bool {
+    problems.iter().any(|it| std::ptr::eq(*it, problem))
+}
+
+/// Whether a finding is one of the problems, or can be the reason of one that has none of its own.
+fn explains(diagnosis: &Diagnosis, finding: &Finding, problems: &[&Problem]) -> bool {
+    let has_reason = |it: &&Problem| {
+        matches!(
+            it.kind,
+            Kind::Irregularity(_) | Kind::OverriddenConfigs { .. } | Kind::Assumption(_)
+        )
+    };
+    match problem_of(diagnosis, finding) {
+        Some(problem) => is_among(problem, problems),
+        None => !problems.iter().all(has_reason),
+    }
+}
+
 /// Whether the cluster is broken, and not only about to be harmed by something that has a remedy of its own.
 fn needs_recovery(diagnosis: &Diagnosis) -> bool {
     diagnosis.verdict.has(|kind| match kind {
@@ -163,7 +195,7 @@ fn is_warning(diagnosis: &Diagnosis, finding: &Finding) -> bool {
 }
 
 fn problem_of<'a>(diagnosis: &'a Diagnosis, finding: &Finding) -> Option<&'a Problem> {
-    let is_same = |it: &&Problem| matches!(&it.kind, Kind::Irregularity(other) if other.description() == finding.description());
+    let is_same = |it: &&Problem| matches!(&it.kind, Kind::Irregularity(other) | Kind::Fault(other) if other.description() == finding.description());
     diagnosis.verdict.problems.iter().find(is_same)
 }
 

@@ -175,6 +175,12 @@ fn a_broker_on_a_new_disk_answers_for_what_it_will_fetch() {
     dir.shell("echo log.retention.minutes=5 >>kept/a/node-11/server.properties");
     let text = check_only_failure(&dir, line, "retention-deletes-messages");
     assert_contains(&text, "orders-0");
+    let diagnose = line.replace("rehearse", "diagnose");
+    let accepted = format!("{diagnose} --accept retention-deletes-messages");
+    for (line, label) in [(diagnose, "failed"), (accepted, "as expected")] {
+        let (text, _) = check(&dir, &line, label);
+        assert_contains(text.lines().next().unwrap(), "deletes messages");
+    }
     let line = format!("{line} --accept retention-deletes-messages --stop 11 --stop 12");
     let (text, _) = check(&dir, &line, "failed");
     assert_contains(offered(&text), "partitions-stay-unavailable");
