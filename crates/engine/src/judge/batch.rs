@@ -50,6 +50,8 @@ pub enum Doubt {
     StoppedCheck(String),
     /// This injected bug or changed rule has changed no run.
     NoEffect(String),
+    /// A question about a real cluster is open. The text says which, and how to settle it.
+    Open(String),
     /// Something that was asked for was not checked. The command's own text says what.
     Unchecked,
 }
@@ -71,6 +73,7 @@ impl fmt::Display for Doubt {
                 f,
                 "{id} changed no run, so nothing was learned about it. Choose runs that reach it"
             ),
+            Doubt::Open(question) => f.write_str(question),
             Doubt::Unchecked => f.write_str("not all that was asked for was checked"),
         }
     }

@@ -18,6 +18,14 @@ impl Kind {
         }
     }
 
+    fn doubt(&self) -> Option<Doubt> {
+        match self {
+            Self::UnusedChange(id) => Some(Doubt::NoEffect(id.clone())),
+            _ if self.prevents_verdict() => Some(Doubt::Open(self.details().concat())),
+            _ => None,
+        }
+    }
+
     /// Whether not even a failure answers the user's question. Other assumptions favour the cluster, so it fails without them too.
     fn voids_failures(&self) -> bool {
         matches!(self, Self::Assumption(Assumption::Stopped { .. }))
@@ -52,9 +60,8 @@ impl Verdict<'_> {
             kind.failures.extend(has_failure.then(FailureKey::default));
         }
         let mut batch = Batch::from(kind);
-        batch
-            .doubts
-            .extend(self.has(Kind::prevents_verdict).then_some(Doubt::Unchecked));
+        let doubts = self.problems.iter().filter_map(|it| it.kind.doubt());
+        batch.doubts.extend(doubts);
         batch.is_incomplete = self.has(|kind| *kind == Kind::Interrupted);
         batch
     }

@@ -16,6 +16,8 @@ use crate::problems::known_bug_steps;
 /// The first line. Its label follows from the result and the exit status.
 pub(in crate::command) fn headline(verdict: &Verdict, text: String) -> Summary {
     let mut summary = crate::verdict::headline(&verdict.batch(), text);
+    // The text names the open question itself.
+    summary.blocks.clear();
     if verdict.status() == Status::Warning && verdict.result() == Some(RunResult::Passed) {
         crate::verdict::qualify(&mut summary, " with warnings");
     }
@@ -78,16 +80,12 @@ pub(in crate::command) fn accept_option(verdicts: &[Verdict]) -> Option<Block> {
     (verdicts[0].conclusion() == Conclusion::Failure).then(|| Block::command("to accept", option))
 }
 
-/// The option that accepts the warnings of a rehearsal that has not failed, and whatever is accepted already.
+/// The option that accepts the remaining warnings of a rehearsal that has not failed.
 pub(in crate::command) fn accept_warnings(verdict: &Verdict) -> Option<Block> {
     let open = verdict.problems.iter().filter(|it| !it.is_accepted);
-    let mut names: BTreeSet<String> = open.filter_map(|it| it.kind.accept_name()).collect();
-    if names.is_empty() || verdict.conclusion() != Conclusion::Success {
-        return None;
-    }
-    names.extend(verdict.names_to_accept()?);
-    let option = format!("--accept {}", join(names, ","));
-    Some(Block::command("to accept", option))
+    let names: BTreeSet<String> = open.filter_map(|it| it.kind.accept_name()).collect();
+    let has_warnings = !names.is_empty() && verdict.conclusion() == Conclusion::Success;
+    has_warnings.then(|| Block::command("to accept", format!("--accept {}", join(names, ","))))
 }
 
 pub(in crate::command) fn accepted_bugs(verdict: &Verdict) -> Vec<Summary> {

@@ -131,12 +131,12 @@ pub struct RehearseArgs {
 pub enum Requirement {
     /// A controller is active at the end of every step, and no rolling restart stopped halfway
     Active,
-    /// Always required: no loss is predicted or suspected
+    /// Always required: no loss is predicted or suspected. What --accept names is still accepted
     NoLoss,
     /// After every step a controller is active, and the cluster can roll back to the earlier releases
     Rollback,
     /// Always required: no file is damaged, no request is refused, after every step all nodes run and follow an active controller,
-    /// and no partition stays unavailable
+    /// and no partition stays unavailable. What --accept names is still accepted
     Healthy,
     /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection.
     /// The first start and the time of a failover do not count; for the controllers, add quorum

@@ -59,6 +59,9 @@ fn a_lower_minimum_isr_fails_and_a_higher_one_is_a_warning() {
     let dir = configurations(STATIC, "min.insync.replicas=2\n");
     let line = format!("rehearse {NEW} {UPGRADE} --require healthy --require no-loss");
     check_only_failure(&dir, &line, "min-isr-overridden");
+    let accepted = format!("{line} --accept min-isr-overridden");
+    let (text, _) = check(&dir, &accepted, "as expected");
+    assert_eq!(offered(&text), "--accept dynamic-quorum,quorum-unavailable");
     let (text, _) = check(
         &dir,
         &format!("{line} --accept all,min-isr-raised"),
@@ -132,8 +135,9 @@ fn an_alias_as_the_bootstrap_server_leaves_no_verdict_until_it_is_confirmed() {
             )
         };
         for alias in ["quorum:9093", "balancer:443"] {
-            let (text, _) = check(&with(alias), &line, "no verdict");
+            let (text, document) = check(&with(alias), &line, "no verdict");
             assert_contains(&text, alias);
+            assert_contains(document["doubts"][0].as_str().unwrap(), alias);
             check(
                 &with(alias),
                 &format!("{line} --accept assumption"),
