@@ -31,20 +31,6 @@ where
     let args: Vec<OsString> = args.into_iter().map(Into::into).collect();
     let command_line = args.iter().map(|word| word.to_string_lossy().into_owned());
     guarded.typed = command_line.collect();
-    let mut ignored_options = Vec::new();
-    let args = match command::rehearse::path_file::expand(args, &mut ignored_options) {
-        Ok(args) => args,
-        Err(diagnosis) => return finish(Err(diagnosis.into()), &mut guarded),
-    };
-    if !ignored_options.is_empty() {
-        ignored_options.dedup();
-        // A failed write to standard error cannot be reported.
-        let _ = writeln!(
-            guarded.err,
-            "note: diagnose examines the nodes as they are, and ignores these lines of the path: {}",
-            ignored_options.join(", ")
-        );
-    }
     let args = match command::format::normalize_args(args) {
         Ok(args) => args,
         Err(usage) => {

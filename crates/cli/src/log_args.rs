@@ -67,6 +67,11 @@ impl LogArgs {
         self.log.is_empty()
     }
 
+    /// Adds the directives that a file gives.
+    pub(crate) fn merge(&mut self, other: LogArgs) {
+        self.log.splice(..0, other.log);
+    }
+
     /// Enables logging on this thread until the guard is dropped. `None` without `--log`.
     pub fn begin(&self) -> Option<DefaultGuard> {
         (!self.is_empty()).then(|| self.install_subscriber(io::stderr))

@@ -31,6 +31,14 @@ impl OutputArgs {
         }
     }
 
+    /// Adds the options that a file gives.
+    pub(crate) fn merge(&mut self, other: &OutputArgs) {
+        self.json |= other.json;
+        if other.detail() == Detail::Verbose {
+            self.verbose = other.verbose;
+        }
+    }
+
     /// How much a summary shows.
     pub(crate) fn detail(&self) -> Detail {
         self.verbose.0

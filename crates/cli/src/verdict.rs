@@ -147,6 +147,13 @@ impl VerdictArgs {
         self.is_json() || self.has_junit() || self.markdown.is_some()
     }
 
+    /// Adds the options that a file gives, unless these give them too.
+    pub(crate) fn merge(&mut self, other: VerdictArgs) {
+        self.output.merge(&other.output);
+        self.junit = self.junit.take().or(other.junit);
+        self.markdown = self.markdown.take().or(other.markdown);
+    }
+
     pub(crate) fn has_junit(&self) -> bool {
         self.junit.is_some()
     }

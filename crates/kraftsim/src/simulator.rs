@@ -3,8 +3,8 @@
 /// The plans and runs of a rehearsal, and the diagnosis of `diagnose`.
 pub mod rehearse {
     pub use ::rehearse::{
-        ActivationOutcome, Audit, Availability, BrokerOutcome, CrashPoint, DamageKind, Edit,
-        Entity, FileDamage, Inventory, Loss, LossCause, MessageLoss, MessageState, Messages,
+        ActivationOutcome, Audit, Availability, BrokerOutcome, CommandStep, CrashPoint, DamageKind,
+        Edit, Entity, FileDamage, Inventory, Loss, LossCause, MessageLoss, MessageState, Messages,
         NodeChanges, NodeOutcome, OldBroker, PartitionList, PhaseEnd, PhaseFault, PhaseOutcome,
         PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal, RollOrder, Rollback,
         RollbackCheck, RunGroup, RunKey, RunResults, SegmentOffsets, Segments, Skew, StartEvent,

@@ -41,6 +41,7 @@ pub struct BrokerOutcome {
     /// The registered or given brokers that do not serve at the end, for whatever reason.
     pub(crate) down_at_end: Vec<NodeId>,
     pub(crate) has_serving_broker: bool,
+    pub(crate) has_partitions: bool,
 }
 
 /// A broker that does not support the feature level that a step requests.
@@ -203,6 +204,7 @@ impl BrokerMonitor {
                 .filter(|id| !is_serving(*id))
                 .collect(),
             has_serving_broker: run.brokers().any(|it| run.why_fenced(it).is_none()),
+            has_partitions: best_informed(run).is_some_and(|it| !it.image().topics().is_empty()),
             stranded: run
                 .active_process()
                 .map(|leader| self.stranded.end_phase(run, leader))

@@ -34,7 +34,12 @@ impl PlanRunner<'_> {
     }
 
     /// Restarts the brokers one by one, and stops at the first that stays fenced.
-    pub(super) fn roll_brokers(&mut self, ids: &[NodeId], release: Release) {
+    pub(super) fn roll_brokers(
+        &mut self,
+        ids: &[NodeId],
+        release: Release,
+        own: Option<&NodeChanges>,
+    ) {
         // An operator who rolls a broker has it running, whatever the copied metadata says.
         let returning: Vec<NodeId> = self
             .fenced_brokers
@@ -47,7 +52,8 @@ impl PlanRunner<'_> {
             self.cluster.run_for(Time::ZERO);
             self.settle();
         }
-        let changes = NodeChanges::for_release(ids, release);
+        let mut changes = NodeChanges::for_release(ids, release);
+        changes.configs = own.map(|it| it.configs.clone()).unwrap_or_default();
         self.roll(&changes, &RollOrder::Given(ids.to_vec()));
     }
 
@@ -69,36 +75,43 @@ impl PlanRunner<'_> {
     pub(super) fn stop_registered_broker(&mut self, id: NodeId) -> bool {
         let is_down = |run: &Run| !run.registered_brokers()[&id].is_up();
         self.cluster.act(ClientAction::StopBroker(id));
-        if !self.cluster.run_until(STOP_TIMEOUT, is_down) {
+        if !self.run_until(STOP_TIMEOUT, is_down) {
             return false;
         }
         self.record_outage(&[id]);
         true
     }
 
-    /// Upgrades the brokers that do not support `feature` at `level` to the active controller's release. Does nothing if the plan has
-    /// its own broker roll, or if no active controller supports the level. Returns whether the plan can continue.
-    pub(super) fn roll_old_brokers(&mut self, feature: &str, level: i16) -> bool {
+    /// Upgrades the brokers that are not given, and lack the level that the step requests, to the active controller's release. The user
+    /// may have left them out of the path as well. Does nothing if the plan has its own broker roll, or if no active controller supports
+    /// the level. Returns whether the plan can continue.
+    pub(super) fn roll_absent_brokers(&mut self, step: &Step) -> bool {
+        let updates = step.feature_updates();
+        let Some(&(feature, level, _)) = updates.first().filter(|_| step.needs_success()) else {
+            return true;
+        };
         let feature = underlying_feature(feature);
         let has_broker_roll = self
             .plan
             .steps
             .iter()
-            .any(|step| matches!(step, Step::RollBrokers(_)));
+            .any(|it| it.broker_release().is_some());
         let active = self.run().active_process().filter(|node| {
             supported_range(feature, node.rules()).is_some_and(|range| range.contains(level))
         });
         let Some(active) = active.filter(|_| !has_broker_roll) else {
             return true;
         };
-        let old = self.broker_only_nodes().into_iter().filter_map(|id| {
+        let mut absent = self.broker_only_nodes();
+        absent.retain(|id| self.run().world().machine(*id).is_none());
+        let old = absent.into_iter().filter_map(|id| {
             let max_level = max_level(active.image().cluster().broker(id)?, feature);
             (max_level < level).then_some(OldBroker { max_level, id })
         });
         let (old, release): (Vec<OldBroker>, _) = (old.collect(), active.rules().release);
         let ids: Vec<NodeId> = old.iter().map(|broker| broker.id).collect();
         self.brokers.implied_roll = (!old.is_empty()).then(|| (release, old.into_iter().collect()));
-        self.roll_brokers(&ids, release);
+        self.roll_brokers(&ids, release, None);
         self.stopped_after.is_none()
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! When eligible leader replicas (ELR) are enabled, at bootstrap too, the active controller writes the value of its own file for the whole
 //! cluster unless the cluster has one, and removes those of single brokers (`ConfigurationControlManager` and `ActivationRecordsGenerator`
-//! of 4.4). It writes no other `ConfigRecord` of a broker unasked, and no step of a plan changes a dynamic config.
+//! of 4.4). It writes no other `ConfigRecord` of a broker unasked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -265,13 +265,21 @@ impl OverrideMonitor {
 
     /// Whether the cluster's value is the same whichever controller is active when ELR is enabled.
     pub(crate) fn has_certain_value(&self, run: &Run, leader: NodeView<'_>) -> bool {
-        self.author.is_some() || values_of_voters(run, leader).len() == 1
+        let is_set = self
+            .requested
+            .as_ref()
+            .is_some_and(|it| it.contains_key(&None));
+        self.author.is_some() || is_set || values_of_voters(run, leader).len() == 1
     }
 
     /// What the cluster-wide value overrides, unless an earlier phase has reported that.
     pub(crate) fn end_phase(&mut self, run: &Run, leader: NodeView<'_>) -> Overrides {
         let author_at_start = self.author.filter(|_| self.requested.is_none());
         let changed_files = self.update_files(run);
+        // Until ELR is enabled, only a step can have changed a dynamic value.
+        if !self.has_seen_elr && !leader.image().features().is_elr_enabled() {
+            self.requested = None;
+        }
         let requested = self
             .requested
             .get_or_insert_with(|| requested_values(run, leader, self.author));

@@ -7,7 +7,7 @@ use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
 
-use crate::facts::{QuorumFacts, level_name, requested_levels};
+use crate::facts::{QuorumFacts, level_name, names_kraft_version, requested_levels};
 use crate::plan::{NodeChanges, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 
@@ -74,18 +74,14 @@ impl PlanRunner<'_> {
             Step::Roll(changes, RollOrder::LeaderLast) | Step::Restart(changes, _) => {
                 self.missing_node_changes(changes, None, phase)
             }
-            Step::RollBrokers(release) => {
-                let mut ids = self.broker_only_nodes();
-                if ids.is_empty() {
-                    ids.extend(self.stopped.iter().filter(|id| {
-                        !self.is_controller(**id) && !starts_node(later, **id, Some(*release))
-                    }));
-                } else {
-                    // Skip brokers that are simulated from their registrations: if one fails to start on the release, the roll stops.
-                    ids.retain(|id| self.run().world().machine(*id).is_some());
-                }
-                ids.into_iter()
-                    .find_map(|id| self.missing_release(id, *release))
+            Step::RollBrokers(release) => self.missing_broker_release(*release, later),
+            Step::Command(command) => {
+                let (changes, release) = (&command.changes, step.broker_release());
+                let ids = changes.releases.keys().copied().collect::<Vec<_>>();
+                release
+                    .and_then(|release| self.missing_broker_release(release, later))
+                    .or_else(|| self.missing_node_changes(changes, Some(&ids), phase))
+                    .or_else(|| missing_level(step, &QuorumFacts::of(self.run())?))
             }
             Step::Start(id, release) => self.missing_release(*id, *release),
             Step::Kill(id) | Step::Reformat(id) => {
@@ -94,9 +90,7 @@ impl PlanRunner<'_> {
             Step::Stop(id) => self
                 .running_process(*id)
                 .map(|_| MissingEffect::StillRunning(*id)),
-            Step::UpdateFeature { feature, .. } => {
-                missing_level(step, feature, &QuorumFacts::of(self.run())?)
-            }
+            Step::UpdateFeature { .. } => missing_level(step, &QuorumFacts::of(self.run())?),
             Step::CreateTopic(name, _) => {
                 let exists = image.topics().iter().any(|topic| topic.name() == name);
                 (!exists).then(|| MissingEffect::Topic(name.clone()))
@@ -117,6 +111,20 @@ impl PlanRunner<'_> {
                 .broker(*id)
                 .map(|_| MissingEffect::StillRegistered(*id)),
         }
+    }
+
+    fn missing_broker_release(&self, release: Release, later: &[Step]) -> Option<MissingEffect> {
+        let mut ids = self.broker_only_nodes();
+        if ids.is_empty() {
+            ids.extend(self.stopped.iter().filter(|id| {
+                !self.is_controller(**id) && !starts_node(later, **id, Some(release))
+            }));
+        } else {
+            // Skip brokers that are simulated from their registrations: if one fails to start on the release, the roll stops.
+            ids.retain(|id| self.run().world().machine(*id).is_some());
+        }
+        ids.into_iter()
+            .find_map(|id| self.missing_release(id, release))
     }
 
     fn running_process(&self, id: NodeId) -> Option<NodeView<'_>> {
@@ -142,11 +150,8 @@ impl PlanRunner<'_> {
             .rev()
             .find_map(|step| match step {
                 Step::Roll(_, RollOrder::Given(order)) if !order.contains(&node) => None,
-                Step::Roll(changes, _) | Step::Restart(changes, _) => {
-                    changes.releases.get(&node).copied()
-                }
                 Step::Start(id, release) if *id == node => Some(*release),
-                _ => None,
+                _ => step.node_changes()?.releases.get(&node).copied(),
             });
         assigned.or(self.plan.node(node).map(|planned| planned.release))
     }
@@ -205,18 +210,23 @@ fn starts_node(steps: &[Step], node: NodeId, release: Option<Release>) -> bool {
             *id == node && release.is_none_or(|release| release == *started)
         }
         Step::Reformat(id) => *id == node,
+        Step::Command(step) => {
+            let own = step.changes.releases.get(&node);
+            step.started().contains(&node) && own.zip(release).is_none_or(|(own, it)| *own == it)
+        }
         _ => false,
     })
 }
 
-fn missing_level(step: &Step, step_feature: &str, facts: &QuorumFacts) -> Option<MissingEffect> {
+fn missing_level(step: &Step, facts: &QuorumFacts) -> Option<MissingEffect> {
     requested_levels(step)
         .into_iter()
+        .filter(|_| step.needs_success())
         .find_map(|(feature, requested)| {
             let level = match feature {
                 METADATA_VERSION => facts.metadata_version?,
                 // `--release-version` raises kraft.version only as a side effect, so that level is not required.
-                KRAFT_VERSION if step_feature != KRAFT_VERSION => return None,
+                KRAFT_VERSION if !names_kraft_version(step) => return None,
                 _ => facts.level(feature),
             };
             (level != requested).then(|| MissingEffect::Level(feature.to_owned(), level))

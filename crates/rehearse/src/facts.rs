@@ -114,27 +114,29 @@ pub(crate) fn underlying_feature(feature: &str) -> &str {
 }
 
 pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
-    let Step::UpdateFeature {
-        feature,
-        level,
-        change,
-    } = step
-    else {
-        return Vec::new();
-    };
-    let mut levels = vec![(underlying_feature(feature), *level)];
-    if let Some(newest) = ReleaseLine::ALL
-        .last()
-        .filter(|_| feature == RELEASE_VERSION)
-    {
-        for (name, level) in FeatureTable::for_line(*newest).default_levels(MetadataVersion(*level))
-        {
-            if *change != UpgradeType::Upgrade || level > 0 {
-                levels.push((name, level));
+    let mut levels = Vec::new();
+    for (feature, level, change) in step.feature_updates() {
+        levels.push((underlying_feature(feature), level));
+        let newest = ReleaseLine::ALL.last();
+        if let Some(newest) = newest.filter(|_| feature == RELEASE_VERSION) {
+            for (name, level) in
+                FeatureTable::for_line(*newest).default_levels(MetadataVersion(level))
+            {
+                if change != UpgradeType::Upgrade || level > 0 {
+                    levels.push((name, level));
+                }
             }
         }
     }
     levels
+}
+
+/// Whether the step asks for kraft.version itself. `release-version` raises it as a side effect.
+pub(crate) fn names_kraft_version(step: &Step) -> bool {
+    let updates = step.feature_updates();
+    updates
+        .iter()
+        .any(|(feature, ..)| *feature == KRAFT_VERSION)
 }
 
 /// Formats a level as Kafka's tools do: by name for metadata.version, and as a number for other features.

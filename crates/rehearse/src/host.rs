@@ -91,7 +91,7 @@ impl Host for StepHost<'_, '_> {
     ) -> Result<bool, Infallible> {
         Ok(match purpose {
             Purpose::Settling => self.runner.settle(),
-            Purpose::Response => (self.runner.cluster)
+            Purpose::Response if !self.runner.expectations.is_watching() => (self.runner.cluster)
                 .wait(condition.clone(), timeout, None)
                 .is_some(),
             _ => self.runner.run_until(timeout, |run| run.holds(condition)),

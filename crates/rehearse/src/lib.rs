@@ -2,18 +2,21 @@
 //!
 //! Reading order: [`Plan`] and its [`Step`]s (what to rehearse), [`rehearse`] (runs a plan with
 //! one seed), [`Rehearsal`] (the result), [`Inventory`] (the given data), [`Loss`], [`Audit`] and [`Messages`] (lost data),
-//! [`QuorumFacts`] (voters and finalized features). [`planning`] makes plans from the steps that users type, and [`Runs`] takes
+//! [`QuorumFacts`] (voters and finalized features). [`planning`] makes plans from scenario commands, and [`Runs`] takes
 //! them to their verdicts.
 
 mod aliases;
 mod broker_outcome;
 mod broker_roll;
+mod command_runner;
+mod command_step;
 mod config_override;
 mod crash;
 pub mod diagnose;
 mod durability;
 mod edits;
 mod effect;
+mod expectations;
 mod facts;
 mod feature_update;
 mod host;
@@ -45,6 +48,7 @@ mod trial;
 pub mod verdict;
 
 pub use broker_outcome::{Availability, BrokerOutcome, OldBroker, PartitionList};
+pub use command_step::CommandStep;
 pub use crash::crash_points;
 pub use facts::{QuorumFacts, level_name, supported_range};
 pub use inventory::{

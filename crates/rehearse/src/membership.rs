@@ -39,14 +39,18 @@ impl PlanRunner<'_> {
         self.start(&[id], &StartOrder::default());
     }
 
-    fn format(&self, id: NodeId, release: Release) -> Format {
+    /// The option with which a node is formatted to join a quorum.
+    pub(super) fn voters_option(&self, id: NodeId) -> Option<FormatVoters> {
         let server = self.cluster.machine(id).config().server();
         let is_static = !server.quorum_voters.is_empty();
-        let voters = (!is_static).then_some(FormatVoters::NoInitialControllers);
+        (!is_static).then_some(FormatVoters::NoInitialControllers)
+    }
+
+    fn format(&self, id: NodeId, release: Release) -> Format {
         // `Again` empties a directory that is already formatted.
         Format {
             formatted: Some(ReformatPolicy::Again),
-            ..Format::new([id], Some(release), voters)
+            ..Format::new([id], Some(release), self.voters_option(id))
         }
     }
 

@@ -137,6 +137,8 @@ pub struct Rollback {
     /// Why the rollback is impossible: a finalized level that the release does not support, or the error of a process. `None` if a restart
     /// of all nodes on that release results in an active controller and loses nothing.
     pub barred_by: Option<String>,
+    /// Whether the nodes have also returned to the configurations that they had on that release.
+    pub restores_configs: bool,
 }
 
 impl Rollback {

@@ -12,6 +12,8 @@ use scenario::Spanned;
 use scenario::action::{ClientAction, DiskPoint, Format, UpgradeType};
 use world::{EPOCH_MS, SimDisk};
 
+use crate::command_step::CommandStep;
+
 /// The operations to simulate: a first start of all nodes, then steps. The first start and each step are one phase each.
 #[derive(Clone, Debug)]
 pub struct Plan {
@@ -78,7 +80,8 @@ pub enum Step {
     RollBrokers(Release),
     /// Creates a topic with this number of partitions and the default replication factor.
     CreateTopic(String, u32),
-    /// Updates a feature level. In a plan without [`Step::RollBrokers`], the brokers that do not support the level are rolled first.
+    /// Updates a feature level. In a plan without [`Step::RollBrokers`], the brokers that are not given are rolled first
+    /// if they do not support the level.
     ///
     /// If `feature` is `release-version`, the step is `kafka-features --release-version`, and `level` is a metadata.version level.
     UpdateFeature {
@@ -100,6 +103,8 @@ pub enum Step {
     UnregisterController(NodeId),
     /// Removes the registration of a broker. One that is known only from the metadata is stopped first.
     UnregisterBroker(NodeId),
+    /// Any other line of a path, such as an admin request, a fault or an `expect`.
+    Command(Box<CommandStep>),
 }
 
 /// A change to a stopped node.
@@ -182,6 +187,7 @@ impl Step {
     pub(crate) fn node_changes(&self) -> Option<&NodeChanges> {
         match self {
             Step::Restart(changes, _) | Step::Roll(changes, _) => Some(changes),
+            Step::Command(step) => Some(&step.changes).filter(|it| **it != NodeChanges::default()),
             _ => None,
         }
     }
@@ -264,14 +270,14 @@ impl Plan {
         std::iter::once(None)
             .chain(self.steps.iter().map(Some))
             .map(move |step| {
-                if let Some(Step::Restart(changes, _) | Step::Roll(changes, _)) = step {
+                if let Some(changes) = step.and_then(Step::node_changes) {
                     config = changes.configs.get(&id).unwrap_or(config);
                     release = changes.releases.get(&id).copied().unwrap_or(release);
                 }
-                if let Some(Step::RollBrokers(new)) = step
+                if let Some(new) = step.and_then(Step::broker_release)
                     && !config.server().has_role(config::ProcessRole::Controller)
                 {
-                    release = *new;
+                    release = new;
                 }
                 if let Some(Step::Start(started, new)) = step
                     && *started == id
@@ -289,6 +295,10 @@ impl Plan {
             match step {
                 Step::Start(id, _) if seen.insert(*id) => joining.push(*id),
                 Step::Stop(id) | Step::Kill(id) | Step::Reformat(id) => _ = seen.insert(*id),
+                Step::Command(step) => {
+                    joining.extend(step.joining.iter().filter(|id| seen.insert(**id)));
+                    seen.extend(step.halted().into_iter().chain(step.started()));
+                }
                 _ => {}
             }
         }

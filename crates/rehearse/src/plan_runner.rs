@@ -15,6 +15,7 @@ use workload::{Cluster, Faults, Supervision, selector};
 use world::{Machine, World};
 
 use super::broker_outcome::BrokerMonitor;
+use super::expectations::Expectations;
 use super::facts::quorum_needs;
 use super::loss::LogsByNode;
 use super::messages::Replication;
@@ -54,6 +55,9 @@ pub(super) struct PlanRunner<'a> {
     pub(super) unused_brokers: Option<Vec<NodeId>>,
     /// The nodes that the first start has started, and the running nodes that worked until then.
     pub(super) started_beside: Option<(Vec<NodeId>, Vec<NodeId>)>,
+    pub(super) expectations: Expectations,
+    /// Whether a step has cut links since the last `heal`.
+    pub(super) is_network_cut: bool,
 }
 
 impl<'a> PlanRunner<'a> {
@@ -102,6 +106,8 @@ impl<'a> PlanRunner<'a> {
             stopped: plan.joins_later().into_iter().collect(),
             unused_brokers: None,
             started_beside: None,
+            expectations: Expectations::default(),
+            is_network_cut: false,
         };
         runner.schedule_crash();
         runner
@@ -130,6 +136,7 @@ impl<'a> PlanRunner<'a> {
     pub(super) fn run_until(&mut self, within: Time, mut until: impl FnMut(&Run) -> bool) -> bool {
         self.cluster.run_until(within, |run| {
             self.replication.observe(run);
+            self.expectations.observe(run);
             until(run)
         })
     }
@@ -205,9 +212,11 @@ impl<'a> PlanRunner<'a> {
                 self.start(&all, order);
             }
             Step::Roll(changes, order) => self.roll(changes, order),
-            Step::RollBrokers(release) => self.roll_brokers(&self.broker_only_nodes(), *release),
-            Step::UpdateFeature { feature, level, .. }
-                if !self.roll_old_brokers(feature, *level) => {}
+            _ if let Some(release) = step.broker_release() => {
+                self.roll_brokers(&self.broker_only_nodes(), release, step.node_changes());
+            }
+            _ if !self.roll_absent_brokers(step) => {}
+            Step::Command(step) => self.execute_commands(step),
             Step::Kill(id) => self.kill(*id),
             Step::Reformat(id) => self.reformat(*id),
             Step::Stop(id) => self.keep_stopped(*id),

@@ -1,8 +1,10 @@
 //! Checks whether a cluster can roll back to a release that it ran before.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use engine::run::Run;
+use node::NodeConfig;
+use records::NodeId;
 use releases::Release;
 use world::Machine;
 
@@ -12,31 +14,62 @@ use super::outcome::Rollback;
 use super::plan::{NodeChanges, StartOrder, Step};
 use super::plan_runner::PlanRunner;
 
-pub(super) fn running_releases(run: &Run) -> impl Iterator<Item = Release> {
-    let machines = run.world().machines();
-    let machines = machines.filter(|machine| machine.process().is_some());
-    machines.map(|machine| machine.rules().release)
+type Configs = BTreeMap<NodeId, NodeConfig>;
+
+/// The releases that have run, each with the last configuration that each node had on it.
+#[derive(Default)]
+pub(super) struct PastReleases(BTreeMap<Release, Configs>);
+
+impl PastReleases {
+    pub(super) fn record(&mut self, run: &Run) {
+        for machine in running(run) {
+            let configs = self.0.entry(machine.rules().release).or_default();
+            configs.insert(machine.id(), machine.config().clone());
+        }
+    }
 }
 
-/// Tries a rollback to each earlier release, the newest first, by restarting all nodes of a copy of the cluster on it. Nothing is tried
-/// without an active controller.
+fn running(run: &Run) -> impl Iterator<Item = &Machine> {
+    let machines = run.world().machines();
+    machines.filter(|machine| machine.process().is_some())
+}
+
+/// Tries a rollback to each earlier release, the newest first, by restarting all nodes of a copy of the cluster on it. The nodes
+/// return to the configurations that they had on it, unless only the present ones work. Nothing is tried without an active controller.
 pub(super) fn rollbacks<'a>(
     run: &Run,
     clone_cluster: impl Fn() -> PlanRunner<'a>,
-    past_releases: &BTreeSet<Release>,
+    past_releases: &PastReleases,
     auditor: &Auditor<'_>,
 ) -> Vec<Rollback> {
     let Some(facts) = run.active().and_then(|_| QuorumFacts::of(run)) else {
         return Vec::new();
     };
-    let newest = running_releases(run).max();
-    let earlier = past_releases.iter().rev().copied();
-    let earlier = earlier.filter(|release| Some(*release) < newest);
-    let rollback = |release: Release| Rollback {
-        release,
-        barred_by: facts
-            .unsupported_by(&run.spec().rules(release))
-            .or_else(|| rollback_obstacle(clone_cluster(), release, auditor.clone())),
+    let newest = running(run).map(|machine| machine.rules().release).max();
+    let earlier = past_releases.0.iter().rev();
+    let earlier = earlier.filter(|(release, _)| Some(**release) < newest);
+    let rollback = |(&release, configs): (&Release, &Configs)| {
+        let mut changed = configs.clone();
+        changed.retain(|id, config| {
+            let present = run.world().machine(*id).map(Machine::config);
+            present.is_some_and(|it| it.server().lines != config.server().lines)
+        });
+        let obstacle =
+            |configs| rollback_obstacle(clone_cluster(), (release, configs), auditor.clone());
+        let has_changed = !changed.is_empty();
+        let (barred_by, restores_configs) = match facts.unsupported_by(&run.spec().rules(release)) {
+            Some(level) => (Some(level), false),
+            None => match obstacle(changed) {
+                None => (None, has_changed),
+                Some(_) if has_changed && obstacle(Configs::new()).is_none() => (None, false),
+                why => (why, false),
+            },
+        };
+        Rollback {
+            release,
+            barred_by,
+            restores_configs,
+        }
     };
     earlier.map(rollback).collect()
 }
@@ -44,11 +77,14 @@ pub(super) fn rollbacks<'a>(
 /// Why a restart of all nodes on `release` fails, or `None` if it succeeds and loses nothing.
 fn rollback_obstacle(
     mut runner: PlanRunner<'_>,
-    release: Release,
+    (release, configs): (Release, Configs),
     mut auditor: Auditor<'_>,
 ) -> Option<String> {
     let before = runner.logs();
-    let changes = NodeChanges::for_release(&runner.cluster.ids(), release);
+    let changes = NodeChanges {
+        configs,
+        ..NodeChanges::for_release(&runner.cluster.ids(), release)
+    };
     runner.run_phase(Some(&Step::Restart(changes, StartOrder::default())));
     let run = &runner.cluster.run;
     let exit = |machine: &Machine| {

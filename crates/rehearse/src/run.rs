@@ -22,7 +22,7 @@ use super::outcome::{
 use super::plan::{PhaseFault, Plan, RollbackCheck, Step};
 use super::plan_runner::PlanRunner;
 use super::quiet::Instability;
-use super::rollback::{rollbacks, running_releases};
+use super::rollback::{PastReleases, rollbacks};
 use super::tools;
 
 /// Runs the plan with its seed. The first start and each step are one phase, which ends when the cluster's state stops changing.
@@ -66,7 +66,7 @@ fn run_phases(
     runner.fenced_brokers = inventory.fenced_absent_brokers();
     let observer = runner.cluster.run.observer_mut();
     observer.check_images_from(inventory.first_checked_image);
-    let mut past_releases = std::collections::BTreeSet::new();
+    let mut past_releases = PastReleases::default();
     let log_end = |runner: &PlanRunner<'_>| {
         let logs = runner.logs();
         let ends = logs
@@ -81,10 +81,13 @@ fn run_phases(
         (plan.way_back == RollbackCheck::Tried).then(|| (runner.clone(), auditor.clone()));
     let phases = (0..=last_phase).map(|phase| {
         let mut outcome = run_phase(&mut runner, &mut auditor, phase, operator);
-        past_releases.extend(running_releases(runner.run()));
         if let Some(initial_state) = &initial_state {
+            past_releases.record(runner.run());
             let copy = || copy_after(phase, &runner, initial_state, operator);
-            outcome.way_back = rollbacks(runner.run(), copy, &past_releases, &auditor);
+            // The fault would be in the way of a rollback, and not the steps so far.
+            if !outcome.audit.is_under_fault {
+                outcome.way_back = rollbacks(runner.run(), copy, &past_releases, &auditor);
+            }
             outcome.tools = tools::outputs(copy());
         }
         outcome
@@ -183,6 +186,10 @@ fn run_phase(
         has_fired && (!is_crash || runner.run().observer().crashes_at_disk() > crashes_before);
     let (brokers, old_brokers) = runner.brokers.end_phase(&runner.cluster.run);
     let changes = step.and_then(Step::node_changes);
+    let is_last = phase == runner.plan.steps.len();
+    if is_last {
+        runner.expectations.finish();
+    }
     outcome.audit = Audit {
         brokers,
         no_quorum_without: std::mem::take(&mut runner.no_quorum_without),
@@ -194,6 +201,8 @@ fn run_phase(
         harmful_start: runner.harmful_start(),
         unregistered_former_voters: runner.unregistered_former_voters(),
         leftovers: runner.leftovers(step),
+        failed_lines: runner.expectations.take_failed(),
+        is_under_fault: !is_last && runner.is_under_fault(),
         weaker_durability: auditor.weaker_durability(runner.run(), phase),
         messages: runner.replication.compare(&runner.cluster.run),
         ..auditor.compare(runner.run(), &runner.replication, &mut outcome.losses)

@@ -203,7 +203,7 @@ impl Runs {
             verdict.notes.extend(self.reduced_seeds_note());
             verdict.add(self.is_interrupted.then(|| ProblemKind::Interrupted.into()));
             for requirement in &self.requirements {
-                verdict.require(*requirement);
+                verdict.require_checked(*requirement, inputs, &self.first);
             }
             verdict
         });

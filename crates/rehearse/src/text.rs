@@ -42,6 +42,7 @@ impl fmt::Display for Step {
             Step::Start(id, release) => write!(f, "start node {id} on {release}"),
             Step::UnregisterController(id) => write!(f, "unregister controller {id}"),
             Step::UnregisterBroker(id) => write!(f, "unregister broker {id}"),
+            Step::Command(step) => write!(f, "{step}{}", describe_configs(&step.changes)),
             Step::Kill(id) => write!(f, "kill node {id}"),
             Step::Reformat(id) => write!(f, "reformat node {id}"),
         }
@@ -63,12 +64,15 @@ fn describe_changes(changes: &NodeChanges, preposition: &str) -> String {
         text.push_str(preposition);
         text.push_str(&describe_releases(&changes.releases));
     }
-    if !changes.configs.is_empty() {
-        let ids: Vec<NodeId> = changes.configs.keys().copied().collect();
-        text.push_str(" with a new configuration of ");
-        text.push_str(&nodes(&ids));
+    text + &describe_configs(changes)
+}
+
+fn describe_configs(changes: &NodeChanges) -> String {
+    let ids: Vec<NodeId> = changes.configs.keys().copied().collect();
+    if ids.is_empty() {
+        return String::new();
     }
-    text
+    format!(" with a new configuration of {}", nodes(&ids))
 }
 
 /// Formats the common release, or the release of each node if they differ.
@@ -108,4 +112,14 @@ pub(crate) fn partition_list(names: &[String]) -> String {
         counted(names.len() as u64, "partition"),
         truncated_list(names)
     )
+}
+
+impl fmt::Display for crate::Rollback {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.release.fmt(f)?;
+        if self.restores_configs {
+            f.write_str(" with the earlier configuration")?;
+        }
+        Ok(())
+    }
 }

@@ -52,7 +52,7 @@ impl Condition {
     }
 
     /// The time limit of a wait that names none; `None` if the wait must name one.
-    pub(crate) fn default_timeout(&self) -> Option<Time> {
+    pub fn default_timeout(&self) -> Option<Time> {
         self.requires_stable().then_some(STABLE_TIMEOUT)
     }
 }

@@ -3,10 +3,7 @@
 use crate::hygiene::{is_test_file, sources};
 
 /// The readers that are not modules named `old`.
-const READERS: [&str; 2] = [
-    "crates/campaign/src/profile_file.rs",
-    "crates/cli/src/command/rehearse/path_file.rs",
-];
+const READERS: [&str; 1] = ["crates/campaign/src/profile_file.rs"];
 
 /// Each kind of history, with the texts that give it away.
 const SIGNS: [(&str, &[&str]); 3] = [

@@ -136,6 +136,7 @@ fn actions_of(
             vec![tool("metadata-quorum", &args)]
         }
         Step::RollBrokers(_) | Step::CreateTopic(..) => unreachable!("these paths have no brokers"),
+        Step::Command(_) => unreachable!("these paths are not written as text"),
         Step::Stop(_)
         | Step::Start(..)
         | Step::UnregisterController(_)

@@ -4,6 +4,7 @@ mod answer;
 mod deployment;
 mod script;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::Args;
@@ -15,7 +16,9 @@ use summary::Block;
 use terminal::{CommandError, Console, Exit};
 
 use self::deployment::NodeFiles;
+use super::rehearse::path_file::{PathFile, read_text};
 use super::rehearse::runner::Runner;
+use super::rehearse::settings::cluster_options;
 use super::rehearse::{CopiesArgs, cluster, report_interruption};
 use crate::log_args::LogArgs;
 use crate::verdict::{Verdict, VerdictArgs, exit_status};
@@ -38,8 +41,8 @@ pub struct DiagnoseArgs {
     #[command(flatten)]
     pub copies: CopiesArgs,
     /// Read the nodes and their release from a path file of rehearse; its steps are not run
-    #[arg(long = "path", value_name = "FILE")]
-    pub path_file: Option<PathBuf>,
+    #[arg(long, value_name = "FILE")]
+    pub path: Vec<PathBuf>,
     /// Print the commands of the recovery procedure with this number; 0 is the backup alone
     #[arg(long, value_name = "N", conflicts_with_all = ["json", "junit", "markdown", "verbose"])]
     pub procedure: Option<usize>,
@@ -53,7 +56,8 @@ pub struct DiagnoseArgs {
 
 /// Runs the command.
 pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let mut releases = args.copies.on.iter();
+    let copies = with_path_files(args, console)?;
+    let mut releases = copies.on.iter();
     if releases.any(|entry| entry.release.runs_on_jars()) {
         let error = terminal::Diagnosis::new(
             "diagnose needs the model, whose exits tell it the cause and the recovery procedure",
@@ -61,10 +65,11 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
         let advice = "name a modelled release; `kraftsim rehearse` takes jars";
         return Err(error.advice(advice).into());
     }
-    let cluster = cluster::read(&args.copies, &[], console)?;
+    let cluster =
+        cluster::with_warnings(console, |warnings| cluster::read(&copies, &[], warnings))?;
     let (inputs, _log_guard) = (&cluster.inputs, args.log.begin());
-    let runner = Runner::new(args.copies.jobs)?;
-    let ran = runner.run_all(inputs, &args.copies.run_settings(), Vec::new());
+    let runner = Runner::new(copies.jobs)?;
+    let ran = runner.run_all(inputs, &copies.run_settings(), Vec::new());
     // Some runs of the search, such as those that find the cause of a violation, use this thread.
     let diagnosed = ran.as_ref().and_then(|(runs, _)| {
         let files = NodeFiles(&cluster.sources);
@@ -93,6 +98,29 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let verdict = Verdict::new("diagnose", &batch, &summary);
     let document = || cluster::with_running_nodes(&cluster, &diagnosis);
     args.output.give(console, &verdict, document)
+}
+
+/// The nodes and the runs, with what the path files say about them. A note names the lines that say anything else.
+fn with_path_files(args: &DiagnoseArgs, console: &mut Console) -> Result<CopiesArgs, CommandError> {
+    let (mut copies, mut settings, mut ignored) = (args.copies.clone(), Vec::new(), Vec::new());
+    for file in &args.path {
+        let file = PathFile::parse(&read_text(file)?, file)?;
+        settings.extend(file.settings);
+        ignored.extend(file.names);
+    }
+    for earlier in settings.into_iter().rev() {
+        copies.merge(earlier.copies);
+    }
+    let mut seen = BTreeSet::from_iter(cluster_options());
+    ignored.retain(|name| seen.insert(name.clone()));
+    if !ignored.is_empty() {
+        console.notify(&format!(
+            "note: diagnose examines the nodes as they are, and ignores these lines of the path: {}",
+            ignored.join(", ")
+        ))?;
+    }
+    copies.check()?;
+    Ok(copies)
 }
 
 /// The commands of the procedure `number`, counted from 1. Number 0 is the backup alone.

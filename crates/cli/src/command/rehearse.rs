@@ -12,25 +12,24 @@ mod jars;
 mod logs;
 pub(crate) mod path_file;
 mod phases;
+pub(crate) mod prepared;
 pub(super) mod runner;
+pub(super) mod settings;
 mod steps;
 pub(super) mod verbose;
 
 use engine::judge::Batch;
 use files::json::Secrets;
 use files::new_folder::{check_different, check_new_folder};
-use node_input::given::{InputNode, no_such_node};
 use node_input::rehearsal::LoadedCluster;
-use records::NodeId;
-use rehearse::planning::StepArg;
+use rehearse::Runs;
 use rehearse::verdict::{Conclusion, ProblemKind};
-use rehearse::{RunSettings, Runs, Workers as _};
 use scenario::moment;
 use summary::Summary;
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 
 pub use self::args::{CopiesArgs, RehearseArgs};
-use self::runner::Runner;
+use self::prepared::{Judged, Prepared};
 use super::outcomes;
 use crate::builds::Builds;
 use crate::verdict::junit::Case;
@@ -38,49 +37,29 @@ use crate::verdict::{self, VerdictArgs};
 
 /// Runs the command.
 pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let mut args = args.clone();
-    let builds = jars::builds(&mut args);
-    let args = &args;
-    let mut cluster = cluster::read(&args.copies, &args.path.steps, console)?;
-    if args.leader.is_some() {
-        cluster.inputs.repeat_election();
-    }
-    check_options(args, &cluster)?;
-    let plans = cluster.inputs.plans();
-    jars::check_roles(&builds, &plans[0])?;
-    let _log_guard = args.log.begin();
-    let runner = Runner::new(args.copies.jobs)?;
-    let settings = RunSettings {
-        leader: args.leader.map(NodeId),
-        crash_each: args.crash_each,
-        requirements: args.require.iter().copied().map(Into::into).collect(),
-        ..args.copies.run_settings()
-    };
-    let initial = args.copies.on.iter().map(|entry| entry.release);
-    let releases = initial.chain(StepArg::releases(&args.path.steps));
-    let releases =
-        releases.map(|release| Ok(args.copies.override_args().rules_of(release)?.release));
-    let releases = releases.collect::<Result<Vec<_>, Diagnosis>>()?;
-    let ran = runner.run_all(&cluster.inputs, &settings, releases);
-    // Finding the cause of a violation takes further runs.
-    let judged = ran.as_ref().and_then(|(runs, unused_rules)| {
-        let verdicts = runner.run_here(|| runs.verdicts(&cluster.inputs))?;
-        Some((runs, unused_rules.clone(), verdicts))
-    });
-    runner.finish();
-    let Some((runs, unused_rules, verdicts)) = judged else {
-        return report_interruption("rehearse", &args.output, console);
-    };
-    builds.check()?;
+    let read = |warnings: &mut _| Prepared::read(args, &path_file::read_text, warnings);
+    let prepared = cluster::with_warnings(console, read)?;
+    check_outputs(&prepared.args, &prepared.cluster)?;
+    let exit = prepared.judge(|judged| report(&prepared, judged, console))?;
+    exit.unwrap_or_else(|| report_interruption("rehearse", &prepared.args.output, console))
+}
+
+fn report(
+    prepared: &Prepared,
+    judged: Judged<'_>,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let (args, cluster, builds) = (&prepared.args, &prepared.cluster, &prepared.builds);
+    let (runs, verdicts, unused_rules) = (judged.runs, judged.verdicts, judged.unused_rules);
     builds.print_notes(console)?;
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
     // A failed step skips the later ones, which might need the jars. So unused jars are an error only if the rehearsal succeeded.
     if verdicts[0].conclusion() == Conclusion::Success {
         builds.check_jars_ran()?;
     }
-    let mut summary = answer::summary(&cluster, runs, &verdicts);
+    let mut summary = answer::summary(cluster, runs, &verdicts);
     // Write errors are returned only after the results have been printed.
-    let mut write = || write_outputs(args, console, (&cluster, &builds), runs, &summary);
+    let mut write = || write_outputs(args, console, (cluster, builds), runs, &summary);
     // These files need further runs. After an interruption, they are those of the partial result.
     let write_result = if verdicts[0].has(|kind| *kind == ProblemKind::Interrupted) {
         Some(write())
@@ -114,18 +93,14 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     };
     let exit = args.output.give(console, &answer, || {
         let secrets = Secrets::shown_if(args.show_secrets);
-        document::document(&cluster, runs, &verdicts[0], unused_rules, &builds, secrets)
+        document::document(cluster, runs, &verdicts[0], unused_rules, builds, secrets)
     })?;
     write_result?;
     Ok(exit)
 }
 
 /// Validates the options early, so that an error does not appear only after all runs.
-fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Diagnosis> {
-    let nodes: Vec<NodeId> = cluster.sources.iter().map(InputNode::node).collect();
-    if let Some(unknown) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
-        return Err(no_such_node(&nodes, unknown));
-    }
+fn check_outputs(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Diagnosis> {
     check_different(&[
         ("--write", &args.write),
         ("--keep", &args.keep),

@@ -149,7 +149,7 @@ fn shortened(mut words: Vec<String>) -> Vec<String> {
 
 #[test]
 fn no_command_line_is_bad_input() {
-    use clap::error::ErrorKind::{MissingRequiredArgument, ValueValidation};
+    use clap::error::ErrorKind::ValueValidation;
     let files = readers_files();
     for line in read("commands.txt").lines().filter(|line| !is_break(line)) {
         let plain = line
@@ -174,12 +174,7 @@ fn no_command_line_is_bad_input() {
         } else if let Err(error) = <cli::cli::Cli as clap::Parser>::try_parse_from(words) {
             // The values that name files or jars cannot be read here.
             let names_file = ["jars", ".toml"].iter().any(|part| line.contains(part));
-            // The program adds the arguments of a path file before it parses.
-            let is_excused = match error.kind() {
-                ValueValidation => names_file,
-                MissingRequiredArgument => line.contains(" --path "),
-                _ => false,
-            };
+            let is_excused = error.kind() == ValueValidation && names_file;
             assert!(is_excused, "{line}: {error}");
         }
     }

@@ -43,7 +43,7 @@ use clap::Args;
 use config::meta_properties::{self, MetaProperties};
 use disk::tree::{Budget, SkippedEntry};
 use records::NodeId;
-use rehearse::planning::LaterNodes;
+use rehearse::planning::Setup;
 use releases::Rules;
 use scenario::limits::MAX_NODES;
 use scenario::moment;
@@ -173,7 +173,7 @@ impl NodesArgs {
         console: &mut Console,
     ) -> Result<Vec<InputNode>, CommandError> {
         let mut warnings = Vec::new();
-        let nodes = self.read_nodes(archives, releases, &LaterNodes::default(), &mut warnings);
+        let nodes = self.read_nodes(archives, releases, &Setup::default(), &mut warnings);
         for warning in warnings {
             writeln!(console.err, "warning: {warning}")?;
         }
@@ -184,7 +184,7 @@ impl NodesArgs {
         &self,
         archives: &[String],
         releases: &[Rules],
-        later: &LaterNodes,
+        setup: &Setup,
         warnings: &mut Vec<String>,
     ) -> Result<Vec<InputNode>, Diagnosis> {
         let (sources, mut known_ids) = self.sources(archives)?;
@@ -218,7 +218,7 @@ impl NodesArgs {
             let sources = nodes
                 .iter_mut()
                 .map(|(source, config, _)| (source, &*config));
-            storage::plan_new_cluster(&mut sources.collect::<Vec<_>>(), later);
+            storage::plan_new_cluster(&mut sources.collect::<Vec<_>>(), setup);
         }
         let unknown_scripts: Vec<_> = nodes
             .iter()

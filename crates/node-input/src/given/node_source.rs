@@ -40,6 +40,8 @@ pub(super) struct NodeSource {
     pub(super) cluster_id: Option<String>,
     /// Set if the node is a part of a new cluster, and no container formats it.
     pub(super) new_node: Option<NewNode>,
+    /// The command with which the path formats the node before the first start.
+    pub(super) format: Option<scenario::action::Format>,
 }
 
 /// How `--new-cluster` formats a node.

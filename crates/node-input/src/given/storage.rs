@@ -6,7 +6,8 @@ use config::meta_properties::{self, MetaProperties};
 use config::{ProcessRole, ServerConfig};
 use determinism::Rng;
 use disk::{Disk as _, path};
-use rehearse::planning::LaterNodes;
+use rehearse::planning::Setup;
+use scenario::action::{Format, FormatVoters};
 use storage_tool::{
     AlreadyFormatted, FormatRequest, QuorumFlag, SeededValues, ValueSource as _, plan,
 };
@@ -21,7 +22,7 @@ use super::not_checked::UncheckedInput;
 const FALLBACK_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
 
 /// Prepares `--new-cluster`: sets the cluster id and initial voters of each node that is not formatted by a container's entry point.
-pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], later: &LaterNodes) {
+pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], setup: &Setup) {
     let container_cluster_id = |(source, _): &(&mut NodeSource, _)| {
         let default = || {
             source
@@ -58,13 +59,14 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], l
         .iter()
         .filter(|(_, config)| config.has_role(ProcessRole::Controller));
     let (added, initial): (Vec<_>, Vec<_>) =
-        controllers.partition(|(_, config)| later.contains(config.node_id));
+        controllers.partition(|(_, config)| setup.is_later(config.node_id));
     // A quorum needs a first voter, so the steps cannot add all of them.
     let has_initial = !initial.is_empty();
     let has_all = added.is_empty() || !has_initial;
     let voters = if has_initial { initial } else { added };
     let voters: Vec<String> = voters.into_iter().filter_map(voter).collect();
-    for (source, _) in nodes.iter_mut() {
+    for (source, config) in nodes.iter_mut() {
+        source.format = setup.format_of(config).map(Format::with_unquoted_scram);
         if source.may_get_cluster_id_from_command() {
             source.cluster_id = Some(cluster_id.clone());
         }
@@ -79,9 +81,9 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], l
             .to_owned();
         source.cluster_id.get_or_insert(id);
         source.new_node = Some(
-            if has_initial && later.formatted.contains(&config.node_id) {
+            if has_initial && setup.formatted.contains(&config.node_id) {
                 NewNode::Unformatted
-            } else if has_initial && later.added.contains(&config.node_id) {
+            } else if has_initial && setup.added.contains(&config.node_id) {
                 NewNode::Added
             } else {
                 NewNode::Initial {
@@ -135,14 +137,13 @@ pub(super) fn format(
     if stored.len() == dirs.len() || !stored.is_empty() && !formats_remaining_dirs {
         return Ok(());
     }
-    let mut request = FormatRequest::new(id);
-    request.already_formatted = AlreadyFormatted::Skipped;
-    let mut flag_note = "";
-    if config.quorum_voters.is_empty() && config.has_role(ProcessRole::Controller) {
-        (request.quorum, flag_note) = choose_quorum_flag(source);
-    }
-    let release = config.release;
+    let (request, flag_note) = format_request(source, config, id);
+    let release = source.format.as_ref().and_then(|format| format.release);
+    let release = release.unwrap_or(config.release);
     let format_error = |error: &dyn fmt::Display| Box::new(Cause::FormatFails(error.to_string()));
+    let reparsed = (release != config.release).then(|| config.reparse_with(&release.rules()));
+    let reparsed = reparsed.transpose().map_err(|error| format_error(&error))?;
+    let config = reparsed.as_ref().unwrap_or(config);
     let plan = plan(&release.rules(), config, &request, &mut copy, &mut random)
         .map_err(|error| format_error(&error))?;
     plan.write(disk, &mut random)
@@ -156,9 +157,9 @@ pub(super) fn format(
             }
             _ => "; the initial voters are the given controllers that no step formats or adds",
         };
-        source.notes.push(format!(
-            "--new-cluster formats in memory with {release}{note}"
-        ));
+        let note = format!("--new-cluster formats in memory with {release}{note}");
+        let is_controller = config.has_role(ProcessRole::Controller);
+        source.notes.extend(is_controller.then_some(note));
         return Ok(());
     }
     let formatted_by = image.map_or("the start script".to_owned(), |image| {
@@ -169,6 +170,35 @@ pub(super) fn format(
         format!("node {id}: {path} is not formatted, so {formatted_by} formats it as a new directory of {release}{flag_note}")
     }));
     Ok(())
+}
+
+/// The arguments of `kafka-storage format`, and a description of the quorum flag that kraftsim has chosen.
+fn format_request(
+    source: &mut NodeSource,
+    config: &ServerConfig,
+    cluster_id: String,
+) -> (FormatRequest, &'static str) {
+    let format = source.format.clone();
+    let format = format.unwrap_or_else(|| Format::new([], None, None));
+    let (quorum, note) = match format.voters {
+        _ if !config.has_role(ProcessRole::Controller) => (QuorumFlag::None, ""),
+        None if !config.quorum_voters.is_empty() => (QuorumFlag::None, ""),
+        Some(FormatVoters::Standalone) => (QuorumFlag::Standalone, ""),
+        Some(FormatVoters::NoInitialControllers) => (QuorumFlag::NoInitialControllers, ""),
+        _ => choose_quorum_flag(source),
+    };
+    let features = format.features.iter();
+    let request = FormatRequest {
+        quorum,
+        release_version: format.metadata_version.clone(),
+        features: features
+            .map(|(name, level)| format!("{name}={level}"))
+            .collect(),
+        scram: format.scram_arguments().collect(),
+        already_formatted: AlreadyFormatted::Skipped,
+        cluster_id: format.cluster_id.unwrap_or(cluster_id),
+    };
+    (request, note)
 }
 
 fn variable<'a>(source: &'a NodeSource, name: &str) -> Option<&'a str> {

@@ -5,7 +5,7 @@ use engine::run::BugOverrides;
 use node::{AdvertisedRouting, NodeConfig};
 use records::NodeId;
 use rehearse::diagnose::{Assumption, Cause};
-use rehearse::planning::{self, Assignment, LaterNodes, NextConfigs, StepArg};
+use rehearse::planning::{self, Assignment, Entry, NextConfigs, PathLine, Setup};
 use rehearse::verdict::{AcceptError, Accepted, EarlyExit, Inputs, NodeInput};
 use rehearse::{Plan, PlannedNode, UnreadFolder};
 use releases::{Release, Rules};
@@ -24,7 +24,7 @@ pub struct ClusterFiles {
     pub archives: Vec<String>,
     /// The releases of the first start.
     pub releases: Vec<Assignment>,
-    pub steps: Vec<StepArg>,
+    pub steps: Vec<PathLine>,
     pub bugs: BugOverrides,
     /// The first seed.
     pub seed: u64,
@@ -50,14 +50,14 @@ impl LoadedCluster {
     pub fn read(files: &ClusterFiles, warnings: &mut Vec<String>) -> Result<Self, Diagnosis> {
         let accepted = files.accepted()?;
         let is_stop_confirmed = files.is_stop_confirmed()?;
-        let (rules, later) = (files.rules()?, LaterNodes::of(&files.steps));
+        let (rules, setup) = (files.rules()?, files.setup()?);
         let mut sources = files
             .nodes
-            .read_nodes(&files.archives, &rules, &later, warnings)?;
+            .read_nodes(&files.archives, &rules, &setup, warnings)?;
         let ids = distinct_ids(&sources)?;
         let plan = files.first_start(&sources, &ids)?;
         let next_configs = files.read_next_configs(&mut sources, &rules)?;
-        let plans = planning::plans(plan, &files.steps, &next_configs)
+        let plans = planning::plans(plan, &files.steps, &next_configs, &rules)
             .map_err(|error| diagnosis(error, &ids))?;
         let not_checked = sources.iter().flat_map(|source| &source.not_checked);
         let unverified_services = not_checked.filter_map(|unchecked| match unchecked {
@@ -121,6 +121,16 @@ impl ClusterFiles {
         Err(error.at("--accept"))
     }
 
+    fn setup(&self) -> Result<Setup, Diagnosis> {
+        let setup = Setup::of(&self.steps);
+        let Some((_, location)) = setup.formats.first().filter(|_| !self.nodes.new_cluster) else {
+            return Ok(setup);
+        };
+        let error = Diagnosis::new("only a new cluster is formatted before its first start")
+            .advice("add `new-cluster`, or remove this line");
+        Err(location.iter().fold(error, Diagnosis::at))
+    }
+
     fn is_stop_confirmed(&self) -> Result<bool, Diagnosis> {
         let is_confirmed = self.assumptions.iter().any(|it| it == Assumption::STOPPED);
         if is_confirmed && self.live_copies {
@@ -135,7 +145,7 @@ impl ClusterFiles {
     /// The releases of the first start and of the steps.
     pub fn all_releases(&self) -> impl Iterator<Item = Release> {
         let initial = self.releases.iter().map(|entry| entry.release);
-        initial.chain(StepArg::releases(&self.steps))
+        initial.chain(self.steps.iter().flat_map(PathLine::releases))
     }
 
     fn rules(&self) -> Result<Vec<Rules>, Diagnosis> {
@@ -188,7 +198,7 @@ impl ClusterFiles {
     ) -> Result<NextConfigs, Diagnosis> {
         let mut configs = NextConfigs::new();
         for step in &self.steps {
-            if let StepArg::Config(id, file) = step
+            if let Entry::Config { node: id, file, .. } = &step.entry
                 && let Some(source) = sources.iter_mut().find(|source| source.node() == *id)
             {
                 let config = source.next_configuration(file, self.nodes.image, rules)?;

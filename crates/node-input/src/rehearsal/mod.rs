@@ -7,4 +7,5 @@ mod plan_error;
 mod request;
 
 pub use cluster::{ClusterFiles, LoadedCluster};
+pub use plan_error::of_problem;
 pub use request::{Report, Request, rehearse};

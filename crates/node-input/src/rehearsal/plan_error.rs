@@ -1,7 +1,9 @@
 //! Words the mistakes in the steps of a rehearsal.
 
 use records::NodeId;
-use rehearse::planning::{MAX_PERMUTED_NODES, PlanError, PlanErrorKind as Kind};
+use rehearse::planning::{MAX_PERMUTED_NODES, MAX_WAIT, PlanError, PlanErrorKind as Kind};
+use releases::Release;
+use scenario::{Problem, duration};
 use terminal::Diagnosis;
 
 use crate::given::no_such_node;
@@ -16,24 +18,37 @@ pub(super) fn diagnosis(error: impl Into<PlanError>, nodes: &[NodeId]) -> Diagno
         .fold(describe(kind, nodes), Diagnosis::at)
 }
 
+/// The error of a scenario command, without its position.
+pub fn of_problem(problem: Problem) -> Diagnosis {
+    let advice = problem.suggestion.into_iter();
+    advice.fold(Diagnosis::new(problem.message), Diagnosis::advice)
+}
+
+fn two_releases(node: Option<NodeId>, first: Release, second: Release) -> Diagnosis {
+    let target = node.map_or("all nodes".to_owned(), |id| format!("node {id}"));
+    Diagnosis::new(format!(
+        "two releases for {target} in one step: {first} and {second}"
+    ))
+    .expected("one release for all nodes, and at most one for each node")
+    .advice(ANOTHER_THEN)
+}
+
+fn unused_release(release: Release) -> Diagnosis {
+    Diagnosis::new(format!(
+        "{release} is given for all nodes, but every node has its own release"
+    ))
+    .expected("a node without a release of its own")
+    .advice(format!("remove one of them; {ANOTHER_THEN}"))
+}
+
 fn describe(kind: Kind, nodes: &[NodeId]) -> Diagnosis {
     let error = |message: &str| Diagnosis::new(message);
     match kind {
         Kind::NoSuchNode(id) => no_such_node(nodes, id),
         Kind::NoRelease(id) => error(&format!("no release is given for node {id}"))
             .expected(format!("--on RELEASE for all nodes, or --on {id}=RELEASE")),
-        Kind::TwoReleases(node, first, second) => {
-            let target = node.map_or("all nodes".to_owned(), |id| format!("node {id}"));
-            let message = format!("two releases for {target} in one step: {first} and {second}");
-            error(&message)
-                .expected("one release for all nodes, and at most one for each node")
-                .advice(ANOTHER_THEN)
-        }
-        Kind::UnusedRelease(release) => error(&format!(
-            "{release} is given for all nodes, but every node has its own release"
-        ))
-        .expected("a node without a release of its own")
-        .advice(format!("remove one of them; {ANOTHER_THEN}")),
+        Kind::TwoReleases(node, first, second) => two_releases(node, first, second),
+        Kind::UnusedRelease(release) => unused_release(release),
         Kind::TooManyOrders(count) => error(&format!(
             "every order of {count} nodes, and at most {MAX_PERMUTED_NODES} are permuted"
         ))
@@ -42,7 +57,7 @@ fn describe(kind: Kind, nodes: &[NodeId]) -> Diagnosis {
             error("two rolls are to be tried in every order").advice("try them one after the other")
         }
         Kind::OrderWithoutRoll => {
-            error("this order of nodes must follow a release").expected("--roll RELEASE ORDER")
+            error("`every-order` must follow a roll of the controllers")
         }
         Kind::RolledTwice(id) => {
             error(&format!("node {id} is rolled twice")).expected("each node once")
@@ -53,21 +68,29 @@ fn describe(kind: Kind, nodes: &[NodeId]) -> Diagnosis {
         .advice(format!(
             "use --roll-brokers, or name it: --roll {id}=RELEASE {id}"
         )),
-        Kind::UnsafeWithoutDowngrade => error("--unsafe must follow a downgrade")
-            .expected("--downgrade-feature FEATURE=LEVEL --unsafe"),
         Kind::StartOrderWithoutStart => error("--start-order must follow a start of all nodes")
             .expected("--on RELEASE --start-order …, or --then RELEASE --start-order …"),
-        Kind::Feature(problem) => {
-            let advice = problem.suggestion.into_iter();
-            advice.fold(error(&problem.message), Diagnosis::advice)
-        }
+        Kind::Command(problem) => of_problem(problem),
         Kind::ReleaseVersionIsNumber(number) => {
             error(&format!("the release version `{number}` is a bare number"))
                 .expected("a release such as 4.0 or 4.4, or a name such as 4.4-IV2")
                 .advice("kafka-features takes levels only for single features")
         }
-        Kind::NoBrokerGiven => error("this step names the brokers, and none is given")
-            .advice("give their configurations with -c, or remove the step"),
+        Kind::UnknownNodes => error("a release, a new configuration or a disk needs nodes that are the same in every seed")
+            .advice("name them by their ids, or as `controllers`, which a roll takes with the leader last"),
+        Kind::UnreadConfig(id) => error(&format!("no later step starts node {id}, so it never reads this"))
+            .advice("add a `roll` or a `restart`; a `set` for the first start stands before `start all`"),
+        Kind::InvalidConfig(id, why) => {
+            error(&format!("no release of the path accepts this for node {id}: {why}"))
+        }
+        Kind::FixedProperty(key) => {
+            error(&format!("{key} cannot be changed here")).advice("change it in the node's file")
+        }
+        Kind::LinkOfBrokers(from, to) => error(&format!(
+            "nodes {from} and {to} are only brokers, and simulated brokers send nothing to each other"
+        ))
+        .advice("name a link to a controller"),
+        Kind::TooLong => error(&format!("a path waits for at most {} in all", duration::print(MAX_WAIT))),
         Kind::NoBrokerToRoll => {
             error("there is no broker to roll: none is given, and the metadata name no other one")
                 .at("--roll-brokers")
@@ -76,10 +99,12 @@ fn describe(kind: Kind, nodes: &[NodeId]) -> Diagnosis {
         Kind::AlreadyRunning(id) => error(&format!(
             "node {id} is already running, so it cannot be started"
         ))
-        .advice("`kill` and `reformat` start their node again; `stop` keeps it down"),
+        .advice("stop it first, or restart it"),
         Kind::AlreadyStopped(id) => error(&format!("node {id} is stopped already"))
             .advice(format!("start it first: --start {id}")),
         Kind::AlreadyFormatted(id) => error(&format!("node {id} is formatted already"))
             .advice(format!("to replace its disk, write: format {id} again")),
+        Kind::NoBrokerGiven => error("this step names the brokers, and none is given")
+            .advice("give their configurations with -c, or remove the step"),
     }
 }

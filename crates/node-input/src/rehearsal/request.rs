@@ -5,7 +5,7 @@ use std::path::Path;
 use engine::run::BugOverrides;
 use records::NodeId;
 use rehearse::diagnose::Assumption;
-use rehearse::planning::{Assignment, Group, StepArg, scenario_steps};
+use rehearse::planning::{Assignment, PathLine, PathStep};
 use rehearse::recovery::Sequential;
 use rehearse::verdict::{Inputs, Requirement, Verdict};
 use rehearse::{MAX_SEEDS, RunSettings, Runs};
@@ -13,6 +13,7 @@ use releases::Release;
 use terminal::Diagnosis;
 
 use super::cluster::{ClusterFiles, LoadedCluster};
+use super::plan_error::of_problem;
 use crate::given::{DataLocation, NodesArgs, Timestamp};
 
 /// The nodes and the steps of a rehearsal. The methods correspond to options of `kraftsim rehearse`, and have the same defaults.
@@ -163,24 +164,22 @@ impl Request {
 
     /// Adds a rolling restart of the controllers, the leader last, and then of the brokers.
     pub fn roll(mut self, release: Release) -> Self {
-        let step = StepArg::RollGroup(Group::All, Some(release));
-        self.files.steps.push(step);
+        let mut step = PathStep::parse("roll all").expect("a path takes a roll");
+        step.set_release(Some(release));
+        let (entry, location) = (step.into(), None);
+        self.files.steps.push(PathLine { entry, location });
         self
     }
 
-    /// Adds a step in the syntax of a scenario, such as `upgrade-feature release-version 4.4` or `add-voter 4`.
+    /// Adds a command of a scenario, such as `upgrade-feature release-version 4.4`, `add-voter 4` or `expect running all`.
     pub fn step(mut self, line: &str) -> Self {
-        let location = format!("the step `{line}`");
-        match scenario_steps::parse(line) {
-            Ok(steps) => {
-                self.files.steps.push(StepArg::Location(location));
-                self.files.steps.extend(steps);
-                self.files.steps.push(StepArg::Location(String::new()));
-            }
-            Err(reason) => {
-                self.error
-                    .get_or_insert(Diagnosis::new(reason).at(location));
-            }
+        let location = format!("the step `{}`", scenario::without_secrets(line));
+        match PathStep::parse(line) {
+            Ok(step) => self.files.steps.push(PathLine {
+                entry: step.into(),
+                location: Some(location),
+            }),
+            Err(problem) => _ = self.error.get_or_insert(of_problem(problem).at(location)),
         }
         self
     }

@@ -43,6 +43,22 @@ fn low_limits_assumption(plan: &Plan) -> Option<Assumption> {
     (!keys.is_empty()).then_some(Assumption::LowLimits { keys })
 }
 
+/// In a roll, the leader of a dynamic quorum learns each new address in time. So only full restarts are checked, and the last files of
+/// a static quorum.
+fn later_address_assumptions(plan: &Plan, quorum: &Quorum<'_>) -> Vec<Assumption> {
+    let (mut assumptions, mut last) = (Vec::new(), BTreeMap::new());
+    for step in &plan.steps {
+        if let Step::Restart(changes, _) = step {
+            assumptions.extend(addresses::before_start(quorum, |id| changes.configs.get(&id)).1);
+        }
+        last.extend(step.node_changes().into_iter().flat_map(|it| &it.configs));
+    }
+    if !last.is_empty() && quorum.facts.values().all(|facts| facts.kraft_version == 0) {
+        assumptions.extend(addresses::before_start(quorum, |id| last.get(&id).copied()).1);
+    }
+    assumptions
+}
+
 impl CrossCheck {
     /// Runs the checks. `containers` are the nodes that run in Docker Compose, whose DNS is known to resolve their host names.
     pub(crate) fn of(plan: &Plan, inventory: &Inventory, containers: &[NodeId]) -> Self {
@@ -51,13 +67,8 @@ impl CrossCheck {
         let quorum = Quorum::of(runner.run().world());
         let (mut faults, assumption) = addresses::before_start(&quorum, |_| None);
         let mut assumptions = Vec::from_iter(assumption);
-        // Only full restarts are checked: in a rolling restart, the leader learns each new address in time.
-        for step in &plan.steps {
-            if let Step::Restart(changes, _) = step {
-                let (_, assumption) =
-                    addresses::before_start(&quorum, |id| changes.configs.get(&id));
-                assumptions.extend(assumption.filter(|new| !assumptions.contains(new)));
-            }
+        for assumption in later_address_assumptions(plan, &quorum) {
+            assumptions.extend(Some(assumption).filter(|new| !assumptions.contains(new)));
         }
         let mut advertisers = addresses::controllers_advertising_hostname(&quorum);
         advertisers.retain(|id| !containers.contains(id));

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use records::NodeId;
 use releases::{KnownBug, Release};
+use scenario::action::{ClientAction, MetadataRequest};
 
 use super::{Cause, Finding};
 use crate::inventory::replay_hazards::{
@@ -46,11 +47,20 @@ fn start_releases(plans: &[Plan], is_selected: impl Fn(NodeId) -> bool) -> BTree
     starts.map(|(_, release)| release.base()).collect()
 }
 
+fn creates_topic(step: &Step, topic: &str) -> bool {
+    matches!(step, Step::CreateTopic(name, _) if name == topic)
+        || step.request_items().iter().any(|item| match item {
+            ClientAction::CreateTopic { name, .. } => name.value == topic,
+            ClientAction::Metadata(MetadataRequest::CreateTopic { name, .. }) => name == topic,
+            _ => false,
+        })
+}
+
 /// The hazards on one release, or `None` if the log cannot be replayed. A topic that a step recreates inherits its orphaned configs.
 fn hazards(plans: &[Plan], replay: &Replay<'_>, release: Release) -> Option<ReplayHazards> {
     let mut hazards = replay.hazards(&plans[0].bug_overrides().rules(release).ok()?)?;
     let recreated = hazards.orphaned.extract_if(.., |(topic, _)| {
-        steps(plans).any(|step| matches!(step, Step::CreateTopic(name, _) if name == topic))
+        steps(plans).any(|step| creates_topic(step, topic))
     });
     hazards.inherited.extend(recreated);
     Some(hazards)
@@ -65,10 +75,7 @@ fn absent_nodes_warning(
     let absent = Some(inventory.absent_nodes()).filter(|ids| !ids.is_empty())?;
     let replay = Replay::of_absent_node(newest)?;
     let mut releases = start_releases(plans, |_| true);
-    releases.extend(steps(plans).filter_map(|step| match step {
-        Step::RollBrokers(release) => Some(release.base()),
-        _ => None,
-    }));
+    releases.extend(steps(plans).filter_map(|step| Some(step.broker_release()?.base())));
     let bug = releases.into_iter().find_map(|release| {
         let hazards = hazards(plans, &replay, release)?;
         let bugs = [

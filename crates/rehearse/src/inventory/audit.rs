@@ -6,16 +6,19 @@ use engine::run::Run;
 use node::ExitReason;
 use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
+use scenario::action::ClientAction;
 use world::Machine;
 
 use super::comparison::{compare_with_leader, lost_span};
 use super::contents::Lookup;
 use super::min_isr::min_isr_broker;
+use super::requested::{changes, is_lasting};
 use super::{Entity, Folder, Inventory, LogStatus};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
 use crate::config_override::{OverrideMonitor, Overrides};
 use crate::diagnose::Finding;
 use crate::durability::Durability;
+use crate::expectations::FailedLine;
 use crate::facts::requested_levels;
 use crate::leftover::LeftoverRegistration;
 use crate::loss::{LogsByNode, Loss, LossCause};
@@ -55,6 +58,9 @@ pub struct Audit {
     pub(crate) removed_configs: BTreeSet<Entity>,
     pub(crate) overrides: Overrides,
     pub(crate) weaker_durability: Vec<Finding>,
+    pub(crate) failed_lines: Vec<FailedLine>,
+    /// Whether a fault of the path is in force, and a later step can end it.
+    pub(crate) is_under_fault: bool,
 }
 
 /// Compares the phases of one run with the inventory, and reports each loss once.
@@ -64,6 +70,8 @@ pub(crate) struct Auditor<'a> {
     plan: &'a Plan,
     /// Entities that were reported, or that a step changed on purpose.
     reported_or_changed: BTreeSet<Entity>,
+    /// The requests whose changes the next comparison will find.
+    requests: Vec<ClientAction>,
     has_compared_logs: bool,
     /// Whether a step since the last comparison has requested eligible leader replicas.
     requests_elr: bool,
@@ -78,6 +86,7 @@ impl<'a> Auditor<'a> {
             inventory,
             plan,
             reported_or_changed: BTreeSet::new(),
+            requests: Vec::new(),
             has_compared_logs: false,
             requests_elr: false,
             overrides: OverrideMonitor::new(plan, inventory.min_isr_author),
@@ -86,17 +95,15 @@ impl<'a> Auditor<'a> {
     }
 
     pub(crate) fn record_step(&mut self, step: &Step) {
-        match step {
-            Step::UpdateFeature { .. } => {
-                for (feature, level) in requested_levels(step) {
-                    self.reported_or_changed
-                        .insert(Entity::Feature(feature.to_owned()));
-                    self.requests_elr |= feature == ELIGIBLE_LEADER_REPLICAS_VERSION && level > 0;
-                }
-            }
-            Step::UnregisterBroker(id) => _ = self.reported_or_changed.insert(Entity::Broker(*id)),
-            _ => {}
+        for (feature, level) in requested_levels(step) {
+            self.reported_or_changed
+                .insert(Entity::Feature(feature.to_owned()));
+            self.requests_elr |= feature == ELIGIBLE_LEADER_REPLICAS_VERSION && level > 0;
         }
+        if let Step::UnregisterBroker(id) = step {
+            self.reported_or_changed.insert(Entity::Broker(*id));
+        }
+        self.requests.extend_from_slice(step.request_items());
     }
 
     /// Finds the missing entities, and adds the input records that the leader lacks to `losses`.
@@ -155,10 +162,12 @@ impl<'a> Auditor<'a> {
         let (removed_configs, missing) = missing
             .filter(|entity| !is_back(entity))
             .filter(|entity| self.reported_or_changed.insert(entity.clone()))
+            .filter(|entity| !self.requests.iter().any(|it| changes(it, entity)))
             .filter(|entity| !(enables_elr && is_harmless(entity)))
             .partition(|entity| {
                 enables_elr && min_isr_broker(entity).is_some_and(|broker| !broker.is_empty())
             });
+        self.requests.retain(is_lasting);
         Audit {
             is_compared: run.active().is_some(),
             missing,
@@ -173,7 +182,10 @@ impl<'a> Auditor<'a> {
     /// The settings that the step of this phase has weakened. The side effects of a feature update are among the [`Overrides`].
     pub(crate) fn weaker_durability(&mut self, run: &Run, phase: usize) -> Vec<Finding> {
         let steps = &self.plan.steps;
-        let can_change = |step: &Step| step.node_changes().is_some_and(|it| !it.configs.is_empty());
+        let can_change = |step: &Step| {
+            !step.request_items().is_empty()
+                || step.node_changes().is_some_and(|it| !it.configs.is_empty())
+        };
         let leader = run.active_process().filter(|leader| leader.has_loaded());
         let Some(leader) = leader.filter(|_| steps.iter().any(can_change)) else {
             return Vec::new();

@@ -24,6 +24,7 @@ mod obligation;
 mod recorded;
 mod relation;
 pub(crate) mod replay_hazards;
+mod requested;
 mod salvage;
 mod state;
 mod stored_log;

@@ -193,6 +193,7 @@ impl Comparison<'_> {
             _ if self.partition.is_tiered && placement.without_tiered_storage.contains(&broker) => {
                 Err(UnknownReason::RemoteStorageDisabled)
             }
+            _ if placement.lost_power.contains(&broker) => Err(UnknownReason::NoCleanShutdown),
             _ => self.containment(self.partition.log(origin)),
         }
     }

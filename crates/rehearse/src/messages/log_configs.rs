@@ -51,7 +51,7 @@ pub(super) struct Downtime {
     pub(super) to_ms: i64,
 }
 
-fn is_retention_key(key: &str) -> bool {
+pub(super) fn is_retention_key(key: &str) -> bool {
     key.contains("retention.") || key.ends_with("cleanup.policy")
 }
 

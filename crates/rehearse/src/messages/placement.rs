@@ -29,6 +29,8 @@ pub(crate) struct Placement {
     pub(super) allows_unclean_election: bool,
     /// Brokers whose disks were replaced, or that are declared lost.
     pub(crate) emptied: BTreeSet<NodeId>,
+    /// The nodes that have lost power in a step, and with it the messages that were not synced.
+    pub(super) lost_power: BTreeSet<NodeId>,
     /// Whether a recovery procedure delays the start of the brokers that must not become partition leaders.
     pub(crate) has_start_order: bool,
 }

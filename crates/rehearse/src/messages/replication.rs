@@ -12,10 +12,12 @@ use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use records::metadata::PartitionRecord;
 use releases::replication::EligibleLeadersAtAssignment;
+use scenario::action::{ClientAction, MetadataRequest};
 
 use super::comparison::Comparison;
 use super::first_image::FirstImages;
 use super::log::EMPTY;
+use super::log_configs::is_retention_key;
 use super::partition::{Origin, Partition};
 use super::partitions::Partitions;
 use super::placement::Placement;
@@ -30,6 +32,8 @@ pub(crate) struct Replication {
     fetched: BTreeMap<(usize, NodeId), Origin>,
     /// The indexes of the partitions whose replicas differ or are being added. Replication is modelled only for these.
     differing: Vec<usize>,
+    /// The indexes of the partitions that a step has reassigned. They can get a new replica at any time.
+    reassigned: BTreeSet<usize>,
     /// The digest of the metadata and the broker states at the last observation.
     last_digest: u64,
     reported_losses: BTreeSet<MessageLoss>,
@@ -75,6 +79,37 @@ impl Replication {
         self.forget_fetched(id);
     }
 
+    pub(crate) fn record_power_loss(&mut self, id: NodeId) {
+        self.placement.lost_power.insert(id);
+    }
+
+    /// Notes the request of a step, which may move replicas or change what the brokers retain.
+    pub(crate) fn record_request(&mut self, request: &ClientAction) {
+        for item in request.items() {
+            let changes_retention = match item {
+                ClientAction::SetTopicConfig { key, .. } => is_retention_key(&key.value),
+                ClientAction::Metadata(MetadataRequest::AlterConfig { changes, .. }) => {
+                    changes.iter().any(|change| is_retention_key(&change.name))
+                }
+                ClientAction::Metadata(MetadataRequest::ReplaceConfig { .. }) => true,
+                ClientAction::Metadata(MetadataRequest::Reassign {
+                    topic, partition, ..
+                }) => {
+                    let name = format!("{topic}-{partition}");
+                    let mut all = self.initial_partitions.all.iter();
+                    self.reassigned.extend(all.position(|it| it.name() == name));
+                    self.update_differing();
+                    false
+                }
+                _ => false,
+            };
+            if changes_retention {
+                let placement = &mut self.placement;
+                placement.retention_changed.extend(placement.brokers.keys());
+            }
+        }
+    }
+
     /// Whether a step has wiped the broker's replica of a partition that may have had records, and it has not fetched them again.
     pub(crate) fn is_wiped(&self, broker: NodeId, name: &str) -> bool {
         let all = &self.initial_partitions.all;
@@ -100,7 +135,8 @@ impl Replication {
                 .replicas()
                 .map(|id| partition.log(self.origin(*index, id)));
             let first = logs.next();
-            let is_reassigning = !partition.record.adding_replicas.is_empty();
+            let is_reassigning =
+                !partition.record.adding_replicas.is_empty() || self.reassigned.contains(index);
             is_reassigning || first.is_some_and(|first| logs.any(|log| !log.is_equivalent(first)))
         };
         self.differing = (0..self.initial_partitions.all.len())
@@ -167,7 +203,7 @@ impl Replication {
             for follower in replicas().filter(|id| fetching.contains(id)) {
                 self.fetched.insert((*index, follower), log);
             }
-            !replicas().all(|id| fetching.contains(&id))
+            self.reassigned.contains(index) || !replicas().all(|id| fetching.contains(&id))
         });
         self.differing = differing;
     }

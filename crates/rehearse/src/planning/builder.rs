@@ -1,58 +1,53 @@
-//! Builds the steps of a plan from those that the user has typed.
+//! Builds the steps of a plan from the lines of a path.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use config::ProcessRole;
+use determinism::Time;
+use disk::DiskState;
 use node::NodeConfig;
 use records::NodeId;
-use releases::Release;
-use scenario::action::{RELEASE_VERSION, UpgradeType};
-use scenario::{Spanned, check_feature, feature_level};
+use releases::{Release, Rules};
+use scenario::action::{
+    Declaration, DiskAction, MachineAction, NetworkAction, NodeSelector, Nodes, ProcessAction,
+    ReformatPolicy,
+};
+use scenario::check::Checker;
+use scenario::condition::Fact;
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Scenario, ScenarioLine, Spanned, Statement};
 
-use super::assignment::{Assignment, assign};
+use super::configs::{NextConfigs, PendingConfig};
 use super::error::{PlanError, PlanErrorKind};
-use super::step_arg::{RollOrderArg, StepArg};
-use crate::{NodeChanges, Plan, RollOrder, StartEvent, StartOrder, Step};
+use super::line::{Entry, PathLine, PathStep};
+use super::setup::Setup;
+use crate::command_step::named_ids;
+use crate::{CommandStep, Plan, RollOrder, StartEvent, StartOrder, Step};
 
 /// The most controllers that are rolled in every order.
 pub const MAX_PERMUTED_NODES: usize = 5;
+/// The most simulated time that the lines of a path wait for, together.
+pub const MAX_WAIT: Time = Time::from_secs(24 * 3600);
 
-/// The content of the file of each [`StepArg::Config`], by its node and its name.
-pub type NextConfigs = BTreeMap<(NodeId, String), NodeConfig>;
+pub(super) type Built<T = ()> = Result<T, PlanErrorKind>;
 
-/// Adds the steps to a plan that only starts its nodes. Returns one plan, or one for each order of a roll in every order.
+/// Adds a path to a plan that only starts its nodes. Returns one plan, or one for each order of a roll in every order. `rules` are those
+/// of all releases of the path.
 pub fn plans(
-    mut plan: Plan,
-    step_args: &[StepArg],
+    plan: Plan,
+    lines: &[PathLine],
     next_configs: &NextConfigs,
+    rules: &[Rules],
 ) -> Result<Vec<Plan>, PlanError> {
-    let nodes: Vec<NodeId> = plan.node_ids().collect();
-    let controllers: Vec<NodeId> = plan
-        .servers()
-        .filter(|server| server.has_role(ProcessRole::Controller))
-        .map(|server| server.node_id)
-        .collect();
-    let mut builder = StepBuilder {
-        initial_plan: &plan,
-        releases_before_roll: None,
-        nodes: &nodes,
-        controllers: &controllers,
-        next_configs,
-        node_releases: plan
-            .nodes
-            .iter()
-            .map(|node| (node.config.node_id(), node.release))
-            .collect(),
-        pending_configs: BTreeMap::new(),
-        steps: Vec::new(),
-        initial_start_order: StartOrder::default(),
-        permuted_roll_index: None,
-    };
-    builder.push_all(step_args)?;
-    builder.flush_pending_configs();
-    let permuted_roll_index = builder.permuted_roll_index;
-    (plan.order, plan.steps) = (builder.initial_start_order, builder.steps);
-    let Some(at) = permuted_roll_index else {
+    let mut builder = StepBuilder::new(plan, next_configs, rules)?;
+    let (head, steps) = Setup::split(lines);
+    builder.each(head, StepBuilder::set_up)?;
+    builder.each(steps, StepBuilder::push)?;
+    builder.finish_configs()?;
+    let StepBuilder {
+        plan, controllers, ..
+    } = builder;
+    let Some(at) = builder.permuted_roll_index else {
         return Ok(vec![plan]);
     };
     if controllers.len() > MAX_PERMUTED_NODES {
@@ -72,159 +67,197 @@ pub fn plans(
 }
 
 pub(super) struct StepBuilder<'a> {
-    pub(super) initial_plan: &'a Plan,
-    pub(super) nodes: &'a [NodeId],
-    pub(super) controllers: &'a [NodeId],
-    next_configs: &'a NextConfigs,
+    /// The plan with the steps so far.
+    pub(super) plan: Plan,
+    pub(super) nodes: Vec<NodeId>,
+    pub(super) controllers: Vec<NodeId>,
+    pub(super) next_configs: &'a NextConfigs,
+    pub(super) rules: &'a [Rules],
     /// The release of each node after the steps so far.
     pub(super) node_releases: BTreeMap<NodeId, Release>,
-    /// The releases before the last step, if that was a `--roll`. Nodes that the roll's order omits stay on these releases.
-    releases_before_roll: Option<BTreeMap<NodeId, Release>>,
-    /// Configurations that take effect at the next start.
-    pub(super) pending_configs: BTreeMap<NodeId, NodeConfig>,
-    pub(super) steps: Vec<Step>,
-    initial_start_order: StartOrder,
+    /// The latest configuration of each node, read or not.
+    pub(super) configs: BTreeMap<NodeId, NodeConfig>,
+    pub(super) pending_configs: BTreeMap<NodeId, PendingConfig>,
+    /// The nodes without files.
+    pub(super) blank: BTreeSet<NodeId>,
+    /// Whether only the runs can tell which nodes are down, as after `stop leader`.
+    pub(super) has_unknown_stops: bool,
+    pub(super) location: Option<String>,
+    checker: Checker,
+    waited: Time,
+    /// The index of the first step of the last command.
+    last_command: usize,
     permuted_roll_index: Option<usize>,
 }
 
-impl StepBuilder<'_> {
-    fn push_all(&mut self, step_args: &[StepArg]) -> Result<(), PlanError> {
-        let mut location = None;
-        for step in step_args {
-            match step {
-                StepArg::Location(next) => location = Some(next).filter(|next| !next.is_empty()),
-                _ => self.push(step).map_err(|kind| PlanError {
-                    kind,
-                    location: location.cloned(),
-                })?,
-            }
-        }
-        Ok(())
-    }
-
-    pub(super) fn push(&mut self, step: &StepArg) -> Result<(), PlanErrorKind> {
-        match step {
-            StepArg::Roll(_) => self.releases_before_roll = Some(self.node_releases.clone()),
-            StepArg::RollOrder(_) | StepArg::Config(..) => {}
-            _ => self.releases_before_roll = None,
-        }
-        if let StepArg::RollBrokers(release) = step {
-            self.roll_configured_brokers(*release);
-        }
-        // These steps apply the pending configurations themselves, or leave them for a later start.
-        let manages_pending_configs = matches!(
-            step,
-            StepArg::Then(_)
-                | StepArg::Roll(_)
-                | StepArg::Config(..)
-                | StepArg::StartOrder(_)
-                | StepArg::Stop(_)
-                | StepArg::Start(..)
-                | StepArg::RollGroup(..)
-                | StepArg::RestartGroup(..)
-        );
-        if !manages_pending_configs && !matches!(step, StepArg::RollOrder(_) | StepArg::Unsafe) {
-            self.flush_pending_configs();
-        }
-        self.translate(step)
-    }
-
-    fn translate(&mut self, step: &StepArg) -> Result<(), PlanErrorKind> {
-        let next = match step {
-            StepArg::Then(releases) => Step::Restart(
-                self.take_node_changes(&releases.0, self.nodes)?,
-                StartOrder::default(),
-            ),
-            StepArg::Roll(releases) => Step::Roll(
-                self.take_node_changes(&releases.0, self.controllers)?,
-                RollOrder::default(),
-            ),
-            StepArg::RollBrokers(release) => Step::RollBrokers(*release),
-            StepArg::RollOrder(order) => return self.set_roll_order(order),
-            StepArg::Config(id, file) => {
-                let config = self.next_configs.get(&(*id, file.clone()));
-                let config = config.ok_or(PlanErrorKind::NoSuchNode(*id))?;
-                self.pending_configs.insert(*id, config.clone());
-                return Ok(());
-            }
-            StepArg::Upgrade(feature, level) => feature_step(feature, level, UpgradeType::Upgrade)?,
-            StepArg::Downgrade(feature, level) => {
-                feature_step(feature, level, UpgradeType::Downgrade)?
-            }
-            StepArg::Location(_) => return Ok(()),
-            StepArg::Unsafe => return self.mark_downgrade_unsafe(),
-            StepArg::AddVoter(id) => Step::AddVoter(self.check_node_exists(*id)?),
-            StepArg::RemoveVoter(id) => Step::RemoveVoter(*id),
-            StepArg::UnregisterController(id) => Step::UnregisterController(*id),
-            StepArg::UnregisterBroker(id) => Step::UnregisterBroker(*id),
-            StepArg::Stop(group) => return self.stop(group),
-            StepArg::Start(group, release) => return self.start(group, *release),
-            StepArg::RollGroup(group, release) => return self.roll_group(group, *release),
-            StepArg::RestartGroup(group, release) => return self.restart_group(group, *release),
-            StepArg::Format(id, release) => return self.format(*id, *release),
-            StepArg::Kill(id) => Step::Kill(self.check_running(self.check_node_exists(*id)?)?),
-            StepArg::Reformat(id) => Step::Reformat(self.check_node_exists(*id)?),
-            StepArg::StartOrder(entries) => return self.set_start_order(entries),
+impl<'a> StepBuilder<'a> {
+    fn new(plan: Plan, next_configs: &'a NextConfigs, rules: &'a [Rules]) -> Built<Self> {
+        let nodes = || plan.nodes.iter();
+        let controllers = nodes().filter(|it| it.server().has_role(ProcessRole::Controller));
+        let blank = nodes().filter(|it| it.disk.files_in("").next().is_none());
+        let mut builder = StepBuilder {
+            nodes: plan.node_ids().collect(),
+            controllers: controllers.map(crate::PlannedNode::id).collect(),
+            next_configs,
+            rules,
+            node_releases: nodes().map(|it| (it.id(), it.release)).collect(),
+            configs: nodes().map(|it| (it.id(), it.config.clone())).collect(),
+            pending_configs: BTreeMap::new(),
+            blank: blank.map(crate::PlannedNode::id).collect(),
+            has_unknown_stops: false,
+            location: None,
+            checker: Checker::default(),
+            waited: Time::ZERO,
+            last_command: 0,
+            permuted_roll_index: None,
+            plan,
         };
-        self.steps.push(next);
-        Ok(())
+        let ids = builder.nodes.iter().copied().map(Spanned::unspanned);
+        builder.check(&Command::Declaration(Declaration::Controllers(
+            ids.collect(),
+        )))?;
+        Ok(builder)
     }
 
-    /// Builds a restart's changes from `releases` and the pending configurations. A release without a node id applies to `default_nodes`.
-    /// Brokers to which no entry of `releases` applies get no release, because their current one is known only at run time.
-    fn take_node_changes(
+    fn each(
         &mut self,
-        releases: &[Assignment],
-        default_nodes: &[NodeId],
-    ) -> Result<NodeChanges, PlanErrorKind> {
-        let is_listed = |id: &NodeId| {
-            releases.iter().any(|entry| {
-                entry
-                    .node
-                    .map_or(default_nodes.contains(id), |node| node == *id)
+        lines: &[PathLine],
+        read: fn(&mut Self, &Entry) -> Built,
+    ) -> Result<(), PlanError> {
+        lines.iter().try_for_each(|line| {
+            self.location.clone_from(&line.location);
+            read(self, &line.entry).map_err(|kind| PlanError {
+                kind,
+                location: line.location.clone(),
             })
-        };
-        let mut node_releases = assign(self.nodes, &self.node_releases, releases)?;
-        node_releases.retain(|id, _| self.controllers.contains(id) || is_listed(id));
-        self.node_releases.extend(&node_releases);
-        Ok(NodeChanges {
-            releases: node_releases,
-            configs: std::mem::take(&mut self.pending_configs),
         })
     }
 
-    /// Adds a roll that applies the brokers' pending configurations together with `release`.
-    fn roll_configured_brokers(&mut self, release: Release) {
-        let brokers = self
-            .nodes
-            .iter()
-            .filter(|id| !self.controllers.contains(id));
-        self.node_releases.extend(brokers.map(|id| (*id, release)));
-        let pending_configs = std::mem::take(&mut self.pending_configs).into_iter();
-        let configs: BTreeMap<_, _>;
-        (self.pending_configs, configs) =
-            pending_configs.partition(|(id, _)| self.controllers.contains(id));
-        if !configs.is_empty() {
-            let order = RollOrder::Given(configs.keys().copied().collect());
-            let releases = configs.keys().map(|id| (*id, release)).collect();
-            self.steps
-                .push(Step::Roll(NodeChanges { releases, configs }, order));
+    /// Reads a line of the first start. The nodes come formatted already.
+    fn set_up(&mut self, entry: &Entry) -> Built {
+        let Entry::Step(step) = entry else {
+            return self.push(entry);
+        };
+        match &step.command {
+            Command::Declaration(declaration) => self.set_initially(declaration),
+            Command::Action(Action::Disk(DiskAction::Format(format))) => {
+                self.known_members(&format.nodes)?;
+                self.check(&step.command)
+            }
+            _ => Ok(()),
         }
     }
 
-    /// Adds a restart of all nodes that applies the pending configurations, if there are any.
-    fn flush_pending_configs(&mut self) {
-        if !self.pending_configs.is_empty() {
-            let changes = NodeChanges {
-                releases: BTreeMap::new(),
-                configs: std::mem::take(&mut self.pending_configs),
-            };
-            self.steps
-                .push(Step::Restart(changes, StartOrder::default()));
+    fn push(&mut self, entry: &Entry) -> Built {
+        let step = match entry {
+            Entry::Step(step) => step,
+            Entry::Config {
+                node,
+                file,
+                implies_restart,
+            } => return self.give_file(*node, file, *implies_restart),
+            Entry::StartOrder(events) => return self.set_start_order(events),
+            Entry::EveryOrder => return self.permute_last_roll(),
+        };
+        if let Command::Timing(Timing::RunUntil(condition, timeout, _)) = &step.command
+            && *condition == Fact::Stable.into()
+            && condition.default_timeout() == Some(*timeout)
+        {
+            // Every step ends with this wait.
+            return Ok(());
+        }
+        if !can_read_configs(&step.command) {
+            self.restart_for_configs();
+        }
+        self.last_command = self.plan.steps.len();
+        self.translate(step)?;
+        self.note_roll_since(self.last_command);
+        Ok(())
+    }
+
+    fn translate(&mut self, step: &PathStep) -> Built {
+        match &step.command {
+            Command::Declaration(declaration) => self.set(declaration),
+            Command::Timing(Timing::Roll(roll)) => self.roll(roll, step),
+            Command::Timing(Timing::Restart(nodes, release)) => {
+                self.restart(nodes, *release, &step.releases)
+            }
+            Command::Timing(Timing::Upgrade(nodes, release)) => {
+                self.restart(nodes, Some(*release), &[])
+            }
+            Command::Action(Action::Process(ProcessAction::Stop(nodes, _))) => self.stop(nodes),
+            Command::Action(Action::Process(ProcessAction::Start(nodes, release))) => {
+                self.start(nodes, *release)
+            }
+            Command::Action(Action::Process(
+                action @ (ProcessAction::Crash(_) | ProcessAction::LoseUnsynced(..)),
+            )) => self.crash(action.clone()),
+            Command::Action(Action::Disk(DiskAction::Wipe(nodes))) => self.wipe(nodes),
+            Command::Action(Action::Disk(DiskAction::Format(format))) => self.format(format),
+            Command::Action(Action::Client(request)) | Command::Timing(Timing::Admin(request)) => {
+                self.request(request, step)
+            }
+            command => {
+                self.check_fault_or_wait(command)?;
+                self.push_as_written(step)
+            }
         }
     }
 
-    pub(super) fn check_node_exists(&self, id: NodeId) -> Result<NodeId, PlanErrorKind> {
+    fn check_fault_or_wait(&mut self, command: &Command) -> Built {
+        let ends = match command {
+            Command::Timing(
+                Timing::RunFor(time) | Timing::RunUntil(_, time, _) | Timing::RunWhile(_, time, _),
+            )
+            | Command::Action(Action::Process(
+                ProcessAction::Pause(_, Some(time)) | ProcessAction::PauseThread(_, _, time),
+            )) => {
+                self.waited += (*time).min(MAX_WAIT + MAX_WAIT);
+                return (self.waited <= MAX_WAIT)
+                    .then_some(())
+                    .ok_or(PlanErrorKind::TooLong);
+            }
+            Command::Action(Action::Machine(MachineAction::Disk(_, state))) => {
+                // A node may exit because of its disk.
+                self.has_unknown_stops |= *state != DiskState::Healthy;
+                return Ok(());
+            }
+            Command::Action(Action::Network(
+                NetworkAction::Cut(from, to) | NetworkAction::Break(from, to),
+            )) => [from, to],
+            Command::Action(Action::Network(
+                NetworkAction::CutOneWay(link)
+                | NetworkAction::Delay(link, _)
+                | NetworkAction::Limit(link, _),
+            )) => [&link.from, &link.to],
+            _ => return Ok(()),
+        };
+        let is_broker = |id| self.nodes.contains(&id) && !self.controllers.contains(&id);
+        match named_ids(&Nodes(ends.map(Clone::clone).to_vec()))[..] {
+            [from, to] if is_broker(from) && is_broker(to) => {
+                Err(PlanErrorKind::LinkOfBrokers(from, to))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Adds a step that only executes its command.
+    pub(super) fn push_as_written(&mut self, step: &PathStep) -> Built {
+        self.check(&step.command)?;
+        let mut command = CommandStep::new(step.command.clone());
+        command.outcome = step.outcome;
+        self.plan.steps.push(command.into());
+        Ok(())
+    }
+
+    /// Checks a command as a scenario with the given nodes would.
+    pub(super) fn check(&mut self, command: &Command) -> Built {
+        let lines = vec![ScenarioLine::Statement(Statement::new(command.clone()))];
+        let result = self.checker.check_part(&Scenario { lines });
+        result.map_err(PlanErrorKind::Command)
+    }
+
+    pub(super) fn check_node_exists(&self, id: NodeId) -> Built<NodeId> {
         if self.nodes.contains(&id) {
             Ok(id)
         } else {
@@ -232,87 +265,83 @@ impl StepBuilder<'_> {
         }
     }
 
-    fn set_roll_order(&mut self, order: &RollOrderArg) -> Result<(), PlanErrorKind> {
-        let at = self.steps.len().checked_sub(1);
-        let (Some(Step::Roll(changes, roll_order)), Some(before)) =
-            (self.steps.last_mut(), &self.releases_before_roll)
+    /// The given nodes that these are, in their order. `None` if that depends on the run, as for `leader`.
+    pub(super) fn members(&self, nodes: &Nodes) -> Built<Option<Vec<NodeId>>> {
+        let (mut members, mut is_known) = (Vec::new(), true);
+        for selector in &nodes.0 {
+            let mut group = match selector.value {
+                NodeSelector::Number(id) => {
+                    members.push(self.check_node_exists(id)?);
+                    continue;
+                }
+                NodeSelector::All => self.nodes.clone(),
+                NodeSelector::Controllers => self.controllers.clone(),
+                NodeSelector::Brokers => {
+                    let servers = self.plan.servers();
+                    let brokers = servers.filter(|server| server.has_role(ProcessRole::Broker));
+                    brokers.map(|server| server.node_id).collect()
+                }
+                _ => {
+                    is_known = false;
+                    continue;
+                }
+            };
+            group.retain(|id| !members.contains(id));
+            members.extend(group);
+        }
+        Ok(is_known.then_some(members))
+    }
+
+    /// Like [`Self::members`], for a step that needs at least one node, and must know them.
+    pub(super) fn known_members(&self, nodes: &Nodes) -> Built<Vec<NodeId>> {
+        let members = self.members(nodes)?.ok_or(PlanErrorKind::UnknownNodes)?;
+        Some(members)
+            .filter(|ids| !ids.is_empty())
+            .ok_or(PlanErrorKind::NoBrokerGiven)
+    }
+
+    fn permute_last_roll(&mut self) -> Built {
+        let Some(Step::Roll(_, RollOrder::LeaderLast)) = self.plan.steps.get(self.last_command)
         else {
             return Err(PlanErrorKind::OrderWithoutRoll);
         };
-        let changed_nodes: Vec<NodeId> = changes
-            .releases
-            .keys()
-            .chain(changes.configs.keys())
-            .copied()
-            .collect();
-        match order {
-            RollOrderArg::Every if self.permuted_roll_index.is_some() => {
-                return Err(PlanErrorKind::TwoRollsInEveryOrder);
-            }
-            RollOrderArg::Every => self.permuted_roll_index = at,
-            RollOrderArg::Explicit(ids) => {
-                RollOrderArg::check_distinct(ids)?;
-                // The nodes that the order leaves out keep their releases.
-                self.node_releases
-                    .extend(before.iter().filter(|(id, _)| !ids.contains(id)));
-                *roll_order = RollOrder::Given(ids.clone());
-                for id in ids {
-                    if !self.controllers.contains(&self.check_node_exists(*id)?)
-                        && !changed_nodes.contains(id)
-                    {
-                        return Err(PlanErrorKind::BrokerWithoutRelease(*id));
-                    }
-                }
-            }
-        }
-        Ok(())
-    }
-
-    fn mark_downgrade_unsafe(&mut self) -> Result<(), PlanErrorKind> {
-        match self.steps.last_mut() {
-            Some(Step::UpdateFeature { change, .. }) if *change == UpgradeType::Downgrade => {
-                *change = UpgradeType::UnsafeDowngrade;
-                Ok(())
-            }
-            _ => Err(PlanErrorKind::UnsafeWithoutDowngrade),
+        match self.permuted_roll_index.replace(self.last_command) {
+            None => Ok(()),
+            Some(_) => Err(PlanErrorKind::TwoRollsInEveryOrder),
         }
     }
 
-    fn set_start_order(&mut self, entries: &[StartEvent]) -> Result<(), PlanErrorKind> {
-        for entry in entries {
-            if let StartEvent::Start(id) = entry {
+    fn set_start_order(&mut self, events: &[StartEvent]) -> Built {
+        for event in events {
+            if let StartEvent::Start(id) = event {
                 self.check_node_exists(*id)?;
             }
         }
-        let order = match self.steps.last_mut() {
-            None => &mut self.initial_start_order,
+        let order = match self.plan.steps.last_mut() {
+            None => &mut self.plan.order,
             Some(Step::Restart(_, order)) => order,
-            Some(_) => {
-                return Err(PlanErrorKind::StartOrderWithoutStart);
-            }
+            Some(_) => return Err(PlanErrorKind::StartOrderWithoutStart),
         };
-        *order = StartOrder::Given(entries.to_vec());
+        *order = StartOrder::Given(events.to_vec());
         Ok(())
     }
 }
 
-fn feature_step(feature: &str, level: &str, change: UpgradeType) -> Result<Step, PlanErrorKind> {
-    let name_check = match feature {
-        // kafka-features takes only names here (`4.4:tools/src/main/java/org/apache/kafka/tools/FeatureCommand.java`).
-        RELEASE_VERSION => match level.parse() {
-            Ok(number) => return Err(PlanErrorKind::ReleaseVersionIsNumber(number)),
-            Err(_) => Ok(()),
-        },
-        _ => check_feature(feature, &(0..0)),
-    };
-    let level = name_check
-        .and_then(|()| feature_level(feature, &Spanned::unspanned(level.to_owned())))
-        .map_err(PlanErrorKind::Feature)?;
-    Ok(Step::UpdateFeature {
-        feature: feature.to_owned(),
-        level,
-        change,
-    })
+/// Whether the command makes nodes read their new configurations, or leads up to one that does.
+fn can_read_configs(command: &Command) -> bool {
+    match command {
+        Command::Action(Action::Disk(DiskAction::Format(format))) => {
+            format.formatted != Some(ReformatPolicy::Again)
+        }
+        _ => matches!(
+            command,
+            Command::Declaration(_)
+                | Command::Timing(Timing::Roll(_) | Timing::Restart(..) | Timing::Upgrade(..))
+                | Command::Action(Action::Process(
+                    ProcessAction::Stop(..) | ProcessAction::Start(..)
+                ))
+        ),
+    }
 }
 
 fn permutations(nodes: &[NodeId]) -> Vec<Vec<NodeId>> {

@@ -26,10 +26,21 @@ pub enum PlanErrorKind {
     RolledTwice(NodeId),
     /// The order of a roll names a broker to which the roll gives no release.
     BrokerWithoutRelease(NodeId),
-    UnsafeWithoutDowngrade,
     StartOrderWithoutStart,
-    /// A feature or its level is unknown.
-    Feature(Problem),
+    /// A command that a scenario would refuse too, such as one with an unknown feature.
+    Command(Problem),
+    /// A role such as `leader` stands where the nodes must be known before the runs.
+    UnknownNodes,
+    /// No step restarts this node after its configuration has changed.
+    UnreadConfig(NodeId),
+    /// No release of the path accepts the changed configuration of this node, for this reason.
+    InvalidConfig(NodeId, String),
+    /// `set` or `unset` names a property that decides which node this is, or which files it has.
+    FixedProperty(String),
+    /// A fault of a link between these brokers, which the model does not have.
+    LinkOfBrokers(NodeId, NodeId),
+    /// The waits are longer than [`MAX_WAIT`](super::MAX_WAIT) together.
+    TooLong,
     /// `release-version` is given a number, such as 4, in place of a name.
     ReleaseVersionIsNumber(i16),
     /// A step names the group `brokers`, and no given node is one.

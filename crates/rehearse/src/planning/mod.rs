@@ -1,18 +1,24 @@
-//! Turns the steps that a user has typed into [`Plan`](crate::Plan)s.
+//! Turns the scenario commands of a path into [`Plan`](crate::Plan)s.
 //!
-//! Reading order: [`StepArg`], [`Assignment`] (releases of nodes), [`scenario_steps`] (steps in scenario syntax), [`plans`] and
-//! `groups` (the steps of a plan), [`check_nodes`] and [`LaterNodes`].
+//! Reading order: [`PathLine`], `refusal` (the commands that a path does not take), [`Assignment`] (releases of nodes), [`Setup`] (the
+//! first start), [`plans`] with `configs`, `rolls`, `lifecycle` and `requests` (the steps of a plan), [`check_nodes`].
 
 mod assignment;
 mod builder;
+mod configs;
 mod error;
-mod groups;
+mod lifecycle;
+mod line;
 mod nodes;
-pub mod scenario_steps;
-mod step_arg;
+mod refusal;
+mod requests;
+mod rolls;
+mod setup;
 
 pub use assignment::{Assignment, Assignments, initial_releases};
-pub use builder::{MAX_PERMUTED_NODES, NextConfigs, plans};
+pub use builder::{MAX_PERMUTED_NODES, MAX_WAIT, plans};
+pub use configs::NextConfigs;
 pub use error::{PlanError, PlanErrorKind};
-pub use nodes::{LaterNodes, check_nodes};
-pub use step_arg::{Group, RollOrderArg, StepArg};
+pub use line::{Entry, PathLine, PathStep};
+pub use nodes::check_nodes;
+pub use setup::Setup;

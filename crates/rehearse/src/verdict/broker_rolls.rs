@@ -19,7 +19,7 @@ pub(crate) fn finished_broker_rolls(inputs: &Inputs, plan: &Plan) -> Vec<usize> 
             .iter()
             .all(|id| inputs.has_node(*id));
     let is_finished = |index: &usize| {
-        let Step::RollBrokers(release) = plan.steps[*index] else {
+        let Some(release) = plan.steps[*index].broker_release() else {
             return false;
         };
         let has_release = |node| {

@@ -6,7 +6,9 @@ use engine::judge::{
     Acceptance, Batch, Conclusion, Doubt, FailureKey, KnownBugsHit, RunKind, RunResult,
 };
 
-use super::{Accepted, Problem, ProblemKind as Kind, Requirement, Status, Verdict};
+use super::{
+    Accepted, Problem, ProblemKind as Kind, Requirement, Status, Verdict, nothing_to_check,
+};
 use crate::diagnose::Assumption;
 
 impl Kind {
@@ -14,13 +16,14 @@ impl Kind {
     pub fn prevents_verdict(&self) -> bool {
         match self {
             Self::Assumption(assumption) => assumption.decides_answer(),
-            kind => matches!(kind, Self::UnusedChange(_)),
+            kind => matches!(kind, Self::UnusedChange(_) | Self::NothingToCheck(_)),
         }
     }
 
     fn doubt(&self) -> Option<Doubt> {
         match self {
             Self::UnusedChange(id) => Some(Doubt::NoEffect(id.clone())),
+            Self::NothingToCheck(it) => Some(Doubt::Open(nothing_to_check::headline(*it))),
             _ if self.prevents_verdict() => Some(Doubt::Open(self.details().concat())),
             _ => None,
         }

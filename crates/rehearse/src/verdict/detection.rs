@@ -15,7 +15,7 @@ use super::problem::{Problem, ProblemKind};
 use super::stranded::StrandedPartitions;
 use super::text::LostRange;
 use crate::diagnose::{Assumption, Cause, Finding, deduplicate};
-use crate::facts::underlying_feature;
+use crate::facts::{names_kraft_version, underlying_feature};
 use crate::{
     DamageKind, MessageLoss, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder,
     Step,
@@ -285,12 +285,13 @@ fn lasting_problems(
 ) -> Vec<ProblemKind> {
     let (audit, mut kinds) = (&phases[index].audit, Vec::new());
     let is_dynamic = |phase: &PhaseOutcome| Some(phase.facts.as_ref()?.level(KRAFT_VERSION) > 0);
-    if let Some(Step::UpdateFeature { feature, .. }) = step
+    let update = step.filter(|step| !step.feature_updates().is_empty());
+    if let Some(update) = update
         && phases[..index].iter().rev().find_map(is_dynamic) == Some(false)
         && phases[index..].iter().find_map(is_dynamic) == Some(true)
     {
         kinds.push(ProblemKind::DynamicQuorum {
-            is_requested: feature == KRAFT_VERSION,
+            is_requested: names_kraft_version(update),
         });
     }
     if !audit.removed_configs.is_empty() {
@@ -309,7 +310,7 @@ fn lasting_problems(
     if audit.has_late_voter {
         kinds.push(ProblemKind::Irregularity(late_voter_warning()));
     }
-    let is_update = matches!(step, Some(Step::UpdateFeature { .. }));
+    let is_update = update.is_some();
     if !audit.unregistered_former_voters.is_empty() && (is_update || index + 1 == phases.len()) {
         let warning = former_voters_warning(&audit.unregistered_former_voters);
         kinds.push(ProblemKind::Irregularity(warning));
@@ -334,6 +335,30 @@ fn explains_missing_effect(kind: &ProblemKind) -> bool {
     )
 }
 
+/// What is wrong with the nodes beside an active controller. While a fault of the path is in force, only an exit is.
+fn node_problems(phase: &PhaseOutcome) -> Vec<ProblemKind> {
+    let (audit, not_serving) = (&phase.audit, &phase.audit.brokers.not_serving);
+    let mut down: Vec<NodeId> = phase
+        .unhealthy()
+        .filter(|id| phase.nodes[id].leader.is_none() || !not_serving.contains_key(id))
+        .collect();
+    if audit.is_under_fault {
+        down.retain(|id| phase.nodes[id].is_down());
+        return Vec::from_iter((!down.is_empty()).then_some(ProblemKind::NodesDown(down)));
+    }
+    let quorum = match &audit.instability {
+        Some(instability) => Some(ProblemKind::Unstable(instability.clone())),
+        None if down.is_empty() => {
+            let cause = phase.findings.first().map(|finding| finding.cause);
+            cause.map(ProblemKind::Degraded)
+        }
+        None => Some(ProblemKind::NodesDown(down)),
+    };
+    let brokers = (!not_serving.is_empty())
+        .then(|| ProblemKind::BrokersDown(not_serving.clone().into_iter().collect()));
+    quorum.into_iter().chain(brokers).collect()
+}
+
 /// `ending` is the period of what is unavailable at the end of the phase.
 fn phase_problems(
     step: Option<&Step>,
@@ -341,30 +366,16 @@ fn phase_problems(
     ending: OutagePeriod,
 ) -> Vec<ProblemKind> {
     let (audit, brokers) = (&phase.audit, &phase.audit.brokers);
-    let down: Vec<NodeId> = phase
-        .unhealthy()
-        .filter(|id| phase.nodes[id].leader.is_none() || !brokers.not_serving.contains_key(id))
-        .collect();
     let has_version = phase.has_metadata_version();
     let mut kinds = Vec::from_iter(audit.harmful_start.clone().map(ProblemKind::HarmfulStart));
+    let failed = audit.failed_lines.iter().cloned();
+    kinds.extend(failed.map(ProblemKind::FailedLine));
     if phase.leader.is_none() {
         kinds.push(ProblemKind::NoController);
     } else {
         kinds.extend((!has_version).then_some(ProblemKind::NoMetadataVersion));
         kinds.extend((!audit.is_compared).then_some(ProblemKind::NotCompared));
-        if let Some(instability) = &audit.instability {
-            kinds.push(ProblemKind::Unstable(instability.clone()));
-        } else if down.is_empty() {
-            let cause = phase.findings.first().map(|finding| finding.cause);
-            kinds.extend(cause.map(ProblemKind::Degraded));
-        } else {
-            kinds.push(ProblemKind::NodesDown(down));
-        }
-        if !brokers.not_serving.is_empty() {
-            kinds.push(ProblemKind::BrokersDown(
-                brokers.not_serving.clone().into_iter().collect(),
-            ));
-        }
+        kinds.extend(node_problems(phase));
         kinds.extend(Unavailable::of(&brokers.at_end, ending).map(ProblemKind::Partitions));
     }
     let period = if matches!(step, Some(Step::Restart(..))) {
@@ -382,7 +393,8 @@ fn phase_problems(
     let refusal = phase
         .codes
         .last()
-        .filter(|code| **code != engine::observer::ResponseCode::NONE);
+        .filter(|code| **code != engine::observer::ResponseCode::NONE)
+        .filter(|_| step.is_none_or(Step::needs_success));
     kinds.extend(refusal.map(|_| ProblemKind::Refused));
     // A remove-voter request needs a directory id, so it is never sent for a node that is neither in the input nor a dynamic voter.
     let is_unsent = matches!(step, Some(Step::RemoveVoter(_))) && phase.codes.is_empty();
@@ -390,8 +402,11 @@ fn phase_problems(
     if !kinds.iter().any(explains_missing_effect) {
         kinds.extend(audit.missing_effect.clone().map(ProblemKind::NoEffect));
     }
+    let updates = step.map(Step::feature_updates).unwrap_or_default();
     match step {
-        Some(Step::UpdateFeature { feature, .. }) if !audit.old_brokers.is_empty() => {
+        _ if let Some((feature, ..)) =
+            updates.first().filter(|_| !audit.old_brokers.is_empty()) =>
+        {
             kinds.push(ProblemKind::OldBrokers {
                 feature: underlying_feature(feature).to_owned(),
                 brokers: audit.old_brokers.iter().copied().collect(),

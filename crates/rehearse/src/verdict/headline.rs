@@ -8,7 +8,7 @@ use records::NodeId;
 use super::inputs::EarlyExit;
 use super::problem::{Problem, ProblemKind};
 use super::status::unmet_headline;
-use super::{brokers, text};
+use super::{brokers, nothing_to_check, text};
 use crate::config_override::{self, ConfigOverride};
 use crate::{DamageKind, FileDamage, MessageLoss, PhaseOutcome, RunResults};
 
@@ -93,6 +93,16 @@ fn early_exit_headline(node: NodeId, exit: &EarlyExit) -> String {
     format!("the {launcher} of node {node} exits before Kafka starts")
 }
 
+fn not_serving_headline(brokers: &[(NodeId, String)]) -> String {
+    let ids: Vec<NodeId> = brokers.iter().map(|(id, _)| *id).collect();
+    format!("no client is served by {}", brokers::named_brokers(&ids))
+}
+
+fn nodes_down_headline(ids: &[NodeId]) -> String {
+    let verb = if ids.len() == 1 { "is" } else { "are" };
+    format!("{} {verb} down or without a leader", nodes(ids))
+}
+
 impl Problem {
     /// The problem in a few words.
     pub fn headline(&self, results: &RunResults) -> String {
@@ -115,6 +125,8 @@ impl Problem {
             Kind::UnknownLogs(ids) => text::unknown_logs(ids),
             Kind::PossibleLoss(reason) => format!("a loss cannot be ruled out: {reason}"),
             Kind::UnusedChange(id) => format!("{id} changed no run"),
+            Kind::FailedLine(it) => format!("`{}` fails in step {step}{in_runs}", it.line),
+            Kind::NothingToCheck(requirement) => nothing_to_check::headline(*requirement),
             Kind::AllLogsTorn(ids) => all_logs_torn_headline(ids),
             Kind::MissingLogEnd(node, folder) => missing_log_end_headline(*node, folder),
             Kind::EntryPoint(id, exit) => early_exit_headline(*id, exit),
@@ -132,11 +144,7 @@ impl Problem {
             }
             Kind::MajorityBehind(ids) => majority_behind_headline(ids),
             Kind::RollStopped => format!("a rolling restart stops halfway{in_runs}"),
-            Kind::NodesDown(ids) => {
-                let verb = if ids.len() == 1 { "is" } else { "are" };
-                let nodes = nodes(ids);
-                format!("{nodes} {verb} down or without a leader {when}{in_runs}")
-            }
+            Kind::NodesDown(ids) => format!("{} {when}{in_runs}", nodes_down_headline(ids)),
             Kind::NotCompared => {
                 format!("the active controller has not loaded its metadata {when}{in_runs}")
             }
@@ -158,10 +166,7 @@ impl Problem {
             }
             Kind::Unstable(why) => why.headline(&format!("{when}{in_runs}")),
             Kind::Interrupted => interruption_headline(results),
-            Kind::BrokersDown(all) => format!(
-                "no client is served by {} {when}{in_runs}",
-                brokers::named_brokers(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())
-            ),
+            Kind::BrokersDown(all) => format!("{} {when}{in_runs}", not_serving_headline(all)),
             Kind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
             Kind::Stranded(partitions) => partitions.headline(),
             Kind::Partitions(unavailable) => unavailable.headline(step),

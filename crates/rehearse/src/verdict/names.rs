@@ -13,7 +13,9 @@ impl Kind {
         let is_warning = self.status() == Status::Warning;
         let name = match self {
             _ if self.status() == Status::Passed || self.prevents_verdict() => return None,
-            Self::Violation(_) | Self::Unmet(..) | Self::Interrupted => return None,
+            Self::Violation(_) | Self::Unmet(..) | Self::Interrupted | Self::FailedLine(_) => {
+                return None;
+            }
             _ if let Some(bug) = self.known_bug() => bug,
             Self::Fault(finding) => finding.cause.name(),
             Self::Irregularity(finding) => match finding.harm() {

@@ -10,12 +10,14 @@ use releases::Release;
 
 use super::brokers::{self, OutagePeriod, Unavailable, describe_old_brokers};
 use super::inputs::EarlyExit;
+use super::nothing_to_check;
 use super::status::{Requirement, Status, unmet_headline};
 use super::stranded::StrandedPartitions;
 use super::text::{self, LostRange};
 use crate::config_override::{self, ConfigOverride};
 use crate::diagnose::{Assumption, Cause, Finding};
 use crate::effect::MissingEffect;
+use crate::expectations::FailedLine;
 use crate::leftover::LeftoverRegistration;
 use crate::quiet::Instability;
 use crate::running::HarmfulStart;
@@ -141,6 +143,10 @@ pub enum ProblemKind {
     PossibleLoss(String),
     /// The injected bug or rule with this id has changed no run.
     UnusedChange(String),
+    /// A line of the path has not done or found what it says.
+    FailedLine(FailedLine),
+    /// The cluster or the path has nothing that this requirement is about.
+    NothingToCheck(Requirement),
 }
 
 impl From<ProblemKind> for Problem {
@@ -234,6 +240,8 @@ impl ProblemKind {
             Self::Stranded(_) => ("stranded-partitions", Status::Unhealthy, 7),
             Self::PossibleLoss(_) => ("possible-loss", Status::Unhealthy, 7),
             Self::UnusedChange(_) => ("unused-change", Status::Warning, 0),
+            Self::FailedLine(_) => ("failed-line", Status::Failed, 2),
+            Self::NothingToCheck(_) => ("nothing-to-check", Status::Warning, 0),
             Self::OfflineNow(_) => ("offline-now", Status::Warning, 2),
             Self::Downtime => ("downtime", Status::Passed, 0),
             Self::NoRollback(_) => ("no-rollback", Status::Passed, 1),
@@ -299,6 +307,7 @@ impl ProblemKind {
                 vec![finding.to_string()]
             }
             Self::Assumption(assumption) => vec![text::describe_assumption(assumption)],
+            Self::FailedLine(line) => vec![line.why.clone()],
             Self::Damage(damage) => vec![damage.to_string()],
             Self::EntryPoint(id, exit) => vec![
                 format!("node {id}: {}", exit.text),
@@ -352,6 +361,7 @@ impl ProblemKind {
             Self::Irregularity(finding) if finding.harm() == Some(Finding::RESTORED_DISKS) => Some(
                 "look for newer copies of these disks before any start; if nothing was restored, accept this".to_owned(),
             ),
+            Self::NothingToCheck(it) => Some(nothing_to_check::remedy(*it).to_owned()),
             Self::NoBroker => Some("add a step that starts the brokers again".to_owned()),
             Self::Leftover(leftover) => Some(leftover.remedy()),
             Self::Stranded(partitions) => Some(partitions.remedy()),

@@ -30,7 +30,9 @@ impl Kind {
     /// Whether the problem breaks a requirement by itself. [`Claim`] decides those about data, from all problems and the runs.
     fn breaks(&self, requirement: Requirement) -> bool {
         let by_kind = match self {
-            Kind::Unmet(..) | Kind::Interrupted | Kind::UnusedChange(_) => return false,
+            Kind::Unmet(..) | Kind::Interrupted | Kind::UnusedChange(_) | Kind::NothingToCheck(_) => {
+                return false;
+            }
             Kind::Violation(_) | Kind::KnownBug(..) => &[Requirement::NoKnownBug],
             Kind::Assumption(_) if self.prevents_verdict() => return false,
             Kind::Fault(finding) => match finding.cause {
@@ -70,6 +72,7 @@ impl Kind {
             | Kind::Assumption(_)
             // These take nothing down.
             | Kind::Refused
+            | Kind::FailedLine(_)
             | Kind::NoEffect(_)
             | Kind::Leftover(_)
             | Kind::OldBrokers { .. }

@@ -257,7 +257,7 @@ fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Optio
         node.is_none_or(|node| !node.server().has_role(config::ProcessRole::Controller))
     };
     if has_step(|step| matches!(step, Step::Roll(..)))
-        && !has_step(|step| matches!(step, Step::RollBrokers(_)))
+        && !has_step(|step| step.broker_release().is_some())
         && inputs.inventory.brokers().into_iter().any(is_broker_only)
     {
         let description = "a rolling restart of all brokers (see --roll-brokers)";

@@ -206,11 +206,7 @@ fn a_fenced_broker_is_not_healthy() {
 fn a_broker_cannot_roll_back_below_a_finalized_level() {
     let line = "rehearse --on 3.9.2 --roll 4.4.0 --upgrade-feature metadata.version=4.4-IV2";
     let env = TestEnv::with_brokers("path-002");
-    env.check(
-        line,
-        0,
-        &["3. roll brokers 11, 12 to 4.4.0 (implied), then"],
-    );
+    env.check(line, 1, &["broker 11 supports levels 1 to 21 only"]);
     let line =
         line.replace("--upgrade", "--roll-brokers 4.4.0 --upgrade") + " --roll-brokers 4.0.2";
     let phrases = [
@@ -255,7 +251,11 @@ fn a_new_broker_config_is_applied_when_the_broker_is_rolled() {
         &env.configs,
         &[&config, "--roll-brokers=4.4.0"],
     );
-    assert_output(&output, 0, &["2. roll", "3. roll brokers to 4.4.0"]);
+    assert_output(
+        &output,
+        0,
+        &["2. roll brokers to 4.4.0 with a new configuration of node 11"],
+    );
     assert!(!output.out.contains("all nodes are down"), "{output:?}");
 }
 

@@ -307,13 +307,7 @@ fn scenario_syntax_is_equivalent_to_option_syntax() {
         let [left, right] = paths.map(|path| report(&env, &path)["hash"].take());
         assert_eq!(left, right, "{scenario}");
     }
-    for line in [
-        "kill leader",
-        "crash 1 2",
-        "upgrade-feature group.version 1 dry-run",
-        "format 1 standalone again",
-        "roll to 4.4.0+jars",
-    ] {
+    for line in ["make-leader 1", "at 5s kill 1", "roll to 4.4.0+jars"] {
         let output = run(&env, &format!("on 4.1.2; {line}"));
         assert!(
             output.code == 2 && output.err.contains("a.path:2"),

@@ -35,10 +35,12 @@ pub(in crate::command) fn open_question(verdict: &Verdict) -> Option<Summary> {
         Kind::Assumption(assumption) => {
             format!("check that, and confirm it with `{}`", assumption.option())
         }
+        kind if let Some(remedy) = kind.remedy() => remedy,
         _ => "leave it out, or choose releases and steps that reach it".to_owned(),
     };
     let title = match question.kind {
         Kind::Assumption(_) => format!("{title}, and the answer depends on that"),
+        Kind::NothingToCheck(_) => title,
         _ => format!("{title}, so the result says nothing about it"),
     };
     Some(headline(verdict, title).with(Block::step(TO_DO, action)))

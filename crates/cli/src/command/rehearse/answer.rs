@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use node_input::rehearsal::LoadedCluster;
+use rehearse::Runs;
 use rehearse::diagnose::Cause;
 use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
-use rehearse::{Runs, Step};
 use releases::Release;
 use scenario::moment;
 use summary::{Block, Summary};
@@ -228,6 +228,7 @@ fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
         _ if kind.status() < Status::Unhealthy || issue.problems[0].is_accepted => return None,
         // The finding says what to do, and `diagnose` has no procedure for it.
         Kind::Irregularity(_) if step == 1 => return None,
+        Kind::FailedLine(_) => "correct the path or the cluster, and rehearse again".to_owned(),
         Kind::Fault(finding) if finding.cause == Cause::UnsafeRestart => {
             "do not restart any node before you have done that".to_owned()
         }
@@ -250,20 +251,16 @@ fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
 fn barred_rollback(verdict: &Verdict, issue: &Issue) -> Option<(String, String)> {
     let symptoms = issue.problems.iter().filter(|it| is_symptom(&it.kind));
     let index = symptoms.filter_map(|it| it.step).min()?;
-    let targets = match &verdict.plan.steps[index.checked_sub(1)?] {
-        Step::Restart(changes, _) | Step::Roll(changes, _) => changes.releases.values().collect(),
-        Step::RollBrokers(release) | Step::Start(_, release) => vec![release],
-        _ => return None,
-    };
+    let targets = verdict.plan.steps[index.checked_sub(1)?].releases();
     let (release, since) = targets.into_iter().find_map(|release| {
         let is_barred = |earlier: &usize| {
-            phases::problems(verdict, *earlier).any(|it| it.kind == Kind::NoRollback(*release))
+            phases::problems(verdict, *earlier).any(|it| it.kind == Kind::NoRollback(release))
         };
         Some((release, (1..index).rev().take_while(is_barred).last()?))
     })?;
     let (step, cause) = (index + 1, since + 1);
-    let (why, action) = match verdict.plan.steps[since - 1] {
-        Step::UpdateFeature { .. } => (
+    let (why, action) = match &verdict.plan.steps[since - 1] {
+        step if !step.feature_updates().is_empty() => (
             format!(
                 "because step {cause} has finalized a feature level that {release} does not support"
             ),

@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
+use campaign::Seeds;
 use campaign::jobs::MAX_JOBS;
 use clap::{Args, ValueEnum};
 use node_input::given::NodesArgs;
 use rehearse::diagnose::Assumption;
 use rehearse::planning::Assignment;
-use rehearse::{DEFAULT_SEEDS, MAX_SEEDS, RunSettings, verdict};
+use rehearse::{MAX_SEEDS, RunSettings, verdict};
 
 use super::steps::PathArgs;
 use crate::log_args::LogArgs;
@@ -18,12 +19,12 @@ A step ends when the cluster is stable and has not changed for 1.5 s, or after 1
 and long quorum timeouts extend that wait. The rehearsal works on copies in memory; the directories are only read.\n\n\
 Exit status: 0 nothing is wrong that you have not accepted; 1 a predicted or suspected loss, weaker durability, a cluster that does not work, \
 a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 no verdict, because an unconfirmed assumption decides the answer, \
---with or --rule changed no run, or the usage or the input is bad, as with files that cannot be read completely. \
+--with or --rule changed no run, a --require has nothing to check, or the usage or the input is bad, as with files that cannot be read completely. \
 docs/limits.md says how much is read at most.";
 
 /// The options that select the nodes to copy into the simulator, and control the simulated runs.
 #[derive(Clone, Debug, Args)]
-#[command(mut_arg("config", |config| config.required(false).required_unless_present("archives")))]
+#[command(mut_arg("config", |config| config.required(false).required_unless_present_any(["archives", "path"])))]
 pub struct CopiesArgs {
     /// An archive of kraftsim collect for each node. It replaces -c, --data, --now and --live-copies
     #[arg(value_name = "ARCHIVE")]
@@ -35,22 +36,20 @@ pub struct CopiesArgs {
     #[arg(
         long,
         value_name = "[ID=]RELEASE",
-        required = true,
+        required_unless_present = "path",
         value_parser = |text: &str| Assignment::parse(text, crate::builds::parse_release)
     )]
     pub on: Vec<Assignment>,
     /// The bug and rule overrides.
     #[command(flatten)]
     pub quirks: OverrideArgs,
-    /// The first seed: it decides delays, elections and pauses between starts
-    #[arg(long, value_name = "N", default_value_t = 1)]
-    pub seed: u64,
-    #[command(flatten)]
-    pub(in crate::command) defaulted: crate::defaulted_args::DefaultedArgs,
+    /// The first seed: it decides delays, elections and pauses between starts [default: 1]
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
     /// Number of seeds, beginning with --seed; or a range: A..B without B, A..=B with it. Without it, fewer are
-    /// tried if brokers with very many partitions restart
-    #[arg(long, value_name = "N|A..B", default_value_t = DEFAULT_SEEDS, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
-    pub seeds: u64,
+    /// tried if brokers with very many partitions restart [default: 32]
+    #[arg(long, value_name = "N|A..B", value_parser = parse_seeds)]
+    pub seeds: Option<SeedCount>,
     /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
     #[arg(long)]
     pub live_copies: bool,
@@ -71,13 +70,38 @@ impl CopiesArgs {
         &self.quirks
     }
 
+    pub(super) fn first_seed(&self) -> u64 {
+        let of_range = self.seeds.and_then(|seeds| seeds.first);
+        of_range.or(self.seed).unwrap_or(1)
+    }
+
     pub(in crate::command) fn run_settings(&self) -> RunSettings {
-        let is_default = self.defaulted.contains("seeds") && self.seeds == DEFAULT_SEEDS;
         RunSettings {
-            seeds: (!is_default).then_some(self.seeds),
+            seeds: self.seeds.map(|seeds| seeds.count),
             ..RunSettings::default()
         }
     }
+}
+
+/// The value of `--seeds`.
+#[derive(Clone, Copy, Debug)]
+pub struct SeedCount {
+    /// The first seed, if a range names it.
+    pub(super) first: Option<u64>,
+    count: u64,
+}
+
+fn parse_seeds(text: &str) -> Result<SeedCount, String> {
+    let (first, count) = if text.contains("..") {
+        let range = text.parse::<Seeds>().map_err(|error| error.to_string())?;
+        (Some(range.from), range.count())
+    } else {
+        (None, text.parse().unwrap_or(0))
+    };
+    if !(1..=MAX_SEEDS).contains(&count) {
+        return Err(format!("a rehearsal has 1 to {MAX_SEEDS} seeds"));
+    }
+    Ok(SeedCount { first, count })
 }
 
 /// Arguments of `kraftsim rehearse`.
@@ -93,9 +117,6 @@ pub struct RehearseArgs {
     /// The steps that follow the first start.
     #[command(flatten)]
     pub path: PathArgs,
-    /// Read options from a file, one per line, without the dashes (docs/upgrades.md)
-    #[arg(long = "path", value_name = "FILE")]
-    pub path_file: Option<PathBuf>,
     /// Run the path once for every disk operation and every arriving message, and kill that node there
     #[arg(long, conflicts_with_all = ["leader", "seeds"])]
     pub crash_each: bool,
@@ -166,27 +187,6 @@ impl From<Requirement> for verdict::Requirement {
             Requirement::Quorum => Self::Quorum,
             Requirement::Passed => Self::Passed,
             Requirement::NoKnownBug => Self::NoKnownBug,
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use clap::{Command, FromArgMatches as _};
-
-    use super::*;
-
-    #[test]
-    fn an_explicit_seed_count_is_distinguished_from_the_default() {
-        for (extra_arg, is_explicit) in [(None, false), (Some("--seeds=32"), true)] {
-            let command_line = ["rehearse", "-c", "file", "--on", "4.4.0"]
-                .into_iter()
-                .chain(extra_arg);
-            let matches = CopiesArgs::augment_args(Command::new("rehearse"))
-                .try_get_matches_from(command_line);
-            let args = CopiesArgs::from_arg_matches(&matches.expect("the arguments are valid"))
-                .expect("no required argument is missing");
-            assert_eq!(!args.defaulted.contains("seeds"), is_explicit);
         }
     }
 }

@@ -6,27 +6,27 @@ use engine::describe::nodes;
 use node_input::given::InputNode;
 use node_input::rehearsal::{ClusterFiles, LoadedCluster};
 use records::NodeId;
-use rehearse::planning::StepArg;
+use rehearse::planning::PathLine;
 use serde::Serialize;
 use summary::Block;
-use terminal::{CommandError, Console};
+use terminal::{CommandError, Console, Diagnosis};
 
 use super::args::CopiesArgs;
 use crate::output::{join, node_numbers};
 
-/// Reads the nodes, builds the plans that start them and then apply `steps`, and prints the warnings.
+/// Reads the nodes, and builds the plans that start them and then apply `steps`. `warnings` may explain an error, too.
 pub(in crate::command) fn read(
     copies: &CopiesArgs,
-    steps: &[StepArg],
-    console: &mut Console,
-) -> Result<LoadedCluster, CommandError> {
+    steps: &[PathLine],
+    warnings: &mut Vec<String>,
+) -> Result<LoadedCluster, Diagnosis> {
     let files = ClusterFiles {
         nodes: copies.nodes.clone(),
         archives: copies.archives.clone(),
         releases: copies.on.clone(),
         steps: steps.to_vec(),
         bugs: copies.override_args().overrides()?,
-        seed: copies.seed,
+        seed: copies.first_seed(),
         live_copies: copies.live_copies,
         assumptions: copies.assume.clone(),
         accepted: copies.accept.clone(),
@@ -34,12 +34,20 @@ pub(in crate::command) fn read(
     for release in files.all_releases() {
         copies.override_args().reject_overrides_on_jars(release)?;
     }
+    LoadedCluster::read(&files, warnings)
+}
+
+/// Calls `read`, and prints its warnings even if it fails.
+pub(in crate::command) fn with_warnings<T>(
+    console: &mut Console,
+    read: impl FnOnce(&mut Vec<String>) -> Result<T, Diagnosis>,
+) -> Result<T, CommandError> {
     let mut warnings = Vec::new();
-    let cluster = LoadedCluster::read(&files, &mut warnings);
+    let result = read(&mut warnings);
     for warning in warnings {
         console.notify(&format!("warning: {warning}"))?;
     }
-    Ok(cluster?)
+    Ok(result?)
 }
 
 /// The nodes whose archives record that Kafka was not running.

@@ -180,7 +180,7 @@ struct Brokers {
     during: UnavailablePartitions,
     at_end: UnavailablePartitions,
     under_replicated: usize,
-    /// A broker roll that the simulator inserted, because the controller would refuse the step without it.
+    /// A roll of brokers that are not given, which the simulator inserted because the controller would refuse the step without it.
     implied_roll: Option<ImpliedRoll>,
 }
 
@@ -249,12 +249,15 @@ struct RollbackDocument {
     release: &'static str,
     /// Why the rollback is impossible; `None` if it is possible.
     barred_by: Option<String>,
+    /// Whether the nodes return to their earlier configurations too.
+    restores_configs: bool,
 }
 
 fn rollback(rollback: &Rollback) -> RollbackDocument {
     RollbackDocument {
         release: rollback.release.name(),
         barred_by: rollback.obstacle().map(str::to_owned),
+        restores_configs: rollback.restores_configs,
     }
 }
 

@@ -2,28 +2,16 @@
 
 use config::ProcessRole;
 use rehearse::Plan;
-use rehearse::planning::StepArg;
-use releases::Release;
+use rehearse::planning::PathLine;
 use terminal::Diagnosis;
 
 use super::args::RehearseArgs;
 use crate::builds::Builds;
 
-/// Collects the real Kafka builds (`jars:DIR`) in `args`, and rewrites `args` so that all uses of a build have the same release name.
-pub(super) fn builds(args: &mut RehearseArgs) -> Builds {
+/// Collects the real Kafka builds (`jars:DIR`) in `args` and `lines`, and rewrites them so that all uses of a build have the same release name.
+pub(super) fn builds(args: &mut RehearseArgs, lines: &mut [PathLine]) -> Builds {
     let initial = args.copies.on.iter_mut().map(|entry| &mut entry.release);
-    Builds::unify(initial.chain(args.path.steps.iter_mut().flat_map(releases_mut)))
-}
-
-/// The releases in `step` that can be `jars:DIR`. Other steps with a release come only from `--path` files, which cannot specify jars.
-fn releases_mut(step: &mut StepArg) -> Vec<&mut Release> {
-    match step {
-        StepArg::Then(list) | StepArg::Roll(list) => {
-            list.0.iter_mut().map(|entry| &mut entry.release).collect()
-        }
-        StepArg::RollBrokers(release) | StepArg::Start(_, Some(release)) => vec![release],
-        _ => Vec::new(),
-    }
+    Builds::unify(initial.chain(lines.iter_mut().flat_map(PathLine::releases_mut)))
 }
 
 /// Fails if real jars are used and, at any step, a node is both broker and controller.

@@ -26,7 +26,7 @@ pub(super) fn problems<'a>(
     problems.filter(move |problem| problem.step.unwrap_or(0) == index)
 }
 
-/// The step, after the roll of the brokers that the simulator inserts if the user has omitted it.
+/// The step, after the roll that the simulator inserts for old brokers that are not given.
 pub(super) fn title(verdict: &Verdict, index: usize) -> String {
     let step = index.checked_sub(1).map(|step| &verdict.plan.steps[step]);
     let implied_roll = verdict.results().groups().iter().find_map(|group| {
@@ -69,7 +69,7 @@ pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
         );
         let tried = rollbacks(verdict, runs, index);
         let possible = tried.iter().filter(|it| it.obstacle().is_none());
-        let rollback = match join(possible.map(|it| it.release), ", ") {
+        let rollback = match join(possible, ", ") {
             releases if releases.is_empty() && !tried.is_empty() => {
                 Cell::new(Tone::Warning, "impossible")
             }
@@ -131,7 +131,7 @@ pub(super) fn lines(verdict: &Verdict, runs: &Runs, index: usize) -> Vec<String>
         rollbacks(verdict, runs, index)
             .iter()
             .map(|it| match it.obstacle() {
-                None => format!("can roll back to {}", it.release),
+                None => format!("can roll back to {it}"),
                 Some(reason) => format!("cannot roll back to {}: {reason}", it.release),
             }),
     );

@@ -21,7 +21,7 @@ impl Run {
     }
 
     /// Records the current leader as the reference for `leader-unchanged`. Returns whether there is a leader.
-    pub(crate) fn mark_leader(&mut self) -> bool {
+    pub fn mark_leader(&mut self) -> bool {
         let current = self.leading_process().map(|node| (node.id(), node.epoch()));
         self.effects.marked_leader = current.or(self.effects.marked_leader);
         current.is_some()

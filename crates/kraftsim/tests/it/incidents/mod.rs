@@ -22,6 +22,7 @@ mod pitfalls;
 mod recorded;
 mod replicas;
 mod returning_brokers;
+mod runbooks;
 mod stable_steps;
 mod statuses;
 mod stranded;

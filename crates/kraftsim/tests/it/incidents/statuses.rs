@@ -8,11 +8,11 @@ const CONTROLLER: &str = "process.roles=controller\nnode.id=1\ncontroller.listen
     listeners=CONTROLLER://c1:9093\nlog.dirs=data-1\n";
 const BROKER: &str = "process.roles=broker\nnode.id=11\ncontroller.listener.names=CONTROLLER\n\
     listeners=PLAINTEXT://b11:9092\nlog.dirs=data-11\n";
-const STATIC: &str = "controller.quorum.voters=1@c1:9093\n";
-const NEW: &str = "--new-cluster -c 1.properties -c 11.properties --seeds 1 --jobs 1";
+pub(super) const STATIC: &str = "controller.quorum.voters=1@c1:9093\n";
+pub(super) const NEW: &str = "--new-cluster -c 1.properties -c 11.properties --seeds 1 --jobs 1";
 const UPGRADE: &str = "--on 3.9.2 --roll 4.4.0 --roll-brokers 4.4.0 --release-version 4.4";
 
-fn configurations(of_both: &str, of_broker: &str) -> Workdir {
+pub(super) fn configurations(of_both: &str, of_broker: &str) -> Workdir {
     let dir = Workdir::new();
     dir.write("1.properties", format!("{CONTROLLER}{of_both}"));
     dir.write("11.properties", format!("{BROKER}{of_both}{of_broker}"));
@@ -21,7 +21,7 @@ fn configurations(of_both: &str, of_broker: &str) -> Workdir {
 
 /// Checks that the first words, the result and the exit status are those of `label`. Returns the text and the JSON.
 #[track_caller]
-fn check(dir: &Workdir, line: &str, label: &str) -> (String, Value) {
+pub(super) fn check(dir: &Workdir, line: &str, label: &str) -> (String, Value) {
     let (result, status) = match label {
         "passed" | "passed with warnings" => (json!("passed"), 0),
         "as expected" => (json!("as-expected"), 0),

@@ -113,6 +113,7 @@ fn the_json_says_which_nodes_were_running() {
         let result = copies.json(&format!(
             "{command} -c 1.properties --on 3.9.2 {QUICK} --live-copies"
         ));
-        assert_eq!(result["when_copied"], json!({"assumed_running": [1]}));
+        // Its broker has left the marker of a clean shutdown.
+        assert_eq!(result["when_copied"], json!({"assumed_stopped": [1]}));
     }
 }

@@ -1,0 +1,272 @@
+//! Executes the scenario commands of a [`CommandStep`].
+
+use determinism::Time;
+use engine::operator;
+use records::NodeId;
+use scenario::action::{
+    ClientAction, DiskAction, Format, NetworkAction, Nodes, ProcessAction, ReformatPolicy,
+};
+use scenario::condition::Fact;
+use scenario::verbs::assertion::Assertion;
+use scenario::verbs::time::{Roll, Timing};
+use scenario::{Action, Command, ExpectedOutcome};
+use world::Machine;
+
+use crate::command_step::{CommandStep, halted_by};
+use crate::expectations::FailedLine;
+use crate::facts::quorum_needs;
+use crate::plan::{NodeChanges, RollOrder, StartOrder};
+use crate::plan_runner::PlanRunner;
+
+/// The responses after which a change can still be committed, and which are therefore no refusal.
+const UNDECIDED: [&str; 5] = [
+    "NETWORK_EXCEPTION",
+    "NOT_CONTROLLER",
+    "NOT_LEADER_OR_FOLLOWER",
+    "REQUEST_TIMED_OUT",
+    "UNKNOWN_SERVER_ERROR",
+];
+
+/// The error says why a line has failed.
+type Executed<T = ()> = Result<T, String>;
+
+impl PlanRunner<'_> {
+    pub(super) fn execute_commands(&mut self, step: &CommandStep) {
+        // In `crash leader` and `start leader`, the role means the same node twice.
+        let halted = step.commands.first().and_then(halted_by);
+        let halted = halted.map(|nodes| (nodes, self.run().select_all(nodes)));
+        for command in &step.commands {
+            let mut pinned = command.clone();
+            if let Command::Action(Action::Process(ProcessAction::Start(nodes, _))) = &mut pinned
+                && let Some((_, ids)) = halted.as_ref().filter(|(own, _)| **own == *nodes)
+            {
+                *nodes = Nodes::from_ids(ids.clone());
+            }
+            if let Err(why) = self.execute_command(&pinned, step) {
+                self.expectations.fail(FailedLine::new(command, why));
+                return;
+            }
+        }
+    }
+
+    /// Whether a fault keeps nodes from following the leader, so that they need not be healthy.
+    pub(super) fn is_under_fault(&self) -> bool {
+        self.is_network_cut || self.cluster.machines().any(Machine::is_paused)
+    }
+
+    fn execute_command(&mut self, command: &Command, step: &CommandStep) -> Executed {
+        if let Command::Action(action) = command
+            && let Some(what) = self.run().needs_model(action)
+        {
+            return Err(format!("jars cannot run it: {what}"));
+        }
+        match command {
+            Command::Action(Action::Client(request)) | Command::Timing(Timing::Admin(request)) => {
+                self.send_expecting(request, step.outcome)
+            }
+            Command::Action(Action::Process(action)) => self.execute_process(action, &step.changes),
+            Command::Action(Action::Disk(action)) => self.change_disks(action, &step.changes),
+            Command::Action(action) => self.inject(action),
+            Command::Timing(timing) => self.execute_timing(timing, &step.changes),
+            Command::Judging(Assertion::Expect(condition, _)) => {
+                let run = self.run();
+                ensure(run.holds(condition), || run.explain(condition))
+            }
+            Command::Judging(Assertion::Never(condition)) => {
+                self.expectations.forbid(command, condition);
+                Ok(())
+            }
+            Command::Judging(Assertion::Audit) => {
+                self.cluster.audit();
+                Ok(())
+            }
+            _ => unreachable!("a path does not take `{command}`"),
+        }
+    }
+
+    fn execute_timing(&mut self, timing: &Timing, changes: &NodeChanges) -> Executed {
+        match timing {
+            Timing::RunFor(time) => _ = self.run_until(*time, |_| false),
+            Timing::RunUntil(condition, within, _) => {
+                let holds = self.run_until(*within, |run| run.holds(condition));
+                ensure(holds, || self.run().explain(condition))?;
+            }
+            Timing::RunWhile(condition, time, _) => {
+                let has_ended = self.run_until(*time, |run| !run.holds(condition));
+                ensure(!has_ended, || self.run().explain(condition))?;
+            }
+            Timing::MarkLeader => {
+                ensure(self.cluster.run.mark_leader(), || {
+                    "there is no leader".into()
+                })?;
+            }
+            Timing::Roll(roll) => self.roll_selected(roll, changes)?,
+            Timing::Restart(nodes, _) => {
+                let ids = self.running(nodes)?;
+                for id in &ids {
+                    self.stop(&[*id]);
+                }
+                self.start(&ids, &StartOrder::default());
+            }
+            _ => unreachable!("a path does not take `{timing}`"),
+        }
+        Ok(())
+    }
+
+    fn roll_selected(&mut self, roll: &Roll, changes: &NodeChanges) -> Executed {
+        let mut ids = self.run().select_all(&roll.nodes);
+        ensure(!ids.is_empty(), || format!("no node is `{}`", roll.nodes))?;
+        if roll.is_leader_last {
+            let leader = self.run().leader();
+            operator::RollOrder::ControllersFirst
+                .sort(&mut ids, leader, |id| self.is_controller(id));
+        }
+        self.roll(changes, &RollOrder::Given(ids));
+        Ok(())
+    }
+
+    fn running(&self, nodes: &Nodes) -> Executed<Vec<NodeId>> {
+        let mut ids = self.run().select_all(nodes);
+        ids.retain(|id| self.run().is_up(*id));
+        ensure(!ids.is_empty(), || format!("no running node is `{nodes}`"))?;
+        Ok(ids)
+    }
+
+    fn execute_process(&mut self, action: &ProcessAction, changes: &NodeChanges) -> Executed {
+        match action {
+            ProcessAction::Start(nodes, _) => {
+                let mut ids = self.run().select_all(nodes);
+                ids.retain(|id| !self.run().is_up(*id));
+                ensure(!ids.is_empty(), || "none of these nodes is down".to_owned())?;
+                for id in &ids {
+                    self.apply_changes(*id, changes);
+                    self.stopped.remove(id);
+                }
+                self.start(&ids, &StartOrder::default());
+            }
+            ProcessAction::Stop(nodes, _) => {
+                for id in self.running(nodes)? {
+                    self.keep_stopped(id);
+                }
+            }
+            ProcessAction::Crash(nodes) | ProcessAction::LoseUnsynced(nodes, _) => {
+                let ids = self.running(nodes)?;
+                self.crash(action.clone(), &ids);
+            }
+            ProcessAction::Pause(nodes, Some(time))
+            | ProcessAction::PauseThread(nodes, _, time) => {
+                self.running(nodes)?;
+                self.perform_now(action.clone().into())?;
+                self.run_until(*time, |_| false);
+            }
+            _ => {
+                self.running(action.clone().nodes_mut())?;
+                self.perform_now(action.clone().into())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Kills the nodes at once, and waits until the others have an active controller.
+    fn crash(&mut self, mut action: ProcessAction, ids: &[NodeId]) {
+        if quorum_needs(self.run(), ids) {
+            let last = ids.iter().rfind(|id| self.is_controller(**id)).copied();
+            self.no_quorum_without.extend(last);
+        }
+        for id in ids {
+            self.cluster.director.disable_restart(*id);
+            if matches!(action, ProcessAction::LoseUnsynced(..)) {
+                self.replication.record_power_loss(*id);
+            }
+        }
+        *action.nodes_mut() = Nodes::from_ids(ids.to_vec());
+        self.cluster.act(action);
+        self.cluster.run_for(Time::ZERO);
+        self.run_until(self.plan.wait_limit(), |run| run.active().is_some());
+        self.record_outage(ids);
+        self.stopped.extend(ids);
+    }
+
+    /// Stops each node, and wipes or formats its disk.
+    fn change_disks(&mut self, action: &DiskAction, changes: &NodeChanges) -> Executed {
+        let (nodes, format) = match action {
+            DiskAction::Format(format) => (&format.nodes, Some(format)),
+            DiskAction::Wipe(nodes) => (nodes, None),
+            _ => unreachable!("a path does not take `{action}`"),
+        };
+        for id in self.run().select_all(nodes) {
+            self.keep_stopped(id);
+            self.apply_changes(id, changes);
+            if format.is_none_or(|it| it.formatted == Some(ReformatPolicy::Again)) {
+                self.replication.record_wipe(id);
+            }
+            let Some(format) = format else {
+                self.perform_now(DiskAction::Wipe(Nodes::single(id)).into())?;
+                continue;
+            };
+            let format = Format {
+                nodes: Nodes::single(id),
+                release: format.release.or(self.cluster.director.release_of(id)),
+                voters: format.voters.or(self.voters_option(id)),
+                ..format.clone()
+            };
+            let output = self.perform_now(DiskAction::Format(format).into())?;
+            let has_files = self
+                .cluster
+                .machine(id)
+                .disk()
+                .files_in("")
+                .next()
+                .is_some();
+            ensure(has_files, || output.join("; "))?;
+        }
+        Ok(())
+    }
+
+    fn inject(&mut self, action: &Action) -> Executed {
+        match action {
+            Action::Network(NetworkAction::Heal) => self.is_network_cut = false,
+            Action::Network(
+                NetworkAction::Cut(..)
+                | NetworkAction::CutOneWay(_)
+                | NetworkAction::Isolate(_)
+                | NetworkAction::Split(_)
+                | NetworkAction::Resolve { .. },
+            ) => self.is_network_cut = true,
+            _ => {}
+        }
+        self.perform_now(action.clone()).map(drop)
+    }
+
+    /// Performs and records an action that can be impossible, and returns its output.
+    fn perform_now(&mut self, action: Action) -> Executed<Vec<String>> {
+        self.cluster.run_for(Time::ZERO);
+        let result = self.cluster.run.perform(&action, &(0..0));
+        result.map_err(|problem| problem.message)?;
+        let timed = Timing::At(self.run().now(), Box::new(Command::Action(action)));
+        self.cluster.director.record(timed.into());
+        Ok(self.cluster.run.take_output())
+    }
+
+    fn send_expecting(&mut self, request: &ClientAction, outcome: ExpectedOutcome) -> Executed {
+        let earlier = self.run().responses().len();
+        self.replication.record_request(request);
+        self.send(request);
+        let run = self.run();
+        let has_code = |code: &str| run.holds(&Fact::Response(code.to_owned()).into());
+        match outcome {
+            ExpectedOutcome::Any => Ok(()),
+            _ if run.responses().len() == earlier => Err("the request got no response".to_owned()),
+            ExpectedOutcome::Refusal => {
+                let is_refused = !has_code("NONE") && !UNDECIDED.into_iter().any(has_code);
+                ensure(is_refused, || "Kafka has not refused it".to_owned())
+            }
+            // The verdict reports an error with its response.
+            _ => Ok(()),
+        }
+    }
+}
+
+fn ensure(holds: bool, why: impl FnOnce() -> String) -> Executed {
+    if holds { Ok(()) } else { Err(why()) }
+}

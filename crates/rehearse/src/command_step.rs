@@ -1,0 +1,180 @@
+//! [`CommandStep`]: a step of a plan that executes scenario commands, and what can be told about any [`Step`] before it runs.
+
+use std::fmt;
+
+use quorum_controller::request::Execution;
+use records::NodeId;
+use releases::Release;
+use scenario::action::{ClientAction, DiskAction, NodeSelector, Nodes, ProcessAction, UpgradeType};
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, ExpectedOutcome, feature_level, without_secrets};
+
+use crate::plan::{NodeChanges, Step};
+
+/// Scenario commands that are executed as one phase. [`planning`](crate::planning) builds it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CommandStep {
+    /// One command, or those that take nodes down and start them again.
+    pub(crate) commands: Vec<Command>,
+    pub(crate) outcome: ExpectedOutcome,
+    /// What the nodes that it starts get.
+    pub(crate) changes: NodeChanges,
+    /// The nodes that are down from the first start until this step.
+    pub(crate) joining: Vec<NodeId>,
+}
+
+/// The nodes that are named by their ids.
+pub(crate) fn named_ids(nodes: &Nodes) -> Vec<NodeId> {
+    let ids = nodes.0.iter().filter_map(|node| match node.value {
+        NodeSelector::Number(id) => Some(id),
+        _ => None,
+    });
+    ids.collect()
+}
+
+/// The nodes that a command leaves down.
+pub(crate) fn halted_by(command: &Command) -> Option<&Nodes> {
+    match command {
+        Command::Action(
+            Action::Process(
+                ProcessAction::Stop(nodes, _)
+                | ProcessAction::Crash(nodes)
+                | ProcessAction::LoseUnsynced(nodes, _),
+            )
+            | Action::Disk(DiskAction::Wipe(nodes)),
+        ) => Some(nodes),
+        Command::Action(Action::Disk(DiskAction::Format(format))) => Some(&format.nodes),
+        _ => None,
+    }
+}
+
+impl CommandStep {
+    pub(crate) fn new(command: Command) -> Self {
+        CommandStep {
+            commands: vec![command],
+            ..CommandStep::default()
+        }
+    }
+
+    /// The nodes that it takes down, as far as it names their ids.
+    pub(crate) fn halted(&self) -> Vec<NodeId> {
+        let groups = self.commands.iter().filter_map(halted_by);
+        groups.flat_map(named_ids).collect()
+    }
+
+    /// The nodes that it starts, as far as it names their ids.
+    pub(crate) fn started(&self) -> Vec<NodeId> {
+        match self.commands.last() {
+            Some(Command::Action(Action::Process(ProcessAction::Start(nodes, _)))) => {
+                named_ids(nodes)
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Whether it ends by taking nodes down.
+    pub(crate) fn is_downtime(&self) -> bool {
+        self.commands.last().and_then(halted_by).is_some()
+    }
+}
+
+impl From<CommandStep> for Step {
+    fn from(step: CommandStep) -> Self {
+        Step::Command(Box::new(step))
+    }
+}
+
+impl fmt::Display for CommandStep {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let lines = self.commands.iter();
+        let lines: Vec<String> = lines.map(|it| without_secrets(&it.to_string())).collect();
+        write!(f, "{}{}", self.outcome.prefix(), lines.join(", then "))
+    }
+}
+
+impl Step {
+    fn commands(&self) -> &[Command] {
+        match self {
+            Step::Command(step) => &step.commands,
+            _ => &[],
+        }
+    }
+
+    /// The items of the request that a [`Step::Command`] sends.
+    pub(crate) fn request_items(&self) -> &[ClientAction] {
+        let request = self.commands().first().and_then(Command::client_action);
+        request.map_or(&[], ClientAction::items)
+    }
+
+    /// Whether the step fails if Kafka refuses its request.
+    pub(crate) fn needs_success(&self) -> bool {
+        !matches!(self, Step::Command(step) if step.outcome != ExpectedOutcome::Effect)
+    }
+
+    /// Whether the step takes down a process that runs.
+    pub(crate) fn stops_nodes(&self) -> bool {
+        let stops = |command: &Command| {
+            halted_by(command).is_some()
+                || matches!(
+                    command,
+                    Command::Timing(Timing::Roll(_) | Timing::Restart(..))
+                )
+        };
+        self.commands().iter().any(stops)
+            || matches!(
+                self,
+                Step::Restart(..)
+                    | Step::Roll(..)
+                    | Step::RollBrokers(_)
+                    | Step::Kill(_)
+                    | Step::Reformat(_)
+                    | Step::Stop(_)
+            )
+    }
+
+    /// The release of a roll of all nodes that are only brokers; `None` for any other step.
+    pub(crate) fn broker_release(&self) -> Option<Release> {
+        match (self, self.commands()) {
+            (Step::RollBrokers(release), _) => Some(*release),
+            (_, [Command::Timing(Timing::Roll(roll))]) => roll.release.filter(
+                |_| matches!(&roll.nodes.0[..], [only] if only.value == NodeSelector::Brokers),
+            ),
+            _ => None,
+        }
+    }
+
+    /// The releases on which the step starts nodes.
+    pub fn releases(&self) -> Vec<Release> {
+        if let Step::Start(_, release) = self {
+            return vec![*release];
+        }
+        let changes = self.node_changes().into_iter();
+        let releases = changes.flat_map(|changes| changes.releases.values().copied());
+        releases.chain(self.broker_release()).collect()
+    }
+
+    /// The features that the step updates, each with its level and the kind of the update.
+    pub fn feature_updates(&self) -> Vec<(&str, i16, UpgradeType)> {
+        if let Step::UpdateFeature {
+            feature,
+            level,
+            change,
+        } = self
+        {
+            return vec![(feature, *level, *change)];
+        }
+        let updates = self.request_items().iter().filter_map(|item| match item {
+            ClientAction::UpdateFeature {
+                feature,
+                level,
+                change,
+                execution: Execution::Apply,
+            } => {
+                let level = feature_level(&feature.value, level).ok()?;
+                Some((feature.value.as_str(), level, *change))
+            }
+            _ => None,
+        });
+        updates.collect()
+    }
+}

@@ -1,0 +1,65 @@
+//! Finds the requirements that hold only because the cluster or the path has nothing that they are about.
+
+use super::{Inputs, ProblemKind as Kind, Requirement, Verdict};
+use crate::{MessageState, Rehearsal, Step};
+
+pub(super) fn headline(requirement: Requirement) -> String {
+    let why = match requirement {
+        Requirement::Available => "the cluster has no partition during the steps",
+        Requirement::Rollback => "no step leaves an earlier release to roll back to",
+        Requirement::Messages => "the given files have no partition",
+        _ => "a new cluster has no metadata to keep",
+    };
+    format!(
+        "--require {} has nothing to check: {why}",
+        requirement.name()
+    )
+}
+
+pub(super) fn remedy(requirement: Requirement) -> &'static str {
+    match requirement {
+        Requirement::Available => {
+            "begin the path file with the topics, as in `admin create-topic orders partitions 3 replication-factor 3`, or drop the requirement"
+        }
+        Requirement::Rollback => "add the roll to a newer release, or drop the requirement",
+        _ => "give the files of the real nodes, or drop the requirement",
+    }
+}
+
+impl Verdict<'_> {
+    /// Like [`Self::require`], but leaves no verdict if there is nothing to check. `first` is the run that has tried the rollbacks.
+    pub(crate) fn require_checked(
+        &mut self,
+        requirement: Requirement,
+        inputs: &Inputs,
+        first: &Rehearsal,
+    ) {
+        let is_new = inputs.inventory.is_new_cluster()
+            && inputs.nodes.values().any(|it| it.is_formatted_in_memory);
+        let is_empty = match requirement {
+            Requirement::Available => !self.has_partitions_during_steps(),
+            Requirement::Rollback => first.phases.iter().all(|it| it.rollbacks().is_empty()),
+            Requirement::Messages => {
+                self.messages.state() == MessageState::Kept && !self.messages.has_checked_partition
+            }
+            Requirement::Metadata => is_new && self.is_lossless(),
+            _ => false,
+        };
+        // No metadata is ever shown to be kept in a new cluster, which is no failure.
+        if !(is_empty && requirement == Requirement::Metadata) {
+            self.require(requirement);
+        }
+        let is_reported = self.has(|kind| {
+            matches!(kind, Kind::Unmet(it, _) | Kind::NothingToCheck(it) if *it == requirement)
+        });
+        self.add((is_empty && !is_reported).then(|| Kind::NothingToCheck(requirement).into()));
+    }
+
+    /// Whether the cluster has partitions before the last step that stops a node, or at the end if none does.
+    fn has_partitions_during_steps(&self) -> bool {
+        let steps = &self.plan.steps;
+        let phase = steps.iter().rposition(Step::stops_nodes);
+        let mut outcomes = self.results().phase_outcomes(phase.unwrap_or(steps.len()));
+        outcomes.any(|phase| phase.audit.brokers.has_partitions)
+    }
+}
