@@ -85,7 +85,7 @@ fn diagnose_lists_the_ignored_steps_of_a_path_file() {
     let output = run_line(&format!(
         "diagnose --path {SIMULATIONS}/upgrades/to-4.4.path --seeds 1..3"
     ));
-    assert_contains(&output.err, "roll, upgrade-feature");
+    assert_contains(&output.err, "roll, admin");
     assert_eq!(
         output.out,
         stdout_of_success(&format!("diagnose --path {PATH_FILE} --seeds 2"))

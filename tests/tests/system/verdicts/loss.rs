@@ -363,8 +363,9 @@ fn messages_are_unchecked_if_a_registered_broker_is_missing_from_the_input() {
     assert_output(&first, 0, &["starts as a new cluster"]);
     let saved_configs = env.shell("find \"$PWD/kept\" -name server.properties | sort");
     env.configs = saved_configs.lines().map(str::to_owned).collect();
+    env.check(line, 0, &["metadata and messages are kept"]);
     let line = format!("{line} --require messages");
-    env.check(&line, 0, &["metadata and messages are kept"]);
+    env.check(&line, 2, &["the given files have no partition"]);
     let output = env.run_with(&line, &env.configs[..1], &[]);
     assert_output(&output, 1, &["messages were not checked", "broker 2"]);
 }

@@ -44,7 +44,11 @@ fn all_formats_and_the_exit_status_agree() {
         for output in [&text, &markdown, &junit] {
             assert_output(output, code, &parts);
         }
-        let label = if code == 1 { "failed" } else { status };
+        let label = match status {
+            _ if code == 1 => "failed",
+            "warning" => "passed with warnings",
+            _ => status,
+        };
         assert_starts_with(&text.out, &format!("{label}: "));
         assert_starts_with(&markdown.out, &format!("### {label}: "));
         assert_output(&junit, code, &[verdict["headline"].as_str().unwrap()]);
