@@ -13,6 +13,7 @@ use image::MetadataImage;
 use image::parts::configs::BROKER;
 use records::feature::{Capability, ELIGIBLE_LEADER_REPLICAS_VERSION, MetadataVersion};
 use records::metadata::{ConfigRecord, VersionedRecord, ZkMigrationStateRecord};
+use releases::bootstrap::Rewrite;
 use releases::controller::{
     ElrConfigRecord, EmptyLogTest, OpenTransactionRecords, ZkMigration, ZkStateRecord,
 };
@@ -90,9 +91,9 @@ impl Activation {
 
 pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
     let log = log_content(input);
-    let mut plan = match log {
-        LogContent::Empty => plan_for_empty_log(input)?,
-        LogContent::NotEmpty => plan_for_non_empty_log(input)?,
+    let mut plan = match (log, input.rules.bootstrap.rewrite) {
+        (LogContent::Empty, _) | (_, Rewrite::EvenIfWritten) => plan_for_empty_log(input)?,
+        (LogContent::NotEmpty, Rewrite::UnlessWritten) => plan_for_non_empty_log(input)?,
     };
     mutants::apply(input, &mut plan);
     Ok(Activation {
@@ -106,7 +107,7 @@ pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, Activa
         records: plan.to_records(),
         shape: plan.atomicity(),
         aborted_transaction: input.transaction_start,
-        message: message::describe(&plan, input.transaction_start),
+        message: message::describe(&plan, log, input.transaction_start),
         metadata_version: plan.version,
     })
 }

@@ -68,6 +68,15 @@ behaviours! {
         /// The controller refuses to start with an empty log. If its log has records, but no complete bootstrap, it exits at its activation.
         RefusedAtStart,
     }
+    /// Whether an activation writes the bootstrap records although the log has them.
+    Rewrite {
+        /// No. The drafts of KIP-1170 say that the controller rewrites them "if they have been successfully written in the past". The
+        /// rule set kip-1170 reads that as "have not been".
+        UnlessWritten,
+        /// Yes, as those drafts say literally: every activation writes them. A failover then undoes later changes of the formatted
+        /// users and feature levels.
+        EvenIfWritten,
+    }
 }
 
 rules! {
@@ -97,5 +106,8 @@ rules! {
         /// May a controller bootstrap without a bootstrap file?
         missing_file: MissingFile = Default;
             "metadata/src/main/java/org/apache/kafka/metadata/bootstrap/BootstrapDirectory.java";
+        /// Does an activation write the bootstrap records again if they have been written in the past?
+        rewrite: Rewrite = UnlessWritten;
+            "metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java";
     }
 }

@@ -12,7 +12,7 @@ pub(super) struct Plan<'a> {
     /// The name of the metadata.version that applies.
     pub(super) version: String,
     pub(super) transactions: Transactions,
-    /// The origin of `records`; `None` if the log is not empty.
+    /// The origin of `records`; `None` if no bootstrap records are written.
     pub(super) bootstrap: Option<&'a BootstrapMetadata>,
     /// Whether to abort the transaction that an earlier leader has left open.
     pub(super) abort: bool,

@@ -6,7 +6,7 @@ use std::iter::zip;
 use engine::describe::counted;
 use releases::{Harm, KNOWN_BUGS, Release, RuleRow, Rules};
 use serde::Serialize;
-use summary::{Summary, Table};
+use summary::{Block, Summary, Table};
 use upgrade::Hazard;
 
 use super::harms::HarmDocument;
@@ -32,6 +32,11 @@ pub(super) const ACTIVATION: &str = "A controller that becomes active on an empt
 pub(super) const KIP_1170: &str = "KIP-1170 moves the bootstrap records from bootstrap.checkpoint, the legacy file, into the zero checkpoint. \
     These rules differ between the release before it, the one that shipped it, its drafts, and its final text \
     (simulations/kip-1170/final.toml). `kraftsim explain activation` lists all behaviours.";
+
+/// Where the rule set of the drafts departs from their text.
+pub(super) const READING_OF_THE_DRAFTS: &str = "The drafts say that the controller rewrites the bootstrap records \"if they have been \
+    successfully written in the past\". The rule set kip-1170 reads that as \"have not been\". `--rule rewrite=EvenIfWritten` selects the \
+    literal reading, under which a failover revives a deleted user and lowers metadata.version.";
 
 pub(super) fn affects_activation(row: &RuleRow) -> bool {
     row.component() == "bootstrap" || ACTIVATION_RULES.contains(&row.full_name().as_str())
@@ -147,7 +152,7 @@ impl Comparison {
             " and ",
         );
         let mut page = match introduction {
-            Some(text) => titled("KIP-1170", text),
+            Some(text) => titled("KIP-1170", text).with(Block::text(READING_OF_THE_DRAFTS)),
             None if self.rows.is_empty() && others.is_empty() => {
                 Summary::section(format!("no rule differs between {}", names.join(" and ")))
             }

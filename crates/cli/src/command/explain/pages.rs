@@ -40,7 +40,9 @@ pub(super) fn release(release: Release) -> Summary {
     });
     let more = "`kraftsim explain BUG` has the trigger and the workaround of each. `kraftsim explain bugs` also lists those that \
         are not recorded by release.";
+    let is_draft = release.base() == Release::Kip1170;
     titled(&release.title(), format!("{bugs}, the most severe first"))
+        .with_all(is_draft.then(|| Block::text(compare::READING_OF_THE_DRAFTS)))
         .with_all([Block::text(versions), Block::text(more)])
         .with(harm_table(rules.active_bugs().map(|bug| bug.id)))
         .with(Block::details("its behaviour under each rule", behaviours))
