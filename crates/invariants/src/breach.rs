@@ -260,12 +260,16 @@ breaches! {
     FormatWroteFile "format-wrote-file" { file: String } => ("the storage tool has changed {file}, which the node's roles do not call for");
     FormatOmittedFile "format-omitted-file" { directory: String, missing: &'static str } => (
         "the storage tool reports success, and has written no {missing} into {directory}");
+    FormatIncomplete "format-incomplete" { directory: String, missing: String } => (
+        "{directory} has a meta.properties, so it counts as formatted, but it has no {missing}");
 
     // The promises about metadata name what is wrong, such as a broker or a replica, and the offset of the record that shows it.
     @metadata
     FormattedRecordLost "formatted-record-lost" "it is in a bootstrap file, and not among the records that the controller writes";
     FormattedUserLost "formatted-user-lost" "it was formatted on another controller, but not on the one that bootstraps; format all \
         controllers with the same users";
+    FormatNotCommitted "format-not-committed" "the controller was formatted with it, but its files and the committed bootstrap lack it";
+    NeverFormatted "never-formatted" "it is in the committed bootstrap, but the controller was not formatted with it";
     RecordWithoutSubject "record-without-subject" "it refers to something that does not exist";
     CreatedTwice "created-twice" "it creates what exists already";
     InvalidRecord "invalid-record" "its content is not valid";

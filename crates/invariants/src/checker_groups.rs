@@ -11,9 +11,9 @@ use super::inspection::Inspection;
 use super::logs::Logs;
 use super::promise::{
     acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, checkpoints,
-    committed_is_kept, exits, formatted_files, log_matching, log_start, majority_holds,
-    memory_is_stored, metadata_version_first, monotonic_epoch, one_voter_change, process,
-    raft_requests, reported_features, responses_match_log, single_leader, snapshots,
+    committed_is_kept, exits, format_commands, formatted_files, log_matching, log_start,
+    majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch, one_voter_change,
+    process, raft_requests, reported_features, responses_match_log, single_leader, snapshots,
 };
 use super::promise::{
     bootstrap_records, causes, directories, elections, eligible_leaders, feature_levels,
@@ -133,6 +133,8 @@ checkers! {
     no_busy_loop: process::NoBusyLoop,
     format_matches: format_matches::FormatMatches,
     format_changes_no_more: formatted_files::FormatChangesNoMore,
+    format_is_complete: format_commands::FormatIsComplete,
+    bootstrap_matches_format: format_commands::BootstrapMatchesFormat,
     requests_are_validated: raft_requests::RequestsAreValidated,
 }
 

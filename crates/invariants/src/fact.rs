@@ -15,7 +15,9 @@ use records::feature::VersionRange;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
 use crate::content::CommittedBatch;
-use crate::inspection::{Bootstrap, EventRate, FormattedFiles, Inspection, LogFiles};
+use crate::inspection::{
+    Bootstrap, EventRate, FormattedFiles, Inspection, LogFiles, UnusedDirectory,
+};
 use crate::metadata_facts::{Change, Exchange, Operations};
 use crate::observation::{
     AdminChange, AdminOutcome, ElectionState, Leadership, LogStartState, Observed, SnapshotContent,
@@ -113,6 +115,12 @@ pub enum Fact<'a> {
     },
     EventRate(EventRate),
     FormattedFiles(&'a FormattedFiles),
+    LooksFormatted(UnusedDirectory<'a>),
+    /// The activation of this epoch has written bootstrap records.
+    BootstrapIn {
+        epoch: i32,
+        bootstrap: Bootstrap<'a>,
+    },
     /// A controller has written the bootstrap records. The committed log ends at `offset`.
     Bootstrap {
         offset: i64,
@@ -233,6 +241,13 @@ impl<'a> Fact<'a> {
             },
             Inspection::EventRate(rate) => Fact::EventRate(rate),
             Inspection::FormattedFiles(files) => Fact::FormattedFiles(files),
+            Inspection::LooksFormatted(directory) => Fact::LooksFormatted(directory),
+            Inspection::Activated {
+                epoch, bootstrap, ..
+            } => Fact::BootstrapIn {
+                epoch,
+                bootstrap: bootstrap?,
+            },
             _ => return None,
         })
     }

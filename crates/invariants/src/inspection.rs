@@ -70,6 +70,8 @@ pub enum Inspection<'a> {
     },
     /// The storage tool has run on any disk.
     FormattedFiles(&'a FormattedFiles),
+    /// The storage tool has ended, successfully or not, and a directory looks formatted.
+    LooksFormatted(UnusedDirectory<'a>),
     /// A sample of recent events, most of which belonged to this node.
     EventRate(EventRate),
     /// An administrator has sent a request.
@@ -178,6 +180,34 @@ pub struct Bootstrap<'a> {
     pub files: [&'a [VersionedRecord]; 2],
     /// The records that the storage tool has written for the other controllers, on disks that no command has changed since.
     pub of_other_controllers: &'a [VersionedRecord],
+    /// The command that has formatted this controller; `None` if its directory comes from elsewhere.
+    pub format: Option<&'a FormatCommand>,
+}
+
+/// The bootstrap files of a metadata log directory.
+#[derive(Clone, Debug, Default)]
+pub struct BootstrapFiles {
+    pub records: Vec<VersionedRecord>,
+    /// Whether the zero checkpoint has a voter set.
+    pub has_voters: bool,
+}
+
+/// A `format` command that has given a controller's metadata log directory its `meta.properties`.
+#[derive(Clone, Debug)]
+pub struct FormatCommand {
+    /// What the command writes if nothing interrupts it. TOOL-1 and TOOL-2 compare that with its options.
+    pub files: BootstrapFiles,
+    /// Whether a later command has changed `bootstrap.checkpoint`, a snapshot or a segment.
+    pub is_edited: bool,
+}
+
+/// The metadata log directory of a controller after a run of the storage tool. It has a `meta.properties`, no process has used it
+/// yet, and no other command has changed it.
+#[derive(Clone, Copy, Debug)]
+pub struct UnusedDirectory<'a> {
+    pub path: &'a str,
+    pub found: &'a BootstrapFiles,
+    pub expected: &'a BootstrapFiles,
 }
 
 /// What one run of the storage tool has done to a disk.

@@ -248,6 +248,8 @@ skips! {
         "A record was written before the run, so the request for it and the settings of its writer are unknown.";
     UnknownBeginning, "BOOT-1/unknown-beginning", ["BOOT-1", "BRK-3", "FEAT-2", "LOG-1", "SNAP-1"],
         "The check needs records from before the first one that the run has seen.";
+    RemovedBootstrapFiles, "BOOT-5/removed-files", ["BOOT-5"],
+        "A command has removed the bootstrap records, and Kafka then takes its default feature levels by design. Only the users are compared.";
     UnknownVoters, "Q-1/unknown-voters", ["Q-1", "LIN-1", "SNAP-4"],
         "The voter set to compare with is in a snapshot or in the configuration, and not in the log.";
     SplitOperation, "PART-1/split-operation", ["PART-1", "BRK-6", "ELR-1", "ELR-2", "META-2", "META-3", "META-4"],

@@ -23,10 +23,12 @@ pub enum StrictProperty {
     NoBusyLoop,
     RequestsAreValidated,
     FormatChangesNoMore,
+    FormatIsComplete,
+    BootstrapMatchesFormat,
 }
 
 impl StrictProperty {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 13] = [
         Self::MemoryMatchesLog,
         Self::NoExit,
         Self::NoUnexpectedError,
@@ -38,6 +40,8 @@ impl StrictProperty {
         Self::NoBusyLoop,
         Self::RequestsAreValidated,
         Self::FormatChangesNoMore,
+        Self::FormatIsComplete,
+        Self::BootstrapMatchesFormat,
     ];
 
     /// Describes what a run must contain for this property to be exercised.
@@ -56,6 +60,10 @@ impl StrictProperty {
             Self::NoBusyLoop => "a running process",
             Self::RequestsAreValidated => "a raft request",
             Self::FormatChangesNoMore => "a run of the storage tool",
+            Self::FormatIsComplete => "a controller that the storage tool formats",
+            Self::BootstrapMatchesFormat => {
+                "a committed bootstrap by a controller that has the files of its `format`, or none"
+            }
         }
     }
 
@@ -118,6 +126,18 @@ impl StrictProperty {
                  metadata log directory gets bootstrap records, and no other directory gets a zero checkpoint. A modelled tool that \
                  uses the zero checkpoint writes no bootstrap.checkpoint.",
                 "KIP-631; KIP-785; KIP-858; KIP-1170",
+            ),
+            Self::FormatIsComplete => (
+                "TOOL-4",
+                "However a run of the storage tool ends, a controller's new metadata log directory that has a meta.properties also \
+                 has all bootstrap records and initial voters of the format command.",
+                "KIP-785; KIP-853; KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java",
+            ),
+            Self::BootstrapMatchesFormat => (
+                "BOOT-5",
+                "The committed bootstrap has exactly the feature levels and SCRAM users of the command that formatted its \
+                 controller, even if the bootstrap files were lost or never written.",
+                "KIP-778; KIP-900; KIP-1022; KIP-1170",
             ),
             Self::FormatMatches => (
                 "TOOL-2",

@@ -283,6 +283,10 @@ mutants! {
             "The storage tool writes metadata.version after the other features.";
         FormatLosesAFeature "FORMAT-LOSES-A-FEATURE" in "storage-tool/src/plan.rs":
             "The storage tool leaves out the last feature.";
+        FormatWritesMetaFirst "FORMAT-WRITES-META-FIRST" in "storage-tool/src/write.rs":
+            "The storage tool writes meta.properties before the bootstrap records.";
+        RenounceForgetsBootstrap "RENOUNCE-FORGETS-BOOTSTRAP" in "quorum-controller/src/controller/listener_events.rs":
+            "A controller that stops being active keeps only the first of its bootstrap records.";
     }
     Brokers {
         BrokerMissesConfigs "BROKER-MISSES-CONFIGS" in "node/src/broker/broker.rs":

@@ -73,6 +73,7 @@ pub struct FormatPlan {
     pub(crate) bootstrap_file: BootstrapFile,
     pub(crate) legacy_file_sync: Safeguard,
     pub(crate) is_controller: bool,
+    pub(crate) writes_meta_first: bool,
 }
 
 impl FormatPlan {
@@ -192,6 +193,7 @@ pub fn plan(
         bootstrap_file: rules.storage.bootstrap_file,
         legacy_file_sync: rules.safeguards.legacy_file_synced,
         is_controller,
+        writes_meta_first: mutant!(rules, FormatWritesMetaFirst),
     })
 }
 

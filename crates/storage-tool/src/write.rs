@@ -41,8 +41,22 @@ impl FormatPlan {
         disk: &mut impl Disk,
         values: &mut impl ValueSource,
     ) -> Result<(), DiskError> {
+        disk.create_dir_all(&path::normalize(&directory.path))?;
+        if self.writes_meta_first {
+            write_meta_properties(directory, disk, values)?;
+            return self.write_bootstrap_files(directory, disk, values);
+        }
+        self.write_bootstrap_files(directory, disk, values)?;
+        write_meta_properties(directory, disk, values)
+    }
+
+    fn write_bootstrap_files(
+        &self,
+        directory: &PlannedDirectory,
+        disk: &mut impl Disk,
+        values: &mut impl ValueSource,
+    ) -> Result<(), DiskError> {
         let dir = &directory.path;
-        disk.create_dir_all(&path::normalize(dir))?;
         if self.writes_legacy_file() {
             let content = legacy::to_bytes(&self.bootstrap_records, || values.now_ms())
                 .expect(PLAN_INVARIANT);
@@ -61,10 +75,7 @@ impl FormatPlan {
             }
             BootstrapFile::LegacyFile | BootstrapFile::ZeroCheckpoint => {}
         }
-        let date = java_date(values.now_ms());
-        let meta = directory.meta.to_bytes(&date);
-        let target = path::join(dir, meta_properties::FILE_NAME);
-        file::replace(disk, &target, &meta, TempFileCleanup::Remove)
+        Ok(())
     }
 
     /// Writes the snapshot at offset 0. Before 4.4 it contains only control records, because `bootstrap.checkpoint`
@@ -115,4 +126,15 @@ impl FormatPlan {
         snapshot.freeze(disk)?;
         Ok(())
     }
+}
+
+fn write_meta_properties(
+    directory: &PlannedDirectory,
+    disk: &mut impl Disk,
+    values: &mut impl ValueSource,
+) -> Result<(), DiskError> {
+    let date = java_date(values.now_ms());
+    let meta = directory.meta.to_bytes(&date);
+    let target = path::join(&directory.path, meta_properties::FILE_NAME);
+    file::replace(disk, &target, &meta, TempFileCleanup::Remove)
 }

@@ -77,6 +77,66 @@ fn a_file_that_the_server_has_deleted_still_counts_after_the_log_is_removed() {
 }
 
 #[test]
+fn a_formatted_user_counts_after_its_file_is_lost() {
+    let after = |format: &str, loss: &str| {
+        failures(&format!(
+            "controllers 1; format 1 {format}; {loss}; start 1; run until stable"
+        ))
+    };
+    let (log, lost) = (
+        "remove 1:__cluster_metadata-0",
+        [(FormatNotCommitted, vec![])],
+    );
+    assert_eq!(after("scram alice", log), lost);
+    assert_eq!(
+        after("with 4.3.1 scram alice", "remove 1:bootstrap.checkpoint"),
+        lost
+    );
+    assert_eq!(after("metadata-version 4.0-IV3", log), []);
+    assert_eq!(after("scram alice", "wipe 1; format 1"), []);
+}
+
+#[test]
+fn an_interrupted_tool_leaves_no_directory_that_looks_formatted_and_is_incomplete() {
+    let symptoms = |header: &str, options: &str, fault: &str| {
+        let format = format!("try format 1 {options} scram alice ignore-formatted");
+        let at = |number| {
+            let fault = fault.replace('N', &format!("1 at operation {number}"));
+            failures(&format!(
+                "controllers 1; {header}; try {fault}; {format}; try disarm 1; {format}"
+            ))
+        };
+        let mut all: Failures = (1..=24).flat_map(at).collect();
+        all.dedup();
+        all
+    };
+    for fault in [
+        "crash N",
+        "fail N",
+        "lose-unsynced N",
+        "lose-unsynced N torn 1",
+    ] {
+        for options in ["", "standalone"] {
+            for release in ["release 4.4.0", "release kip-1170"] {
+                assert_eq!(symptoms(release, options, fault), [], "{release} {fault}");
+            }
+            let mutant = symptoms("with MUTANT-FORMAT-WRITES-META-FIRST", options, fault);
+            assert_eq!(mutant, [(FormatIncomplete, vec![])], "{fault}");
+        }
+    }
+    assert_eq!(symptoms("release 4.3.1", "standalone", "crash N"), []);
+}
+
+#[test]
+fn a_second_run_of_an_older_tool_skips_an_emptied_file() {
+    let text = "version 5\ncontrollers 1\nformat 1 with 4.3.1\nlose-unsynced 1\ntry format 1 with 4.3.1 ignore-formatted\n";
+    assert_eq!(
+        failures_of(text),
+        [(FormatIncomplete, vec!["UNSYNCED-BOOTSTRAP"])]
+    );
+}
+
+#[test]
 fn a_power_loss_must_leave_a_committed_record_on_a_majority() {
     let after = |isolation: &str, end: &str| {
         failures(&format!(

@@ -11,6 +11,7 @@ use records::metadata::VersionedRecord;
 use world::SimDisk;
 
 use super::activation::{bootstrap_files, data_records, legacy_path};
+use super::format_commands::FormatCommands;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiskChange {
@@ -45,6 +46,7 @@ pub(super) struct DiskChanges {
     pub(super) bootstrap_files: BTreeMap<NodeId, [Bytes; 2]>,
     /// The controllers whose disks were last changed by the storage tool.
     formatted_controllers: BTreeSet<NodeId>,
+    pub(super) formats: FormatCommands,
 }
 
 /// The highest epoch and the end offset that changed files can have affected.
@@ -140,9 +142,17 @@ impl DiskChanges {
         let (node, disk) = (machine.id(), machine.disk());
         let mut files = bootstrap_files(machine);
         let legacy_path = legacy_path(machine);
-        let has_only_edited_other_files = change == DiskChange::Edited
-            && disk.files_in("").next().is_some()
-            && before.peek(&legacy_path) == disk.peek(&legacy_path);
+        let is_empty = disk.files_in("").next().is_none();
+        let has_same_legacy_file = before.peek(&legacy_path) == disk.peek(&legacy_path);
+        if is_empty || matches!(change, DiskChange::Imported | DiskChange::Formatted) {
+            self.formats.forget(node);
+        } else if !has_same_legacy_file
+            || changed_files(before, disk).any(|file| is_log_file(file, machine))
+        {
+            self.formats.on_edit(node);
+        }
+        let has_only_edited_other_files =
+            change == DiskChange::Edited && !is_empty && has_same_legacy_file;
         if has_only_edited_other_files && let Some([_, legacy]) = self.bootstrap_files.remove(&node)
         {
             files[1] = legacy;
@@ -166,6 +176,7 @@ impl DiskChanges {
     pub(super) fn record_unknown(&mut self, node: NodeId) {
         self.originals.remove(&node);
         self.bootstrap_files.remove(&node);
+        self.formats.forget(node);
         self.first_states.remove(&node);
         self.other_files.insert(node);
         self.damage.insert(
@@ -175,6 +186,7 @@ impl DiskChanges {
     }
 
     pub(super) fn on_start(&mut self, node: NodeId) {
+        self.formats.on_start(node);
         self.originals.remove(&node);
         self.touched_nodes.remove(&node);
         self.changed_nodes.remove(&node);

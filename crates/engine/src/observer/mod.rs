@@ -19,6 +19,7 @@ mod exit_mechanisms;
 mod exits;
 mod expected_bootstrap;
 mod feature_levels;
+mod format_commands;
 mod journal;
 mod listing;
 mod log_batches;

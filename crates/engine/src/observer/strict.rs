@@ -81,6 +81,8 @@ impl MachineObserver<'_> {
         let others = files
             .is_some()
             .then(|| self.results.disks.formatted_records_except(self.id));
+        let format = self.results.disks.formats.of(self.id);
+        let format = format.filter(|_| files.is_some()).cloned();
         self.inspect(&Inspection::Activated {
             epoch: activation.epoch,
             settings: LeaderSettings::of(node.config()),
@@ -88,6 +90,7 @@ impl MachineObserver<'_> {
                 written: &activation.written,
                 files: [zero_checkpoint, legacy],
                 of_other_controllers: others.as_deref().unwrap_or_default(),
+                format: format.as_ref(),
             }),
         });
     }

@@ -100,7 +100,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_16530).symptoms(&[&[NoMajority], LOST_RECORDS]),
     bug(Bug::KAFKA_16541).exits(&[Exit::DamagedFile]),
     // Other bugs end in the same exit, and the additional sync of the fix could hide them by changing the schedule.
-    bug(Bug::UNSYNCED_BOOTSTRAP).exits(&[Exit::NoMetadataVersion]).needs(&[EmptyLegacyFile])
+    bug(Bug::UNSYNCED_BOOTSTRAP).symptoms(&[&[FormatIncomplete]]).exits(&[Exit::NoMetadataVersion]).needs(&[EmptyLegacyFile])
         .signatures(&[PrefixIf("EXIT-1/process-exits/BootstrapMetadata.fromRecords", EmptyLegacyFile)]),
     bug(Bug::KAFKA_16842).of_upgrade(BeforeRoll).exits(&[Exit::Configuration]),
     bug(Bug::KAFKA_18281).of_upgrade(BeforeRoll).exits(&[Exit::Configuration]),

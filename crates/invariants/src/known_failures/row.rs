@@ -68,7 +68,7 @@ pub enum Precondition {
     PartialDownload,
     /// A committed record both elects a leader and ends the recovery of its partition.
     ElectionEndsRecovery,
-    /// A process has refused to start while its `bootstrap.checkpoint` had no records.
+    /// A process has refused to start, or the storage tool has found a directory formatted, while its `bootstrap.checkpoint` had no records.
     EmptyLegacyFile,
 
     // The remaining ones are mechanisms: each is observed on the node that fails, for that failure.

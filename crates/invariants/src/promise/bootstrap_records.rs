@@ -21,30 +21,40 @@ impl Promise for FormattedRecordsAreWritten {
         let Fact::Bootstrap { offset, bootstrap } = *fact else {
             return Ok(());
         };
-        // Only a tool of 4.4 or later puts records into the zero checkpoint, so a legacy file beside it is a leftover (KIP-1170).
-        let file = bootstrap.files.into_iter().find(|file| !file.is_empty());
-        cx.coverage.mark_if(file.is_some());
-        let is_missing = |record: &&VersionedRecord| {
-            let mut written = bootstrap.written.iter();
-            written.all(|written| written.record != record.record)
-        };
-        if let Some(record) = file.into_iter().flatten().find(is_missing) {
-            let subject = super::describe(&record.record);
-            return Err(Breach::FormattedRecordLost { subject, offset });
-        }
-        // Once a bootstrap is committed, the files of the other controllers have no further use.
-        let mut committed = cx
-            .logs
-            .committed()
-            .iter()
-            .flat_map(CommittedBatch::metadata);
-        match omitted_user(bootstrap) {
-            Some(user) if !committed.any(sets_metadata_version) => Err(Breach::FormattedUserLost {
-                subject: format!("SCRAM user {user}"),
-                offset,
-            }),
-            _ => Ok(()),
-        }
+        cx.coverage
+            .mark_if(bootstrap.files.iter().any(|file| !file.is_empty()));
+        check_files(cx, bootstrap, offset)
+    }
+}
+
+/// Compares the written records with the files of this controller and of the others.
+pub(super) fn check_files(
+    cx: &Context<'_>,
+    bootstrap: Bootstrap<'_>,
+    offset: i64,
+) -> Result<(), Breach> {
+    // Only a tool of 4.4 or later puts records into the zero checkpoint, so a legacy file beside it is a leftover (KIP-1170).
+    let file = bootstrap.files.into_iter().find(|file| !file.is_empty());
+    let is_missing = |record: &&VersionedRecord| {
+        let mut written = bootstrap.written.iter();
+        written.all(|written| written.record != record.record)
+    };
+    if let Some(record) = file.into_iter().flatten().find(is_missing) {
+        let subject = super::describe(&record.record);
+        return Err(Breach::FormattedRecordLost { subject, offset });
+    }
+    // Once a bootstrap is committed, the files of the other controllers have no further use.
+    let mut committed = cx
+        .logs
+        .committed()
+        .iter()
+        .flat_map(CommittedBatch::metadata);
+    match omitted_user(bootstrap) {
+        Some(user) if !committed.any(sets_metadata_version) => Err(Breach::FormattedUserLost {
+            subject: format!("SCRAM user {user}"),
+            offset,
+        }),
+        _ => Ok(()),
     }
 }
 

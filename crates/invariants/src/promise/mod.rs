@@ -15,6 +15,7 @@ pub(crate) mod elections;
 pub(crate) mod eligible_leaders;
 pub(crate) mod exits;
 pub(crate) mod feature_levels;
+pub(crate) mod format_commands;
 pub(crate) mod formatted_files;
 pub(crate) mod inactive_brokers;
 mod kraft_upgrade;

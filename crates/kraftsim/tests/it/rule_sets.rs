@@ -201,7 +201,8 @@ fn a_redundant_rule_changes_nothing_and_is_reported() {
 #[test]
 fn explore_counts_a_rule_as_consulted_even_if_the_hash_is_unchanged() {
     let folder = Folder::new(&[]);
-    let line = "explore --profile directories --seeds 1..9 --new-only --no-failures --kafka 4.4.0";
+    let line =
+        "explore --profile directories --seeds 17..25 --new-only --no-failures --kafka 4.4.0";
     let plain = folder.run(line).1;
     let mut has_equal_hash = false;
     for rule in [
@@ -318,7 +319,7 @@ fn explain_lists_only_the_rules_that_differ() {
     assert_eq!(rules("explain 4.4.0 my.toml"), ["bootstrap.both_files"]);
     assert_eq!(rules("explain 4.4.0 4.4.0"), [""; 0]);
     assert!(rules("explain KIP-1170").contains(&json!("bootstrap.legacy_file_deletion")));
-    assert_eq!(rules("explain activation").len(), 15);
+    assert_eq!(rules("explain activation").len(), 16);
 }
 
 /// Checks the table on legacy file deletion in docs/activation.md, except for its crash cases.

@@ -272,6 +272,14 @@ impl Controller {
         if let Some(state) = unreverted_state {
             *self.offsets.state_mut() = state;
         }
+        if mutant!(self.rules, RenounceForgetsBootstrap) {
+            let first = self.bootstrap.records().iter().take(1).cloned().collect();
+            if let Ok(rest) =
+                BootstrapMetadata::from_records(first, self.bootstrap.source().clone())
+            {
+                self.bootstrap = rest;
+            }
+        }
         self.heartbeats = None;
         self.cancel_periodic_tasks();
         Ok(())

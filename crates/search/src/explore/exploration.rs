@@ -14,7 +14,7 @@ use super::selection::Selection;
 use super::situation::Situation;
 use super::{
     admin, brokers, directories, fault_weights, idle_leaders, interrupted_bootstrap, large_log,
-    limits, liveness, membership, metadata, setup, step_run, storage, voters,
+    limits, liveness, membership, metadata, setup, step_run, storage, troubled_start, voters,
 };
 use workload::{
     Administration, Cluster, ClusterShape, FaultPlan, FaultTiming, Faults, Supervision,
@@ -168,6 +168,12 @@ impl Exploration {
                     && is_drawn("interrupted bootstrap", 4) =>
             {
                 interrupted_bootstrap::run_seed(seed, self.shape(seed, &[1, 3, 3]))
+            }
+            RunSource::Profile(Profile::Bootstrap | Profile::Directories | Profile::Setup)
+                if is_drawn("troubled start", 3) =>
+            {
+                let shape = self.shape(seed, troubled_start::VOTER_COUNTS);
+                troubled_start::run_seed(seed, &shape.with_random_chunk_sizes(&self.rules))
             }
             RunSource::Profile(profile @ (Profile::Bootstrap | Profile::Directories)) => {
                 self.run_first_start(seed, *profile)

@@ -58,6 +58,7 @@ mod storage;
 mod tampering;
 #[cfg(test)]
 mod tests;
+mod troubled_start;
 mod voters;
 mod workload;
 

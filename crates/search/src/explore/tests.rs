@@ -180,3 +180,24 @@ fn a_dry_run_is_accepted_where_the_real_upgrade_would_add_a_config() {
     };
     assert!((1..20).any(is_reached));
 }
+
+#[test]
+fn a_process_loses_its_first_bootstrap_and_writes_it_again_after_an_interrupted_format() {
+    let exploration = explore(Profile::Setup, &[Release::V4_4_0], BugOverrides::default());
+    let is_reached = |seed| {
+        let outcome = exploration.run_seed(seed);
+        if !outcome.drawn.contains("the first activation is lost") {
+            return false;
+        }
+        let scenario = parse(&outcome.scenario().to_string()).unwrap();
+        let replay = run(&scenario, &Options::default(), &mut |_| Err(String::new())).unwrap();
+        assert_eq!(
+            (replay.hash, &*outcome.violations),
+            (outcome.hash, &[][..]),
+            "{scenario}"
+        );
+        matches!(&replay.activations[..], [first, second, ..]
+            if first.node == second.node && second.bootstrap_records > 0 && scenario.to_string().contains("isolate"))
+    };
+    assert!((1..40).any(is_reached));
+}

@@ -12,7 +12,7 @@ use super::report::RunReport;
 use super::seeds::rerun;
 
 /// The invariants that a refusal of the storage tool can violate, even if its line allows one.
-const TOOL_INVARIANTS: [&str; 3] = ["TOOL-1", "TOOL-2", "TOOL-3"];
+const TOOL_INVARIANTS: [&str; 4] = ["TOOL-1", "TOOL-2", "TOOL-3", "TOOL-4"];
 
 /// The log output of the real Kafka nodes, with simulated timestamps. Empty for a scenario without jars.
 #[derive(Default)]

@@ -72,7 +72,7 @@ impl Run {
                 directory_id,
             };
             let before = disk.clone();
-            let result = tool.run(disk);
+            let result = tool.clone().run(disk);
             let (message, effect) = (result.to_string(), result.effect());
             let was_skipped = matches!(result, ToolResult::AlreadyFormatted);
             let (formatted_version, result_to_check) = match result {
@@ -96,6 +96,7 @@ impl Run {
                 }
             }
             if is_controller {
+                self.check_directory(id, tool, (was_unformatted, has_succeeded));
                 let result = result_to_check.or(was_skipped.then_some(Ok(())));
                 self.check_format(id, (format, directory), &rules, result);
             }

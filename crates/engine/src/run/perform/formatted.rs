@@ -15,6 +15,8 @@ use releases::storage::BootstrapFile;
 use scenario::action::{Format, FormatVoters, ReformatPolicy};
 use world::{Machine, SimDisk};
 
+use super::disk::meta_properties_of;
+use super::tool::Tool;
 use crate::observer::{changed_files, checkpoint_content, legacy_records};
 use crate::run::Run;
 
@@ -65,6 +67,32 @@ impl Run {
         let now = self.now();
         self.observer
             .inspect(now, id, &Inspection::FormattedFiles(&files));
+    }
+
+    /// In strict mode, checks a controller's metadata log directory if it looks formatted after this run of the `tool`.
+    pub(super) fn check_directory(
+        &mut self,
+        id: NodeId,
+        tool: Tool<'_>,
+        (was_unformatted, has_succeeded): (bool, bool),
+    ) {
+        let machine = self.world.machine(id).filter(|_| self.spec.is_strict);
+        let Some(machine) = machine.filter(|machine| meta_properties_of(machine).is_some()) else {
+            return;
+        };
+        let (directory, file) = (machine.metadata_dir(), tool.rules.storage.bootstrap_file);
+        if was_unformatted {
+            // The files of an interrupted run cannot be trusted, so the command is repeated on an empty disk.
+            let complete = (!has_succeeded).then(|| {
+                let mut disk = SimDisk::new();
+                tool.run(&mut disk);
+                disk
+            });
+            let disk = complete.as_ref().unwrap_or(machine.disk());
+            self.observer.record_format(id, disk, directory, file);
+        }
+        self.observer
+            .check_formatted(self.world.now(), machine, directory);
     }
 
     /// In strict mode, compares the tool's `result` with the reference model of `kafka-storage format`. `None` skips the comparison.

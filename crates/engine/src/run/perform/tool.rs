@@ -18,6 +18,7 @@ use world::{EPOCH_MS, SimDisk};
 use crate::observer::data_records;
 use crate::run::effects::{Effect, Refusal};
 
+#[derive(Clone)]
 pub(super) struct Tool<'a> {
     pub(super) rules: &'a Rules,
     pub(super) config: &'a ServerConfig,

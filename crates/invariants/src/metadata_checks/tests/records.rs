@@ -50,6 +50,7 @@ fn a_bootstrap_writes_the_zero_checkpoint_or_else_the_legacy_file() {
                 written: if wrong { other } else { right },
                 files,
                 of_other_controllers: &default,
+                format: None,
             }));
             cluster
         });

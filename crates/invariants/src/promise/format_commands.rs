@@ -1,0 +1,169 @@
+//! TOOL-4 and BOOT-5: what a `format` command was given is on the disk, and reaches the log. Both remember the command, so a
+//! cluster that has lost its files does not pass.
+
+use std::collections::BTreeMap;
+
+use records::metadata::{MetadataRecord, VersionedRecord};
+
+use super::{Fact, Promise, bootstrap_records, describe};
+use crate::content::sets_metadata_version;
+use crate::inspection::{Bootstrap, UnusedDirectory};
+use crate::{Breach, Context, Skip};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FormatIsComplete;
+
+impl Promise for FormatIsComplete {
+    property_constants!(FormatIsComplete);
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::LooksFormatted(UnusedDirectory {
+            path,
+            found,
+            expected,
+        }) = *fact
+        else {
+            return Ok(());
+        };
+        cx.coverage.mark();
+        let missing = match missing(&expected.records, &found.records).next() {
+            Some(record) => describe(record),
+            None if expected.has_voters && !found.has_voters => "voter set".to_owned(),
+            None => return Ok(()),
+        };
+        let directory = path.to_owned();
+        Err(Breach::FormatIncomplete { directory, missing })
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct BootstrapMatchesFormat {
+    /// The results for the bootstraps that are not committed yet, by epoch.
+    uncommitted: BTreeMap<i32, Comparison>,
+}
+
+#[derive(Clone, Debug)]
+enum Comparison {
+    Equal,
+    /// Only the feature levels differ, and a command has removed the files.
+    DefaultLevels,
+    Lost(String),
+    Added(String),
+}
+
+impl Promise for BootstrapMatchesFormat {
+    property_constants!(BootstrapMatchesFormat);
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            // What the files still show is reported once, by BOOT-4.
+            Fact::BootstrapIn { epoch, bootstrap } => {
+                self.uncommitted.remove(&epoch);
+                if bootstrap_records::check_files(cx, bootstrap, 0).is_ok() {
+                    self.uncommitted
+                        .extend(compare(bootstrap).map(|result| (epoch, result)));
+                }
+                Ok(())
+            }
+            Fact::Committed(batch)
+                if !self.uncommitted.is_empty()
+                    && batch.metadata().iter().any(sets_metadata_version) =>
+            {
+                let (epoch, offset) = (batch.leader_epoch(), batch.base_offset());
+                let result = self.uncommitted.remove(&epoch);
+                self.uncommitted.retain(|other, _| *other > epoch);
+                cx.coverage.mark_if(result.is_some());
+                let has_default_levels = matches!(result, Some(Comparison::DefaultLevels));
+                cx.coverage
+                    .excuse_if(has_default_levels, Skip::RemovedBootstrapFiles);
+                match result {
+                    Some(Comparison::Lost(subject)) => {
+                        Err(Breach::FormatNotCommitted { subject, offset })
+                    }
+                    Some(Comparison::Added(subject)) => {
+                        Err(Breach::NeverFormatted { subject, offset })
+                    }
+                    _ => Ok(()),
+                }
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// `None` if the records do not come from a known command. A scenario that assembles bootstrap files wants those to be used.
+fn compare(bootstrap: Bootstrap<'_>) -> Option<Comparison> {
+    let format = bootstrap.format?;
+    if format.is_edited && bootstrap.files.iter().any(|file| !file.is_empty()) {
+        return None;
+    }
+    let (formatted, written) = (&format.files.records, bootstrap.written);
+    let is_user =
+        |record: &&MetadataRecord| matches!(record, MetadataRecord::UserScramCredential(_));
+    let lost = missing(formatted, written);
+    let first_lost = lost.clone().find(is_user).or(lost.clone().next());
+    Some(match (first_lost, missing(written, formatted).next()) {
+        (None, None) => Comparison::Equal,
+        _ if format.is_edited && !lost.clone().any(|record| is_user(&record)) => {
+            Comparison::DefaultLevels
+        }
+        (Some(record), _) => Comparison::Lost(describe(record)),
+        (None, Some(record)) => Comparison::Added(describe(record)),
+    })
+}
+
+/// The feature levels and SCRAM users of `wanted` that are not in `found`.
+fn missing<'a>(
+    wanted: &'a [VersionedRecord],
+    found: &'a [VersionedRecord],
+) -> impl Iterator<Item = &'a MetadataRecord> + Clone {
+    use MetadataRecord::{FeatureLevel, UserScramCredential};
+    let is_missing = |record: &&MetadataRecord| {
+        let mut found = found.iter().map(|entry| &entry.record);
+        match record {
+            FeatureLevel(_) => found.all(|other| other != *record),
+            // Each run of the tool draws another salt.
+            UserScramCredential(user) => !found.any(|other| {
+                matches!(other, UserScramCredential(other) if (&other.name, other.mechanism) == (&user.name, user.mechanism))
+            }),
+            _ => false,
+        }
+    };
+    wanted.iter().map(|entry| &entry.record).filter(is_missing)
+}
+
+#[cfg(test)]
+mod tests {
+    use records::metadata::feature_record;
+
+    use super::*;
+    use crate::inspection::{BootstrapFiles, FormatCommand};
+
+    #[test]
+    fn a_level_that_the_command_lacks_is_a_difference() {
+        let records = [
+            feature_record("metadata.version", 25),
+            feature_record("group.version", 1),
+        ];
+        let format = FormatCommand {
+            files: BootstrapFiles {
+                records: records[..1].to_vec(),
+                has_voters: false,
+            },
+            is_edited: false,
+        };
+        let result = |written| {
+            compare(Bootstrap {
+                written,
+                files: [&[], &[]],
+                of_other_controllers: &[],
+                format: Some(&format),
+            })
+        };
+        assert!(matches!(result(&records[..1]), Some(Comparison::Equal)));
+        assert!(matches!(result(&records), Some(Comparison::Added(_))));
+        assert!(matches!(result(&records[1..]), Some(Comparison::Lost(_))));
+    }
+}
