@@ -6,7 +6,7 @@ use terminal::{CommandError, Console, Exit};
 use crate::command::{
     bench, collect, completions, diagnose, drive, examples, exhaust, explain, explore,
     feature_dependencies, format, info, inspect, live, man, matrix, migrate, playground,
-    random_uuid, rehearse, replay, run, shrink, step, sweep, version_mapping,
+    random_uuid, rehearse, replay, run, shrink, step, sweep, test_plan, version_mapping,
 };
 use crate::help;
 use crate::verdict::VerdictArgs;
@@ -68,6 +68,8 @@ pub enum CliCommand {
     Live(live::LiveArgs),
     /// Show the bootstrap records written for each formatter, server release and kind of quorum
     Matrix(matrix::MatrixArgs),
+    /// Run the test plan of KIP-1170 on a rule set, and print it as Markdown
+    TestPlan(test_plan::TestPlanArgs),
     /// Show the content of a metadata directory, of a file in it, or of an archive
     Inspect(inspect::InspectArgs),
     /// Format directories as a release's kafka-storage does
@@ -96,6 +98,7 @@ impl CliCommand {
             CliCommand::Exhaust(args) => Some(&args.output),
             CliCommand::Explore(args) => Some(&args.output),
             CliCommand::Matrix(args) => Some(&args.output),
+            CliCommand::TestPlan(args) => Some(&args.output),
             CliCommand::Merge(args) => Some(&args.output),
             CliCommand::Sweep(args) => Some(&args.output),
             CliCommand::Rehearse(args) => Some(&args.output),
@@ -125,6 +128,7 @@ impl CliCommand {
             CliCommand::Drive(args) => drive::run(args, console),
             CliCommand::Live(args) => live::run(args, console),
             CliCommand::Matrix(args) => matrix::run(args, console),
+            CliCommand::TestPlan(args) => test_plan::run(args, console),
             CliCommand::Inspect(args) => inspect::run(args, console),
             CliCommand::Format(args) => format::run(args, console),
             CliCommand::Info(args) => info::run(args, console),

@@ -35,7 +35,7 @@ const GROUPS: [Group; 7] = [
     },
     Group {
         heading: "Compare activation across releases",
-        main: &["matrix", "explain"],
+        main: &["matrix", "test-plan", "explain"],
         advanced: &[],
         note: None,
     },
@@ -251,7 +251,7 @@ mod tests {
         let help = output(&["--help"]);
         assert_eq!(
             listed_commands(&help).join(" "),
-            "examples run step sweep exhaust explore shrink matrix explain collect rehearse diagnose inspect"
+            "examples run step sweep exhaust explore shrink matrix test-plan explain collect rehearse diagnose inspect"
         );
         let headings: Vec<&str> = help
             .lines()

@@ -137,6 +137,15 @@ impl VerdictArgs {
         self.printed_formats().is_empty()
     }
 
+    /// The same options for a command that prints Markdown by default.
+    pub(crate) fn or_markdown(&self) -> Self {
+        let mut args = self.clone();
+        if self.is_text() {
+            args.markdown.get_or_insert(None);
+        }
+        args
+    }
+
     /// Whether any form shows the summary.
     pub(crate) fn needs_summary(&self) -> bool {
         !self.is_json() || self.junit.is_some() || self.markdown.is_some()

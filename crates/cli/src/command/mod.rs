@@ -30,4 +30,5 @@ pub mod run;
 pub mod shrink;
 pub mod step;
 pub mod sweep;
+pub mod test_plan;
 pub mod version_mapping;

@@ -26,7 +26,7 @@ enum Proof {
 
 /// Command lines with their exit statuses. They share one folder.
 #[rustfmt::skip]
-const COMMANDS: [(&str, i32, Proof); 24] = [
+const COMMANDS: [(&str, i32, Proof); 25] = [
     ("examples write demo", 0, Proof::ReadLater),
     ("run one.scenario", 0, Proof::Json("/scenarios/0/activations/0/bootstrap_source", r#""zero-checkpoint""#)),
     ("sweep one.scenario", 0, Proof::Json("/outcomes/0/bootstrap_source", r#""zero-checkpoint""#)),
@@ -37,6 +37,7 @@ const COMMANDS: [(&str, i32, Proof); 24] = [
     ("merge shard.json", 0, Proof::Json("/ran", "2")),
     ("shrink one.scenario --with MUTANT-BOOTSTRAP-LACKS-A-RECORD --effort 500", 0, Proof::Json("/violation/id", r#""BOOT-3""#)),
     ("matrix --kafka 4.4.0", 0, Proof::Json("/states/0/bootstrap_source", r#""default""#)),
+    ("test-plan --only controls", 0, Proof::Json("/tests/0/violated/0", r#""BOOT-3""#)),
     ("explain KAFKA-20839", 0, Proof::Json("/decides", r#""controller.empty_log_test""#)),
     ("format -c 1.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1", 0, Proof::File("data/meta.properties", CLUSTER_ID)),
     ("info -c 1.properties --kafka 4.3.1", 0, Proof::Json("/metadata/node.id", r#""1""#)),

@@ -36,6 +36,7 @@ mod stable;
 mod stored_files;
 mod summaries;
 mod terminal_and_signals;
+mod test_plan;
 #[path = "../../../../tests/src/tier.rs"]
 #[allow(unreachable_pub, reason = "the system tests export it")]
 mod tier;

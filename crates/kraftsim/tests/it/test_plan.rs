@@ -1,0 +1,116 @@
+//! `kraftsim test-plan`, and the literal reading of KIP-1170 that is one of its controls.
+#![cfg(all(feature = "cli", feature = "mutants"))]
+
+use serde_json::Value;
+
+use crate::workdir::{Workdir, assert_contains};
+
+fn run(dir: &Workdir, line: &str) -> (i32, String) {
+    let output = dir.command(line).output().unwrap();
+    let text = [output.stdout, output.stderr].concat();
+    (
+        output.status.code().unwrap(),
+        String::from_utf8(text).unwrap(),
+    )
+}
+
+#[test]
+fn one_failover_undoes_three_changes_only_under_the_literal_reading() {
+    let failed_lines = |release: &str| {
+        let text = format!(
+            "version 5
+            controllers 1 2 3
+            release {release}
+            format all release-version 4.1 scram admin
+            start all
+            run until stable
+            admin delete-credential admin SCRAM-SHA-256
+            admin upgrade-feature metadata.version 4.4-IV2
+            admin downgrade-feature group.version 0
+            crash leader
+            run until stable
+            expect no scram-user admin
+            expect metadata-version 4.4-IV2
+            expect feature group.version=0"
+        );
+        kraftsim::play(&text).unwrap().failures.len()
+    };
+    for base in ["4.4.0", "kip-1170"] {
+        assert_eq!(failed_lines(base), 0);
+        assert_eq!(failed_lines(&format!("{base}+rewrite=EvenIfWritten")), 3);
+    }
+}
+
+#[test]
+fn explain_says_how_the_drafts_are_read() {
+    for name in ["kip-1170", "KIP-1170", "activation", "rewrite"] {
+        let text = run(&Workdir::new(), &format!("explain {name}")).1;
+        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert_contains(&text, "reads that as \"have not been\"");
+        assert_contains(&text, "EvenIfWritten");
+    }
+}
+
+#[test]
+fn a_release_without_a_predecessor_is_refused() {
+    let (status, text) = run(&Workdir::new(), "test-plan --kafka 3.9.2");
+    assert_eq!(status, 2);
+    assert_contains(&text, "4.0.0 or later");
+}
+
+#[test]
+#[cfg(feature = "long-tests")]
+fn the_drafts_and_the_final_text_pass_the_whole_plan() {
+    for options in ["", "--rule legacy_file_deletion=AfterCommit"] {
+        let (status, text) = run(&Workdir::new(), format!("test-plan {options}").trim());
+        assert_eq!(status, 0, "{text}");
+        assert_eq!(text.matches("Not covered").count(), 4, "{text}");
+    }
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_wrong_rule_set_fails_with_commands_that_repeat_the_failure() {
+    let dir = Workdir::new();
+    dir.write(
+        "mine.toml",
+        "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n",
+    );
+    let (status, text) = run(
+        &dir,
+        "test-plan --kafka mine.toml --only states --write plan",
+    );
+    assert_eq!(status, 1, "{text}");
+    assert!(text.starts_with("### failed: "), "{text}");
+    assert_contains(&text, "6 of 8 tests pass");
+    assert_contains(&text, "Not run, because --only leaves it out.");
+    let repeat = text
+        .lines()
+        .find_map(|line| line.strip_prefix("kraftsim run "));
+    let (status, text) = run(&dir, &format!("run {}", repeat.unwrap()));
+    assert_eq!(status, 1, "{text}");
+    assert_contains(&text, "BOOT-4");
+}
+
+/// The tool of 4.3 writes no zero checkpoint with records, so the mutant that deletes the legacy file has no effect there.
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_control_that_does_not_fail_gives_no_verdict() {
+    let (status, text) = run(
+        &Workdir::new(),
+        "test-plan --kafka 4.3.1 --only controls --json",
+    );
+    let document: Value = serde_json::from_str(&text).unwrap();
+    assert_eq!((status, &document["passed"]), (2, &Value::Bool(false)));
+    let mut tests = document["tests"].as_array().unwrap().iter();
+    assert!(tests.any(|test| test["violated"] == serde_json::json!([])));
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_rule_that_changes_no_run_gives_no_verdict() {
+    let line = "test-plan --only states --rule default_source=NewestProduction";
+    let (status, text) = run(&Workdir::new(), line);
+    assert_eq!(status, 2, "{text}");
+    assert_contains(&text, "changed no run");
+}
