@@ -47,7 +47,7 @@ impl GeneratedPaths {
         let early_upgrade = verdict.path.setup().early_upgrade;
         let early_upgrade =
             early_upgrade.map(|(release, moment)| format!("upgrade to {release} {moment}"));
-        let steps = verdict.path.steps().into_iter().map(|it| it.to_string());
+        let steps = verdict.path.describe_steps();
         Replay {
             seed,
             hash: verdict.hash,

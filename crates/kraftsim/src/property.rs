@@ -9,7 +9,7 @@
 //!
 //! let path = UpgradePath::builder(Release::V3_9_2)
 //!     .without_clients()
-//!     .roll(Release::V4_4_0)
+//!     .command("roll to 4.4.0")
 //!     .with_fault(Fault::Crash)
 //!     .finalize()
 //!     .build()?;
@@ -29,7 +29,7 @@ pub use strategy::upgrade_paths;
 #[doc(inline)]
 pub use upgrade::{
     Brokers, Checker, ClusterState, EarlyUpgrade, Error, Fault, FeatureLevel, FormatOptions,
-    Generator, Hazard, History, InjectedFault, Mistake, Outcome, RollOrder, Setup, Stage, Step,
-    StepReport, Unsupported, UnsupportedOperation, UnsupportedStep, UpgradePath,
+    Generator, Hazard, History, InjectedFault, Mistake, NodeList, Outcome, RollOrder, Setup, Stage,
+    Step, StepReport, Unsupported, UnsupportedOperation, UnsupportedStep, UpgradePath,
     UpgradePathBuilder, Verdict,
 };

@@ -6,12 +6,13 @@ use releases::Release;
 use releases::topic_configs::TopicConfig;
 use scenario::Spanned;
 use scenario::action::{EnvironmentKind, QuorumKind, RELEASE_VERSION};
+use workload::Fault;
 
 use crate::error::Error;
 use crate::expected::{ExpectedState, finalization};
 use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::path::{Brokers, History, Setup, UpgradePath};
-use crate::step::{Fault, FeatureLevel, RollOrder, Step};
+use crate::step::{FeatureLevel, RollOrder, Step};
 use crate::stored_config::{Scope, StoredConfig};
 
 /// Builds an [`UpgradePath`]. [`Self::build`] reports the first error.
@@ -57,6 +58,12 @@ impl FeatureLevel {
             name,
             level.map_err(|problem| Error::InvalidArgument(problem.to_string()))?,
         ))
+    }
+
+    /// Parses `FEATURE=LEVEL`.
+    pub(crate) fn parse_assignment(word: &str) -> Option<Self> {
+        let (feature, level) = word.split_once('=')?;
+        FeatureLevel::parse(feature, level).ok()
     }
 }
 
@@ -223,9 +230,7 @@ impl UpgradePathBuilder {
 
     /// Adds the finalization step from the current release's upgrade guide: `upgrade --release-version`.
     pub fn finalize(self) -> Self {
-        let release = self.path.steps().into_iter().rev().find_map(Step::release);
-        let release = release.or(self.path.setup.early_upgrade.map(|(release, _)| release));
-        let update = finalization(release.unwrap_or(self.path.setup.release));
+        let update = finalization(self.path.last_release());
         self.step(Step::Upgrade(update))
     }
 
@@ -250,16 +255,22 @@ impl UpgradePathBuilder {
         }
     }
 
-    fn push_update(
+    /// Changes the path, and keeps the first error.
+    pub(crate) fn change(
         mut self,
+        change: impl FnOnce(&mut UpgradePath) -> Result<(), Error>,
+    ) -> Self {
+        let result = change(&mut self.path);
+        self.error = self.error.or(result.err());
+        self
+    }
+
+    fn push_update(
+        self,
         feature: &str,
         level: &str,
         change: fn(&mut UpgradePath, FeatureLevel),
     ) -> Self {
-        match FeatureLevel::parse(feature, level) {
-            Ok(parsed) => change(&mut self.path, parsed),
-            Err(error) => self.error = self.error.or(Some(error)),
-        }
-        self
+        self.change(|path| FeatureLevel::parse(feature, level).map(|parsed| change(path, parsed)))
     }
 }

@@ -8,13 +8,12 @@ use releases::Rules;
 use scenario::Command;
 
 use crate::expected::ExpectedState;
-use crate::fault::{InjectedFault, fault_effect_count};
+use crate::fault::{InjectedFault, is_within_model};
 use crate::operator::Operator;
 use crate::path::{PlannedStep, UpgradePath};
 use crate::preamble;
-use crate::step::Fault;
 use crate::unsupported_step::Aftermath;
-use workload::Cluster;
+use workload::{Cluster, Fault};
 
 /// A finished run. It ends with the first step that cannot be completed.
 pub(crate) struct Execution<'a> {
@@ -69,12 +68,12 @@ impl<'a> Execution<'a> {
                 goal,
                 rng,
                 is_without_fault,
+                fault: None,
                 isolates_leaders: false,
                 aftermath,
             };
-            let mut fault = None;
-            let effects_before = fault_effect_count(&operator.cluster);
-            let is_complete = execute_step(&mut operator, path, number, &mut fault)
+            let earlier: Vec<_> = executed.iter().filter_map(|(_, fault)| *fault).collect();
+            let is_complete = execute_step(&mut operator, path, number, &earlier)
                 .and_then(|()| match goal.unsupported {
                     Some(operation) => {
                         let before = states.iter().rfind(|state| state.unsupported.is_none());
@@ -84,9 +83,7 @@ impl<'a> Execution<'a> {
                 })
                 .is_some();
             (cluster, aftermath) = (operator.cluster, operator.aftermath);
-            if let Some(fault) = &mut fault {
-                fault.has_fired = fault_effect_count(&cluster) > effects_before;
-            }
+            let fault = operator.fault.map(|fault| fault.concluded(&cluster));
             executed.push((cluster.run.now(), fault));
             if !is_complete {
                 break;
@@ -143,12 +140,12 @@ impl<'a> Execution<'a> {
     }
 }
 
-/// Carries out one step, and stores its fault in `injected`. Returns `None` if the step cannot be completed.
+/// Carries out one step, after the `earlier` faults of the path. Returns `None` if the step cannot be completed.
 fn execute_step(
     operator: &mut Operator<'_>,
     path: &UpgradePath,
     number: usize,
-    injected: &mut Option<InjectedFault>,
+    earlier: &[InjectedFault],
 ) -> Option<()> {
     let PlannedStep { step, fault, .. } = path.steps[number];
     operator.prepare(step)?;
@@ -161,17 +158,30 @@ fn execute_step(
         *operator = failed;
         return None;
     }
-    let (run, mut rng) = (&operator.cluster.run, operator.rng.fork("fault"));
-    let fault = injected.insert(match trial {
-        _ if kind == Fault::LeaderIsolation => {
+    let (mut fault, mut rng) = (InjectedFault::new(kind), operator.rng.fork("fault"));
+    match kind {
+        Fault::LeaderIsolation => {
             operator.isolates_leaders = true;
-            InjectedFault::isolate_leaders(&mut operator.cluster, rng)
+            fault.isolate_leaders(&mut operator.cluster, rng);
         }
-        Some(trial) => InjectedFault::random(kind, run, &trial.cluster.run, &mut rng),
-        None => InjectedFault::estimate(kind, step, &operator.goal.nodes(), run, &mut rng),
-    });
-    fault.begin(&mut operator.cluster);
+        // The operator takes it between two restarts, or else after the step.
+        Fault::LongPause => {}
+        _ => {
+            let (run, goal) = (&operator.cluster.run, operator.goal);
+            let trial = trial.as_ref().map(|trial| &trial.cluster.run);
+            let mut nodes = trial.map_or_else(|| goal.nodes(), |_| operator.cluster.ids());
+            nodes.retain(|id| is_within_model(kind, *id, earlier, (run, goal)));
+            match trial {
+                Some(trial) => fault.aim(&nodes, run, trial, &mut rng),
+                None => fault.estimate(&nodes, step, run, &mut rng),
+            }
+            let peer = fault.peer(&goal.nodes(), trial.unwrap_or(run), &mut rng);
+            fault.begin(&mut operator.cluster, peer, &mut rng);
+        }
+    }
+    operator.fault = Some(fault);
     operator.execute(step)?;
+    operator.take_long_pause()?;
     fault.end(&mut operator.cluster);
     operator.end_leader_isolation();
     Some(())

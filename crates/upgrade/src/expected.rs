@@ -2,6 +2,7 @@
 //! (`4.4:docs/getting-started/upgrade.md`, `4.4:docs/operations/kraft.md`).
 
 mod formats;
+mod named_nodes;
 mod refusals;
 mod unsupported_steps;
 
@@ -36,6 +37,8 @@ pub(crate) struct ExpectedState {
     pub(crate) release: Release,
     /// The release of the nodes that an incomplete roll has reached.
     partial_release: Option<Release>,
+    /// Those nodes, if the steps have named them.
+    moved_nodes: BTreeSet<NodeId>,
     /// Every feature that was ever finalized, metadata.version included.
     pub(crate) levels: BTreeMap<&'static str, i16>,
     pub(crate) voters: BTreeSet<NodeId>,
@@ -122,6 +125,7 @@ impl ExpectedState {
             setup: *setup,
             release: setup.release,
             partial_release: None,
+            moved_nodes: BTreeSet::new(),
             levels,
             voters: setup.voter_ids().into_iter().collect(),
             observers: setup.observer_ids().into_iter().collect(),
@@ -214,6 +218,7 @@ impl ExpectedState {
             Step::Roll(release, _) | Step::Restart(release) => {
                 self.check_can_run(release)?;
                 (next.release, next.partial_release) = (release, None);
+                next.moved_nodes.clear();
                 let first = self.setup.release;
                 let is_upgraded = release != first && release.base() >= first.base();
                 next.stage = self.stage.max(Some(Stage::Roll)).filter(|_| is_upgraded);
@@ -229,6 +234,7 @@ impl ExpectedState {
                 (next.partial_release, next.stage) =
                     (Some(release), self.stage.max(Some(Stage::PartialRoll)));
             }
+            Step::RollNodes(release, nodes) => return self.after_roll_of(&nodes, release),
             Step::Upgrade(update) => {
                 next.apply_update(update, true)?;
                 next.stage = self.stage.map(|stage| stage.max(self.stage_of(update)));
@@ -238,12 +244,6 @@ impl ExpectedState {
                 if self.has_newer_levels() && !next.has_newer_levels() {
                     next.stage = Some(Stage::FeatureDowngrade);
                 }
-            }
-            Step::RefusedUpdate(update) => {
-                require(
-                    self.refuses(update),
-                    Unsupported::NotApplicable("Kafka need not refuse this update here"),
-                )?;
             }
             Step::Mistake(mistake) => self.check_is_refused(mistake)?,
             Step::UseBootstrapServers => {
@@ -357,8 +357,12 @@ impl ExpectedState {
             step,
             Step::Roll(..)
                 | Step::Restart(_)
-                | Step::RefusedUpdate(_)
-                | Step::Mistake(Mistake::UpgradeWhileOldNodeIsDown(_))
+                | Step::RollNodes(..)
+                | Step::Mistake(
+                    Mistake::Upgrade(_)
+                        | Mistake::Downgrade(_)
+                        | Mistake::UpgradeWhileOldNodeIsDown(_)
+                )
         );
         require(
             allows_mixed_releases || self.partial_release.is_none(),

@@ -1,6 +1,7 @@
 //! Generates random upgrade paths: the steps of Kafka's upgrade guide, with rollbacks and maintenance in between.
 
 mod draft;
+mod faults;
 mod formats;
 mod unsupported;
 
@@ -14,9 +15,9 @@ use crate::error::Error;
 use crate::expected::ExpectedState;
 use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
-use crate::step::{Fault, Step};
+use crate::step::Step;
 use crate::stored_config::{Scope, differing_configs, differing_properties};
-use workload::{random_environment, supports};
+use workload::{Fault, random_environment, supports};
 
 /// How many supported paths are searched for a point at which one kind of unsupported step applies.
 const PATHS_PER_UNSUPPORTED_STEP: usize = 30;
@@ -119,7 +120,7 @@ impl Generator {
         self
     }
 
-    /// The kinds of faults, of which about every fourth step gets one. The default is all, and an empty list means none.
+    /// The kinds of faults, of which a step gets at most one. The default is all, and an empty list means none.
     pub fn faults(mut self, faults: impl IntoIterator<Item = Fault>) -> Self {
         self.faults = faults.into_iter().collect();
         self
@@ -234,7 +235,7 @@ impl Generator {
             let mut path = draft.path;
             path.steps.truncate(self.max_steps.saturating_add(1));
             add_differences(&mut path, to, rng);
-            self.add_faults(&mut path, rng);
+            faults::add(&mut path, &self.faults, rng);
             let has_combined_jar_nodes = path.has_jars() && path.setup.brokers == Brokers::Combined;
             let reaches_target = path.setup.early_upgrade.is_some()
                 || path.steps().iter().any(|step| step.release() == Some(to));
@@ -243,29 +244,6 @@ impl Generator {
             }
         }
         Err(Error::NoUpgrade)
-    }
-
-    fn add_faults(&self, path: &mut UpgradePath, rng: &mut Rng) {
-        let setup = path.setup;
-        let is_single_node =
-            setup.voters + setup.observers == 1 && !matches!(setup.brokers, Brokers::Separate(_));
-        for planned in &mut path.steps {
-            let mut faults = self.faults.clone();
-            faults.retain(|fault| match fault {
-                Fault::Partition => !is_single_node,
-                Fault::LeaderIsolation => setup.voters > 1 && planned.step.starts_nodes(),
-                _ => true,
-            });
-            // Only at the first start can a leader lose the bootstrap records.
-            if planned.step == Step::Start && rng.chance(1, 6) {
-                planned.fault = Some(Fault::LeaderIsolation);
-            }
-            let random_fault = rng.pick(&faults).copied().filter(|_| rng.chance(1, 4));
-            planned.fault = planned
-                .fault
-                .filter(|fault| faults.contains(fault))
-                .or(random_fault);
-        }
     }
 
     fn random_setup(&self, release: Release, rng: &mut Rng) -> Setup {

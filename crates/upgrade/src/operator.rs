@@ -1,6 +1,7 @@
 //! Executes upgrade steps. Each wait is recorded with the invariant that its timeout violates, so the scenario reproduces any failure.
 
 mod early_upgrade;
+mod long_pause;
 mod maintenance;
 mod mistakes;
 mod touches;
@@ -10,6 +11,7 @@ use config::ProcessRole;
 use determinism::{Rng, Time};
 use engine::operator::{self, Host, Moment, Pacing, Purpose, Recovery, VoterChange};
 use engine::run::Run;
+use invariants::Symptom;
 use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::Capability;
@@ -18,9 +20,10 @@ use scenario::action::{ClientAction, Declaration, DiskAction, Nodes, ProcessActi
 use scenario::condition::{Count, Fact, PartitionState};
 use scenario::{Action, Condition, Spanned};
 
-use crate::expected::{ExpectedState, INVALID_UPDATE};
+use crate::expected::ExpectedState;
+use crate::fault::InjectedFault;
 use crate::path::History;
-use crate::step::{FeatureLevel, RollOrder, Step, UnsupportedStep};
+use crate::step::{FeatureLevel, NodeList, RollOrder, Step, UnsupportedStep};
 use crate::stored_config::StoredConfig;
 use crate::unsupported_step::Aftermath;
 use crate::{preamble, workload};
@@ -41,6 +44,8 @@ pub(crate) struct Operator<'a> {
     pub(crate) rng: Rng,
     /// Whether no fault is planned for the step. One could interrupt the tool, and leave a directory unformatted.
     pub(crate) is_without_fault: bool,
+    /// The step's fault, from the moment that the step has passed without it.
+    pub(crate) fault: Option<InjectedFault>,
     /// Whether [`Fault::LeaderIsolation`](crate::Fault::LeaderIsolation) is going on.
     pub(crate) isolates_leaders: bool,
     /// `Some` from an unsupported step on. A wait that runs out is then no violation.
@@ -70,7 +75,7 @@ impl Operator<'_> {
                 let format = preamble::later_format(self.goal, id);
                 self.operator().reformat(id, format).ok()?;
             }
-            Step::Upgrade(_) | Step::Downgrade(_) | Step::RefusedUpdate(_) | Step::Mistake(_) => {
+            Step::Upgrade(_) | Step::Downgrade(_) | Step::Mistake(_) => {
                 self.reregister_brokers()?;
             }
             _ => {}
@@ -93,6 +98,7 @@ impl Operator<'_> {
             Step::Mistake(mistake) => self.make_mistake(mistake),
             Step::Roll(release, order) => self.roll(release, order, usize::MAX),
             Step::PartialRoll(release, order, nodes) => self.roll(release, order, nodes),
+            Step::RollNodes(release, nodes) => self.roll_nodes(release, &nodes),
             Step::Restart(_) => {
                 self.send_client_request();
                 let nodes = self.goal.nodes();
@@ -102,15 +108,6 @@ impl Operator<'_> {
             Step::Upgrade(update) => self.update_with_drawn_absence(update, UpgradeType::Upgrade),
             Step::Downgrade(update) => {
                 self.update_with_drawn_absence(update, UpgradeType::Downgrade)
-            }
-            Step::RefusedUpdate(update) => {
-                let is_lower = update.level < self.goal.level(update.feature);
-                let change = if is_lower {
-                    UpgradeType::Downgrade
-                } else {
-                    UpgradeType::Upgrade
-                };
-                self.update(update, change, INVALID_UPDATE)
             }
             Step::UseBootstrapServers => {
                 let controllers = self
@@ -154,6 +151,11 @@ impl Operator<'_> {
         if !self.goal.setup.broker_ids().is_empty() {
             let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
             self.wait_for([in_sync], Purpose::Brokers)?;
+        }
+        // The goal is then out of reach for good, and a failed wait would report that violation again, as one of liveness.
+        let mut violations = self.cluster.violations().iter();
+        if violations.any(|it| it.breach.symptom() == Symptom::UpgradedThoughRefused) {
+            return None;
         }
         self.wait_for(self.goal.facts(), Purpose::Quorum)?;
         let voter = self
@@ -260,10 +262,27 @@ impl Operator<'_> {
         let is_controller = |id| self.cluster.run.has_role(id, ProcessRole::Controller);
         order.sort(&mut nodes, leader, is_controller);
         nodes.truncate(limit);
-        self.operator()
-            .roll(nodes, Some(release), None)
-            .ok()
-            .map(drop)
+        self.roll_in_order(nodes, release)
+    }
+
+    /// Rolls in the order of a scenario's `roll`: as written, and within a role the followers, the leader and the brokers.
+    fn roll_nodes(&mut self, release: Release, list: &NodeList) -> Option<()> {
+        let run = &self.cluster.run;
+        let sort = |ids: &mut [NodeId]| {
+            let is_controller = |id| run.has_role(id, ProcessRole::Controller);
+            operator::RollOrder::ControllersFirst.sort(ids, run.leader(), is_controller);
+        };
+        let (members, mut nodes) = (self.goal.nodes(), Vec::new());
+        for selector in list.selectors() {
+            let mut ids = run.select(selector);
+            ids.retain(|id| members.contains(id) && !nodes.contains(id));
+            sort(&mut ids);
+            nodes.extend(ids);
+        }
+        if list.is_leader_last {
+            sort(&mut nodes);
+        }
+        self.roll_in_order(nodes, release)
     }
 
     fn await_recovery(&mut self, nodes: &[NodeId]) -> Option<()> {

@@ -10,9 +10,9 @@ use releases::Release;
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
 use crate::format::{EarlyUpgrade, FormatOptions};
-use crate::step::{Fault, Step, UnsupportedStep};
+use crate::step::{Step, UnsupportedStep};
 use crate::stored_config::StoredConfig;
-use workload::FIRST_BROKER;
+use workload::{FIRST_BROKER, Fault};
 
 /// A cluster and the steps of its upgrade. It includes its seed, so the same path always has the same run.
 #[derive(Clone, PartialEq, Eq)]
@@ -32,6 +32,16 @@ pub(crate) struct PlannedStep {
     pub(crate) fault: Option<Fault>,
     /// Seeds this step's random choices. Unlike the step's index, it stays the same when shrinking removes another step.
     pub(crate) salt: usize,
+}
+
+impl PlannedStep {
+    /// The step with its fault; `None` for a plain first start.
+    fn describe(&self) -> Option<String> {
+        match self.fault {
+            Some(fault) => Some(format!("{}; fault {}", self.step, fault.name())),
+            None => (self.step != Step::Start).then(|| self.step.to_string()),
+        }
+    }
 }
 
 /// The cluster before its upgrade.
@@ -188,6 +198,25 @@ impl UpgradePath {
         self.steps[1..].iter().map(|planned| planned.step).collect()
     }
 
+    /// Each step with its fault, as text.
+    #[doc(hidden)]
+    pub fn describe_steps(&self) -> impl Iterator<Item = String> {
+        self.steps.iter().filter_map(PlannedStep::describe)
+    }
+
+    pub(crate) fn has_fault(&self, fault: Fault) -> bool {
+        self.steps
+            .iter()
+            .any(|planned| planned.fault == Some(fault))
+    }
+
+    /// The release of the last step that names one, or else that of the first start.
+    pub(crate) fn last_release(&self) -> Release {
+        let release = self.steps().into_iter().rev().find_map(Step::release);
+        let early = self.setup.early_upgrade.map(|(release, _)| release);
+        release.or(early).unwrap_or(self.setup.release)
+    }
+
     pub(crate) fn has_jars(&self) -> bool {
         self.releases().into_iter().any(Release::runs_on_jars)
     }
@@ -200,6 +229,7 @@ impl UpgradePath {
             .filter_map(|planned| match &mut planned.step {
                 Step::Roll(release, _)
                 | Step::PartialRoll(release, ..)
+                | Step::RollNodes(release, _)
                 | Step::Restart(release)
                 | Step::Unsupported(
                     UnsupportedStep::Roll(release, _) | UnsupportedStep::Restart(release),
@@ -292,12 +322,8 @@ impl fmt::Display for UpgradePath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.describe_cluster())?;
         for (number, planned) in self.steps.iter().enumerate() {
-            match planned.fault {
-                Some(fault) => {
-                    write!(f, "\n  {number}. {}, with a {}", planned.step, fault.name())?;
-                }
-                None if planned.step != Step::Start => write!(f, "\n  {number}. {}", planned.step)?,
-                None => {}
+            if let Some(text) = planned.describe() {
+                write!(f, "\n  {number}. {text}")?;
             }
         }
         Ok(())

@@ -1,30 +1,26 @@
 //! A path as one line of text, so that a failure can print a command that repeats it.
 //!
-//! The items are separated by `;`, and each has a keyword and its arguments. An item that is left out has the builder's default,
+//! The items are separated by `;`. They describe the cluster, or are steps (see `step_text`). An item that is left out has the builder's default,
 //! except that a text without `environment` runs in `ideal`: users keep such texts as regression tests.
 
-use std::fmt::Debug;
 use std::str::FromStr;
 
-use records::NodeId;
 use releases::definitions::Default;
 use releases::{Definitions, Release};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 use scenario::{Command, parse_command};
+use workload::Fault;
 
 use crate::builder::UpgradePathBuilder;
 use crate::error::Error;
 use crate::format::{EarlyUpgrade, FormatOptions};
+use crate::old;
 use crate::path::{Brokers, History, Setup, UpgradePath};
-use crate::step::{Fault, FeatureLevel, Mistake, RollOrder, Step, UnsupportedStep};
+use crate::step::{FeatureLevel, Step};
+use crate::step_text::{self, variant};
 use crate::stored_config::{Scope, StoredConfig};
 
-const ORDERS: &[RollOrder] = &[
-    RollOrder::LeaderLast,
-    RollOrder::LeaderFirst,
-    RollOrder::BrokersFirst,
-    RollOrder::Random,
-];
+const EXAMPLE: &str = "on 4.3.1; roll to 4.4.0; admin upgrade-feature release-version 4.4";
 const HISTORIES: &[History] = &[
     History::None,
     History::Metadata,
@@ -32,32 +28,12 @@ const HISTORIES: &[History] = &[
     History::DeletedLogStart,
 ];
 
-const UNSUPPORTED_STEPS: &[UnsupportedStep] = &[
-    UnsupportedStep::FirstStart,
-    UnsupportedStep::UpgradeKRaftVersion,
-    UnsupportedStep::RemoveLastVoter,
-    UnsupportedStep::ReformatMajority,
-    UnsupportedStep::ReformatLeader,
-];
-
-fn variant<T: Copy + Debug>(variants: &[T], word: &str) -> Option<T> {
-    variants
-        .iter()
-        .copied()
-        .find(|variant| format!("{variant:?}").eq_ignore_ascii_case(word))
-}
-
 fn value<T: FromStr>(word: &str) -> Option<T> {
     word.parse().ok()
 }
 
 fn print_level(update: FeatureLevel) -> String {
     format!("{}={}", update.feature, update.level_name())
-}
-
-fn parse_level(word: &str) -> Option<FeatureLevel> {
-    let (feature, level) = word.split_once('=')?;
-    FeatureLevel::parse(feature, level).ok()
 }
 
 fn print_format(keyword: &str, options: FormatOptions) -> impl Iterator<Item = String> {
@@ -87,85 +63,10 @@ fn parse_format(options: FormatOptions, words: &[&str]) -> Option<FormatOptions>
     Some(match words {
         ["by", release] => options.by(value(release)?),
         ["default-version"] => options.default_version(),
-        ["feature", level] => options.with_feature(parse_level(level)?),
+        ["feature", level] => options.with_feature(FeatureLevel::parse_assignment(level)?),
         ["scram-users", count] => options.with_scram_users(value(count)?),
         ["standalone"] => options.standalone(),
         ["leftover", release] => options.over_leftover_of(value(release)?),
-        _ => return None,
-    })
-}
-
-fn print_step(step: Step) -> Option<String> {
-    let update = |keyword: &str, level| format!("{keyword} {}", print_level(level));
-    Some(match step {
-        Step::Start => return None,
-        Step::Roll(release, order) => format!("roll {} {order:?}", release.name()),
-        Step::PartialRoll(release, order, nodes) => {
-            format!("roll {} {order:?} {nodes}", release.name())
-        }
-        Step::Restart(release) => format!("restart {}", release.name()),
-        Step::Upgrade(level) => update("upgrade", level),
-        Step::Downgrade(level) => update("downgrade", level),
-        Step::RefusedUpdate(level) => update("refused update", level),
-        Step::UseBootstrapServers => "use-bootstrap-servers".to_owned(),
-        Step::AddController => "add-controller".to_owned(),
-        Step::RetireController(id) => format!("retire {id}"),
-        Step::ReplaceController(id) => format!("replace {id}"),
-        Step::AddVoter(id) => format!("add-voter {id}"),
-        Step::RemoveVoter(id) => format!("remove-voter {id}"),
-        Step::Unsupported(UnsupportedStep::Roll(release, order)) => {
-            format!("unsupported roll {} {order:?}", release.name())
-        }
-        Step::Unsupported(UnsupportedStep::Restart(release)) => {
-            format!("unsupported restart {}", release.name())
-        }
-        Step::Unsupported(step) => format!("unsupported {step:?}"),
-        Step::Mistake(Mistake::Upgrade(level)) => update("refused upgrade", level),
-        Step::Mistake(Mistake::Downgrade(level)) => update("refused downgrade", level),
-        Step::Mistake(Mistake::UnsafeDowngrade(level)) => update("refused unsafe-downgrade", level),
-        Step::Mistake(Mistake::UpgradeWhileOldNodeIsDown(level)) => {
-            update("refused upgrade-while-down", level)
-        }
-        Step::Mistake(Mistake::AddVoter(id)) => format!("refused add-voter {id}"),
-        Step::Mistake(Mistake::RemoveVoter(id)) => format!("refused remove-voter {id}"),
-    })
-}
-
-fn parse_step(words: &[&str]) -> Option<Step> {
-    let node = |id: &str| value(id).map(NodeId);
-    Some(match words {
-        ["roll", release] => Step::Roll(value(release)?, RollOrder::LeaderLast),
-        ["roll", release, order] => Step::Roll(value(release)?, variant(ORDERS, order)?),
-        ["roll", release, order, nodes] => {
-            Step::PartialRoll(value(release)?, variant(ORDERS, order)?, value(nodes)?)
-        }
-        ["restart", release] => Step::Restart(value(release)?),
-        ["upgrade", level] => Step::Upgrade(parse_level(level)?),
-        ["downgrade", level] => Step::Downgrade(parse_level(level)?),
-        ["refused", "update", level] => Step::RefusedUpdate(parse_level(level)?),
-        ["use-bootstrap-servers"] => Step::UseBootstrapServers,
-        ["add-controller"] => Step::AddController,
-        ["retire", id] => Step::RetireController(node(id)?),
-        ["replace", id] => Step::ReplaceController(node(id)?),
-        ["add-voter", id] => Step::AddVoter(node(id)?),
-        ["remove-voter", id] => Step::RemoveVoter(node(id)?),
-        ["unsupported", step] => Step::Unsupported(variant(UNSUPPORTED_STEPS, step)?),
-        ["unsupported", step @ ("roll" | "restart"), rest @ ..] => {
-            Step::Unsupported(match parse_step(&[&[*step], rest].concat())? {
-                Step::Roll(release, order) => UnsupportedStep::Roll(release, order),
-                Step::Restart(release) => UnsupportedStep::Restart(release),
-                _ => return None,
-            })
-        }
-        ["refused", mistake, argument] => Step::Mistake(match *mistake {
-            "upgrade" => Mistake::Upgrade(parse_level(argument)?),
-            "downgrade" => Mistake::Downgrade(parse_level(argument)?),
-            "unsafe-downgrade" => Mistake::UnsafeDowngrade(parse_level(argument)?),
-            "upgrade-while-down" => Mistake::UpgradeWhileOldNodeIsDown(parse_level(argument)?),
-            "add-voter" => Mistake::AddVoter(node(argument)?),
-            "remove-voter" => Mistake::RemoveVoter(node(argument)?),
-            _ => return None,
-        }),
         _ => return None,
     })
 }
@@ -208,36 +109,74 @@ impl UpgradePath {
                 .map(|config| format!("config {:?} {config}", config.scope)),
         );
         for (number, planned) in self.steps.iter().enumerate() {
-            items.extend(print_step(planned.step));
+            items.extend((planned.step != Step::Start).then(|| planned.step.to_string()));
             items.extend((planned.salt != number).then(|| format!("salt {}", planned.salt)));
-            items.extend(planned.fault.map(|fault| format!("fault {fault:?}")));
+            items.extend(planned.fault.map(|fault| format!("fault {}", fault.name())));
         }
         items.join("; ")
     }
 
-    /// Reads the text of [`Self::to_text`], which a failed check prints.
+    /// Reads a path such as `on 4.3.1; roll to 4.4.0; fault power-loss`, or the text of [`Self::to_text`], which a failed check prints.
     pub fn parse(seed: u64, text: &str) -> Result<Self, Error> {
-        let invalid = |item: &str| {
-            Error::InvalidArgument(format!(
-                "{item:?} is no item of a path here; copy the whole text that the failure has printed, which has the form `on 4.3.1; roll 4.4.0; upgrade release-version=4.4`"
-            ))
-        };
-        let mut items = text
-            .split([';', '\n'])
-            .map(str::trim)
-            .filter(|item| !item.is_empty());
+        let mut items = items(text);
         let first = items.next().unwrap_or_default();
-        let release: Option<Release> = first.strip_prefix("on ").and_then(value);
-        let mut path = UpgradePath::new(seed, Setup::new(release.ok_or_else(|| invalid(first))?));
+        let release = first
+            .strip_prefix("on ")
+            .and_then(|name| value(name.trim()));
+        let release = release.ok_or_else(|| {
+            invalid(
+                first,
+                &format!("a path begins with `on` and a release, as in `{EXAMPLE}`"),
+            )
+        })?;
+        let mut path = UpgradePath::new(seed, Setup::new(release));
         path.setup.environment = EnvironmentKind::Ideal;
-        for item in items {
-            let words: Vec<&str> = item.split_whitespace().collect();
-            path.apply_item(&words).ok_or_else(|| invalid(item))?;
-        }
+        items.try_for_each(|item| path.apply_item(item))?;
         UpgradePathBuilder::of(path).build()
     }
 
-    fn apply_item(&mut self, words: &[&str]) -> Option<()> {
+    fn apply_item(&mut self, item: &str) -> Result<(), Error> {
+        let words: Vec<&str> = item.split_whitespace().collect();
+        let last = self.steps.last_mut().expect("a path has its first start");
+        let wrong_value = || {
+            invalid(
+                item,
+                "its value is not valid; docs/upgrade-properties.md lists the items",
+            )
+        };
+        match words[..] {
+            ["salt", salt] => last.salt = value(salt).ok_or_else(wrong_value)?,
+            ["fault", name] => {
+                let fault = parse_fault(name).map_err(|reason| invalid(item, &reason))?;
+                if last.fault.replace(fault).is_some() {
+                    return Err(invalid(
+                        item,
+                        "its step has a fault already; keep one of them",
+                    ));
+                }
+            }
+            ["random-order" | "stop-after" | "old-node-down", ..] => {
+                let reason = "`random-order` and `stop-after N` must follow a roll of all nodes, and `old-node-down` a refused upgrade";
+                last.step = last
+                    .step
+                    .with_option(&words)
+                    .ok_or_else(|| invalid(item, reason))?;
+            }
+            // Every path begins with the first start, and every step ends with such a wait.
+            ["start", "all"] if last.step == Step::Start => {}
+            ["run", "until", "stable"] => {}
+            _ if self.apply_setting(&words).ok_or_else(wrong_value)? => {}
+            _ => {
+                let step = old::step(&words, self)
+                    .map_or_else(|| step_text::parse(item, self.last_release()), Ok);
+                self.push(step.map_err(|reason| invalid(item, &reason))?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether the words describe the cluster; `None` if they do, but with a wrong value.
+    fn apply_setting(&mut self, words: &[&str]) -> Option<bool> {
         let setup = &mut self.setup;
         match words {
             ["level", level] => setup.metadata_version = value(level)?,
@@ -277,56 +216,32 @@ impl UpgradePath {
                     scope: variant(&[Scope::Topic, Scope::Cluster, Scope::Server], scope)?,
                 });
             }
-            ["salt", salt] => self.steps.last_mut()?.salt = value(salt)?,
-            ["fault", fault] => self.steps.last_mut()?.fault = Some(variant(Fault::ALL, fault)?),
-            _ => self.push(parse_step(words)?),
+            _ => return Some(false),
         }
-        Some(())
+        Some(true)
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::Generator;
-
-    #[test]
-    fn generated_and_shrunk_paths_survive_their_text() {
-        let generator = Generator::new(Generator::all_releases(), Generator::all_releases());
-        let generators = [generator.clone(), generator.unsupported()];
-        for (seed, generator) in (0..300).zip(generators.iter().cycle()) {
-            let path = generator.generate(seed).unwrap();
-            let simpler = (seed < 20).then(|| path.simpler());
-            for path in simpler.into_iter().flatten().chain([path]) {
-                assert_eq!(UpgradePath::parse(seed, &path.to_text()).unwrap(), path);
-            }
-        }
+impl UpgradePathBuilder {
+    /// Adds the step of a scenario command, such as `roll to 4.4.0`. It takes any items of [`UpgradePath::parse`] but the first.
+    pub fn command(self, text: &str) -> Self {
+        self.change(|path| items(text).try_for_each(|item| path.apply_item(item)))
     }
+}
 
-    #[test]
-    fn a_wrong_item_and_an_unsupported_step_are_refused() {
-        for text in [
-            "",
-            "voters 3",
-            "on 9.9",
-            "on 4.3.1; roll to 4.4.0",
-            "on 4.3.1; voters -1",
-            "on 4.3.1; unsupported roll 3.9.2 Random 1",
-        ] {
-            assert!(
-                matches!(UpgradePath::parse(1, text), Err(Error::InvalidArgument(_))),
-                "{text}"
-            );
-        }
-        let typed = UpgradePath::parse(1, "on 4.3.1\r\n roll 4.4.0 leaderlast;").unwrap();
-        assert_eq!(
-            typed,
-            UpgradePath::parse(1, "on 4.3.1; roll 4.4.0").unwrap()
-        );
-        let result = UpgradePath::parse(1, "on 4.4.0; restart 3.9.2");
-        assert!(matches!(
-            result,
-            Err(Error::UnsupportedStep { step: 1, .. })
-        ));
-    }
+fn items(text: &str) -> impl Iterator<Item = &str> {
+    let items = text.split([';', '\n']).map(str::trim);
+    items.filter(|item| !item.is_empty())
+}
+
+fn invalid(item: &str, reason: &str) -> Error {
+    Error::InvalidArgument(format!("{item:?}: {reason}"))
+}
+
+fn parse_fault(name: &str) -> Result<Fault, String> {
+    let fault = Fault::ALL.iter().copied().find(|it| it.name() == name);
+    fault.or_else(|| old::fault(name)).ok_or_else(|| {
+        let names: Vec<_> = Fault::ALL.iter().map(|fault| fault.name()).collect();
+        format!("there is no such fault; write one of {}", names.join(", "))
+    })
 }

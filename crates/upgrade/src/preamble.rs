@@ -5,7 +5,7 @@ use engine::run::BugOverrides;
 use engine::run::setting::address;
 use records::NodeId;
 use records::feature::MetadataVersion;
-use releases::Release;
+use releases::{Definitions, Release};
 use scenario::action::{
     Declaration, DiskAction, EnvironmentKind, Format, FormatVoters, QuorumKind, ReformatPolicy,
 };
@@ -16,7 +16,12 @@ use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::Step;
 use crate::stored_config::Scope;
-use workload::{Cluster, parse_action, set_config, timing_declaration};
+use workload::{
+    Cluster, Fault, Supervision, parse_action, set_config, time_after_format, timing_declaration,
+};
+
+/// The size of the chunks in which a release from 4.3 on fetches a snapshot. Older ones ask for 8 MiB or more.
+const CHUNK_SIZE: (&str, &str) = ("controller.quorum.fetch.snapshot.max.bytes", "300");
 
 fn set(key: &str, value: &str) -> Declaration {
     set_config(None, key, value)
@@ -124,6 +129,28 @@ fn snapshot_interval(path: &UpgradePath) -> &'static str {
     }
 }
 
+/// The settings that trigger snapshots and segment deletion within a minute. With the defaults, that takes up to a week.
+fn log_settings(path: &UpgradePath) -> Vec<Declaration> {
+    let (history, needs_fetch) = (path.setup.history, path.has_fault(Fault::LongPause));
+    let mut settings = Vec::new();
+    if history >= History::Snapshots || needs_fetch {
+        let key = "metadata.log.max.record.bytes.between.snapshots";
+        settings.push(set(key, snapshot_interval(path)));
+    }
+    // Roll a segment for each no-op batch, so that the first remaining segment begins at the log start offset.
+    if history >= History::DeletedLogStart || needs_fetch {
+        settings.extend([
+            set("metadata.log.segment.ms", "100"),
+            set("metadata.max.retention.bytes", "1000"),
+        ]);
+    }
+    let has_chunk_size = |release| Definitions::of(release).get(CHUNK_SIZE.0).is_some();
+    if needs_fetch && path.releases().into_iter().any(has_chunk_size) {
+        settings.push(set(CHUNK_SIZE.0, CHUNK_SIZE.1));
+    }
+    settings
+}
+
 /// Creates the path's cluster, with its initial nodes formatted but not started.
 pub(crate) fn cluster(
     path: &UpgradePath,
@@ -174,24 +201,21 @@ pub(crate) fn cluster(
     if setup.has_wildcard_listener {
         declarations.push(set("listeners", "CONTROLLER://0.0.0.0:9093"));
     }
-    // These settings trigger snapshots and segment deletion within a minute. With the defaults, that takes up to a week.
-    if setup.history >= History::Snapshots {
-        let key = "metadata.log.max.record.bytes.between.snapshots";
-        declarations.push(set(key, snapshot_interval(path)));
-    }
-    // Roll a segment for each no-op batch, so that the first remaining segment begins at the log start offset.
-    if setup.history >= History::DeletedLogStart {
-        declarations.extend([
-            set("metadata.log.segment.ms", "100"),
-            set("metadata.max.retention.bytes", "1000"),
-        ]);
-    }
+    declarations.extend(log_settings(path));
     let (formats, edits) = first_formats(setup);
     let declarations = declarations.into_iter().map(Command::Declaration);
     let formats = formats.into_iter().map(Command::Action);
     let mut cluster = Cluster::from_preamble(declarations.chain(formats).collect());
+    cluster
+        .director
+        .set_supervision(Supervision::RestartAfterFaults);
     for edit in edits {
         cluster.perform(edit);
+    }
+    if path.has_fault(Fault::PowerLoss)
+        && let Some(time) = time_after_format(setup.tool(), setup.environment, path.seed)
+    {
+        cluster.run_for(time);
     }
     cluster
 }

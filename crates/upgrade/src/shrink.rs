@@ -120,9 +120,10 @@ impl UpgradePath {
 /// Returns a variant of `step` that is also valid in a smaller cluster.
 fn simplify_step(step: Step) -> Step {
     match step {
-        Step::Roll(release, _) | Step::PartialRoll(release, ..) | Step::Restart(release) => {
-            Step::Roll(release, RollOrder::LeaderLast)
-        }
+        Step::Roll(release, _)
+        | Step::PartialRoll(release, ..)
+        | Step::RollNodes(release, _)
+        | Step::Restart(release) => Step::Roll(release, RollOrder::LeaderLast),
         Step::RetireController(_) => Step::RetireController(NodeId(1)),
         Step::ReplaceController(_) => Step::ReplaceController(NodeId(1)),
         _ => step,

@@ -1,14 +1,16 @@
-//! Defines the steps of an upgrade, and the faults that can be injected into them.
+//! Defines the steps of an upgrade.
 
 use std::fmt;
 
-use engine::describe::{counted, version_name};
+use engine::describe::version_name;
 use records::NodeId;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::Release;
-use scenario::action::RELEASE_VERSION;
+use scenario::action::{NodeSelector, Nodes, RELEASE_VERSION};
 
 /// One operation of Kafka's upgrade guide. It is complete when every node has caught up and a write was acknowledged.
+///
+/// `Display` prints it as a scenario command, which [`UpgradePathBuilder::command`](crate::UpgradePathBuilder::command) reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Step {
@@ -18,14 +20,14 @@ pub enum Step {
     Roll(Release, RollOrder),
     /// A roll that stops after this number of nodes.
     PartialRoll(Release, RollOrder, usize),
+    /// A roll of the nodes that a command names, such as `roll 2 1 to 4.4.0` or `roll brokers to 4.4.0`.
+    RollNodes(Release, NodeList),
     /// A clean shutdown of all nodes, and their start on this release.
     Restart(Release),
     /// `kafka-features upgrade`, repeated after a timeout or a refusal.
     Upgrade(FeatureLevel),
     /// `kafka-features downgrade`, without `--unsafe`.
     Downgrade(FeatureLevel),
-    /// An update that must be refused and change nothing: an upgrade before the roll is complete, or a lossy downgrade.
-    RefusedUpdate(FeatureLevel),
     /// A roll that replaces `controller.quorum.voters` by bootstrap servers, after `kraft.version` was upgraded.
     UseBootstrapServers,
     /// Formats and starts a controller with the next free id, and adds it to the voters.
@@ -48,7 +50,7 @@ pub enum Step {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Mistake {
-    /// An upgrade to a level that is lower, that the running release lacks, or that needs another feature first.
+    /// An upgrade to a level that is lower, that a running release lacks, or that needs another feature first.
     Upgrade(FeatureLevel),
     /// A downgrade to a level that is higher, or that would lose metadata.
     Downgrade(FeatureLevel),
@@ -96,6 +98,30 @@ pub enum RollOrder {
     Random,
 }
 
+/// The ids and roles of a `roll` command. It has a fixed size, so that a [`Step`] can be copied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NodeList {
+    selectors: [Option<NodeSelector>; NodeList::CAPACITY],
+    pub(crate) is_leader_last: bool,
+}
+
+impl NodeList {
+    pub(crate) const CAPACITY: usize = 10;
+
+    /// `None` if the list is too long.
+    pub(crate) fn new(nodes: &Nodes, is_leader_last: bool) -> Option<Self> {
+        (nodes.0.len() <= Self::CAPACITY).then(|| NodeList {
+            selectors: std::array::from_fn(|index| nodes.0.get(index).map(|node| node.value)),
+            is_leader_last,
+        })
+    }
+
+    pub(crate) fn selectors(&self) -> impl Iterator<Item = NodeSelector> {
+        self.selectors.into_iter().flatten()
+    }
+}
+
 /// A feature and its target level, as passed to `kafka-features`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -105,45 +131,13 @@ pub struct FeatureLevel {
     pub level: i16,
 }
 
-/// A fault that is injected during a step. All but the last hit one node at a random moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Fault {
-    /// The process is killed at one of its disk operations, and restarts a second later.
-    Crash,
-    /// The node is partitioned from all others for up to eight seconds.
-    Partition,
-    /// The process is suspended for up to eight seconds.
-    Pause,
-    /// A node that has just become leader or active is, in half of the cases, partitioned for up to six seconds.
-    LeaderIsolation,
-}
-
-impl Fault {
-    pub const ALL: &[Fault] = &[
-        Fault::Crash,
-        Fault::Partition,
-        Fault::Pause,
-        Fault::LeaderIsolation,
-    ];
-
-    /// The name in summaries.
-    pub fn name(self) -> &'static str {
-        match self {
-            Fault::Crash => "crash",
-            Fault::Partition => "partition",
-            Fault::Pause => "pause",
-            Fault::LeaderIsolation => "leader isolation",
-        }
-    }
-}
-
 impl Step {
     /// The release to which the step switches nodes; `None` for a step that does not switch releases.
     pub fn release(self) -> Option<Release> {
         match self {
             Step::Roll(release, _)
             | Step::PartialRoll(release, ..)
+            | Step::RollNodes(release, _)
             | Step::Restart(release)
             | Step::Unsupported(
                 UnsupportedStep::Roll(release, _) | UnsupportedStep::Restart(release),
@@ -169,10 +163,10 @@ impl Step {
             Step::Start => "first start",
             Step::Roll(..) => "roll",
             Step::PartialRoll(..) => "partial roll",
+            Step::RollNodes(..) => "roll of named nodes",
             Step::Restart(_) => "restart",
             Step::Upgrade(update) => return format!("upgrade {}", update.feature),
             Step::Downgrade(update) => return format!("downgrade {}", update.feature),
-            Step::RefusedUpdate(_) => "refused update",
             Step::Mistake(_) => "mistake",
             Step::UseBootstrapServers => "use bootstrap servers",
             Step::AddController => "add a controller",
@@ -215,78 +209,6 @@ impl FeatureLevel {
 
 impl fmt::Display for FeatureLevel {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.feature {
-            RELEASE_VERSION => write!(f, "--release-version {}", self.level_name()),
-            feature => write!(f, "{feature} to {}", self.level_name()),
-        }
-    }
-}
-
-impl fmt::Display for Mistake {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Mistake::Upgrade(update) => write!(f, "upgrade {update}"),
-            Mistake::Downgrade(update) => write!(f, "downgrade {update}"),
-            Mistake::UnsafeDowngrade(update) => write!(f, "downgrade {update} with --unsafe"),
-            Mistake::UpgradeWhileOldNodeIsDown(update) => {
-                write!(f, "upgrade {update} while an old node is down")
-            }
-            Mistake::AddVoter(id) => write!(f, "add voter {id}"),
-            Mistake::RemoveVoter(id) => write!(f, "remove voter {id}"),
-        }
-    }
-}
-
-impl fmt::Display for RollOrder {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            RollOrder::LeaderLast => "the leader last",
-            RollOrder::LeaderFirst => "the leader first",
-            RollOrder::BrokersFirst => "the brokers first",
-            RollOrder::Random => "in random order",
-        })
-    }
-}
-
-impl fmt::Display for Step {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Step::Start | Step::AddController => f.write_str(&self.kind()),
-            Step::Roll(release, order) => write!(f, "roll to {release}, {order}"),
-            Step::PartialRoll(release, order, nodes) => {
-                write!(
-                    f,
-                    "roll only {} to {release}, {order}",
-                    counted(*nodes as u64, "node")
-                )
-            }
-            Step::Restart(release) => write!(f, "stop all nodes, and start them on {release}"),
-            Step::Upgrade(update) => write!(f, "upgrade {update}"),
-            Step::Downgrade(update) => write!(f, "downgrade {update}"),
-            Step::RefusedUpdate(update) => write!(f, "update {update}, which must be refused"),
-            Step::Mistake(mistake) => write!(f, "{mistake}, which must be refused"),
-            Step::UseBootstrapServers => {
-                f.write_str("roll with bootstrap servers in place of controller.quorum.voters")
-            }
-            Step::RetireController(id) => write!(f, "retire controller {id}"),
-            Step::ReplaceController(id) => write!(f, "replace the disk of controller {id}"),
-            Step::AddVoter(id) => write!(f, "add observer {id} to the voters"),
-            Step::RemoveVoter(id) => write!(f, "remove voter {id}, and keep it running"),
-            Step::Unsupported(step) => write!(f, "{step}, which is not supported"),
-        }
-    }
-}
-
-impl fmt::Display for UnsupportedStep {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match *self {
-            Self::FirstStart => Step::Start.fmt(f),
-            Self::Roll(release, order) => Step::Roll(release, order).fmt(f),
-            Self::Restart(release) => Step::Restart(release).fmt(f),
-            Self::UpgradeKRaftVersion => f.write_str("upgrade kraft.version to 1"),
-            Self::RemoveLastVoter => f.write_str("remove the last voter"),
-            Self::ReformatMajority => f.write_str("reformat a majority of the voters"),
-            Self::ReformatLeader => f.write_str("kill the leader, and reformat it at once"),
-        }
+        write!(f, "{} {}", self.feature, self.level_name())
     }
 }

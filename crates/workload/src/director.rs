@@ -2,15 +2,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::{Fingerprint, Rng, Time};
 use engine::run::{Agent, Run};
+use invariants::ExitJustification;
+use node::Termination;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{ClockChange, MachineAction, NetworkAction, Nodes, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Problem};
-use world::{DiskState, Machine};
+use world::{DiskState, DownReason, Machine};
 
 use crate::administration::{AdminAction, Administration};
 use crate::clients::Clients;
+use crate::fault_effects::FaultEffects;
 use crate::faults::Faults;
 
 #[derive(Clone, Debug)]
@@ -39,6 +42,8 @@ pub enum Supervision {
     RestartAll,
     /// Only killed processes. Processes that exited on their own or were stopped stay down.
     RestartKilled,
+    /// The processes that were killed or stopped, or whose exit a disk fault explains.
+    RestartAfterFaults,
 }
 
 /// Schedules the actions of a random run: process restarts (the supervisor), faults, and admin and client requests.
@@ -62,7 +67,7 @@ pub struct Director {
     restart_delay: Time,
     script: Vec<Command>,
     fault_count: u64,
-    pause_count: u64,
+    fault_effects: FaultEffects,
     /// Number of journal entries that were already read.
     journal_position: usize,
 }
@@ -88,7 +93,7 @@ impl Director {
             restart_delay: Time::from_secs(1),
             script: Vec::new(),
             fault_count: 0,
-            pause_count: 0,
+            fault_effects: FaultEffects::default(),
             journal_position: 0,
         }
     }
@@ -133,9 +138,12 @@ impl Director {
         self.nodes.get(&id).copied()
     }
 
-    /// The number of `pause` actions that took effect, that is, left at least one process paused.
-    pub fn pause_count(&self) -> u64 {
-        self.pause_count
+    pub fn fault_effects(&self) -> &FaultEffects {
+        &self.fault_effects
+    }
+
+    pub fn set_supervision(&mut self, supervision: Supervision) {
+        self.supervision = supervision;
     }
 
     /// Allows the supervisor to start a node again, and schedules a start.
@@ -256,6 +264,7 @@ impl Director {
         if run.needs_model(&action).is_some() {
             return run.observer_mut().skip(invariants::Skip::RealFault);
         }
+        self.fault_effects.note(run, &action);
         self.apply(run, &action);
         let command = Box::new(Command::Action(action));
         self.script.push(Timing::At(run.now(), command).into());
@@ -266,9 +275,6 @@ impl Director {
         let result = run.perform(action, &(0..0));
         result.expect("a director performs only valid actions");
         run.take_output();
-        if let Action::Process(ProcessAction::Pause(..)) = action {
-            self.pause_count += u64::from(run.world().machines().any(Machine::is_paused));
-        }
         for id in self.nodes.keys().copied().collect::<Vec<_>>() {
             self.check_node(run, id);
         }
@@ -334,7 +340,7 @@ impl Director {
                 active_epoch: node.claim_epoch(),
             });
         let before = self.leaderships.get(&id).copied().unwrap_or_default();
-        let is_down = self.needs_restart(machine);
+        let is_down = self.needs_restart(run, machine);
         if leadership == before && !is_down {
             return;
         }
@@ -357,11 +363,19 @@ impl Director {
         }
     }
 
-    fn needs_restart(&self, machine: &Machine) -> bool {
+    fn needs_restart(&self, run: &Run, machine: &Machine) -> bool {
         match (self.supervision, machine.down_reason()) {
             (_, None) => false,
             (Supervision::RestartAll, Some(_)) => machine.starts() > 0,
             (Supervision::RestartKilled, Some(down)) => down.was_killed(),
+            (Supervision::RestartAfterFaults, Some(down)) if down.is_error_exit() => {
+                let mut exits = run.observer().invariants().process_exits().iter();
+                let last = exits.rfind(|exit| exit.violation.node == Some(machine.id()));
+                last.is_some_and(|exit| exit.justification == Some(ExitJustification::DiskFault))
+            }
+            (Supervision::RestartAfterFaults, Some(down)) => {
+                down.was_killed() || *down == DownReason::Ended(Termination::Stopped)
+            }
         }
     }
 

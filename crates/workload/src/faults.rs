@@ -4,7 +4,7 @@ use std::fmt;
 use determinism::{Rng, Time};
 use records::NodeId;
 
-use crate::fault_kind::{FaultKind, KINDS, UnknownFault, parse_kind};
+use crate::fault::{Fault, PROFILE_KINDS, UnknownFault, names, parse_kind};
 
 /// When faults happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub enum FaultContract {
 /// The random fault generator of one run.
 #[derive(Clone, Debug)]
 pub struct Faults {
-    pub(crate) kinds: Vec<(FaultKind, &'static str)>,
+    pub(crate) kinds: Vec<Fault>,
     max_interval_ms: u64,
     timing: FaultTiming,
     /// The nodes that can lose unsynced data. Within the fault contract, they never crash between an append and its sync: Kafka would treat
@@ -41,7 +41,7 @@ pub struct Faults {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultPlan {
     /// A kind that is listed twice is chosen twice as often.
-    kinds: Vec<(FaultKind, &'static str)>,
+    kinds: Vec<Fault>,
     max_interval_ms: u64,
     timing: FaultTiming,
     contract: FaultContract,
@@ -83,7 +83,7 @@ impl Faults {
             .map(|(name, _)| parse_kind(name).expect("a built-in profile names known faults"))
             .collect();
         rng.shuffle(&mut ids);
-        let can_lose_data = kinds.iter().any(|(kind, _)| *kind == FaultKind::PowerLoss);
+        let can_lose_data = kinds.contains(&Fault::PowerLoss);
         let minority = ids.len().saturating_sub(1) / 2;
         ids.truncate(if can_lose_data { minority } else { 0 });
         let max_interval_ms = *rng.pick(&[300, 1_500, 4_000]).expect("not empty");
@@ -103,11 +103,11 @@ impl Faults {
 
     /// Enables a random subset of the plan's fault kinds for one run.
     pub fn from_plan(mut rng: Rng, mut ids: Vec<NodeId>, plan: &FaultPlan) -> Self {
-        let is_disabled = KINDS.map(|_| rng.chance(1, 3));
+        let is_disabled: Vec<bool> = PROFILE_KINDS.iter().map(|_| rng.chance(1, 3)).collect();
         let mut kinds = plan.kinds.clone();
-        kinds.retain(|(kind, _)| !is_disabled[*kind as usize]);
+        kinds.retain(|kind| !is_disabled[*kind as usize]);
         rng.shuffle(&mut ids);
-        if kinds.iter().all(|(kind, _)| *kind != FaultKind::PowerLoss) {
+        if !kinds.contains(&Fault::PowerLoss) {
             // Without power losses, every node can crash at any disk operation.
             ids.clear();
         } else if plan.contract == FaultContract::Within {
@@ -146,10 +146,10 @@ impl Faults {
 
     /// Enables every kind of fault but long pauses. Only `lossy_node` can lose power, and only the others can crash before a sync.
     pub fn of_all_kinds(rng: Rng, lossy_node: Option<NodeId>) -> Self {
-        let mut kinds = KINDS.to_vec();
-        kinds.retain(|(kind, _)| match kind {
-            FaultKind::LongPause => false,
-            FaultKind::PowerLoss => lossy_node.is_some(),
+        let mut kinds = PROFILE_KINDS.to_vec();
+        kinds.retain(|kind| match kind {
+            Fault::LongPause => false,
+            Fault::PowerLoss => lossy_node.is_some(),
             _ => true,
         });
         Faults {
@@ -165,7 +165,7 @@ impl Faults {
     /// Creates a generator whose only fault is to isolate a node that has just become leader or active.
     pub fn isolating_leaders(rng: Rng) -> Self {
         Faults {
-            kinds: vec![(FaultKind::Isolate, "isolation")],
+            kinds: vec![Fault::Partition],
             max_interval_ms: u64::MAX,
             timing: FaultTiming::AfterElections,
             lossy_nodes: BTreeSet::new(),
@@ -198,7 +198,7 @@ impl Faults {
     #[must_use]
     pub fn without_data_loss(mut self) -> Self {
         self.lossy_nodes.clear();
-        self.kinds.retain(|(kind, _)| *kind != FaultKind::PowerLoss);
+        self.kinds.retain(|kind| *kind != Fault::PowerLoss);
         self
     }
 
@@ -217,7 +217,7 @@ impl Faults {
 
 impl fmt::Display for Faults {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut names: Vec<&str> = self.kinds.iter().map(|(_, name)| *name).collect();
+        let mut names = names(&self.kinds);
         names.dedup();
         if names.is_empty() {
             return f.write_str("no faults");

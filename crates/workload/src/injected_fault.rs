@@ -13,7 +13,7 @@ use scenario::action::{
 };
 use world::{DiskState, Machine};
 
-use crate::fault_kind::FaultKind;
+use crate::fault::Fault;
 use crate::faults::{FaultContract, Faults};
 use crate::selector;
 
@@ -31,6 +31,17 @@ pub(crate) struct InjectedFault {
     pub(crate) length: Time,
 }
 
+/// Where a fault hits, for a caller that chooses this and the moment itself.
+#[derive(Clone, Copy, Debug)]
+pub struct Placement {
+    pub node: NodeId,
+    /// The other end of a link that is hit; `None` if the node is alone.
+    pub peer: Option<NodeId>,
+    /// The operation at which a disk fault fires, counted from 1.
+    pub disk_operation: u32,
+    pub length: Time,
+}
+
 /// The parameters of any fault: its target node `id`, the `others`, a random `other` among them, and some random numbers.
 struct FaultParams {
     id: NodeId,
@@ -41,6 +52,7 @@ struct FaultParams {
     variant: u64,
     /// A random number below [`MAX_DISK_OPS`], from which counts and durations are derived.
     magnitude: u64,
+    disk_operation: u32,
     coin_flip: bool,
     is_up: bool,
     /// Whether a host name may resolve to the wrong node. Before 3.9, a misrouted vote request could make one vote count twice.
@@ -59,7 +71,7 @@ enum UnsyncedRisk {
 }
 
 /// `(start actions, end actions)` of a fault.
-type FaultActions = (Vec<Action>, Vec<Action>);
+pub type FaultActions = (Vec<Action>, Vec<Action>);
 
 impl Faults {
     /// Generates a random fault for node `id`; `None` if the chosen kind is not possible now.
@@ -69,70 +81,62 @@ impl Faults {
         ids: &[NodeId],
         id: NodeId,
     ) -> Option<InjectedFault> {
-        let (kind, _) = self.rng.pick(&self.kinds).copied()?;
-        let rng = &mut self.rng;
-        let others: Vec<NodeId> = ids.iter().copied().filter(|other| *other != id).collect();
-        let other = rng.pick(&others).copied();
-        let length = Time::from_millis(rng.range(100, 6_000));
-        let (variant, magnitude, coin_flip) =
-            (rng.below(6), rng.below(MAX_DISK_OPS), rng.chance(1, 2));
-        let params = FaultParams {
-            id,
-            others,
-            other,
-            length,
-            variant,
-            magnitude,
-            coin_flip,
-            is_up: run.is_up(id),
-            may_misroute: run
-                .world()
-                .machines()
-                .all(|machine| machine.rules().raft.voter_records != VoterRecords::Unsupported),
-            risk: match self.contract {
-                FaultContract::Outside => UnsyncedRisk::Both,
-                FaultContract::Within if self.lossy_nodes.contains(&id) => UnsyncedRisk::PowerLoss,
-                FaultContract::Within => UnsyncedRisk::Crash,
-            },
+        let kind = self.rng.pick(&self.kinds).copied()?;
+        let risk = match self.contract {
+            FaultContract::Outside => UnsyncedRisk::Both,
+            FaultContract::Within if self.lossy_nodes.contains(&id) => UnsyncedRisk::PowerLoss,
+            FaultContract::Within => UnsyncedRisk::Crash,
         };
-        let (start_actions, end_actions) = match kind {
-            FaultKind::Crash
-            | FaultKind::CrashAtDisk
-            | FaultKind::PowerLoss
-            | FaultKind::DiskError
-            | FaultKind::ReadError
-            | FaultKind::Stop
-            | FaultKind::EarlyStop
-            | FaultKind::Pause
-            | FaultKind::LongPause => one_shot(params.process_fault(kind, rng)?),
-            FaultKind::ThreadPause => one_shot(random_thread_pause(run, id, rng)?),
-            FaultKind::ClockSkew => params.clock_fault(run.world().machine(id)?, run.now(), rng)?,
-            FaultKind::FullDisk | FaultKind::SlowDisk => params.disk_fault(kind)?,
-            FaultKind::Partition
-            | FaultKind::Isolate
-            | FaultKind::SlowLink
-            | FaultKind::BrokenConnections
-            | FaultKind::LowBandwidth
-            | FaultKind::DnsError => params.network_fault(kind, rng)?,
-            FaultKind::Drop | FaultKind::TargetedMessages | FaultKind::OvertakenRequests => {
-                one_shot(params.message_fault(kind, rng)?)
-            }
-        };
+        let params = FaultParams::random(run, ids, id, risk, &mut self.rng);
+        let (start_actions, end_actions) = params.actions(kind, run, &mut self.rng)?;
         Some(InjectedFault {
             start_actions,
             end_actions,
-            length,
+            length: params.length,
         })
+    }
+}
+
+impl Placement {
+    /// The actions that begin and end a fault here; `None` if it is impossible. The caller keeps it within the fault model.
+    pub fn actions(self, kind: Fault, run: &Run, rng: &mut Rng) -> Option<FaultActions> {
+        if kind == Fault::ThreadPause {
+            let (node, thread) = (Nodes::single(self.node), random_thread(run, self.node, rng));
+            return Some(one_shot(ProcessAction::PauseThread(
+                node,
+                thread,
+                self.length,
+            )));
+        }
+        let ids: Vec<NodeId> = run.world().machines().map(Machine::id).collect();
+        let random = FaultParams::random(run, &ids, self.node, UnsyncedRisk::Both, rng);
+        let params = FaultParams {
+            other: self.peer,
+            length: self.length,
+            disk_operation: self.disk_operation,
+            coin_flip: random.coin_flip || kind == Fault::PowerLoss,
+            // A clock jumps, and few messages pass first, because a single fault has little time to show an effect.
+            variant: random.variant / 2,
+            // The fault lies in the future, in which the node may run, and the releases may be others.
+            is_up: true,
+            may_misroute: false,
+            ..random
+        };
+        params.actions(kind, run, rng)
+    }
+}
+
+fn random_thread(run: &Run, id: NodeId, rng: &mut Rng) -> PausedThread {
+    if rng.chance(1, 2) && run.has_role(id, ProcessRole::Controller) {
+        PausedThread::Controller
+    } else {
+        PausedThread::Loader
     }
 }
 
 /// Stalls one thread of a node; `None` if the node is down. The longer pauses outlast several elections.
 pub fn random_thread_pause(run: &Run, id: NodeId, rng: &mut Rng) -> Option<ProcessAction> {
-    let thread = if rng.chance(1, 2) && run.has_role(id, ProcessRole::Controller) {
-        PausedThread::Controller
-    } else {
-        PausedThread::Loader
-    };
+    let thread = random_thread(run, id, rng);
     let longest_ms = if rng.chance(1, 2) { 3_000 } else { 20_000 };
     let length = Time::from_millis(rng.range(100, longest_ms));
     run.is_up(id)
@@ -140,37 +144,89 @@ pub fn random_thread_pause(run: &Run, id: NodeId, rng: &mut Rng) -> Option<Proce
 }
 
 impl FaultParams {
-    fn process_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<ProcessAction> {
+    fn random(run: &Run, ids: &[NodeId], id: NodeId, risk: UnsyncedRisk, rng: &mut Rng) -> Self {
+        let others: Vec<NodeId> = ids.iter().copied().filter(|other| *other != id).collect();
+        let other = rng.pick(&others).copied();
+        let length = Time::from_millis(rng.range(100, 6_000));
+        let (variant, magnitude, coin_flip) =
+            (rng.below(6), rng.below(MAX_DISK_OPS), rng.chance(1, 2));
+        FaultParams {
+            id,
+            others,
+            other,
+            length,
+            variant,
+            magnitude,
+            disk_operation: 1 + magnitude as u32,
+            coin_flip,
+            is_up: run.is_up(id),
+            may_misroute: run
+                .world()
+                .machines()
+                .all(|machine| machine.rules().raft.voter_records != VoterRecords::Unsupported),
+            risk,
+        }
+    }
+
+    fn actions(&self, kind: Fault, run: &Run, rng: &mut Rng) -> Option<FaultActions> {
+        match kind {
+            Fault::Kill
+            | Fault::Crash
+            | Fault::PowerLoss
+            | Fault::DiskError
+            | Fault::ReadError
+            | Fault::Stop
+            | Fault::EarlyStop
+            | Fault::Pause
+            | Fault::LongPause => self.process_fault(kind, rng).map(one_shot),
+            Fault::ThreadPause => random_thread_pause(run, self.id, rng).map(one_shot),
+            Fault::ClockSkew => self.clock_fault(run.world().machine(self.id)?, run.now(), rng),
+            Fault::FullDisk | Fault::SlowDisk => self.disk_fault(kind),
+            Fault::Cut
+            | Fault::Partition
+            | Fault::SlowLink
+            | Fault::BrokenConnections
+            | Fault::LowBandwidth
+            | Fault::DnsError => self.network_fault(kind, rng),
+            Fault::Drop | Fault::TargetedMessages | Fault::OvertakenRequests => {
+                self.message_fault(kind, rng).map(one_shot)
+            }
+            // It has no fixed target: see `Faults::isolating_leaders`.
+            Fault::LeaderIsolation => None,
+        }
+    }
+
+    fn process_fault(&self, kind: Fault, rng: &mut Rng) -> Option<ProcessAction> {
         let node = Nodes::single(self.id);
         let point = |what| DiskPoint {
             what,
-            nth: 1 + self.magnitude as u32,
+            nth: self.disk_operation,
         };
         let action = match kind {
-            FaultKind::Crash if self.is_up => ProcessAction::Crash(node),
-            FaultKind::CrashAtDisk if self.risk != UnsyncedRisk::PowerLoss => {
+            Fault::Kill if self.is_up => ProcessAction::Crash(node),
+            Fault::Crash if self.risk != UnsyncedRisk::PowerLoss => {
                 ProcessAction::CrashAt(node, point(None))
             }
             // This may also happen between an append and its sync: whatever survives a power loss is durable.
-            FaultKind::PowerLoss if self.risk != UnsyncedRisk::Crash => {
+            Fault::PowerLoss if self.risk != UnsyncedRisk::Crash => {
                 let at = self.coin_flip.then_some(point(None));
                 let torn = rng.chance(3, 4).then(|| rng.below(1_000_000));
                 ProcessAction::LoseUnsynced(node, PowerLoss { at, torn })
             }
-            FaultKind::DiskError if self.risk != UnsyncedRisk::PowerLoss => {
+            Fault::DiskError if self.risk != UnsyncedRisk::PowerLoss => {
                 ProcessAction::FailAt(node, point(None))
             }
-            FaultKind::ReadError => {
+            Fault::ReadError => {
                 let read = (Operation::Read, "*".to_owned());
                 ProcessAction::FailAt(node, point(Some(read)))
             }
-            FaultKind::Stop if self.is_up => ProcessAction::Stop(node, None),
-            FaultKind::EarlyStop if self.is_up => {
+            Fault::Stop if self.is_up => ProcessAction::Stop(node, None),
+            Fault::EarlyStop if self.is_up => {
                 let limit = Time::from_millis(1 << (self.magnitude % 12));
                 ProcessAction::Stop(node, Some(limit))
             }
-            FaultKind::Pause if self.is_up => ProcessAction::Pause(node, Some(self.length)),
-            FaultKind::LongPause if self.is_up => {
+            Fault::Pause if self.is_up => ProcessAction::Pause(node, Some(self.length)),
+            Fault::LongPause if self.is_up => {
                 let length = Time::from_secs(60 + 3 * self.magnitude);
                 ProcessAction::Pause(node, Some(length))
             }
@@ -180,10 +236,10 @@ impl FaultParams {
     }
 
     /// Makes the disk slow, full or read-only. With [`UnsyncedRisk::PowerLoss`] only slow: a failed append leaves unsynced batches.
-    fn disk_fault(&self, kind: FaultKind) -> Option<FaultActions> {
+    fn disk_fault(&self, kind: Fault) -> Option<FaultActions> {
         let disk = |state| Action::from(MachineAction::Disk(Nodes::single(self.id), state));
         let state = match kind {
-            FaultKind::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.magnitude)),
+            Fault::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.magnitude)),
             _ if self.risk == UnsyncedRisk::PowerLoss => return None,
             _ if self.coin_flip => DiskState::Full,
             _ => DiskState::ReadOnly,
@@ -208,7 +264,7 @@ impl FaultParams {
     }
 
     /// `Cut` partitions a link, `Mend` restores it, and `Break` closes its connections.
-    fn network_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<FaultActions> {
+    fn network_fault(&self, kind: Fault, rng: &mut Rng) -> Option<FaultActions> {
         let (id, other) = (self.id, self.other?);
         let (target, peer) = (|| selector(id), || selector(other));
         let both_directions = |action: &dyn Fn(LinkEnds) -> NetworkAction| {
@@ -218,22 +274,22 @@ impl FaultParams {
             (start_actions.to_vec(), vec![restore.into()])
         };
         let actions = match kind {
-            FaultKind::BrokenConnections => one_shot(NetworkAction::Break(target(), peer())),
-            FaultKind::Partition if self.coin_flip => (
+            Fault::BrokenConnections => one_shot(NetworkAction::Break(target(), peer())),
+            Fault::Cut if self.coin_flip => (
                 vec![NetworkAction::CutOneWay(link(id, other)).into()],
                 vec![NetworkAction::MendOneWay(link(id, other)).into()],
             ),
-            FaultKind::Partition => (
+            Fault::Cut => (
                 vec![NetworkAction::Cut(target(), peer()).into()],
                 vec![NetworkAction::Mend(target(), peer()).into()],
             ),
-            FaultKind::Isolate => {
+            Fault::Partition => {
                 let restore = |other: &NodeId| NetworkAction::Mend(target(), selector(*other));
                 let restores = self.others.iter().map(restore).map(Action::from);
                 let isolate = NetworkAction::Isolate(Nodes::single(id));
                 (vec![isolate.into()], restores.collect())
             }
-            FaultKind::DnsError => {
+            Fault::DnsError => {
                 let resolve = |to| {
                     Action::from(NetworkAction::Resolve {
                         name: peer(),
@@ -248,11 +304,11 @@ impl FaultParams {
                 });
                 (vec![resolve(wrong_node)], vec![resolve(Some(peer()))])
             }
-            FaultKind::SlowLink => {
+            Fault::SlowLink => {
                 let delay = Time::from_millis(50 * (1 + self.magnitude));
                 both_directions(&|direction| NetworkAction::Delay(direction, delay))
             }
-            FaultKind::LowBandwidth => {
+            Fault::LowBandwidth => {
                 let bytes_per_second = 500 << (self.magnitude % 8);
                 both_directions(&|direction| NetworkAction::Limit(direction, bytes_per_second))
             }
@@ -262,13 +318,13 @@ impl FaultParams {
     }
 
     /// Drops or delays the next few messages on a link. A stranded message arrives late, after its connection has closed.
-    fn message_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<NetworkAction> {
+    fn message_fault(&self, kind: Fault, rng: &mut Rng) -> Option<NetworkAction> {
         let (id, other) = (self.id, self.other?);
         let (dropped, delayed) = (MessageFault::Dropped, MessageFault::Delayed(self.length));
         let count = 1 + self.magnitude as u32 % 3;
         let (fault, kind, count) = match kind {
-            FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.magnitude as u32 % 8),
-            FaultKind::OvertakenRequests => {
+            Fault::Drop => (dropped, MessageKind::Any, 1 + self.magnitude as u32 % 8),
+            Fault::OvertakenRequests => {
                 let kind = rng.pick(&TARGETED_KINDS).copied()?;
                 (MessageFault::Stranded(self.length), kind, count)
             }

@@ -1,7 +1,7 @@
 //! Drives a simulated cluster, and records its actions as a scenario. Random runs, upgrade paths and rehearsals build on this crate.
 //!
 //! Reading order: [`ClusterShape`] (nodes and their configuration), [`Cluster`] (the running cluster), [`Director`] (schedules actions
-//! and restarts), [`Faults`] (random faults), [`Administration`] (random admin requests).
+//! and restarts), [`Fault`] (the catalogue), [`Faults`] (random faults), [`Administration`] (random admin requests).
 
 mod administration;
 mod clients;
@@ -10,7 +10,8 @@ mod commands;
 mod custom_invariant;
 mod director;
 mod environment;
-mod fault_kind;
+mod fault;
+mod fault_effects;
 mod faults;
 mod injected_fault;
 mod liveness;
@@ -31,12 +32,14 @@ pub use commands::{parse_action, selector, set_config, update_feature};
 pub use director::Director;
 pub use director::Supervision;
 pub use environment::{random_environment, timing_declaration};
-pub use fault_kind::UnknownFault;
+pub use fault::{Fault, UnknownFault};
+pub use fault_effects::FaultEffects;
 pub use faults::{FaultContract, FaultPlan, FaultTiming, Faults};
-pub use injected_fault::random_thread_pause;
+pub use injected_fault::{FaultActions, Placement, random_thread_pause};
 pub use liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND};
 pub use metadata_requests::BROKERS as SCRIPTED_BROKERS;
 pub use metadata_requests::MetadataRequests;
+pub use preamble::time_after_format;
 pub use requests::any_request;
 pub use shape::{ClusterShape, FIRST_BROKER};
 pub use shape::{has_only_static_voters, has_segment_key};

@@ -23,6 +23,15 @@ use crate::shape::ClusterShape;
 /// After this time, the kernel has written back all that the storage tool left unsynced.
 const WRITEBACK_TIME: Time = Time::from_secs(40);
 
+/// The time between `format` and the first start. After an older tool, nearly every power loss of a short run would end in
+/// UNSYNCED-BOOTSTRAP and hide other bugs, so most seeds wait for the kernel. That costs no event, and works on Kafka's jars too.
+pub fn time_after_format(tool: Release, environment: EnvironmentKind, seed: u64) -> Option<Time> {
+    let is_at_risk =
+        environment != EnvironmentKind::Ideal && KnownBug::UNSYNCED_BOOTSTRAP.is_in(tool);
+    let waits = Rng::from_seed(seed).fork("writeback").chance(5, 6);
+    (is_at_risk && waits).then_some(WRITEBACK_TIME)
+}
+
 impl ClusterShape {
     /// Creates the cluster with formatted nodes, and starts none of them.
     pub fn cluster(&self, supervision: Supervision) -> Cluster {
@@ -54,18 +63,10 @@ impl ClusterShape {
         }
         let releases = self.releases().chain(self.brokers.iter().copied());
         let mut cluster = Cluster::from_run(run, preamble, releases.collect(), supervision);
-        cluster.time_before_start = self.time_after_format();
+        let tool = self.tool.or(self.initial_release());
+        cluster.time_before_start =
+            tool.and_then(|tool| time_after_format(tool, self.environment, self.seed));
         cluster
-    }
-
-    /// The time between `format` and the first start. After an older tool, nearly every power loss of a short run would end in
-    /// UNSYNCED-BOOTSTRAP and hide other bugs, so most seeds wait for the kernel. That costs no event, and works on Kafka's jars too.
-    fn time_after_format(&self) -> Option<Time> {
-        let tool = self.tool.or(self.initial_release())?;
-        let is_at_risk =
-            self.environment != EnvironmentKind::Ideal && KnownBug::UNSYNCED_BOOTSTRAP.is_in(tool);
-        let waits = Rng::from_seed(self.seed).fork("writeback").chance(5, 6);
-        (is_at_risk && waits).then_some(WRITEBACK_TIME)
     }
 
     pub(crate) fn preamble(&self) -> Vec<Command> {

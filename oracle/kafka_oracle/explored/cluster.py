@@ -124,7 +124,7 @@ class Cluster(Nodes):
                 self.launch(int(node), release, self.configure(int(node)))
             case ["stop", *nodes]:
                 self.shut_down(list(map(int, nodes)))
-            case ["crash", node, *_]:
+            case ["crash" | "lose-unsynced", node, *_]:
                 self.planned_crashes.add(int(node))
             case ["|", "node", node, *_, "crashed", "at", "a", "disk", "operation"]:
                 self.crash(int(node))

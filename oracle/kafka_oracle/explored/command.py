@@ -96,6 +96,8 @@ def register(add_parser: Callable[..., ArgumentParser]) -> None:
                 parser.error(f"{file} is not a path; write one with `kraftsim explore --from A --to B --seed N --write NAME.scenario`")
             if "set listeners" in paths[file].text:
                 parser.error(f"{file} sets a listener, but the servers listen only on loopback; choose another seed")
+            if any(re.match(r"(at \S+ )?(fail|disk|resume|stop \d+ within) ", line) for line in paths[file].lines.values()):
+                parser.error(f"{file} has a fault that the servers cannot be given; choose another seed")
         return run(kraftsim, paths, force, keep)
 
     parser.set_defaults(run=lambda args: checked(args.kraftsim, args.scenarios, args.force, args.keep))

@@ -16,6 +16,12 @@ impl ExpectedState {
     pub(crate) fn error_of(&self, mistake: Mistake) -> Option<&'static str> {
         let is_static = self.level(KRAFT_VERSION) == 0;
         let is_invalid = match mistake {
+            // The leader may run either release, so only these refusals are certain.
+            Mistake::Upgrade(update) | Mistake::Downgrade(update)
+                if self.partial_release.is_some() =>
+            {
+                self.refuses(update)
+            }
             Mistake::Upgrade(update) => self.is_invalid_update(update, true),
             Mistake::Downgrade(update) | Mistake::UnsafeDowngrade(update) => {
                 self.is_invalid_update(update, false)
@@ -69,8 +75,17 @@ impl ExpectedState {
             && self.has(Capability::ControllerRegistration)
     }
 
+    /// The mistake that requests this level in the right direction.
+    pub(crate) fn as_mistake(&self, update: FeatureLevel) -> Mistake {
+        if update.level < self.level(update.feature) {
+            Mistake::Downgrade(update)
+        } else {
+            Mistake::Upgrade(update)
+        }
+    }
+
     /// Whether Kafka must refuse this update, whichever direction it names.
-    pub(super) fn refuses(&self, update: FeatureLevel) -> bool {
+    pub(crate) fn refuses(&self, update: FeatureLevel) -> bool {
         self.is_premature(update)
             || update.feature == METADATA_VERSION && self.is_lossy(METADATA_VERSION, update.level)
     }

@@ -5,11 +5,11 @@ use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
 use scenario::action::RELEASE_VERSION;
-use workload::supports;
+use workload::{Fault, supports};
 
 use crate::expected::{ExpectedState, finalization};
 use crate::path::{Brokers, UpgradePath};
-use crate::step::{Fault, FeatureLevel, Mistake, RollOrder, Step};
+use crate::step::{FeatureLevel, Mistake, RollOrder, Step};
 
 pub(super) fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
     *rng.pick(choices).expect("no list of choices is empty")
@@ -33,6 +33,11 @@ impl Draft<'_> {
         self.state = next;
         self.path.push(step);
         true
+    }
+
+    /// Adds an update that comes in the middle of a roll, or that would lose metadata.
+    fn add_refused(&mut self, update: FeatureLevel) -> bool {
+        self.state.refuses(update) && self.add(Step::Mistake(self.state.as_mistake(update)))
     }
 
     /// Sometimes switches to one of the `older` releases that can run, from which the upgrade then begins.
@@ -115,7 +120,7 @@ impl Draft<'_> {
         let step = Step::PartialRoll(to, self.random_order(), nodes as usize);
         let is_added = self.add(step);
         if self.rng.chance(1, 3) {
-            self.add(Step::RefusedUpdate(finalization(to)));
+            self.add_refused(finalization(to));
         } else if self.rng.chance(2, 3) {
             let update = (0..10).map(|_| self.random_level(to)).collect::<Vec<_>>();
             let mut mistakes = update.into_iter().map(Mistake::UpgradeWhileOldNodeIsDown);
@@ -236,8 +241,7 @@ impl Draft<'_> {
         if difference > 0 {
             self.add(Step::Upgrade(update))
         } else {
-            self.add(Step::Downgrade(update))
-                || self.rng.chance(1, 3) && self.add(Step::RefusedUpdate(update))
+            self.add(Step::Downgrade(update)) || self.rng.chance(1, 3) && self.add_refused(update)
         }
     }
 }

@@ -3,7 +3,7 @@
 use determinism::Rng;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
-use workload::supports;
+use workload::{Fault, supports};
 
 use super::draft::pick;
 use crate::expected::ExpectedState;
@@ -61,8 +61,9 @@ pub(super) fn insert(
     }
     path.push(Step::Unsupported(step));
     if Step::Unsupported(step).release().is_some() {
-        // The generator allows any fault that the path already has.
-        let fault = path.steps.iter().find_map(|planned| planned.fault);
+        // The generator allows any fault that the path already has. A long pause needs a cluster that works.
+        let mut faults = path.steps.iter().filter_map(|planned| planned.fault);
+        let fault = faults.find(|fault| *fault != Fault::LongPause);
         path.steps.last_mut()?.fault = fault.filter(|_| rng.chance(1, 2));
     }
     let last = ExpectedState::after_each_step(&path).ok()?.pop()?;

@@ -12,7 +12,7 @@ use scenario::condition::Fact;
 use workload::{maintenance, parse_action};
 
 use super::Operator;
-use crate::step::{FeatureLevel, Step};
+use crate::step::{FeatureLevel, Mistake, Step};
 
 /// A restart makes any of the other voters the leader, so a few are usually enough to elect a given one.
 const MAX_LEADER_RESTARTS: usize = 3;
@@ -60,7 +60,10 @@ impl Operator<'_> {
         let voters: Vec<_> = self.goal.voters.iter().copied().collect();
         let releases: Vec<_> = voters.iter().filter_map(release_of).collect();
         let is_mixed = releases.iter().any(|release| *release != releases[0]);
-        let is_roll_continued = matches!(step, Step::Roll(..) | Step::RefusedUpdate(_));
+        let is_roll_continued = matches!(
+            step,
+            Step::Roll(..) | Step::Mistake(Mistake::Upgrade(_) | Mistake::Downgrade(_))
+        );
         if !(self.goal.setup.has_maintenance && is_mixed && is_roll_continued) {
             return Some(());
         }

@@ -3,7 +3,7 @@
 use determinism::Time;
 use engine::operator::Purpose;
 use engine::run::Run;
-use invariants::ProcessExit;
+use invariants::{ExitJustification, ProcessExit};
 use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::KRAFT_VERSION;
@@ -162,6 +162,11 @@ impl Operator<'_> {
         let new_exits = exits[aftermath.exits.len()..].to_vec();
         for exit in &new_exits {
             let (node, reason) = (exit.violation.node).zip(exit.violation.breach.exit_reason())?;
+            // A fault of this step or an earlier one has caused it, and the node was restarted.
+            if exit.justification == Some(ExitJustification::DiskFault) {
+                aftermath.exits.push(reason);
+                continue;
+            }
             if !is_excused(exit) {
                 // A start that Kafka refuses by design is no failure by itself.
                 if exit.is_refused_start && exit.justification.is_some() {

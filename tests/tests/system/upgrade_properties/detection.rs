@@ -140,6 +140,17 @@ fn a_path_that_follows_the_workaround_hits_only_the_harmless_case() {
 }
 
 #[test]
+fn a_path_ends_when_a_refused_upgrade_has_raised_kraft_version() {
+    let verdict = StoredHazard::named("REFUSED-UPGRADE").verdict();
+    let ids: Vec<_> = verdict
+        .judgement
+        .violations()
+        .map(|entry| entry.violation.id)
+        .collect();
+    assert_eq!(ids, ["LIN-4"], "{verdict}");
+}
+
+#[test]
 fn paths_cover_every_release_and_feature() {
     let paths: Vec<_> = (1..=1_000)
         .map(|seed| any_release_generator().generate(seed).unwrap())
@@ -184,6 +195,8 @@ fn a_path_executes_its_steps_and_matches_its_scenario() {
                 .filter_map(|report| report.fault)
                 // It spares each leader with a chance of one in two, and a step may have no election.
                 .filter(|fault| fault.kind != Fault::LeaderIsolation)
+                // Most kinds of messages are rare on a given link.
+                .filter(|fault| !fault.kind.is_of_messages())
                 .map(|fault| fault.has_fired),
         );
         let replay = kraftsim::play(&verdict.scenario().to_string()).unwrap();

@@ -369,10 +369,10 @@ fn paths_have_observers_older_releases_and_isolated_leaders() {
     let paths = (1..=500).map(|seed| generator.generate(seed).unwrap());
     let texts: Vec<_> = paths.map(|path| path.to_text()).collect();
     for items in [
-        ["; observers 1", "; add-voter"],
-        ["; dynamic", "; remove-voter"],
-        ["on 4.3.1", "; roll 3.9.2"],
-        ["; roll", "; fault LeaderIsolation"],
+        ["; observers 1", "; admin add-voter"],
+        ["; dynamic", "; admin remove-voter"],
+        ["on 4.3.1", "; roll to 3.9.2"],
+        ["; roll", "; fault leader-isolation"],
     ] {
         let has_items = |text: &String| items.iter().all(|item| text.contains(item));
         assert!(texts.iter().any(has_items), "{items:?}");

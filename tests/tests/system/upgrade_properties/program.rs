@@ -48,7 +48,7 @@ fn the_program_and_the_library_agree_on_every_path() {
                 }
             }
             let (status, result) = run_json(&format!(
-                "explore --from 3.9.2 --to 4.4.0 --seeds {first_seed}..{} --no-failures {options}",
+                "explore --from 3.9.2 --to 4.4.0 --seeds {first_seed}..{} --no-failures --accept all {options}",
                 first_seed + 20
             ));
             let mut reported_failures: Vec<_> = elements(&result["failures"])

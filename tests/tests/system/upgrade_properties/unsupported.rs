@@ -130,13 +130,13 @@ fn generated_paths_have_each_kind_of_step_and_fail_in_no_new_way() {
             .all(|text| text.matches("unsupported").count() == 1)
     );
     for kind in [
-        "FirstStart",
+        "first-start",
         "roll",
         "restart",
-        "Upgrade",
-        "Remove",
-        "ReformatM",
-        "ReformatL",
+        "admin upgrade-feature",
+        "remove-last-voter",
+        "reformat-majority",
+        "reformat-leader",
     ] {
         let item = format!("unsupported {kind}");
         assert!(texts.iter().any(|text| text.contains(&item)), "{kind}");
@@ -166,7 +166,7 @@ fn explore_counts_the_outcomes() {
         [&json!("as-expected"), &json!([outcome]), &json!(0)]
     );
     let line = "explore --from any --to any --voters 1 --seeds 1 --no-failures --unsupported";
-    run_line(line).assert_out(0, "which is not supported");
+    run_line(line).assert_out(0, ". unsupported ");
 }
 
 #[test]

@@ -410,12 +410,8 @@ impl ExploreArgs {
         parts.extend(
             (!self.accept.is_empty()).then(|| format!("--accept {}", self.accept.join(","))),
         );
-        parts.extend(
-            self.upgrade
-                .steps
-                .iter()
-                .map(|path| format!("--steps {}", shell::path(path.to_text()))),
-        );
+        let path = self.upgrade.path().ok().flatten();
+        parts.extend(path.map(|path| format!("--steps {}", shell::path(path.to_text()))));
         parts.extend(self.brokers.then(|| "--brokers".to_owned()));
         parts.extend(self.unsupported.then(|| "--unsupported".to_owned()));
         parts.extend(crate::release_args::override_flags(

@@ -79,7 +79,8 @@ impl ExploreArgs {
 
     fn path_campaign(&self, from: Vec<Release>, to: Vec<Release>) -> Result<Campaign, Diagnosis> {
         let overrides = self.bug_overrides(&[&from[..], &to].concat())?;
-        if let Some(path) = &self.upgrade.steps {
+        let path = self.upgrade.path()?;
+        if let Some(path) = &path {
             let (first, newest) = (path.setup().release, path.releases().pop());
             if !from.contains(&first) || newest.is_some_and(|newest| !to.contains(&newest)) {
                 let newest = newest.unwrap_or(first);
@@ -97,8 +98,8 @@ impl ExploreArgs {
         if let Some(voters) = self.voters {
             generator = generator.voters([voters as usize]);
         }
-        if let Some(path) = &self.upgrade.steps {
-            generator = generator.fixed((**path).clone());
+        if let Some(path) = path {
+            generator = generator.fixed(path);
         }
         if self.unsupported {
             generator = generator.unsupported();

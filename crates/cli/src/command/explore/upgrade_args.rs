@@ -5,6 +5,7 @@ use std::fmt;
 use clap::Args;
 use releases::Release;
 use scenario::action::QuorumKind;
+use terminal::Diagnosis;
 use upgrade::{Generator, UpgradePath};
 
 use super::release_set::ReleaseSet;
@@ -20,20 +21,28 @@ pub(super) struct UpgradeArgs {
     /// The releases, rule sets or jars:DIR to upgrade to, or `any`; the default with --from is the newest release
     #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = CONFLICTING_OPTIONS)]
     pub(super) to: Option<ReleaseList>,
-    /// Run this path with each seed; it needs --to. A failed check of the library prints the text
-    #[arg(long, value_name = "TEXT", requires = "to", value_parser = parse_path, conflicts_with_all = ["shard", "baseline", "voters", "quorum", "brokers", "unsupported", "profile", "rule"])]
-    pub(super) steps: Option<Box<UpgradePath>>,
-}
-
-fn parse_path(text: &str) -> Result<Box<UpgradePath>, String> {
-    let path = UpgradePath::parse(1, text).map_err(|error| error.to_string())?;
-    if path.releases().into_iter().any(Release::runs_on_jars) {
-        return Err("a path on jars can be repeated only in Rust".to_owned());
-    }
-    Ok(Box::new(path))
+    /// Run this path with each seed, such as 'on 4.3.1; roll to 4.4.0; fault power-loss'; it needs --to
+    #[arg(long, value_name = "TEXT", requires = "to", conflicts_with_all = ["shard", "baseline", "voters", "quorum", "brokers", "unsupported", "profile", "rule"])]
+    steps: Option<String>,
 }
 
 impl UpgradeArgs {
+    /// The path of `--steps`. Without an item `on`, it begins on the release of `--from`.
+    pub(super) fn path(&self) -> Result<Option<UpgradePath>, Diagnosis> {
+        let Some(text) = &self.steps else {
+            return Ok(None);
+        };
+        let text = match self.from.as_ref().map(|list| &list.0[..]) {
+            Some([from]) if text.split_whitespace().next() != Some("on") => {
+                format!("on {from}; {text}")
+            }
+            _ => text.clone(),
+        };
+        let path = UpgradePath::parse(1, &text);
+        path.map(Some)
+            .map_err(|error| Diagnosis::new(error.to_string()).at("--steps"))
+    }
+
     /// The pairs of releases that paths connect; empty without `--from` and `--to`.
     pub(super) fn pairs(&self, quorum: Option<QuorumKind>) -> Vec<(Release, Release)> {
         let Some((from, to)) = self.sources_and_targets() else {

@@ -53,14 +53,14 @@ fn a_failed_path_includes_an_upgrade_before_the_first_start() {
     let text = String::from_utf8(output.stdout).unwrap();
     assert_contains(
         &text,
-        "path upgrade to 4.4.0 before the first start; upgrade",
+        "path upgrade to 4.4.0 before the first start; admin upgrade-feature",
     );
 }
 
 #[test]
 fn a_bug_of_a_client_request_is_not_blamed_on_restarts() {
-    let line = "explore --from 4.3.1 --to 4.4.0 --seed 455 --accept all --steps 'on 4.3.1; level 11; voters 1; touch-records; fault Crash; \
-        upgrade metadata.version=4.3-IV0; roll 4.4.0 LeaderFirst'";
+    let line = "explore --from 4.3.1 --to 4.4.0 --seed 455 --accept all --steps 'on 4.3.1; level 11; voters 1; touch-records; \
+        fault crash-at-a-disk-operation; admin upgrade-feature metadata.version 4.3-IV0; roll leader all to 4.4.0'";
     snapshot(&folder(), "explore-request-bug", line, 0);
 }
 

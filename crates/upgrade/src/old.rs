@@ -1,0 +1,63 @@
+//! Reads the spellings of steps and faults that earlier releases have printed for `explore --steps`. Users keep such texts as tests.
+
+use workload::Fault;
+
+use crate::expected::ExpectedState;
+use crate::path::UpgradePath;
+use crate::step::{FeatureLevel, Mistake, RollOrder, Step, UnsupportedStep};
+use crate::step_text::variant;
+
+const ORDERS: [RollOrder; 4] = [
+    RollOrder::LeaderLast,
+    RollOrder::LeaderFirst,
+    RollOrder::BrokersFirst,
+    RollOrder::Random,
+];
+const UNSUPPORTED_STEPS: [UnsupportedStep; 5] = [
+    UnsupportedStep::FirstStart,
+    UnsupportedStep::UpgradeKRaftVersion,
+    UnsupportedStep::RemoveLastVoter,
+    UnsupportedStep::ReformatMajority,
+    UnsupportedStep::ReformatLeader,
+];
+
+pub(crate) fn fault(word: &str) -> Option<Fault> {
+    use Fault::{Crash, LeaderIsolation, Partition, Pause};
+    variant(&[Crash, Partition, Pause, LeaderIsolation], word)
+}
+
+/// The step that these words add to `path`; `None` if they are no old spelling.
+pub(crate) fn step(words: &[&str], path: &UpgradePath) -> Option<Step> {
+    let level = |word| FeatureLevel::parse_assignment(word);
+    Some(match *words {
+        ["roll", release, order] => Step::Roll(release.parse().ok()?, variant(&ORDERS, order)?),
+        ["roll", release, order, count] => Step::PartialRoll(
+            release.parse().ok()?,
+            variant(&ORDERS, order)?,
+            count.parse().ok()?,
+        ),
+        ["restart", release] => Step::Restart(release.parse().ok()?),
+        ["upgrade", word] => Step::Upgrade(level(word)?),
+        ["downgrade", word] => Step::Downgrade(level(word)?),
+        ["unsupported", name] => Step::Unsupported(variant(&UNSUPPORTED_STEPS, name)?),
+        ["unsupported", "roll", release, order] => Step::Unsupported(UnsupportedStep::Roll(
+            release.parse().ok()?,
+            variant(&ORDERS, order)?,
+        )),
+        ["unsupported", "restart", release] => {
+            Step::Unsupported(UnsupportedStep::Restart(release.parse().ok()?))
+        }
+        ["refused", mistake, word] => Step::Mistake(match (mistake, level(word)?) {
+            ("update", update) => match ExpectedState::after_each_step(path) {
+                Ok(states) => states.last()?.as_mistake(update),
+                Err(_) => Mistake::Upgrade(update),
+            },
+            ("upgrade", update) => Mistake::Upgrade(update),
+            ("downgrade", update) => Mistake::Downgrade(update),
+            ("unsafe-downgrade", update) => Mistake::UnsafeDowngrade(update),
+            ("upgrade-while-down", update) => Mistake::UpgradeWhileOldNodeIsDown(update),
+            _ => return None,
+        }),
+        _ => return None,
+    })
+}
