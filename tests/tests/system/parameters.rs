@@ -54,7 +54,7 @@ fn each_combination_has_the_result_of_its_printed_command_and_of_the_library() {
         assert_eq!(cell["set_up"], own.verdict.is_ok());
         assert_eq!(repeat(&cell["again"]) == 0, cell["passed"] == true);
         assert_eq!(
-            own.verdict.as_ref().is_ok_and(|it| it.passed()),
+            own.verdict.as_ref().is_ok_and(engine::judge::Judgement::passed),
             cell["passed"] == true
         );
     }
@@ -265,4 +265,28 @@ fn a_sweep_observes_the_half_done_finalization() {
     let document = kraftsim_tests::cli::run_line(&line).json();
     let mut levels = elements(&document["observed"]).map(|group| &group["answers"]["features"]);
     assert!(levels.any(|it| it["kraft.version"] == 1 && it["metadata.version"] == 21));
+}
+
+#[test]
+fn a_runbook_takes_parameters() {
+    let folder = folder_with(
+        "version 2\nparameter to 4.4.0\nnew-cluster\nconfig 1.properties\non 4.3.1\nseeds 1\nroll to $to\n",
+    );
+    folder.write(
+        "1.properties",
+        "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://c1:9093\n\
+         controller.quorum.voters=1@c1:9093\nlog.dirs=data\n",
+    );
+    folder.run("rehearse --path @a").assert_code(0);
+    let output = folder.run("rehearse --path @a --vary to=4.0.2,4.4.0 --json --report @page.html");
+    output.assert_code(1);
+    let document = output.json();
+    assert_eq!(results(&document), ["failed", "passed"]);
+    for cell in elements(&document["combinations"]) {
+        assert_eq!(repeat(&cell["again"]) == 0, cell["passed"] == true);
+    }
+    assert_contains(&folder.read("page.html"), "of 2 combinations");
+    folder
+        .run("rehearse --path @a --vary too=4.4.0")
+        .assert_code(2);
 }

@@ -16,6 +16,7 @@ pub(crate) mod prepared;
 pub(super) mod runner;
 pub(super) mod settings;
 mod steps;
+mod varied;
 pub(super) mod verbose;
 
 use engine::judge::Batch;
@@ -37,7 +38,16 @@ use crate::verdict::{self, VerdictArgs};
 
 /// Runs the command.
 pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let read = |warnings: &mut _| Prepared::read(args, &path_file::read_text, warnings);
+    if args.vary.is_table() {
+        return varied::run(args, console);
+    }
+    let variant = (args.vary.is_given()).then(|| args.vary.only(&varied::source(args)?));
+    let variant = variant.transpose()?;
+    let text_of = |file: &std::path::Path| match &variant {
+        Some(variant) => Ok(variant.source.text.clone()),
+        None => path_file::read_text(file),
+    };
+    let read = |warnings: &mut _| Prepared::read(args, &text_of, warnings);
     let prepared = cluster::with_warnings(console, read)?;
     check_outputs(&prepared.args, &prepared.cluster)?;
     let exit = prepared.judge(|judged| report(&prepared, judged, console))?;

@@ -33,11 +33,11 @@ impl Variant {
         })
     }
 
-    /// The cell of a scenario that cannot be run to its end. `error` says why.
+    /// The cell of a file that cannot be run to its end. `error` says why.
     pub(crate) fn unfinished_cell(&self, error: &str) -> Cell {
         let mut kind = RunKind::from(RunResult::NoVerdict);
         kind.doubts.insert(engine::judge::Doubt::Unchecked);
-        let cause = "the scenario cannot run";
+        let cause = "the file cannot run";
         Cell {
             cause: cause.to_owned(),
             problem: Some(

@@ -117,6 +117,9 @@ pub struct RehearseArgs {
     /// The steps that follow the first start.
     #[command(flatten)]
     pub path: PathArgs,
+    /// The values of the parameters of the path file.
+    #[command(flatten)]
+    pub vary: crate::vary::VaryArgs,
     /// Run the path once for every disk operation and every arriving message, and kill that node there
     #[arg(long, conflicts_with_all = ["leader", "seeds"])]
     pub crash_each: bool,

@@ -42,6 +42,10 @@ impl PathFile {
     /// Parses the text of `file`. That name is used only in errors, and to find the files that the text names.
     pub(crate) fn parse(text: &str, file: &Path) -> Result<Self, Diagnosis> {
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        let text = scenario::expand_parameters(&text).map_err(|problem| {
+            let line = problem.position(&text).line;
+            of_problem(problem).at(format!("{}:{line}", file.display()))
+        })?;
         let is_old =
             version(&text).map_err(|error| error.at(file.display().to_string()))? < VERSION;
         let mut reader = Reader {

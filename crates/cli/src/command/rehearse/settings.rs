@@ -33,7 +33,7 @@ impl SettingParser {
     pub(super) fn new() -> Self {
         let command = RehearseArgs::augment_args(Command::new("rehearse"));
         let mut names = long_names(&command);
-        names.retain(|name| name != PATH && !is_step(name));
+        names.retain(|name| name != PATH && name != "vary" && !is_step(name));
         SettingParser { command, names }
     }
 

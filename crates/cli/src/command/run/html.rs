@@ -62,12 +62,17 @@ const OMITTED_OPTIONS: [(&str, bool); 5] = [
     ("--resume", false),
 ];
 
-fn repeat_command(command_line: &[String]) -> String {
+/// The command line without those options, and without the `further` ones.
+pub(crate) fn repeat_command(command_line: &[String], further: &[(&str, bool)]) -> String {
     let mut argv = vec!["kraftsim"];
     let mut arguments = command_line.iter().skip(1).map(String::as_str);
     while let Some(argument) = arguments.next() {
         let name = argument.split('=').next().unwrap_or(argument);
-        match OMITTED_OPTIONS.iter().find(|(option, _)| *option == name) {
+        match OMITTED_OPTIONS
+            .iter()
+            .chain(further)
+            .find(|(option, _)| *option == name)
+        {
             None => argv.push(argument),
             Some((_, true)) if !argument.contains('=') => {
                 arguments.next();
@@ -94,7 +99,7 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &HtmlOptions<'_>)
         loaded: &report.loaded,
     });
     let recordings: Vec<Recording<'_>> = recordings.collect();
-    let generating_command = options.command_line.map(repeat_command);
+    let generating_command = options.command_line.map(|line| repeat_command(line, &[]));
     let distributions = reports
         .iter()
         .filter_map(super::measurements::table)
@@ -116,7 +121,7 @@ mod tests {
 
     #[test]
     fn the_repeat_command_omits_output_options() {
-        let repeat = |line| repeat_command(&shlex::split(line).unwrap());
+        let repeat = |line| repeat_command(&shlex::split(line).unwrap(), &[]);
         let line = "./kraftsim rehearse 'my dir' --report a.html --to 4.4.0";
         assert_eq!(repeat(line), "kraftsim rehearse 'my dir' --to 4.4.0");
         let line = "kraftsim explore --report=a.html --write b --resume --seeds 7";
