@@ -154,7 +154,7 @@ impl InjectedFault {
         for action in first {
             match moment {
                 _ if cluster.run.needs_model(&action).is_some() => {
-                    cluster.skip(invariants::Skip::RealFault)
+                    cluster.skip(invariants::Skip::RealFault);
                 }
                 Moment::DiskOperation(_) => cluster.perform(action),
                 Moment::Period { start, .. } => cluster.act_at(start, action),

@@ -1,7 +1,7 @@
 //! Tests the built-in examples, which must work without the repository, and the flags that several commands share.
 #![cfg(feature = "full-tests")]
 
-use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
+use kraftsim_tests::cli::{run_cli, run_line};
 use serde_json::Value;
 
 use crate::support::{assert_contains, assert_exit, split_args};

@@ -54,7 +54,9 @@ fn each_combination_has_the_result_of_its_printed_command_and_of_the_library() {
         assert_eq!(cell["set_up"], own.verdict.is_ok());
         assert_eq!(repeat(&cell["again"]) == 0, cell["passed"] == true);
         assert_eq!(
-            own.verdict.as_ref().is_ok_and(engine::judge::Judgement::passed),
+            own.verdict
+                .as_ref()
+                .is_ok_and(engine::judge::Judgement::passed),
             cell["passed"] == true
         );
     }

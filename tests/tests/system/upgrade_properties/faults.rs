@@ -94,7 +94,7 @@ fn transfers(verdict: &Verdict) -> Vec<(Release, Release)> {
             (_, EventData::Start(release)) => releases.extend([(entry.node, release)]),
             (JournalEvent::Leads(_), _) => leader = entry.node,
             (JournalEvent::SnapshotLoaded(_), _) => {
-                transfers.push((releases[&leader], releases[&entry.node]))
+                transfers.push((releases[&leader], releases[&entry.node]));
             }
             _ => {}
         }

@@ -94,6 +94,7 @@ fn the_bootstrap_causes_each_record_once() {
         cluster.activate(Some(Bootstrap {
             written: &[credential()],
             of_other_controllers: &[],
+            format: None,
             files: [&[], &[]],
         }));
         cluster.commit(&vec![credential(); 1 + usize::from(wrong)])
