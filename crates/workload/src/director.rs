@@ -142,6 +142,7 @@ impl Director {
         &self.fault_effects
     }
 
+    /// Sets which processes are restarted from now on.
     pub fn set_supervision(&mut self, supervision: Supervision) {
         self.supervision = supervision;
     }
