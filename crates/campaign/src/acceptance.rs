@@ -1,44 +1,11 @@
 //! The parts of a [`Summary`] that depend on which known bugs are accepted.
 
-use std::collections::BTreeSet;
-
-use engine::judge::{Batch, FailureKey, Group};
+use engine::judge::FailureKey;
 
 use crate::campaign::Campaign;
-use crate::counts::{Count, Counts};
+use crate::counts::{add_group, failed_counts};
 use crate::result::ViolationRecord;
 use crate::summary::Summary;
-
-fn add<K: Ord + Clone>(counts: &mut Counts<K>, group: &Group<u64>, keys: impl Iterator<Item = K>) {
-    let count = Count {
-        times: group.count,
-        first_seed: group.example,
-    };
-    for key in keys.collect::<BTreeSet<K>>() {
-        counts.add(key, count);
-    }
-}
-
-/// The failed seeds by their known causes, and by their invariants. A path counts only under the failure that decides it, because
-/// that is the one that gets shrunk.
-pub(crate) fn failed_counts(
-    batch: &Batch<u64>,
-    are_paths: bool,
-) -> (Counts<Vec<String>>, Counts<String>) {
-    let (mut by_causes, mut by_invariant) = (Counts::default(), Counts::default());
-    for (kind, group) in batch.kinds() {
-        let failures = || kind.failures.iter().filter(|key| !key.is_accepted());
-        let limit = match failures().any(|key| key.causes.is_empty()) {
-            _ if !are_paths => usize::MAX,
-            is_new => usize::from(!is_new),
-        };
-        let known = failures().filter(|key| !key.causes.is_empty()).take(limit);
-        add(&mut by_causes, group, known.map(FailureKey::names));
-        let ids = failures().filter_map(|key| key.invariant.clone());
-        add(&mut by_invariant, group, ids);
-    }
-    (by_causes, by_invariant)
-}
 
 impl Summary {
     /// Judges the seeds again, with the known bugs that `campaign` accepts. A failure that was accepted before has no example, so its
@@ -77,7 +44,7 @@ impl Summary {
         for (kind, group) in self.batch.kinds() {
             let accepted = || kind.failures.iter().filter(|key| key.is_accepted());
             self.hidden += accepted().next().map_or(0, |_| group.count);
-            add(
+            add_group(
                 &mut self.excused,
                 group,
                 accepted().flat_map(FailureKey::names),

@@ -1,5 +1,6 @@
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use engine::judge::{Batch, FailureKey, Group};
 use serde::{Deserialize, Serialize};
 
 /// The number of occurrences of an event across seeds.
@@ -76,4 +77,39 @@ impl<K: Ord + Clone> From<Counts<K>> for Vec<(K, Count)> {
     fn from(counts: Counts<K>) -> Self {
         counts.0.into_iter().collect()
     }
+}
+
+pub(crate) fn add_group<K: Ord + Clone>(
+    counts: &mut Counts<K>,
+    group: &Group<u64>,
+    keys: impl Iterator<Item = K>,
+) {
+    let count = Count {
+        times: group.count,
+        first_seed: group.example,
+    };
+    for key in keys.collect::<BTreeSet<K>>() {
+        counts.add(key, count);
+    }
+}
+
+/// The failed seeds by their known causes, and by their invariants. A path counts only under the failure that decides it, because
+/// that is the one that gets shrunk.
+pub(crate) fn failed_counts(
+    batch: &Batch<u64>,
+    are_paths: bool,
+) -> (Counts<Vec<String>>, Counts<String>) {
+    let (mut by_causes, mut by_invariant) = (Counts::default(), Counts::default());
+    for (kind, group) in batch.kinds() {
+        let failures = || kind.failures.iter().filter(|key| !key.is_accepted());
+        let limit = match failures().any(|key| key.causes.is_empty()) {
+            _ if !are_paths => usize::MAX,
+            is_new => usize::from(!is_new),
+        };
+        let known = failures().filter(|key| !key.causes.is_empty()).take(limit);
+        add_group(&mut by_causes, group, known.map(FailureKey::names));
+        let ids = failures().filter_map(|key| key.invariant.clone());
+        add_group(&mut by_invariant, group, ids);
+    }
+    (by_causes, by_invariant)
 }

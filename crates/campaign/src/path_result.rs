@@ -5,8 +5,6 @@ use node::ExitReason;
 use serde::{Deserialize, Serialize};
 use upgrade::Stage;
 
-use crate::result::ViolationRecord;
-
 /// The outcome of an upgrade path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -62,7 +60,7 @@ impl PathEvent {
     }
 }
 
-const VIOLATED: &str = "violated";
+pub(crate) const VIOLATED: &str = "violated";
 
 /// Identifies how an upgrade path failed: by the kind of its outcome and by its first violation, if any.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -72,7 +70,7 @@ pub struct PathFailure {
     pub symptom: Option<String>,
     pub exit: Option<String>,
     #[serde(rename = "ending")]
-    outcome_kind: String,
+    pub(crate) outcome_kind: String,
     /// With real Kafka jars: the signature of the first violation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<String>,
@@ -89,17 +87,6 @@ impl PathFailure {
             outcome_kind: VIOLATED.to_owned(),
             signature: None,
             likely_causes: Vec::new(),
-        }
-    }
-
-    pub(crate) fn of_record(record: &ViolationRecord) -> Self {
-        PathFailure {
-            invariant: Some(record.id.clone()),
-            symptom: Some(record.symptom.clone()),
-            exit: record.exit.clone(),
-            outcome_kind: VIOLATED.to_owned(),
-            signature: Some(record.signature.clone()),
-            likely_causes: record.likely_causes.clone(),
         }
     }
 }

@@ -401,3 +401,16 @@ pub(crate) fn is_injected(cause: &str, injected: &[String]) -> bool {
 pub(crate) fn to_strings<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<String> {
     names.into_iter().map(str::to_owned).collect()
 }
+
+impl PathFailure {
+    fn of_record(record: &ViolationRecord) -> Self {
+        PathFailure {
+            invariant: Some(record.id.clone()),
+            symptom: Some(record.symptom.clone()),
+            exit: record.exit.clone(),
+            outcome_kind: crate::path_result::VIOLATED.to_owned(),
+            signature: Some(record.signature.clone()),
+            likely_causes: record.likely_causes.clone(),
+        }
+    }
+}

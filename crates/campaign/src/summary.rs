@@ -236,7 +236,7 @@ impl Summary {
         let kind = result.kind();
         let mut batch = Batch::default();
         batch.add(seed, kind.clone());
-        let (failed_for, by_invariant) = crate::acceptance::failed_counts(&batch, path.is_some());
+        let (failed_for, by_invariant) = crate::counts::failed_counts(&batch, path.is_some());
         Summary {
             batch,
             results: [kind.result].into_iter().collect(),

@@ -18,7 +18,6 @@ mod defaulted_args;
 mod help;
 pub mod jars_args;
 pub mod log_args;
-mod observe;
 mod output;
 pub mod output_args;
 mod problems;

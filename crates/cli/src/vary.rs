@@ -1,10 +1,5 @@
 //! `--vary`: the values for the parameters of a file.
 
-mod document;
-mod rows;
-mod scenario_cell;
-pub(crate) mod table;
-
 use clap::Args;
 use engine::describe::shell;
 use files::scenarios::ScenarioText;
@@ -19,7 +14,7 @@ pub struct VaryArgs {
     /// Give these values to a parameter of the file: a list, or a range FIRST..LAST[:STEP] that includes both. Several combinations give
     /// one table. A/B=1/2,3/4 varies two parameters together
     #[arg(long = "vary", value_name = "NAME=VALUE,…", value_parser = parse_axis)]
-    axes: Vec<Axis>,
+    pub(crate) axes: Vec<Axis>,
 }
 
 fn parse_axis(text: &str) -> Result<Axis, String> {
@@ -60,7 +55,11 @@ impl Variant {
             _ => scenario::parameters::bind(&source.text, &values)
                 .map_err(|problem| diagnosis(problem, source))?,
         };
-        let source = crate::command::run::report::with_text(source, &text);
+        let source = ScenarioText {
+            path: source.path.clone(),
+            name: source.name.clone(),
+            text,
+        };
         Ok(Variant {
             combination,
             source,

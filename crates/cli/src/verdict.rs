@@ -198,7 +198,8 @@ impl VerdictArgs {
             ))
         });
         let summary = verdict.summary.clone().with_all(note);
-        let xml = || junit::render(verdict, &summary);
+        let whole = (verdict.command, verdict.result(), verdict.exit);
+        let xml = || junit::render(whole, &verdict.cases, &summary);
         if self.is_json() {
             let batch = BatchDocument {
                 passed: verdict.exit == Exit::Success,

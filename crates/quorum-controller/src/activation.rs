@@ -107,7 +107,7 @@ pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, Activa
         records: plan.to_records(),
         shape: plan.atomicity(),
         aborted_transaction: input.transaction_start,
-        message: message::describe(&plan, log, input.transaction_start),
+        message: message::describe(&plan, log == LogContent::Empty, input.transaction_start),
         metadata_version: plan.version,
     })
 }

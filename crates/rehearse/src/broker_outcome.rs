@@ -180,12 +180,7 @@ impl BrokerMonitor {
                 .any(|broker| broker.id() == id && run.why_fenced(broker).is_none())
         };
         let machines = run.world().machines();
-        let given = machines.filter(|machine| {
-            machine
-                .config()
-                .server()
-                .has_role(config::ProcessRole::Broker)
-        });
+        let given = machines.filter(|it| run.has_role(it.id(), config::ProcessRole::Broker));
         let outcome = BrokerOutcome {
             not_serving: fenced.chain(exited).chain(slow_heartbeats(run)).collect(),
             warnings: warnings

@@ -12,10 +12,10 @@ use scenario::verbs::time::{Roll, Timing};
 use scenario::{Action, Command, ExpectedOutcome};
 use world::Machine;
 
-use crate::command_step::{CommandStep, halted_by};
+use crate::command_step::halted_by;
 use crate::expectations::FailedLine;
 use crate::facts::quorum_needs;
-use crate::plan::{NodeChanges, RollOrder, StartOrder};
+use crate::plan::{CommandStep, NodeChanges, RollOrder, StartOrder};
 use crate::plan_runner::PlanRunner;
 
 /// The responses after which a change can still be committed, and which are therefore no refusal.

@@ -9,19 +9,7 @@ use scenario::action::{ClientAction, DiskAction, NodeSelector, Nodes, ProcessAct
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, ExpectedOutcome, feature_level, without_secrets};
 
-use crate::plan::{NodeChanges, Step};
-
-/// Scenario commands that are executed as one phase. [`planning`](crate::planning) builds it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CommandStep {
-    /// One command, or those that take nodes down and start them again.
-    pub(crate) commands: Vec<Command>,
-    pub(crate) outcome: ExpectedOutcome,
-    /// What the nodes that it starts get.
-    pub(crate) changes: NodeChanges,
-    /// The nodes that are down from the first start until this step.
-    pub(crate) joining: Vec<NodeId>,
-}
+use crate::plan::{CommandStep, Step};
 
 /// The nodes that are named by their ids.
 pub(crate) fn named_ids(nodes: &Nodes) -> Vec<NodeId> {

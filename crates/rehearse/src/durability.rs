@@ -10,7 +10,6 @@ use image::parts::configs::{BROKER, TOPIC};
 use image::parts::topics::TopicImage;
 use records::NodeId;
 
-use crate::diagnose::{Cause, Finding};
 use crate::messages::{UNCLEAN_ELECTION, is_true};
 use crate::text::truncated_list;
 
@@ -27,6 +26,15 @@ pub(crate) struct Durability {
     is_cluster_unclean: Option<bool>,
     /// Whether each topic allows them.
     unclean_topics: BTreeMap<String, bool>,
+}
+
+/// A setting that a step has made weaker.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Weakening {
+    /// If not, unclean elections are enabled.
+    pub(crate) is_of_min_isr: bool,
+    pub(crate) headline: String,
+    pub(crate) text: String,
 }
 
 impl Durability {
@@ -67,26 +75,22 @@ impl Durability {
     }
 
     /// What is weaker than `before`. `step` is the printed number of the step in between.
-    pub(crate) fn weaker_than(&self, before: &Durability, step: usize) -> Vec<Finding> {
+    pub(crate) fn weaker_than(&self, before: &Durability, step: usize) -> Vec<Weakening> {
         let lower = self.lower_min_isr(before).map(|(whose, from, to)| {
             let text = format!(
                 "{MIN_ISR} of {whose} falls from {from} to {to}, so fewer replicas can acknowledge a write with acks=all"
             );
             let headline = format!("step {step} lowers {MIN_ISR} from {from} to {to}");
-            (Finding::MIN_ISR_LOWERED, headline, text)
+            Weakening { is_of_min_isr: true, headline, text }
         });
         let unclean = self.newly_unclean(before).map(|whose| {
             let text = format!(
                 "{UNCLEAN_ELECTION} becomes true for {whose}: a controller with this setting elects replicas that lack committed messages"
             );
             let headline = format!("step {step} enables unclean leader elections");
-            (Finding::UNCLEAN_ELECTIONS, headline, text)
+            Weakening { is_of_min_isr: false, headline, text }
         });
-        let finding = |(name, headline, text)| {
-            let finding = Finding::new(Cause::Configuration, text).with_headline(headline);
-            finding.with_node_and_tag(None, name)
-        };
-        lower.into_iter().chain(unclean).map(finding).collect()
+        lower.into_iter().chain(unclean).collect()
     }
 
     /// The brokers, or else the topics, whose value falls furthest, with the old and the new value.

@@ -48,7 +48,6 @@ mod trial;
 pub mod verdict;
 
 pub use broker_outcome::{Availability, BrokerOutcome, OldBroker, PartitionList};
-pub use command_step::CommandStep;
 pub use crash::crash_points;
 pub use facts::{QuorumFacts, level_name, supported_range};
 pub use inventory::{
@@ -62,6 +61,7 @@ pub use messages::{
 pub use outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal, Rollback,
 };
+pub use plan::CommandStep;
 pub use plan::{
     CrashPoint, Edit, NodeChanges, PhaseFault, Plan, PlannedNode, RollOrder, RollbackCheck,
     StartEvent, StartOrder, Step,

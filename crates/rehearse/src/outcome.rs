@@ -226,3 +226,13 @@ pub struct ActivationOutcome {
     /// A paraphrase of what the release logs about the activation.
     pub text: String,
 }
+
+impl std::fmt::Display for Rollback {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}", self.release)?;
+        if self.restores_configs {
+            f.write_str(" with the earlier configuration")?;
+        }
+        Ok(())
+    }
+}

@@ -8,11 +8,9 @@ use quorum_controller::request::Execution;
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use records::{NodeId, Uuid};
 use releases::Release;
-use scenario::Spanned;
 use scenario::action::{ClientAction, DiskPoint, Format, UpgradeType};
+use scenario::{Command, ExpectedOutcome, Spanned};
 use world::{EPOCH_MS, SimDisk};
-
-use crate::command_step::CommandStep;
 
 /// The operations to simulate: a first start of all nodes, then steps. The first start and each step are one phase each.
 #[derive(Clone, Debug)]
@@ -147,6 +145,18 @@ pub enum PhaseFault {
     Crash(NodeId, DiskPoint),
     /// A node that has just become leader or active is, in half of the cases, isolated from all others for up to six seconds.
     LeadersCutOff,
+}
+
+/// Scenario commands that are executed as one phase. [`planning`](crate::planning) builds it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CommandStep {
+    /// One command, or those that take nodes down and start them again.
+    pub(crate) commands: Vec<Command>,
+    pub(crate) outcome: ExpectedOutcome,
+    /// What the nodes that it starts get.
+    pub(crate) changes: NodeChanges,
+    /// The nodes that are down from the first start until this step.
+    pub(crate) joining: Vec<NodeId>,
 }
 
 /// The new releases and configurations with which nodes restart. A node that is not listed keeps its current ones.

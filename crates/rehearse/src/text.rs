@@ -113,13 +113,3 @@ pub(crate) fn partition_list(names: &[String]) -> String {
         truncated_list(names)
     )
 }
-
-impl fmt::Display for crate::Rollback {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.release.fmt(f)?;
-        if self.restores_configs {
-            f.write_str(" with the earlier configuration")?;
-        }
-        Ok(())
-    }
-}

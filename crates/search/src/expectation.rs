@@ -22,7 +22,7 @@ use world::DownReason;
 
 use super::failure::Failure;
 use super::fewer_nodes::without_node;
-use super::judge::ScenarioInputs;
+use super::inputs::ScenarioInputs;
 use super::removable::{Removable, ends_fault};
 use super::script::{Script, action_of, command_count, is_wait, only_prints_or_checks};
 use super::shrink::{FindFirst, file_loader, find_first_result, is_stopped};

@@ -4,21 +4,12 @@ use engine::judge::{Judgement, Policy, Status};
 use engine::playback::{InputFiles, Options};
 use engine::{ViolationFilter, judge_until_error};
 use invariants::{CheckSummary, Skip, Violation};
-use scenario::action::Declaration;
-use scenario::{Command, Problem, Scenario};
+use scenario::{Problem, Scenario};
 
+use crate::inputs::ScenarioInputs;
 use crate::known_bugs::causes_in_model;
 use crate::real_nodes::RunOnJars;
 use crate::shrink::file_loader;
-
-/// A scenario with everything else that its run depends on.
-#[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-pub struct ScenarioInputs<'a> {
-    pub(crate) scenario: &'a Scenario,
-    pub(crate) options: &'a Options,
-    pub(crate) files: &'a InputFiles,
-}
 
 /// The verdict on a generated run with this number of events. It gets the causes that `kraftsim run` finds for its `scenario`.
 pub fn generated_verdict(
@@ -42,16 +33,7 @@ pub fn observed_verdict(summary: &CheckSummary, policy: Policy) -> Judgement {
     judgement
 }
 
-impl<'a> ScenarioInputs<'a> {
-    /// Bundles a scenario with its options and the files that it loads.
-    pub fn new(scenario: &'a Scenario, options: &'a Options, files: &'a InputFiles) -> Self {
-        ScenarioInputs {
-            scenario,
-            options,
-            files,
-        }
-    }
-
+impl ScenarioInputs<'_> {
     /// Runs the scenario until a command cannot be executed, and attributes its violations. Fails if the scenario is invalid.
     pub fn judge_up_to_error(self) -> Result<Judgement, Problem> {
         let (mut judgement, events) = self.run_once()?;
@@ -99,17 +81,6 @@ impl<'a> ScenarioInputs<'a> {
     /// Finds the known causes of the failures and unexpected exits in `judgement`. `events` is the event count of the judged run.
     pub fn attribute(self, judgement: &mut Judgement, events: u64) {
         self.attribute_status(judgement, Status::Failed, events);
-    }
-
-    /// The ids of the bugs and the changes of rules that the scenario or the options add.
-    pub(crate) fn injected_bugs(self) -> Vec<String> {
-        let statements = self.scenario.all_statements().into_iter();
-        let declared = statements.filter_map(|statement| match &statement.command.value {
-            Command::Declaration(Declaration::With(bug)) => Some(&bug.value),
-            _ => None,
-        });
-        let overrides = &self.options.bug_overrides().with;
-        declared.chain(overrides).cloned().collect()
     }
 
     /// Like [`Self::attribute`], for the violations with this status.

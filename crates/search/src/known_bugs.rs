@@ -13,8 +13,9 @@ use scenario::action::Declaration;
 use scenario::verbs::time::Timing;
 
 use crate::failure::Failure;
-use crate::judge::ScenarioInputs;
-use crate::rerunnable::{Evidence, ModelRun, Rerun, Rerunnable};
+use crate::inputs::ScenarioInputs;
+use crate::model_run::ModelRun;
+use crate::rerunnable::{Evidence, Rerun, Rerunnable};
 use crate::shrink::file_loader;
 
 /// A scenario often ends at its failure. Reruns go on for this long, so that a fix which only delays the failure does not seem to remove it.

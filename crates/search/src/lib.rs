@@ -32,8 +32,10 @@ mod expectation;
 pub mod explore;
 mod failure;
 mod fewer_nodes;
+mod inputs;
 mod judge;
 mod known_bugs;
+mod model_run;
 mod real_nodes;
 mod removable;
 mod rerunnable;
@@ -49,8 +51,10 @@ pub use cause::cause_of_violation;
 pub use engine::playback::InputFiles;
 pub use expectation::{ShrunkExpectation, shrink_expectation};
 pub use failure::Failure;
-pub use judge::{ScenarioInputs, generated_verdict, observed_verdict};
-pub use rerunnable::{ModelRun, Rerun};
+pub use inputs::ScenarioInputs;
+pub use judge::{generated_verdict, observed_verdict};
+pub use model_run::ModelRun;
+pub use rerunnable::Rerun;
 pub use shrink::{
     DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, file_loader, find_sequentially, shrink,
     shrink_violation,

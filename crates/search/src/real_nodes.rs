@@ -15,7 +15,7 @@ use invariants::{CheckSummary, Explanation, Symptom, Violation};
 use releases::Release;
 use scenario::Scenario;
 
-use crate::judge::ScenarioInputs;
+use crate::inputs::ScenarioInputs;
 use crate::known_bugs::causes_in_model;
 use crate::shrink::file_loader;
 

@@ -1,13 +1,11 @@
 //! [`Rerunnable`]: what the attribution of failures needs from a run.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use determinism::Time;
-use engine::run::BugOverrides;
 use invariants::known_failures::{KnownFailure, Precondition};
 use invariants::{CheckSummary, Violation};
-use releases::{KnownBug, Mutant, Release, Rules};
+use releases::KnownBug;
 
 use crate::failure::Failure;
 
@@ -86,7 +84,7 @@ impl Rerun {
     }
 }
 
-/// A run that can be repeated with bugs fixed. The tests of the attribution put scripted runs in the place of a [`ModelRun`].
+/// A run that can be repeated with bugs fixed. The tests of the attribution put scripted runs in the place of a real one.
 pub(crate) trait Rerunnable {
     /// Whether the run may contain this bug, so that a rerun without it is worthwhile.
     fn may_reach(&self, bug: &KnownBug) -> bool;
@@ -106,65 +104,5 @@ pub(crate) trait Rerunnable {
     /// Whether a failure of the run needs none of these changes.
     fn occurs_without(&self, ids: &[&str], failure: &Failure) -> bool {
         ids.is_empty() || (self.rerun(ids, None)).is_some_and(|run| run.evidence.has(failure))
-    }
-}
-
-/// Reruns without these bugs, with the original schedule or another one of this number. `None` if it cannot run.
-type RerunWithout<'a> = &'a dyn Fn(&[&str], Option<u64>) -> Option<Rerun>;
-
-/// A finished run of the model, and the function that repeats it.
-#[derive(Clone, Copy)]
-pub struct ModelRun<'a> {
-    /// What the checks have recorded.
-    pub summary: &'a CheckSummary,
-    pub releases: &'a BTreeSet<Release>,
-    pub bugs: &'a BugOverrides,
-    pub rerun: RerunWithout<'a>,
-}
-
-impl fmt::Debug for ModelRun<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ModelRun").finish_non_exhaustive()
-    }
-}
-
-impl ModelRun<'_> {
-    /// For each violation, the known bugs or the finding that cause it. `events` identifies the run's schedule.
-    pub fn causes<'a>(
-        &self,
-        violations: impl IntoIterator<Item = &'a Violation>,
-        events: u64,
-    ) -> Vec<Vec<&'static str>> {
-        crate::attribution::causes(self, &Evidence::of(violations, events))
-    }
-
-    fn injected_bugs(&self) -> impl Iterator<Item = &'static str> {
-        let names = self.bugs.with.iter();
-        names.filter_map(|name| Rules::known_bug(name).ok())
-    }
-}
-
-impl Rerunnable for ModelRun<'_> {
-    fn may_reach(&self, bug: &KnownBug) -> bool {
-        self.bugs.has_bug(bug, self.releases.iter().copied())
-    }
-
-    fn mutants(&self) -> Vec<&'static str> {
-        let injected = self.injected_bugs();
-        injected.filter(|id| Mutant::named(id).is_some()).collect()
-    }
-
-    fn additions(&self) -> Vec<&'static str> {
-        let changes = self.releases.iter().flat_map(|release| release.changes());
-        let change_ids = changes.map(|change| change.id());
-        self.injected_bugs().chain(change_ids).collect()
-    }
-
-    fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Rerun> {
-        (self.rerun)(without, schedule)
-    }
-
-    fn observations(&self) -> &CheckSummary {
-        self.summary
     }
 }

@@ -27,7 +27,7 @@ use self::point::{DOWNTIME, Restart};
 pub(crate) use self::recovery::Recovery;
 use super::expectation::without_time;
 use super::failure::Failure;
-use super::judge::ScenarioInputs;
+use super::inputs::ScenarioInputs;
 use super::script::action_of;
 use super::shrink::file_loader;
 use crate::InputFiles;

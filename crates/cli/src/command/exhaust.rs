@@ -61,7 +61,7 @@ pub struct ExhaustArgs {
     #[command(flatten)]
     vary: crate::vary::VaryArgs,
     #[command(flatten)]
-    observe: crate::observe::ObserveArgs,
+    observe: crate::command::observe::ObserveArgs,
     /// Maximum number of process crashes per path: before any disk operation, or after a write or a send
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = count_parser())]
     pub crashes: u32,

@@ -148,11 +148,8 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
         .collect();
     if !expected.is_empty() {
         before = run_text(&with_expected_violations(&before.source.text, &expected))?;
-        changes.extend(
-            expected
-                .iter()
-                .map(|id| Block::text(format!("It expects a violation of {id}."))),
-        );
+        let change = |id| Block::text(format!("It expects a violation of {id}."));
+        changes.extend(expected.iter().map(change));
     }
     let stopped = before.outcome.judgement.stopped_checks();
     let stopped: Vec<_> = stopped.filter(|_| args.expect_violations).collect();

@@ -1,11 +1,10 @@
 //! Renders a verdict as an XML test suite for CI servers.
 
 use engine::describe::escape_unprintable;
+use engine::judge::RunResult;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use summary::{GLUE, Summary};
 use terminal::{Exit, Layout, Style};
-
-use super::Verdict;
 
 /// A part of a verdict, such as one scenario or one step of a rehearsal.
 pub(crate) struct Case {
@@ -32,22 +31,26 @@ fn test_case(name: &str, exit: Exit, summary: &Summary) -> TestCase {
     case
 }
 
-pub(super) fn render(verdict: &Verdict<'_>, summary: &Summary) -> String {
-    let mut suite = TestSuite::new(format!("kraftsim {}", verdict.command));
-    if let Some(result) = verdict.result() {
+pub(super) fn render(
+    (command, result, exit): (&str, Option<RunResult>, Exit),
+    cases: &[Case],
+    summary: &Summary,
+) -> String {
+    let mut suite = TestSuite::new(format!("kraftsim {command}"));
+    if let Some(result) = result {
         suite.add_property(("result", result.name()));
     }
     suite.add_property(("verdict", plain(&summary.headline).as_str()));
     suite.set_system_out(Layout::new(Style::Plain).summary(summary));
-    let cases = verdict.cases.iter();
+    let cases = cases.iter();
     suite.add_test_cases(
         cases
             .clone()
             .map(|case| test_case(&case.name, case.exit, &case.summary)),
     );
     // A CI server must not count the suite as better than the exit status.
-    if cases.map(|case| case.exit).max() < Some(verdict.exit) {
-        suite.add_test_case(test_case("all runs", verdict.exit, summary));
+    if cases.map(|case| case.exit).max() < Some(exit) {
+        suite.add_test_case(test_case("all runs", exit, summary));
     }
     let mut report = Report::new("kraftsim");
     report.add_test_suite(suite);

@@ -1,11 +1,10 @@
 //! [`Batch`]: the verdicts of many runs, and the one rule that turns them into an exit status.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
-use invariants::Skip;
 use serde::{Deserialize, Serialize};
 
+use super::doubt::Doubt;
 use super::{
     Acceptance, AcceptedBugs, JudgedViolation, Judgement, KnownBugsHit, ResultCounts, RunResult,
     Status,
@@ -38,44 +37,6 @@ impl FailureKey {
     /// The names of the causes.
     pub fn names(&self) -> Vec<String> {
         self.causes.iter().map(|(name, _)| name.clone()).collect()
-    }
-}
-
-/// Why runs in which nothing has failed give no verdict.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Doubt {
-    /// A written scenario has stopped the safety check of this skip.
-    StoppedCheck(String),
-    /// This injected bug or changed rule has changed no run.
-    NoEffect(String),
-    /// A question about a real cluster is open. The text says which, and how to settle it.
-    Open(String),
-    /// Something that was asked for was not checked. The command's own text says what.
-    Unchecked,
-}
-
-impl From<Skip> for Doubt {
-    fn from(skip: Skip) -> Self {
-        Doubt::StoppedCheck(skip.name().to_owned())
-    }
-}
-
-impl fmt::Display for Doubt {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Doubt::StoppedCheck(skip) => write!(
-                f,
-                "a safety check stopped. If the scenario intends that, add the line `accept {skip}` at its top"
-            ),
-            Doubt::NoEffect(id) => write!(
-                f,
-                "{id} changed no run, so nothing was learned about it. Choose runs that reach it"
-            ),
-            Doubt::Open(question) => f.write_str(question),
-            Doubt::Unchecked => f.write_str("not all that was asked for was checked"),
-        }
     }
 }
 
@@ -217,6 +178,7 @@ impl<V: Ord + Clone> Batch<V> {
         Group { count, example }.add_to(&mut self.kinds, kind);
     }
 
+    /// Adds the runs and the doubts of another batch.
     pub fn merge(&mut self, other: Batch<V>) {
         for (kind, group) in other.kinds {
             group.add_to(&mut self.kinds, kind);

@@ -9,9 +9,9 @@ use invariants::{
 use releases::Rules;
 use scenario::{Problem, Span};
 
-use super::batch::Doubt;
 use super::causes::describe_causes_of;
 use super::checks::Checks;
+use super::doubt::Doubt;
 use super::evidence::{
     ExpectedFailures, FailedLine, Origin, UnacknowledgedRequest, candidates, exit_of,
 };

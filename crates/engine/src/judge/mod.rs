@@ -6,6 +6,7 @@
 mod batch;
 mod causes;
 mod checks;
+mod doubt;
 mod evidence;
 mod judgement;
 mod policy;
@@ -15,9 +16,10 @@ mod skip_notes;
 #[cfg(test)]
 mod tests;
 
-pub use batch::{Batch, Conclusion, Doubt, FailureKey, Group, RunKind};
+pub use batch::{Batch, Conclusion, FailureKey, Group, RunKind};
 pub use causes::{describe_causes, describe_causes_of, describe_stored_causes, explain_exit};
 pub use checks::{CheckResult, Checks, NotChecked};
+pub use doubt::Doubt;
 pub use evidence::UnacknowledgedRequest;
 pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement};

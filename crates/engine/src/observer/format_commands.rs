@@ -2,18 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use determinism::Time;
 use disk::path;
-use invariants::inspection::{BootstrapFiles, FormatCommand, Inspection, UnusedDirectory};
-use invariants::known_failures::Precondition;
+use invariants::inspection::{BootstrapFiles, FormatCommand};
 use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, Checkpoint, ZERO_CHECKPOINT_PATH};
 use raft_log::legacy;
 use records::NodeId;
 use records::control::ControlRecord;
 use releases::storage::BootstrapFile;
-use world::{Machine, SimDisk};
+use world::SimDisk;
 
-use super::activation::{data_records, has_empty_legacy_file};
+use super::activation::data_records;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct FormatCommands(BTreeMap<NodeId, Entry>);
@@ -99,40 +97,5 @@ impl FormatCommands {
             read(disk, directory, entry.tool),
             entry.command.files.clone(),
         ])
-    }
-}
-
-impl super::Observer {
-    /// Records the command that has given a controller's metadata log directory its `meta.properties`. Its uninterrupted run leaves `disk`.
-    pub(crate) fn record_format(
-        &mut self,
-        node: NodeId,
-        disk: &SimDisk,
-        directory: &str,
-        tool: BootstrapFile,
-    ) {
-        self.results
-            .disks
-            .formats
-            .insert(node, disk, directory, tool);
-    }
-
-    /// Checks a metadata log directory that has a `meta.properties` after a run of the storage tool.
-    pub(crate) fn check_formatted(&mut self, now: Time, machine: &Machine, directory: &str) {
-        let (node, formats) = (machine.id(), &self.results.disks.formats);
-        let Some([found, expected]) = &formats.found_and_expected(node, machine.disk(), directory)
-        else {
-            return;
-        };
-        if has_empty_legacy_file(machine) {
-            let invariants = &mut self.results.invariants;
-            invariants.begin_precondition(now, Precondition::EmptyLegacyFile);
-        }
-        let directory = UnusedDirectory {
-            path: directory,
-            found,
-            expected,
-        };
-        self.inspect(now, node, &Inspection::LooksFormatted(directory));
     }
 }

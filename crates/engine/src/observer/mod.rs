@@ -20,6 +20,7 @@ mod exits;
 mod expected_bootstrap;
 mod feature_levels;
 mod format_commands;
+mod formatted;
 mod journal;
 mod listing;
 mod log_batches;

@@ -1,16 +1,19 @@
 //! The log message of an activation.
 
-use super::LogContent;
 use super::plan::{Plan, Transactions};
 use crate::bootstrap::BootstrapMetadata;
 
 /// Describes `plan`. `transaction_start` is the offset of the transaction that an earlier leader has left open.
-pub(super) fn describe(plan: &Plan<'_>, log: LogContent, transaction_start: Option<i64>) -> String {
+pub(super) fn describe(
+    plan: &Plan<'_>,
+    is_log_empty: bool,
+    transaction_start: Option<i64>,
+) -> String {
     let records = plan
         .bootstrap
         .map(|bootstrap| describe_records(plan, bootstrap));
     let message = match (records, transaction_start) {
-        (Some(records), None) if log == LogContent::NotEmpty => {
+        (Some(records), None) if !is_log_empty => {
             format!("the log is not empty, but the bootstrap is written again: {records}")
         }
         (Some(records), None) => format!("the log is empty: {records}"),

@@ -16,8 +16,7 @@ use super::requested::{changes, is_lasting};
 use super::{Entity, Folder, Inventory, LogStatus};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
 use crate::config_override::{OverrideMonitor, Overrides};
-use crate::diagnose::Finding;
-use crate::durability::Durability;
+use crate::durability::{Durability, Weakening};
 use crate::expectations::FailedLine;
 use crate::facts::requested_levels;
 use crate::leftover::LeftoverRegistration;
@@ -57,7 +56,7 @@ pub struct Audit {
     /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled eligible leader replicas (ELR).
     pub(crate) removed_configs: BTreeSet<Entity>,
     pub(crate) overrides: Overrides,
-    pub(crate) weaker_durability: Vec<Finding>,
+    pub(crate) weaker_durability: Vec<Weakening>,
     pub(crate) failed_lines: Vec<FailedLine>,
     /// Whether a fault of the path is in force, and a later step can end it.
     pub(crate) is_under_fault: bool,
@@ -180,7 +179,7 @@ impl<'a> Auditor<'a> {
     }
 
     /// The settings that the step of this phase has weakened. The side effects of a feature update are among the [`Overrides`].
-    pub(crate) fn weaker_durability(&mut self, run: &Run, phase: usize) -> Vec<Finding> {
+    pub(crate) fn weaker_durability(&mut self, run: &Run, phase: usize) -> Vec<Weakening> {
         let steps = &self.plan.steps;
         let can_change = |step: &Step| {
             !step.request_items().is_empty()

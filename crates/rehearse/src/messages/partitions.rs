@@ -109,10 +109,8 @@ impl Partitions {
         for (node, dirs) in dirs {
             let id = node.id();
             if let Some(epoch) = metadata.broker_epochs.get(&id) {
-                shutdowns.insert(
-                    id,
-                    Shutdown::of(node, *epoch, copies.is_assumed_complete(id)),
-                );
+                let is_complete = copies.is_assumed_complete(id);
+                shutdowns.insert(id, Shutdown::of(node, *epoch, is_complete));
             }
             for dir in dirs {
                 read_directory(node, dir, copies, &mut by_name, &mut anomalies);

@@ -17,7 +17,6 @@ use scenario::condition::Fact;
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Scenario, ScenarioLine, Spanned, Statement};
 
-use super::configs::{NextConfigs, PendingConfig};
 use super::error::{PlanError, PlanErrorKind};
 use super::line::{Entry, PathLine, PathStep};
 use super::setup::Setup;
@@ -358,4 +357,15 @@ fn permutations(nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
         }
     }
     all
+}
+
+/// The content of the file of each [`Entry::Config`](super::Entry::Config), by its node and its name.
+pub type NextConfigs = BTreeMap<(NodeId, String), node::NodeConfig>;
+
+/// A configuration that its node has yet to read.
+pub(super) struct PendingConfig {
+    pub(super) location: Option<String>,
+    pub(super) implies_restart: bool,
+    /// The index of the first later roll. It has left the node out.
+    pub(super) first_roll: Option<usize>,
 }

@@ -9,24 +9,13 @@ use releases::Release;
 use scenario::Command;
 use scenario::action::Declaration;
 
-use super::builder::{Built, StepBuilder};
+use super::builder::{Built, PendingConfig, StepBuilder};
 use super::error::{PlanError, PlanErrorKind};
 use crate::{NodeChanges, StartOrder, Step};
-
-/// The content of the file of each [`Entry::Config`](super::Entry::Config), by its node and its name.
-pub type NextConfigs = BTreeMap<(NodeId, String), NodeConfig>;
 
 const IDENTITY: [&str; 2] = ["node.id", "broker.id"];
 /// The files of a node have been read or formatted with these before any `set` applies.
 const STORAGE: [&str; 4] = ["process.roles", "log.dir", "log.dirs", "metadata.log.dir"];
-
-/// A configuration that its node has yet to read.
-pub(super) struct PendingConfig {
-    location: Option<String>,
-    implies_restart: bool,
-    /// The index of the first later roll. It has left the node out.
-    first_roll: Option<usize>,
-}
 
 impl StepBuilder<'_> {
     pub(super) fn give_file(&mut self, id: NodeId, file: &str, implies_restart: bool) -> Built {

@@ -58,7 +58,7 @@ impl PathStep {
             outcome: statement.expected_outcome(),
             ..statement.command.value.clone().into()
         };
-        match refusal::advice(&step) {
+        match refusal::advice(&step.command, step.outcome) {
             None => Ok(step),
             Some(advice) => {
                 let span = statement.command.span.clone();

@@ -8,17 +8,15 @@ use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, ExpectedOutcome};
 
-use super::line::PathStep;
-
 const IN_A_SCENARIO: &str = "save the rehearsal with `--write DIR`, and add it to that scenario";
 const PRINTS: &str = "check the state with `expect`, or print it with `--verbose`";
 
 /// What to do in place of the step; `None` if a path takes it.
-pub(super) fn advice(step: &PathStep) -> Option<&'static str> {
-    if step.outcome != ExpectedOutcome::Effect && !step.command.is_request() {
+pub(super) fn advice(command: &Command, outcome: ExpectedOutcome) -> Option<&'static str> {
+    if outcome != ExpectedOutcome::Effect && !command.is_request() {
         return Some("in a path, `try` and `refused` stand only before a request");
     }
-    match &step.command {
+    match command {
         Command::Declaration(declaration) => of_declaration(declaration),
         Command::Action(Action::Client(request)) | Command::Timing(Timing::Admin(request)) => {
             request.items().iter().find_map(of_request)

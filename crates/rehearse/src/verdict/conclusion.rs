@@ -6,9 +6,7 @@ use engine::judge::{
     Acceptance, Batch, Conclusion, Doubt, FailureKey, KnownBugsHit, RunKind, RunResult,
 };
 
-use super::{
-    Accepted, Problem, ProblemKind as Kind, Requirement, Status, Verdict, nothing_to_check,
-};
+use super::{Accepted, Problem, ProblemKind as Kind, Requirement, Status, Verdict};
 use crate::diagnose::Assumption;
 
 impl Kind {
@@ -23,7 +21,7 @@ impl Kind {
     fn doubt(&self) -> Option<Doubt> {
         match self {
             Self::UnusedChange(id) => Some(Doubt::NoEffect(id.clone())),
-            Self::NothingToCheck(it) => Some(Doubt::Open(nothing_to_check::headline(*it))),
+            Self::NothingToCheck(it) => Some(Doubt::Open(super::status::nothing_to_check(*it))),
             _ if self.prevents_verdict() => Some(Doubt::Open(self.details().concat())),
             _ => None,
         }

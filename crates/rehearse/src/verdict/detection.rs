@@ -305,7 +305,7 @@ fn lasting_problems(
     }
     kinds.extend(harms::empty_leader(phases, index).map(ProblemKind::Irregularity));
     kinds.extend(harms::lower_min_isr(&phases[index], index).map(ProblemKind::Irregularity));
-    let weaker = audit.weaker_durability.iter().cloned();
+    let weaker = audit.weaker_durability.iter().map(harms::weaker_durability);
     kinds.extend(weaker.map(ProblemKind::Irregularity));
     if audit.has_late_voter {
         kinds.push(ProblemKind::Irregularity(late_voter_warning()));

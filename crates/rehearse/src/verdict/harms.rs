@@ -4,6 +4,7 @@ use records::NodeId;
 
 use super::{Inputs, named_brokers};
 use crate::diagnose::{Cause, Finding};
+use crate::durability::Weakening;
 use crate::stranded::Outlook;
 use crate::text::partition_list;
 use crate::{PhaseOutcome, config_override};
@@ -67,4 +68,15 @@ pub(super) fn lower_min_isr(phase: &PhaseOutcome, index: usize) -> Option<Findin
         "step {step} lowers min.insync.replicas of {brokers}"
     ));
     Some(finding.with_node_and_tag(None, config_override::KIND))
+}
+
+pub(super) fn weaker_durability(weakening: &Weakening) -> Finding {
+    let name = if weakening.is_of_min_isr {
+        Finding::MIN_ISR_LOWERED
+    } else {
+        Finding::UNCLEAN_ELECTIONS
+    };
+    Finding::new(Cause::Configuration, weakening.text.clone())
+        .with_headline(weakening.headline.clone())
+        .with_node_and_tag(None, name)
 }

@@ -8,7 +8,7 @@ use records::NodeId;
 use super::inputs::EarlyExit;
 use super::problem::{Problem, ProblemKind};
 use super::status::unmet_headline;
-use super::{brokers, nothing_to_check, text};
+use super::{brokers, text};
 use crate::config_override::{self, ConfigOverride};
 use crate::{DamageKind, FileDamage, MessageLoss, PhaseOutcome, RunResults};
 
@@ -126,7 +126,7 @@ impl Problem {
             Kind::PossibleLoss(reason) => format!("a loss cannot be ruled out: {reason}"),
             Kind::UnusedChange(id) => format!("{id} changed no run"),
             Kind::FailedLine(it) => format!("`{}` fails in step {step}{in_runs}", it.line),
-            Kind::NothingToCheck(requirement) => nothing_to_check::headline(*requirement),
+            Kind::NothingToCheck(requirement) => super::status::nothing_to_check(*requirement),
             Kind::AllLogsTorn(ids) => all_logs_torn_headline(ids),
             Kind::MissingLogEnd(node, folder) => missing_log_end_headline(*node, folder),
             Kind::EntryPoint(id, exit) => early_exit_headline(*id, exit),

@@ -3,29 +3,6 @@
 use super::{Inputs, ProblemKind as Kind, Requirement, Verdict};
 use crate::{MessageState, Rehearsal, Step};
 
-pub(super) fn headline(requirement: Requirement) -> String {
-    let why = match requirement {
-        Requirement::Available => "the cluster has no partition during the steps",
-        Requirement::Rollback => "no step leaves an earlier release to roll back to",
-        Requirement::Messages => "the given files have no partition",
-        _ => "a new cluster has no metadata to keep",
-    };
-    format!(
-        "--require {} has nothing to check: {why}",
-        requirement.name()
-    )
-}
-
-pub(super) fn remedy(requirement: Requirement) -> &'static str {
-    match requirement {
-        Requirement::Available => {
-            "begin the path file with the topics, as in `admin create-topic orders partitions 3 replication-factor 3`, or drop the requirement"
-        }
-        Requirement::Rollback => "add the roll to a newer release, or drop the requirement",
-        _ => "give the files of the real nodes, or drop the requirement",
-    }
-}
-
 impl Verdict<'_> {
     /// Like [`Self::require`], but leaves no verdict if there is nothing to check. `first` is the run that has tried the rollbacks.
     pub(crate) fn require_checked(

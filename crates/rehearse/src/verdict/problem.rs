@@ -10,7 +10,6 @@ use releases::Release;
 
 use super::brokers::{self, OutagePeriod, Unavailable, describe_old_brokers};
 use super::inputs::EarlyExit;
-use super::nothing_to_check;
 use super::status::{Requirement, Status, unmet_headline};
 use super::stranded::StrandedPartitions;
 use super::text::{self, LostRange};
@@ -361,7 +360,7 @@ impl ProblemKind {
             Self::Irregularity(finding) if finding.harm() == Some(Finding::RESTORED_DISKS) => Some(
                 "look for newer copies of these disks before any start; if nothing was restored, accept this".to_owned(),
             ),
-            Self::NothingToCheck(it) => Some(nothing_to_check::remedy(*it).to_owned()),
+            Self::NothingToCheck(it) => Some(super::status::remedy_for_nothing_to_check(*it).to_owned()),
             Self::NoBroker => Some("add a step that starts the brokers again".to_owned()),
             Self::Leftover(leftover) => Some(leftover.remedy()),
             Self::Stranded(partitions) => Some(partitions.remedy()),

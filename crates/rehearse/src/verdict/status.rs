@@ -77,3 +77,26 @@ impl Requirement {
 pub(super) fn unmet_headline(requirement: Requirement) -> String {
     format!("--require {} is not met", requirement.name())
 }
+
+pub(super) fn nothing_to_check(requirement: Requirement) -> String {
+    let why = match requirement {
+        Requirement::Available => "the cluster has no partition during the steps",
+        Requirement::Rollback => "no step leaves an earlier release to roll back to",
+        Requirement::Messages => "the given files have no partition",
+        _ => "a new cluster has no metadata to keep",
+    };
+    format!(
+        "--require {} has nothing to check: {why}",
+        requirement.name()
+    )
+}
+
+pub(super) fn remedy_for_nothing_to_check(requirement: Requirement) -> &'static str {
+    match requirement {
+        Requirement::Available => {
+            "begin the path file with the topics, as in `admin create-topic orders partitions 3 replication-factor 3`, or drop the requirement"
+        }
+        Requirement::Rollback => "add the roll to a newer release, or drop the requirement",
+        _ => "give the files of the real nodes, or drop the requirement",
+    }
+}

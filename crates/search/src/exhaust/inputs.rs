@@ -6,7 +6,7 @@ use invariants::Violation;
 use scenario::{Command, ExpectedOutcome, Scenario, ScenarioLine, Statement};
 
 use crate::InputFiles;
-use crate::judge::ScenarioInputs;
+use crate::inputs::ScenarioInputs;
 
 #[derive(Clone, Debug)]
 pub(super) struct Inputs {

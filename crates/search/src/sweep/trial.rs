@@ -11,7 +11,7 @@ use super::handling::Handling;
 use super::lost_requests::can_cost;
 use super::point::{DOWNTIME, Restart};
 use super::{LostRequests, Sweep, SweepOutcome, SweepPoint, SweepRun, SweepTrial, classify};
-use crate::judge::ScenarioInputs;
+use crate::inputs::ScenarioInputs;
 use crate::shrink::file_loader;
 
 impl Sweep<'_> {

@@ -51,7 +51,7 @@ fn all_formats_and_the_exit_status_agree() {
         };
         assert_starts_with(&text.out, &format!("{label}: "));
         assert_starts_with(&markdown.out, &format!("### {label}: "));
-        assert_output(&junit, code, &[verdict["headline"].as_str().unwrap()]);
+        assert_output(&junit, code, &[text.out.lines().next().unwrap()]);
         let is_failure = !["passed", "warning"].contains(&status);
         assert_eq!(junit.out.contains("<failure"), is_failure, "{steps}");
         assert_eq!(markdown.out.contains("| **"), is_failure, "{steps}");

@@ -43,7 +43,7 @@ struct Document<'a> {
     pruned: u64,
     outcomes: &'a [Row],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    observed: &'a [crate::observe::Group],
+    observed: &'a [crate::command::observe::Group],
     rules_not_consulted: &'a [String],
     checks: checks::Document,
     limit: Option<&'static str>,

@@ -37,7 +37,7 @@ pub(super) fn summary(
         .blocks
         .splice(0..0, fault_model_warning(search, reproducer.scenario));
     summary
-        .with(crate::observe::section(&search.observed, "path"))
+        .with(crate::command::observe::section(&search.observed, "path"))
         .with_all(written.map(|command| Block::command("written", command)))
         .with_all(excuses(search, &reproducer.source.text))
         .with(changes(&search.changes))

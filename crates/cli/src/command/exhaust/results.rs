@@ -8,8 +8,8 @@ use scenario::{Command, LineColumn, Scenario};
 use search::exhaust::{ExhaustiveSearch, PathEnd, SearchResult};
 use serde::Serialize;
 
+use crate::command::observe::{self, Group};
 use crate::command::outcomes::{self, Row};
-use crate::observe::{self, Group};
 
 /// The limit that stopped a search before all its paths had run.
 #[derive(Clone, Copy, Debug)]

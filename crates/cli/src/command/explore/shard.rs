@@ -149,9 +149,6 @@ pub(super) fn run(
         Block::command("file", path.display().to_string()),
         Block::step("next", next),
     ]);
-    args.output.give(
-        console,
-        &Verdict::new("explore", &batch, &answer),
-        serde_json::Map::new,
-    )
+    let verdict = Verdict::new("explore", &batch, &answer);
+    args.output.give(console, &verdict, serde_json::Map::new)
 }

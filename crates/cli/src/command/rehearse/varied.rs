@@ -13,8 +13,8 @@ use super::prepared::{Judged, Prepared};
 use super::steps::Source;
 use super::{RehearseArgs, answer};
 use crate::command::run::html::repeat_command;
+use crate::command::run::table::{Cell, Table};
 use crate::output::join;
-use crate::vary::table::{Cell, Table};
 use crate::vary::{Variant, VaryArgs};
 
 /// The options that the command for one combination lacks, each with whether it takes a value.

@@ -76,7 +76,7 @@ impl Answer<'_> {
         summary.extend(acceptance(reports, &self.batch.known_bugs()));
         summary.extend(reports.iter().flat_map(warnings));
         for report in reports {
-            let mut observed = crate::observe::section(&report.observed(), "seed");
+            let mut observed = crate::command::observe::section(&report.observed(), "seed");
             if reports.len() > 1 {
                 observed.headline =
                     format!("{} of {}", observed.headline, whole(&report.source.name));
@@ -93,20 +93,7 @@ impl Answer<'_> {
             summary.extend(measurements::blocks(report));
         } else if states.is_none() {
             summary.push(table(reports, rows));
-            let times = reports.iter().map(|report| {
-                Summary::section(whole(&report.source.name)).with_all(measurements::blocks(report))
-            });
-            summary.push(Block::details("the times of the seeds", times));
-            let titles = reports.iter().map(|report| {
-                [
-                    whole(&report.source.name),
-                    report.outcome.title.clone().unwrap_or_default(),
-                ]
-            });
-            summary.push(Block::details(
-                "all scenarios with their titles",
-                [Table::of_rows(titles)],
-            ));
+            add_details(&mut summary, reports);
         }
         summary.push(Block::details(
             counted(further.len() as u64, "more problem"),
@@ -194,6 +181,24 @@ impl Answer<'_> {
             counted(seeds.total(), "other seed")
         )
     }
+}
+
+/// Adds the times and the titles of several scenarios.
+fn add_details(summary: &mut Summary, reports: &[RunReport]) {
+    let times = reports.iter().map(|report| {
+        Summary::section(whole(&report.source.name)).with_all(measurements::blocks(report))
+    });
+    summary.push(Block::details("the times of the seeds", times));
+    let titles = reports.iter().map(|report| {
+        [
+            whole(&report.source.name),
+            report.outcome.title.clone().unwrap_or_default(),
+        ]
+    });
+    summary.push(Block::details(
+        "all scenarios with their titles",
+        [Table::of_rows(titles)],
+    ));
 }
 
 /// How to accept the known bugs, and whether that is enough.

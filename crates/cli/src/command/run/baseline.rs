@@ -9,9 +9,9 @@ use scenario::{Problem, Scenario, parse};
 use search::explore::Comparison;
 use terminal::Diagnosis;
 
+use super::execution::rerun;
 use super::likeness::Likeness;
 use super::report::{Change, RunReport};
-use super::seeds::rerun;
 
 /// A failure of a scenario. Commands are identified by their byte offset in the text.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -355,7 +355,7 @@ struct SeedRunsDocument<'a> {
     checks: checks::Document,
     outcomes: Vec<outcomes::Row>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    observed: Vec<crate::observe::Group>,
+    observed: Vec<crate::command::observe::Group>,
     warnings: usize,
     failed: Vec<FailedSeed<'a>>,
     measurements: super::measurements::Document,

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use engine::observer::JournalEntry;
-use engine::playback::{self, Options};
+use engine::playback::{self, Files, Options, ScenarioOutcome};
 use files::json::Secrets;
 use files::loader::Loader;
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
 use releases::Release;
-use scenario::{Scenario, parse};
+use scenario::{Problem, Scenario, parse};
 use search::{ScenarioInputs, cause_of_violation};
 use world::TraceOptions;
 
@@ -135,4 +135,29 @@ fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec
     let journal = outcome.map_or_else(|_| Vec::new(), |outcome| outcome.journal);
     let indices = cause_of_violation(&journal);
     indices.into_iter().map(|at| journal[at].clone()).collect()
+}
+
+pub(super) fn rerun(
+    report: &RunReport,
+    scenario: &Scenario,
+    options: &Options,
+) -> Result<ScenarioOutcome, Problem> {
+    playback::run(scenario, &without_tracing(options), &mut loader(report))
+}
+
+pub(super) fn without_tracing(options: &Options) -> Options {
+    Options {
+        release: options.release,
+        wire: options.wire,
+        questions: options.questions.clone(),
+        ..Options::default().with_bug_overrides(options.bug_overrides().clone())
+    }
+}
+
+/// Loads the files that the first run has read.
+pub(super) fn loader(report: &RunReport) -> impl FnMut(&str) -> Result<Files, String> {
+    |path| {
+        let files = report.loaded.get(path).cloned();
+        files.ok_or_else(|| "the first run did not read it".to_owned())
+    }
 }

@@ -8,8 +8,8 @@ use invariants::LoggedFault;
 use jvm::{LogEntry, Logs};
 use terminal::Diagnosis;
 
+use super::execution::rerun;
 use super::report::RunReport;
-use super::seeds::rerun;
 
 /// The invariants that a refusal of the storage tool can violate, even if its line allows one.
 const TOOL_INVARIANTS: [&str; 4] = ["TOOL-1", "TOOL-2", "TOOL-3", "TOOL-4"];

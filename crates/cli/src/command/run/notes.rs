@@ -58,7 +58,8 @@ pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
     let mut blocks: Vec<Block> = all
         .map(|text| Block::Text(Some(Tone::Warning), text))
         .collect();
-    blocks.extend(report.notes().iter().map(|note| {
+    let notes = [report.notes(), super::timed_faults::notes(report)].concat();
+    blocks.extend(notes.iter().map(|note| {
         let line = note.position(&text).line;
         Block::text(format!("{name}:{line}: note: {}", note.message))
     }));

@@ -194,12 +194,12 @@ impl RunReport {
     }
 
     /// The groups of `--observe`.
-    pub(crate) fn observed(&self) -> Vec<crate::observe::Group> {
+    pub(crate) fn observed(&self) -> Vec<crate::command::observe::Group> {
         let runs = self
             .seed_runs
             .iter()
             .flat_map(|seeds| seeds.outcomes.answers());
-        crate::observe::groups(&self.options.questions, runs, |seed| {
+        crate::command::observe::groups(&self.options.questions, runs, |seed| {
             self.repeat_command(Some(*seed))
         })
     }
@@ -224,8 +224,7 @@ impl RunReport {
         let of_run = self.outcome.judgement.notes().iter().cloned();
         let has_violation = self.outcome.unexpected_violations().next().is_some();
         let of_version = scenario::old::notes(&self.scenario, has_violation);
-        let notes = phase.into_iter().chain(of_run).chain(of_version);
-        notes.chain(super::timed_faults::notes(self)).collect()
+        phase.into_iter().chain(of_run).chain(of_version).collect()
     }
 
     /// The number of warnings in this run and in those of `--seeds`.

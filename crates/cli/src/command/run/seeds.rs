@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use campaign::Seeds;
 use campaign::jobs::Jobs;
 use engine::judge::{FailureKey, RunKind, Transcript};
-use engine::playback::{Files, Options, ScenarioOutcome, run};
+use engine::playback::{Options, ScenarioOutcome};
 use engine::{Measurements, run_timed};
 use files::loader::Loader;
 use releases::RuleChange;
@@ -13,6 +13,7 @@ use scenario::{Problem, Scenario};
 use search::ScenarioInputs;
 use terminal::catch_interrupt;
 
+use super::execution::{loader, rerun, without_tracing};
 use super::report::{RunReport, SeedFailure, SeedRuns, with_text};
 use super::timed_faults;
 use crate::command::outcomes;
@@ -122,31 +123,6 @@ pub(super) fn unused_changes(
             })
         })
     })
-}
-
-pub(super) fn rerun(
-    report: &RunReport,
-    scenario: &Scenario,
-    options: &Options,
-) -> Result<ScenarioOutcome, Problem> {
-    run(scenario, &without_tracing(options), &mut loader(report))
-}
-
-fn without_tracing(options: &Options) -> Options {
-    Options {
-        release: options.release,
-        wire: options.wire,
-        questions: options.questions.clone(),
-        ..Options::default().with_bug_overrides(options.bug_overrides().clone())
-    }
-}
-
-/// Loads the files that the first run has read.
-fn loader(report: &RunReport) -> impl FnMut(&str) -> Result<Files, String> {
-    |path| {
-        let files = report.loaded.get(path).cloned();
-        files.ok_or_else(|| "the first run did not read it".to_owned())
-    }
 }
 
 /// Judges the run of a seed as the scenario's own run, but without its transcript. Its faults may meet nothing.

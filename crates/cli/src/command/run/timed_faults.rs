@@ -64,7 +64,7 @@ pub(super) fn compare_with_other_seeds(report: &mut RunReport) {
             break;
         }
         let scenario = report.scenario.with_schedule(seed);
-        if let Ok(outcome) = super::seeds::rerun(report, &scenario, &report.options) {
+        if let Ok(outcome) = super::execution::rerun(report, &scenario, &report.options) {
             always = &always & &missed(&scenario, &outcome);
         }
     }

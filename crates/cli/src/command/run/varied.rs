@@ -12,7 +12,7 @@ use super::report::RunReport;
 use super::seed_measurements::SeedMeasurements;
 use super::{RunArgs, findings, seeds};
 use crate::command::outcomes;
-use crate::vary::table::{Cell, Table, Wait};
+use crate::command::run::table::{Cell, Table, Wait};
 use crate::vary::{Variant, VaryArgs};
 
 pub(super) fn run(

@@ -46,7 +46,7 @@ pub(super) fn summary(results: &Results<'_>, unused_rules: &[String]) -> Summary
     let [requests, unjudged] = [requests, unjudged].map(Vec::from_iter);
     summary
         .with_all(advice)
-        .with(crate::observe::section(&results.observed(), "run"))
+        .with(crate::command::observe::section(&results.observed(), "run"))
         .with_all(lost_responses(&counted(count, "run"), &requests, &unjudged))
         .with(Block::details("all results", details(results)))
 }
@@ -142,7 +142,7 @@ struct Document<'a> {
     groups: Vec<GroupDocument<'a>>,
     outcomes: Vec<outcomes::Row>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    observed: Vec<crate::observe::Group>,
+    observed: Vec<crate::command::observe::Group>,
     checks: checks::Document,
     #[serde(flatten)]
     jars: Option<JarsCaveats>,

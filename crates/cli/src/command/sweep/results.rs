@@ -269,9 +269,9 @@ impl<'a> Results<'a> {
         self.outcomes.rows(|trial| self.repeat_command(trial))
     }
 
-    pub(super) fn observed(&self) -> Vec<crate::observe::Group> {
+    pub(super) fn observed(&self) -> Vec<crate::command::observe::Group> {
         let questions = &self.sweep.options().questions;
-        crate::observe::groups(questions, self.outcomes.answers(), |trial| {
+        crate::command::observe::groups(questions, self.outcomes.answers(), |trial| {
             self.repeat_command(trial)
         })
     }

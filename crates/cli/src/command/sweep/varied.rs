@@ -5,10 +5,11 @@ use files::json::Secrets;
 use files::scenarios::ScenarioText;
 use terminal::{CommandError, Console, Diagnosis, Exit, Style};
 
+use super::args::SweepArgs;
 use super::results::Results;
-use super::{Setting, SweepArgs, reports, search};
+use super::runs::{Setting, reports, search};
 use crate::command::outcomes;
-use crate::vary::table::{Cell, Table};
+use crate::command::run::table::{Cell, Table};
 use crate::vary::{Variant, VaryArgs};
 
 pub(super) fn run(

@@ -12,7 +12,7 @@ use terminal::Diagnosis;
 
 use super::super::settings::{FILE_OPTIONS, resolve_files};
 use super::super::steps::is_step;
-use super::{Reader, name_and_rest, without_comment};
+use super::reader::{Reader, name_and_rest, without_comment};
 
 /// The options that are scenario commands too.
 const SHARED_NAMES: &str = "roll stop start kill upgrade-feature downgrade-feature add-voter remove-voter \

@@ -1,22 +1,27 @@
 //! The answer for several combinations: one table.
 
+mod cell;
+mod document;
+mod rows;
+mod scenario_cell;
+
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use engine::describe::counted;
-use engine::judge::{Batch, Conclusion};
+use engine::judge::Batch;
 use files::json::Secrets;
-use scenario::axis::Combination;
-use summary::{Block, Summary, Tone, whole};
+use summary::{Block, Summary, whole};
 use terminal::{CommandError, Console, Exit};
 
-use super::rows::{self, Row};
-use super::{VaryArgs, document};
+pub(crate) use self::cell::{Cell, Wait};
+use self::rows::Row;
+use crate::command::observe::{self, Group};
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::measurements::seconds;
 use crate::command::run::report::RunReport;
-use crate::observe::{self, Group};
 use crate::problems::acceptance_steps;
+use crate::vary::VaryArgs;
 use crate::verdict::junit::Case;
 use crate::verdict::{Verdict, VerdictArgs, exit_status, headline};
 
@@ -27,64 +32,11 @@ const MAX_PROBLEMS: usize = 3;
 /// Times are alike if they are within a factor of three, or closer than this.
 const NOISE_US: u64 = 100_000;
 
-/// How long a line has waited.
-pub(crate) struct Wait {
-    pub(crate) line: usize,
-    pub(crate) command: String,
-    /// `None` if the wait has failed in half of the runs.
-    pub(crate) median_us: Option<u64>,
-}
-
-/// The answer for one combination.
-#[derive(Default)]
-pub(crate) struct Cell {
-    pub(crate) combination: Combination,
-    /// False if Kafka refuses the configuration or the format, so that nothing could run.
-    pub(crate) is_set_up: bool,
-    pub(crate) batch: Batch,
-    /// What has gone wrong, in a few words.
-    pub(crate) cause: String,
-    /// In how many of several runs, such as `17 of 50 seeds`; empty for a single run.
-    pub(crate) share: String,
-    /// The description of `cause`.
-    pub(crate) problem: Option<Summary>,
-    pub(crate) waits: Vec<Wait>,
-    pub(crate) observed: Vec<Group>,
-    /// The injected changes that have had no effect here, and leave no verdict unless they have one elsewhere.
-    pub(crate) unused: BTreeSet<engine::judge::Doubt>,
-    pub(crate) repeat_command: String,
-    /// The run for the HTML report.
-    pub(crate) run: Option<RunReport>,
-}
-
 fn are_close(one: Option<u64>, other: Option<u64>) -> bool {
     let Some((one, other)) = one.zip(other) else {
         return one == other;
     };
     one.abs_diff(other) <= NOISE_US.max(2 * one.min(other))
-}
-
-impl Cell {
-    fn has_failed(&self) -> bool {
-        self.is_set_up && self.batch.conclusion() != Conclusion::Success
-    }
-
-    fn verdict(&self) -> Summary {
-        let text = match &self.share[..] {
-            "" => self.cause.clone(),
-            share => format!("{}, in {share}", self.cause),
-        };
-        if self.is_set_up {
-            headline(&self.batch, text)
-        } else {
-            Summary::new(Tone::Faint, "cannot be set up", text)
-        }
-    }
-
-    fn time(&self, line: usize) -> Option<u64> {
-        let mut waits = self.waits.iter();
-        waits.find(|wait| wait.line == line)?.median_us
-    }
 }
 
 /// The cells of a file, in the order of their combinations. Those after a Ctrl-C are missing.
@@ -319,7 +271,9 @@ impl Table<'_> {
             cases: self.cases(),
             ..Verdict::new(self.command, &batch, &summary).accepting(accept)
         };
-        let exit = output.give(console, &verdict, || document::document(&self))?;
+        let exit = output.give(console, &verdict, || {
+            document::document(self.file, &self.cells)
+        })?;
         if let Some((file, access)) = saved.transpose()? {
             access.warn(file, console);
         }

@@ -7,9 +7,9 @@ use files::loader::Loader;
 use scenario::LineColumn;
 use summary::{Block, Summary, Tone};
 
-use super::Variant;
-use super::table::Cell;
+use super::cell::Cell;
 use crate::problems::{impact, sentence};
+use crate::vary::Variant;
 
 impl Variant {
     /// The cell of a valid scenario whose cluster Kafka cannot set up; `None` if it can.

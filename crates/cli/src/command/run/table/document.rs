@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::table::{Cell, Table};
-use crate::observe::Group;
+use super::cell::Cell;
+use crate::command::observe::Group;
 use crate::verdict::BatchDocument;
 
 #[derive(Serialize)]
@@ -34,7 +34,7 @@ struct Document<'a> {
     combinations: Vec<CellDocument<'a>>,
 }
 
-pub(super) fn document<'a>(table: &'a Table<'_>) -> impl Serialize {
+pub(super) fn document<'a>(file: &'a str, cells: &'a [Cell]) -> impl Serialize {
     let entry = |cell: &'a Cell| CellDocument {
         values: (cell.combination.values.iter())
             .map(|(name, value)| (&**name, &**value))
@@ -53,7 +53,7 @@ pub(super) fn document<'a>(table: &'a Table<'_>) -> impl Serialize {
         again: &cell.repeat_command,
     };
     Document {
-        file: table.file,
-        combinations: table.cells.iter().map(entry).collect(),
+        file,
+        combinations: cells.iter().map(entry).collect(),
     }
 }
