@@ -3,7 +3,7 @@
 //!
 //! Reading order: [`run`] (from arguments to exit status), [`cli`] (the command line), [`command`] (one module for each
 //! subcommand), and the options that commands share: [`release_args`], [`output_args`], [`trace_args`], [`log_args`]. Every command with a
-//! verdict ends in [`verdict`].
+//! verdict ends in `verdict`.
 #![allow(
     clippy::float_arithmetic,
     reason = "rates and progress are printed, and are not part of a run"

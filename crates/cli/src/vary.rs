@@ -3,6 +3,7 @@
 use clap::Args;
 use engine::describe::shell;
 use files::scenarios::ScenarioText;
+use releases::Release;
 use scenario::Problem;
 use scenario::axis::{Axis, Combination, combinations};
 use scenario::rule_file::is_rule_file;
@@ -113,6 +114,21 @@ impl VaryArgs {
             return Err(error.advice("`run`, `sweep` and `rehearse` take several"));
         }
         Ok(self.variants(source)?.remove(0))
+    }
+
+    /// Refuses `--kafka` beside a varied release, because the table would name releases that never ran.
+    pub(crate) fn check_release(&self, forced: Option<Release>) -> Result<(), Diagnosis> {
+        let mut values = self
+            .axes
+            .iter()
+            .flat_map(|axis| axis.values.iter().flatten());
+        let release = values.find(|value| is_rule_file(value) || value.parse::<Release>().is_ok());
+        release
+            .filter(|_| forced.is_some())
+            .map_or(Ok(()), |release| {
+                let message = format!("--kafka would replace the release {release} of --vary");
+                Err(Diagnosis::new(message).advice("leave out --kafka"))
+            })
     }
 
     /// Refuses the options that are given, because they are for one combination.

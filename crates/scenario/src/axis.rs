@@ -106,7 +106,7 @@ fn range(text: &str) -> Result<Option<Vec<String>>, Problem> {
         lists.find_map(between).unwrap_or_default()
     };
     if values.is_empty() {
-        let advice = "a range goes up between two releases, metadata.versions, numbers or times; only the last two take a step";
+        let advice = "a range goes up between two modelled releases, metadata.versions, numbers or times; only the last two take a step";
         return Err(error(format!("`{text}` is not a range"), advice));
     }
     Ok(Some(values))

@@ -87,6 +87,12 @@ fn a_combination_that_cannot_be_set_up_is_no_failure_and_no_pass() {
     let output = folder.run("run @a --vary level=3.0-IV1,3.9-IV0");
     output.assert_code(0);
     assert_contains(&output.out, "1 passed, 0 failed, 1 cannot be set up");
+    assert_contains(
+        &folder
+            .run("run @a --vary level=3.0-IV1,3.9-IV0 --junit")
+            .out,
+        "<skipped",
+    );
     folder
         .run("run @a --vary level=3.0-IV1,3.1-IV0")
         .assert_code(2);
@@ -128,6 +134,10 @@ fn bad_values_are_refused_before_any_run() {
         (
             "--vary limit=1s,2s --keep @kept",
             "--keep is for one combination",
+        ),
+        (
+            "--vary level=3.8.1,3.9.2 --kafka 4.4.0",
+            "--kafka would replace",
         ),
         ("--observe voters", "add --seeds"),
         ("--seeds 2 --observe votrs", "expected features, voters"),

@@ -139,6 +139,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     check_output_file(args.write.as_deref(), "--write")?;
     let variant = args.vary.only(&scenarios::find_one(&args.scenario)?)?;
     let (flags, source) = (variant.flags() + &args.accept.flag(), variant.source);
+    args.vary.check_release(args.kafka)?;
     args.observe.check(&source)?;
     let (jobs, started_at) = (Jobs::new(args.jobs)?, Instant::now());
     let mut options = args.quirks.options(args.kafka)?;

@@ -37,6 +37,7 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
     }
     crate::report_file::check(args.report.as_deref())?;
     let source = scenarios::find_one(&args.scenario)?;
+    args.vary.check_release(args.kafka)?;
     args.observe.check(&source)?;
     let (jobs, mut options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
     options.questions = args.observe.questions();

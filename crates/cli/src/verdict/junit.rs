@@ -9,7 +9,8 @@ use terminal::{Exit, Layout, Style};
 /// A part of a verdict, such as one scenario or one step of a rehearsal.
 pub(crate) struct Case {
     pub(crate) name: String,
-    pub(crate) exit: Exit,
+    /// `None` if it could not run, and does not count.
+    pub(crate) exit: Option<Exit>,
     pub(crate) summary: Summary,
 }
 
@@ -17,11 +18,12 @@ fn plain(text: &str) -> String {
     escape_unprintable(&text.replace(GLUE, " ")).into_owned()
 }
 
-fn test_case(name: &str, exit: Exit, summary: &Summary) -> TestCase {
+fn test_case(name: &str, exit: Option<Exit>, summary: &Summary) -> TestCase {
     let text = Layout::new(Style::Plain).summary(summary);
     let mut status = match exit {
-        Exit::Success => TestCaseStatus::success(),
-        Exit::Failed => TestCaseStatus::non_success(NonSuccessKind::Failure),
+        None => TestCaseStatus::skipped(),
+        Some(Exit::Success) => TestCaseStatus::success(),
+        Some(Exit::Failed) => TestCaseStatus::non_success(NonSuccessKind::Failure),
         _ => TestCaseStatus::non_success(NonSuccessKind::Error),
     };
     status.set_message(plain(&format!("{}: {}", summary.label, summary.headline)));
@@ -49,8 +51,8 @@ pub(super) fn render(
             .map(|case| test_case(&case.name, case.exit, &case.summary)),
     );
     // A CI server must not count the suite as better than the exit status.
-    if cases.map(|case| case.exit).max() < Some(exit) {
-        suite.add_test_case(test_case("all runs", exit, summary));
+    if cases.filter_map(|case| case.exit).max() < Some(exit) {
+        suite.add_test_case(test_case("all runs", Some(exit), summary));
     }
     let mut report = Report::new("kraftsim");
     report.add_test_suite(suite);

@@ -230,7 +230,7 @@ pub(super) fn test_cases(verdict: &Verdict, runs: &Runs) -> Vec<Case> {
         let lines = lines(verdict, runs, index).into_iter().map(Block::text);
         Case {
             name: format!("{}. {}", index + 1, title(verdict, index)),
-            exit,
+            exit: Some(exit),
             summary: Summary::new(tone, label, text).with_all(lines),
         }
     };

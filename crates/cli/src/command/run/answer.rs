@@ -155,7 +155,7 @@ impl Answer<'_> {
             let summary = headline(&batch, single_headline(report, findings.first()));
             Case {
                 name: report.source.name.clone(),
-                exit: exit_status(&batch),
+                exit: Some(exit_status(&batch)),
                 summary: summary.with_all(findings.into_iter().map(|finding| finding.summary)),
             }
         };

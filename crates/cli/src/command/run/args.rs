@@ -122,6 +122,7 @@ impl RunArgs {
         if let Some(dir) = &self.keep {
             keep::check(sources, dir)?;
         }
+        self.vary.check_release(self.kafka)?;
         crate::report_file::check(self.report.as_deref())?;
         if self.baseline.is_some() && self.tested_jars().next().is_none() {
             let error = Diagnosis::new("--baseline compares two builds of Kafka");

@@ -167,6 +167,11 @@ impl Table<'_> {
                 .chain(others.map(Into::into))
                 .collect::<Vec<summary::Cell>>()
         });
+        let is_timed = |cell: &Cell| waits.iter().any(|wait| cell.time(wait.line).is_some());
+        let is_after_failure = self
+            .cells
+            .iter()
+            .any(|cell| cell.has_failed() && is_timed(cell));
         let legend = waits.iter().map(|wait| {
             Block::note(format!(
                 "line {}: the median simulated time of `{}`",
@@ -175,6 +180,10 @@ impl Table<'_> {
         });
         std::iter::once(summary::Table::new(headings, rows).into())
             .chain(legend)
+            .chain(
+                is_after_failure
+                    .then(|| Block::note("A failed row also has the times after its failure.")),
+            )
             .collect()
     }
 
@@ -190,7 +199,11 @@ impl Table<'_> {
             parts.extend((count > 0).then(|| format!("{count} {label}")));
         }
         let (file, all) = (whole(self.file), counted(count as u64, "combination"));
-        headline(batch, format!("{file}: of {all}, {}", parts.join(", ")))
+        let mut summary = headline(batch, format!("{file}: of {all}, {}", parts.join(", ")));
+        if unset > 0 {
+            crate::verdict::qualify(&mut summary, " with warnings");
+        }
+        summary
     }
 
     fn summary(
@@ -218,27 +231,32 @@ impl Table<'_> {
         let (firsts, others): (Vec<_>, Vec<_>) = failed
             .map(|row| (&row.members[0], &row.members[1..]))
             .unzip();
-        let summary = self.headline(batch).with_all(self.grid(rows, run));
-        let summary = summary.with_all(problems.by_ref().take(MAX_PROBLEMS));
+        let accept = acceptance_steps(&batch.known_bugs()).into_iter();
+        let observed = self.cells.iter().map(|cell| {
+            let mut section = observe::section(&cell.observed, "run");
+            section.headline = cell.combination.to_string();
+            section
+        });
+        let summary = (self.headline(batch).with_all(self.grid(rows, run)))
+            .with_all(firsts.into_iter().map(repeat))
+            .with_all(accept.filter(|_| batch.results().known_bug > 0))
+            .with_all(problems.by_ref().take(MAX_PROBLEMS));
         summary
             .with(Block::details("the other problems", problems))
-            .with_all(firsts.into_iter().map(repeat))
             .with(Block::details(
                 "the commands for the other combinations of these rows",
                 others.concat().iter().map(repeat),
             ))
-            .with_all(
-                acceptance_steps(&batch.known_bugs())
-                    .into_iter()
-                    .filter(|_| batch.results().known_bug > 0),
-            )
+            .with(Block::details(
+                "the commands for the observed groups",
+                observed,
+            ))
     }
 
     fn cases(&self) -> Vec<Case> {
-        let cells = self.cells.iter().filter(|cell| cell.is_set_up);
-        let cases = cells.map(|cell| Case {
+        let cases = self.cells.iter().map(|cell| Case {
             name: cell.combination.to_string(),
-            exit: exit_status(&cell.batch),
+            exit: cell.is_set_up.then(|| exit_status(&cell.batch)),
             summary: (cell.verdict().with_all(cell.problem.clone()))
                 .with(Block::command("repeat", &cell.repeat_command)),
         });
