@@ -134,6 +134,13 @@ impl Snapshots {
         {
             records.remove(last);
         }
+        if mutant!(self.mutants, CheckpointForgetsShutdown) {
+            for record in &mut records {
+                if let MetadataRecord::RegisterBroker(broker) = &mut record.record {
+                    broker.in_controlled_shutdown = false;
+                }
+            }
+        }
         let now_ms = replica.config().clock.millis(now);
         for chunk in records.chunks(RECORDS_PER_APPEND) {
             writer.append(disk, chunk, now_ms)?;

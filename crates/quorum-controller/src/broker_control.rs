@@ -68,8 +68,9 @@ pub(crate) fn register_broker(
     let registration_rule = view.rules.replication.broker_registration;
     if is_new_incarnation || registration_rule != RegistrationRule::FinalizedFeatures {
         let registered_epoch = existing.as_ref().map(|registered| registered.broker_epoch);
-        let was_clean_shutdown =
-            registered_epoch.is_some() && registered_epoch == registration.previous_epoch;
+        let was_clean_shutdown = registered_epoch.is_some()
+            && (registered_epoch == registration.previous_epoch
+                || mutant!(view.rules, CrashCountsAsClean));
         let handles_as_restart = match registration_rule {
             _ if is_new_incarnation
                 && view.rules.replication.new_incarnation == NewIncarnation::ByShutdown =>

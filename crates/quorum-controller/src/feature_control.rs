@@ -174,7 +174,8 @@ fn update_feature(
         return Ok(Some(update_metadata_version(view, update, version)?));
     }
     if is_raft_managed {
-        return update_kraft_version(now, epoch, update, current, execution, raft);
+        let record = update_kraft_version(now, epoch, update, current, execution, raft)?;
+        return Ok(record.filter(|_| !mutant!(view.rules, QuorumUpgradeAnsweredEarly)));
     }
     if view.rules.controller.feature_updates == FeatureUpdates::AllOrNothing {
         check_dependencies(view, update, proposed_levels)?;

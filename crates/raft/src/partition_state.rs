@@ -239,6 +239,13 @@ impl PartitionState {
         }
     }
 
+    /// Only for an injected bug: like [`Self::truncate_new_entries`], but keeps the levels of kraft.version.
+    pub(crate) fn truncate_only_voters(&mut self, end_offset: i64, rule: VotersAfterTruncation) {
+        let kraft_versions = self.kraft_versions.clone();
+        self.truncate_new_entries(end_offset, rule);
+        self.kraft_versions = kraft_versions;
+    }
+
     /// Removes the entries that a snapshot has made obsolete: those before the entry in effect at `offset`.
     pub(crate) fn truncate_old_entries(&mut self, offset: i64) {
         self.voters.truncate_old_entries(offset);

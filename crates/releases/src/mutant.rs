@@ -183,6 +183,10 @@ mutants! {
             "Cleaning moves the start of the log to the high watermark, not to the snapshot.";
         CheckpointDeletedEarly "CHECKPOINT-DELETED-EARLY" in "raft-log/src/log/snapshots.rs":
             "Cleaning also deletes the snapshot at the new start of the log.";
+        CheckpointForgetsShutdown "CHECKPOINT-FORGETS-SHUTDOWN" in "node/src/snapshots.rs":
+            "A snapshot does not say that a broker is in controlled shutdown.";
+        LogDroppedBeforeDownloadIsSafe "LOG-DROPPED-BEFORE-DOWNLOAD-IS-SAFE" in "raft/src/replica/fetch_snapshot.rs":
+            "A follower discards its log and its old snapshots before it syncs and renames the fetched snapshot.";
     }
     Answers {
         AnswerBeforeCommit "ANSWER-BEFORE-COMMIT" in "quorum-controller/src/controller/write_path.rs":
@@ -205,6 +209,8 @@ mutants! {
             "A node that has loaded no metadata reports the newest metadata.version to clients.";
         FeaturesStayUnknown "FEATURES-STAY-UNKNOWN" in "node/src/metadata.rs":
             "A node that has loaded the metadata still reports the finalized features as unknown.";
+        EmptyWriteAnsweredEarly "EMPTY-WRITE-ANSWERED-EARLY" in "quorum-controller/src/controller/write_path.rs":
+            "The controller responds at once to a request that writes no records, although the response rests on uncommitted ones.";
     }
     Resignation {
         CheckQuorumCountsObservers "CHECK-QUORUM-COUNTS-OBSERVERS" in "raft/src/role/leader.rs":
@@ -287,6 +293,16 @@ mutants! {
             "The storage tool writes meta.properties before the bootstrap records.";
         RenounceForgetsBootstrap "RENOUNCE-FORGETS-BOOTSTRAP" in "quorum-controller/src/controller/listener_events.rs":
             "A controller that stops being active keeps only the first of its bootstrap records.";
+        FormatTrustsLeftovers "FORMAT-TRUSTS-LEFTOVERS" in "storage-tool/src/write.rs":
+            "The storage tool writes no zero checkpoint if the directory of the metadata log already exists.";
+        FormatIgnoresDiskError "FORMAT-IGNORES-DISK-ERROR" in "storage-tool/src/write.rs":
+            "The storage tool writes meta.properties and succeeds although it could not write the bootstrap records.";
+        VotersOnlyInFirstEpoch "VOTERS-ONLY-IN-FIRST-EPOCH" in "raft/src/replica/role_changes.rs":
+            "Only a leader of epoch 1 copies kraft.version and the voters from the zero checkpoint to the log.";
+        CommitAfterTruncation "COMMIT-AFTER-TRUNCATION" in "raft/src/replica/fetch.rs":
+            "A follower takes the high watermark from a response that reports a divergence, although its log may still diverge.";
+        VoteComparesOffsetFirst "VOTE-COMPARES-OFFSET-FIRST" in "raft/src/replica/vote.rs":
+            "A voter compares two logs by their end offsets first, and only then by their last epochs.";
     }
     Brokers {
         BrokerMissesConfigs "BROKER-MISSES-CONFIGS" in "node/src/broker/broker.rs":
@@ -299,6 +315,8 @@ mutants! {
             "A controller fences a broker, but does not remove it from ISRs or move its leaderships.";
         UpgradeWithoutMinIsr "UPGRADE-WITHOUT-MIN-ISR" in "quorum-controller/src/config_control.rs":
             "An upgrade that enables eligible leader replicas does not write min.insync.replicas.";
+        CrashCountsAsClean "CRASH-COUNTS-AS-CLEAN" in "quorum-controller/src/broker_control.rs":
+            "A controller assumes that every broker which registers again had a clean shutdown, so it stays an eligible leader replica.";
     }
     Upgrades {
         OldFetchRefused "OLD-FETCH-REFUSED" in "raft/src/replica/fetch.rs":
@@ -325,6 +343,12 @@ mutants! {
             "A release that bootstraps from the zero checkpoint deletes bootstrap.checkpoint as soon as it has read it.";
         DirectoriesNeverRegistered "DIRECTORIES-NEVER-REGISTERED" in "node/src/broker/broker.rs":
             "A broker does not register again when metadata.version begins to support log directories.";
+        TruncatedUpgradeStays "TRUNCATED-UPGRADE-STAYS" in "raft/src/replica/fetch.rs":
+            "A follower that truncates an uncommitted upgrade of kraft.version forgets its voters, but keeps the new level.";
+        QuorumUpgradeAnsweredEarly "QUORUM-UPGRADE-ANSWERED-EARLY" in "quorum-controller/src/feature_control.rs":
+            "The controller confirms an upgrade of kraft.version without writing a record whose commit it could await.";
+        LoadedSnapshotKeepsVersion "LOADED-SNAPSHOT-KEEPS-VERSION" in "image/src/loader/metadata_loader.rs":
+            "A metadata loader that already has a metadata.version keeps it when it loads a snapshot.";
     }
 }
 

@@ -13,7 +13,7 @@ use records::metadata::VersionedRecord;
 use releases::storage::{
     BootstrapFile, FormatOptions, SeveralLogDirs, StaticVotersWithDynamicFlag, UnreadableDirectory,
 };
-use releases::{Rules, Safeguard, mutant};
+use releases::{Mutants, Rules, Safeguard, mutant};
 
 use crate::directory_scan::DirectoryScan;
 use crate::dynamic_voters::DynamicVoters;
@@ -74,6 +74,7 @@ pub struct FormatPlan {
     pub(crate) legacy_file_sync: Safeguard,
     pub(crate) is_controller: bool,
     pub(crate) writes_meta_first: bool,
+    pub(crate) mutants: Mutants,
 }
 
 impl FormatPlan {
@@ -194,6 +195,7 @@ pub fn plan(
         legacy_file_sync: rules.safeguards.legacy_file_synced,
         is_controller,
         writes_meta_first: mutant!(rules, FormatWritesMetaFirst),
+        mutants: rules.mutants,
     })
 }
 

@@ -9,8 +9,8 @@ use raft_log::file::{Step, TempFileCleanup};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::{file, legacy};
 use records::control::KRaftVersionRecord;
-use releases::Safeguard;
 use releases::storage::BootstrapFile;
+use releases::{Safeguard, mutant};
 
 use crate::ValueSource;
 use crate::plan::{FormatPlan, PlannedDirectory};
@@ -46,7 +46,10 @@ impl FormatPlan {
             write_meta_properties(directory, disk, values)?;
             return self.write_bootstrap_files(directory, disk, values);
         }
-        self.write_bootstrap_files(directory, disk, values)?;
+        match self.write_bootstrap_files(directory, disk, values) {
+            Err(DiskError::Failed { .. }) if mutant!(self.mutants, FormatIgnoresDiskError) => {}
+            result => result?,
+        }
         write_meta_properties(directory, disk, values)
     }
 
@@ -66,7 +69,12 @@ impl FormatPlan {
             };
             legacy::write_with_optional_sync(disk, dir, &content, sync)?;
         }
-        if self.writes_zero_checkpoint(directory) {
+        let seems_written = mutant!(self.mutants, FormatTrustsLeftovers)
+            && disk
+                .list(&path::normalize(dir))?
+                .iter()
+                .any(|entry| entry.name == METADATA_LOG_DIR_NAME);
+        if self.writes_zero_checkpoint(directory) && !seems_written {
             self.write_zero_checkpoint(dir, disk, values)?;
         }
         match self.bootstrap_file {

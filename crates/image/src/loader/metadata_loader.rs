@@ -7,8 +7,10 @@ use listener::{CommittedBatches, Event, LeaderAndEpoch, ListenerId, RaftClient, 
 use raft_log::SharedFiles;
 use raft_log::batch::Batch;
 use records::build::Schemas;
+use records::feature::METADATA_VERSION;
+use records::metadata::feature_record;
 use releases::loader::{MissingMetadataVersion, ZeroCheckpointLoad};
-use releases::{LoaderRules, Rules, Safeguard, SafeguardRules};
+use releases::{LoaderRules, Rules, Safeguard, SafeguardRules, mutant};
 
 use super::batch_loader::BatchLoader;
 use super::delta_bugs::DeltaBugs;
@@ -325,6 +327,13 @@ impl Loader {
         self.faults.extend(logged_faults);
         let log_time_ms = log_time_ms?;
         DeltaBugs::new(&self.safeguards).finish_snapshot(&self.image, &mut image);
+        if mutant!(self.dialect.mutants, LoadedSnapshotKeepsVersion)
+            && let Some(version) = self.image.features().metadata_version()
+        {
+            let record = feature_record(METADATA_VERSION, version.0);
+            // This cannot fail, because the loader has applied this level before.
+            let _ = image.apply(&record, &self.dialect, &mut delta);
+        }
         // Mark all entries of the old image as changed, because the snapshot deletes those that it lacks.
         delta.brokers.extend(self.image.cluster().brokers.keys());
         delta

@@ -74,7 +74,9 @@ impl Controller {
         let (awaited_offset, last_offset) = if result.records.is_empty() {
             // There is nothing to write, but the response may reflect uncommitted state, so it waits for all pending writes.
             let next_offset = self.offsets.next_write_offset().unwrap_or(0);
-            (self.deferred.highest_pending_offset(), next_offset - 1)
+            let pending = self.deferred.highest_pending_offset();
+            let awaited = pending.filter(|_| !mutant!(self.rules, EmptyWriteAnsweredEarly));
+            (awaited, next_offset - 1)
         } else {
             let last = self.append_records(now, epoch, &result, raft)?;
             (Some(last), last)

@@ -297,6 +297,9 @@ impl Follower {
             .filter(|end| end.epoch >= 0 && !skips_truncation)
         {
             self.truncate_to_diverging(shared, cx, diverging)?;
+            if mutant!(shared.rules, CommitAfterTruncation) {
+                self.on_high_watermark(shared, cx, partition.high_watermark)?;
+            }
         } else if let Some(id) = partition.snapshot_id {
             if id.epoch < 0 || id.offset < 0 {
                 return Ok(ResponseOutcome::Failed);
@@ -343,7 +346,11 @@ impl Follower {
             "truncates its log"
         );
         let rule = shared.rules.raft.voters_after_truncation;
-        shared.partition.truncate_new_entries(offset, rule);
+        if mutant!(shared.rules, TruncatedUpgradeStays) {
+            shared.partition.truncate_only_voters(offset, rule);
+        } else {
+            shared.partition.truncate_new_entries(offset, rule);
+        }
         Ok(())
     }
 

@@ -190,11 +190,19 @@ impl Follower {
         download: RawSnapshotWriter,
     ) -> Result<(), RaftFault> {
         let id = download.id();
-        download.freeze(cx.disk)?;
+        let unfrozen = if mutant!(shared.rules, LogDroppedBeforeDownloadIsSafe) {
+            Some(download)
+        } else {
+            download.freeze(cx.disk)?;
+            None
+        };
         shared.log.on_snapshot_frozen(id);
         let truncated = shared
             .log
             .truncate_fully_to_latest_snapshot(cx.disk, cx.now_ms)?;
+        if let Some(download) = unfrozen {
+            download.freeze(cx.disk)?;
+        }
         if truncated == Truncated::No {
             return Err(RaftFault::illegal(format!(
                 "checkpoint {id} does not replace the log, which ends at {}",

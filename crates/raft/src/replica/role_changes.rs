@@ -184,7 +184,10 @@ impl Leader {
                     start.kraft_version
                 ))
             })?;
-            if offset == -1 || start.voter_set.voter_node_needs_update(&start.local) {
+            let seems_written = mutant!(shared.rules, VotersOnlyInFirstEpoch) && start.epoch > 1;
+            if (offset == -1 && !seems_written)
+                || start.voter_set.voter_node_needs_update(&start.local)
+            {
                 let updated = start.voter_set.update_voter(start.local.clone());
                 let updated = updated.ok_or_else(|| {
                     RaftFault::illegal(format!(

@@ -53,7 +53,13 @@ impl Replica {
     ) -> Result<bool, RaftFault> {
         let candidate = ReplicaKey::new(NodeId(request.replica_id), request.replica_directory_id);
         let candidate_end = OffsetAndEpoch::new(request.last_offset, request.last_offset_epoch);
-        let log = if candidate_end >= self.shared.end_of_log()? {
+        let local_end = self.shared.end_of_log()?;
+        let is_up_to_date = if mutant!(self.shared.rules, VoteComparesOffsetFirst) {
+            (candidate_end.offset, candidate_end.epoch) >= (local_end.offset, local_end.epoch)
+        } else {
+            candidate_end >= local_end
+        };
+        let log = if is_up_to_date {
             LogComparison::UpToDate
         } else {
             LogComparison::Behind
