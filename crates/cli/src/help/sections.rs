@@ -16,10 +16,10 @@ const EXPLORE: [Section; 5] = [
         main: &[
             ("profile", "The kind of clusters and faults"),
             ("kafka", "The releases that the nodes run"),
-            ("seeds", "The seeds: A..B, A..=B, or a single seed"),
+            ("seeds", "The seeds: 1 to N, A..B or A..=B"),
             ("for", "Stop after this time, such as 60s"),
         ],
-        advanced: "voters quorum situation table with without rule baseline jobs",
+        advanced: "seed voters quorum situation table with without rule baseline jobs",
     },
     Section {
         heading: "Upgrade paths",
@@ -52,7 +52,7 @@ const EXPLORE: [Section; 5] = [
             ),
             ("json", "Print JSON instead of text"),
         ],
-        advanced: "write keep trace log help",
+        advanced: "junit markdown write keep trace log help",
     },
 ];
 
@@ -84,7 +84,7 @@ const REHEARSE: [Section; 4] = [
     Section {
         heading: "Runs and verdict",
         main: &[("require", "Fail unless this holds")],
-        advanced: "seed seeds crash-each leader jobs",
+        advanced: "vary seed seeds crash-each leader jobs",
     },
     Section {
         heading: "Output",

@@ -138,7 +138,9 @@ fn shortened(mut words: Vec<String>) -> Vec<String> {
         } else if words[1] != "explore" {
             "2".clone_into(&mut words[at + 1]);
         }
-    } else if words[1] == "explore" || words[1] == "rehearse" || words[1] == "diagnose" {
+    } else if ["explore", "rehearse", "diagnose"].contains(&&*words[1])
+        && !words.contains(&"--seed".into())
+    {
         words.extend(["--seeds", "1"].map(String::from));
     }
     if ["explore", "shrink", "merge"].contains(&&*words[1]) && !words.contains(&"--shard".into()) {

@@ -38,7 +38,11 @@ fn only_a_check_that_stopped_is_a_warning() {
         ("format 1 again", &[Skip::NewCluster], 0),
         (
             "remove 1:__cluster_metadata-0",
-            &[Skip::NewCluster, Skip::ChangedFiles],
+            &[
+                Skip::NewCluster,
+                Skip::ChangedFiles,
+                Skip::RemovedBootstrapFiles,
+            ],
             1,
         ),
     ] {
