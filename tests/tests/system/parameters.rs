@@ -282,7 +282,8 @@ fn a_sweep_observes_the_half_done_finalization() {
 #[test]
 fn a_runbook_takes_parameters() {
     let folder = folder_with(
-        "version 2\nparameter to 4.4.0\nnew-cluster\nconfig 1.properties\non 4.3.1\nseeds 1\nroll to $to\n",
+        "version 2\nparameter to 4.4.0\nparameter level 4.3-IV0\nnew-cluster\nconfig 1.properties\non 4.3.1\nseeds 1\n\
+         format all metadata-version $level\nroll to $to\n",
     );
     folder.write(
         "1.properties",
@@ -301,4 +302,9 @@ fn a_runbook_takes_parameters() {
     folder
         .run("rehearse --path @a --vary too=4.4.0")
         .assert_code(2);
+    let output = folder.run("rehearse --path @a --vary level=4.4-IV0,4.3-IV0");
+    output.assert_code(0);
+    assert_contains(&output.out, "1 cannot be set up");
+    let output = folder.run("rehearse --path @a --vary level=4.4-IV0,4.4-IV1");
+    output.assert_code(2);
 }

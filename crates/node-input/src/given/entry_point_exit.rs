@@ -60,6 +60,11 @@ impl EntryPointExit {
         self.image.is_some()
     }
 
+    /// Whether the storage tool has refused to format.
+    pub fn is_of_format(&self) -> bool {
+        matches!(*self.cause, Cause::FormatFails(_))
+    }
+
     /// The change that lets the node start.
     pub fn advice(&self) -> String {
         match &*self.cause {

@@ -311,5 +311,6 @@ fn early_exit(exit: &EntryPointExit) -> EarlyExit {
     };
     let mut early = EarlyExit::new(cause, format!("{exit}; {}", exit.advice()));
     early.is_container = exit.is_container();
+    early.is_of_format = exit.is_of_format();
     early
 }

@@ -71,6 +71,8 @@ pub struct EarlyExit {
     /// The reason, and what to do.
     pub text: String,
     pub is_container: bool,
+    /// Whether the storage tool has refused to format.
+    pub is_of_format: bool,
 }
 
 impl EarlyExit {
@@ -80,6 +82,7 @@ impl EarlyExit {
             cause,
             text,
             is_container: false,
+            is_of_format: false,
         }
     }
 }

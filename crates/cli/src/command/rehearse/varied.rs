@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
-use rehearse::verdict::{Problem, Status, Verdict};
+use rehearse::verdict::{Problem, ProblemKind, Status, Verdict};
 use summary::Block;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -13,7 +13,7 @@ use super::prepared::{Judged, Prepared};
 use super::steps::Source;
 use super::{RehearseArgs, answer};
 use crate::command::run::html::repeat_command;
-use crate::command::run::table::{Cell, Table};
+use crate::command::run::table::{Cell, FORMAT_REFUSED, Table};
 use crate::output::join;
 use crate::vary::{Variant, VaryArgs};
 
@@ -81,6 +81,14 @@ pub(super) fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, Co
 }
 
 fn cell(variant: &Variant, prepared: &Prepared, judged: &Judged<'_>) -> Cell {
+    let mut problems = judged.verdicts[0].problems.iter();
+    let refusal = problems.find_map(|problem| match &problem.kind {
+        ProblemKind::EntryPoint(_, exit) if exit.is_of_format => Some(&exit.text),
+        _ => None,
+    });
+    if let Some(reason) = refusal.filter(|_| prepared.args.copies.nodes.new_cluster) {
+        return variant.cell_without_cluster(FORMAT_REFUSED, reason);
+    }
     let mut batch = engine::judge::Batch::default();
     for verdict in &judged.verdicts {
         batch.merge(verdict.batch());

@@ -16,6 +16,7 @@ use terminal::{CommandError, Console, Exit};
 
 pub(crate) use self::cell::{Cell, Wait};
 use self::rows::Row;
+pub(crate) use self::scenario_cell::FORMAT_REFUSED;
 use crate::command::observe::{self, Group};
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::measurements::seconds;

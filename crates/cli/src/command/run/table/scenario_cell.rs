@@ -11,6 +11,9 @@ use super::cell::Cell;
 use crate::problems::{impact, sentence};
 use crate::vary::Variant;
 
+/// Why a cluster cannot be set up.
+pub(crate) const FORMAT_REFUSED: &str = "the storage tool refuses to format";
+
 impl Variant {
     /// The cell of a valid scenario whose cluster Kafka cannot set up; `None` if it can.
     pub(crate) fn refused_cell(&self, options: &Options) -> Option<Cell> {
@@ -20,17 +23,21 @@ impl Variant {
             loader.load(path)
         })? {
             SetUpRefusal::Configuration(problem) => ("Kafka refuses the configuration", problem),
-            SetUpRefusal::Format(problem) => ("the storage tool refuses to format", problem),
+            SetUpRefusal::Format(problem) => (FORMAT_REFUSED, problem),
         };
-        let message = sentence(&problem.without_secrets(&self.source.text).message);
-        Some(Cell {
+        let reason = problem.without_secrets(&self.source.text).message;
+        Some(self.cell_without_cluster(cause, &reason))
+    }
+
+    /// The cell of a cluster that Kafka cannot set up.
+    pub(crate) fn cell_without_cluster(&self, cause: &str, reason: &str) -> Cell {
+        let problem = Summary::new(Tone::Faint, "cannot be set up", cause);
+        Cell {
             combination: self.combination.clone(),
             cause: cause.to_owned(),
-            problem: Some(
-                Summary::new(Tone::Faint, "cannot be set up", cause).with(Block::text(message)),
-            ),
+            problem: Some(problem.with(Block::text(sentence(reason)))),
             ..Cell::default()
-        })
+        }
     }
 
     /// The cell of a file that cannot be run to its end. `error` says why.
