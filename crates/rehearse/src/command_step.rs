@@ -94,6 +94,28 @@ impl Step {
         request.map_or(&[], ClientAction::items)
     }
 
+    /// Whether the path says how much time passes between this step and the `next`, so that none may be added.
+    pub(crate) fn is_timed(&self, next: &Step) -> bool {
+        let is_wait = |step: &Step| {
+            use Timing::{RunFor, RunUntil, RunWhile};
+            matches!(
+                step.commands(),
+                [Command::Timing(RunFor(_) | RunUntil(..) | RunWhile(..))]
+            )
+        };
+        let is_fault = |step: &Step| {
+            matches!(
+                step.commands(),
+                [Command::Action(
+                    Action::Network(_)
+                        | Action::Machine(_)
+                        | Action::Process(ProcessAction::Pause(_, None))
+                )]
+            )
+        };
+        is_wait(self) || is_fault(self) && (is_wait(next) || is_fault(next))
+    }
+
     /// Whether the step fails if Kafka refuses its request.
     pub(crate) fn needs_success(&self) -> bool {
         !matches!(self, Step::Command(step) if step.outcome != ExpectedOutcome::Effect)

@@ -17,9 +17,9 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
     let mut busy_periods = Vec::new();
     let steps = plan.steps.iter().map(Some);
     // `None` is the first phase: the initial start of the cluster.
-    for step in std::iter::once(None::<&Step>).chain(steps) {
+    for (phase, step) in std::iter::once(None::<&Step>).chain(steps).enumerate() {
         let start = runner.run().now();
-        runner.run_phase(step);
+        runner.run_phase(step, plan.steps.get(phase));
         busy_periods.push(start..=runner.quiet_since);
     }
     let run = runner.run();

@@ -141,14 +141,18 @@ impl<'a> PlanRunner<'a> {
         })
     }
 
-    /// Executes a step, or the first start, and waits for the cluster to become quiet. Returns whether it did.
-    pub(super) fn run_phase(&mut self, step: Option<&Step>) -> bool {
+    /// Executes a step, or the first start, and waits for the cluster to become quiet. Returns whether it did. A cut or a pause whose
+    /// length the path gives is not prolonged.
+    pub(super) fn run_phase(&mut self, step: Option<&Step>, next: Option<&Step>) -> bool {
         self.stopped_after = None;
         match step {
             None => self.first_start(),
             Some(step) => self.execute_step(step),
         }
-        self.settle()
+        let is_timed = step
+            .zip(next)
+            .is_some_and(|(step, next)| step.is_timed(next));
+        is_timed && self.is_under_fault() || self.settle()
     }
 
     fn first_start(&mut self) {

@@ -85,7 +85,7 @@ fn rollback_obstacle(
         configs,
         ..NodeChanges::for_release(&runner.cluster.ids(), release)
     };
-    runner.run_phase(Some(&Step::Restart(changes, StartOrder::default())));
+    runner.run_phase(Some(&Step::Restart(changes, StartOrder::default())), None);
     let run = &runner.cluster.run;
     let exit = |machine: &Machine| {
         let down = machine.down_reason().filter(|down| down.is_error_exit())?;

@@ -163,7 +163,7 @@ fn run_phase(
         auditor.record_step(step);
     }
     let mut has_settled = match operator {
-        None => runner.run_phase(step),
+        None => runner.run_phase(step, runner.plan.steps.get(phase)),
         Some(operator) => {
             for step in &runner.plan.steps {
                 auditor.record_step(step);

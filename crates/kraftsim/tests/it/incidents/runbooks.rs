@@ -116,3 +116,40 @@ fn a_new_file_of_a_broker_is_read_in_its_roll() {
     let document = dir.json(&format!("rehearse {NEW} {steps}"));
     assert_eq!(list(&document["phases"]).len(), 2);
 }
+
+#[test]
+fn faults_settings_and_loops_take_effect() {
+    let write = "admin alter-config cluster set log.retention.ms 1000";
+    for (steps, expected) in [
+        ("isolate 11; run 15s; expect fenced 11; heal", "passed"),
+        ("run 15s; expect fenced 11", "failed"),
+        ("never fenced 11; run 15s", "passed"),
+        ("never fenced 11; pause 11 for 15s; run 15s", "failed"),
+        ("set 11 log.segment.bytes 524288; restart 11", "passed"),
+        (
+            "set 11 log.segment.bytes 524288; roll brokers to 4.4.0",
+            "failed",
+        ),
+        ("refused admin delete-topic none", "passed"),
+        (&format!("refused {write}"), "failed"),
+        ("never fenced 11; isolate 11; run 4s; heal", "passed"),
+        (
+            "never fenced 11; isolate 11; repeat 4; run 4s; end; heal",
+            "failed",
+        ),
+    ] {
+        let status = path(steps).run(PATH).status.code();
+        assert_eq!(status, Some(i32::from(expected == "failed")), "{steps}");
+    }
+}
+
+#[test]
+fn a_trial_rollback_returns_to_the_earlier_configuration() {
+    let dir = configurations(STATIC, "");
+    let listener = "advertised.listeners=CONTROLLER://c1:9093\n";
+    dir.write("new.properties", dir.read("1.properties") + listener);
+    let steps = "--on 3.8.1 --then-config 1=new.properties --roll 3.9.2 --require rollback";
+    let output = dir.run(&format!("rehearse {NEW} {steps}"));
+    assert_eq!(output.status.code(), Some(0));
+    assert_contains(&String::from_utf8_lossy(&output.stdout), "earlier");
+}
