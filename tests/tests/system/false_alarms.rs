@@ -475,3 +475,9 @@ fn an_added_directory_is_no_new_disk() {
     );
     assert_eq!(outcome.judgement.checks().skipped().next(), None);
 }
+
+#[test]
+fn the_fix_of_partial_bootstrap_covers_a_log_that_ends_with_the_abort() {
+    let outcome = replay("false-alarms/aborted-bootstrap-ends-the-log");
+    assert_eq!(outcome.violations, []);
+}

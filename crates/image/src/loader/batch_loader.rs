@@ -3,6 +3,7 @@
 
 use raft_log::batch::Batch;
 use records::metadata::{MetadataRecord, RemoveUserScramCredentialRecord, VersionedRecord};
+use releases::controller::OpenTransactionRecords;
 use releases::loader::{AbortedRecords, RecordSeen};
 use releases::{Mutants, Rules, mutant};
 
@@ -39,6 +40,7 @@ impl TransactionState {
 pub struct BatchLoader {
     record_seen_rule: RecordSeen,
     aborted_records: AbortedRecords,
+    open_transaction_records: OpenTransactionRecords,
     /// Deliberate bugs, injected to test the invariant checkers.
     mutants: Mutants,
     image: MetadataImage,
@@ -61,6 +63,7 @@ impl BatchLoader {
         BatchLoader {
             record_seen_rule: rules.loader.record_seen,
             aborted_records: rules.loader.aborted_records,
+            open_transaction_records: rules.controller.open_transaction_records,
             mutants: rules.mutants,
             image: MetadataImage::empty(),
             pending_image: MetadataImage::empty(),
@@ -174,6 +177,12 @@ impl BatchLoader {
     }
 
     fn discard_changes(&mut self) {
+        // Without PARTIAL-BOOTSTRAP, an aborted bootstrap leaves the log empty, for the loader as for the controller.
+        if self.open_transaction_records == OpenTransactionRecords::NotCounted
+            && self.image.is_empty()
+        {
+            self.has_seen_record &= self.record_seen_rule == RecordSeen::AnyImageReset;
+        }
         self.pending_image = self.image.clone();
         self.delta = Delta::default();
         self.delta_bugs.clear();
