@@ -106,7 +106,10 @@ impl FindingMechanisms {
         let lacks_records = |node: &NodeId| log_end(logs, *node) < logs.committed_end();
         let shows_election = matches!(
             violation.breach.symptom(),
-            Symptom::LeaderIncomplete | Symptom::TwoLeaders | Symptom::LogsDiffer
+            Symptom::LeaderIncomplete
+                | Symptom::TwoLeaders
+                | Symptom::LogsDiffer
+                | Symptom::CommittedReplaced
         );
         if !(shows_election && violation.node.as_ref().is_some_and(lacks_records)) {
             return false;
