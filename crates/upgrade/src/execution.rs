@@ -181,7 +181,7 @@ fn execute_step(
     }
     operator.fault = Some(fault);
     operator.execute(step)?;
-    operator.take_long_pause()?;
+    operator.take_long_pause(None)?;
     fault.end(&mut operator.cluster);
     operator.end_leader_isolation();
     Some(())

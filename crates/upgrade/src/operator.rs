@@ -105,7 +105,10 @@ impl Operator<'_> {
                 self.operator().stop_brokers_first(&nodes).ok()?;
                 self.start_all()
             }
-            Step::Upgrade(update) => self.update_with_drawn_absence(update, UpgradeType::Upgrade),
+            Step::Upgrade(update) => {
+                self.take_long_pause(Some(update))?;
+                self.update_with_drawn_absence(update, UpgradeType::Upgrade)
+            }
             Step::Downgrade(update) => {
                 self.update_with_drawn_absence(update, UpgradeType::Downgrade)
             }

@@ -1,6 +1,7 @@
 //! Draws the fault of each step from the catalogue.
 
 use determinism::Rng;
+use records::feature::METADATA_VERSION;
 use workload::Fault;
 
 use crate::path::{Brokers, UpgradePath};
@@ -36,7 +37,9 @@ fn applies(fault: Fault, path: &UpgradePath, number: usize) -> bool {
         Fault::PowerLoss => has_spare_node,
         Fault::ReadError => step.starts_nodes() && !path.has_jars(),
         Fault::LongPause => {
-            has_spare_node && matches!(step, Step::Roll(..) | Step::PartialRoll(..))
+            let finalizes =
+                matches!(step, Step::Upgrade(update) if update.feature == METADATA_VERSION);
+            has_spare_node && (finalizes || matches!(step, Step::Roll(..) | Step::PartialRoll(..)))
         }
         _ if fault.is_of_network() => setup.voters > 1 || has_non_voters,
         _ => true,

@@ -3,13 +3,15 @@
 use determinism::Time;
 use engine::operator::Purpose;
 use engine::run::Run;
+use quorum_controller::request::Execution;
 use records::NodeId;
 use releases::Release;
-use scenario::action::{Nodes, ProcessAction};
+use scenario::action::{Nodes, ProcessAction, UpgradeType};
 use scenario::condition::Fact;
-use workload::Fault;
+use workload::{Fault, update_feature};
 
 use super::{Operator, TIMEOUT};
+use crate::step::FeatureLevel;
 
 /// Long enough for the leader to answer the last fetch of the paused node.
 const LAST_FETCH_TIME: Time = Time::from_secs(1);
@@ -32,14 +34,14 @@ impl Operator<'_> {
             if self.rng.chance(1, 2) {
                 self.restart_leaders_until(|_, leading| leading == release)?;
             }
-            self.take_long_pause()?;
+            self.take_long_pause(None)?;
         }
         let roll = self.operator().roll(nodes, Some(release), None);
         roll.ok().map(drop)
     }
 
-    /// Takes the step's long pause, unless it has none, has had it, or can spare no node.
-    pub(crate) fn take_long_pause(&mut self) -> Option<()> {
+    /// Takes the step's long pause, unless it has none, has had it, or can spare no node. The node misses the `upgrade`.
+    pub(crate) fn take_long_pause(&mut self, upgrade: Option<FeatureLevel>) -> Option<()> {
         if !self.is_long_pause_due() {
             return Some(());
         }
@@ -51,6 +53,12 @@ impl Operator<'_> {
         self.cluster
             .perform(ProcessAction::Pause(Nodes::single(id), None));
         self.cluster.run_for(LAST_FETCH_TIME);
+        if let Some(update) = upgrade {
+            let (level, change) = (update.level_name(), UpgradeType::Upgrade);
+            let request = update_feature(update.feature, &level, change, Execution::Apply);
+            self.cluster.perform(request);
+            self.wait_for([Fact::RequestsCompleted], Purpose::Response)?;
+        }
         let offset = self.cluster.run.high_watermark();
         for _ in 0..4 {
             self.send_client_request();
