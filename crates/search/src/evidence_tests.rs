@@ -29,6 +29,7 @@ fn run_of(scenario: &Scenario) -> Run {
     let result = attempt(
         scenario,
         &Options::default(),
+        determinism::Time::MAX,
         &mut file_loader(&InputFiles::new()),
     );
     let Some((run, true)) = result else {

@@ -90,7 +90,12 @@ fn rerun(
     fixed.extend(without.iter().map(|id| (*id).to_owned()));
     let rescheduled = schedule.map(|seed| inputs.scenario.with_schedule(seed));
     let scenario = rescheduled.as_ref().unwrap_or(inputs.scenario);
-    let (mut run, is_complete) = attempt(scenario, &options, &mut file_loader(inputs.files))?;
+    let (mut run, is_complete) = attempt(
+        scenario,
+        &options,
+        earliest_end,
+        &mut file_loader(inputs.files),
+    )?;
     let events = run.world().events();
     if is_complete && run.now() < earliest_end {
         run.run_for(earliest_end - run.now());

@@ -89,7 +89,7 @@ fn outputs(scenario: &Scenario, release: Release) -> Option<Outputs> {
         release: Some(release),
         ..Options::default()
     };
-    let (run, _) = attempt(scenario, &options, &mut |path| {
+    let (run, _) = attempt(scenario, &options, determinism::Time::MAX, &mut |path| {
         Err(format!("{path} is not loaded"))
     })?;
     run.check_summary()

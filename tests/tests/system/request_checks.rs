@@ -13,7 +13,12 @@ fn run(release: &str, declarations: &str, commands: &str) -> Run {
          {commands}\nrun 1s\n"
     );
     let scenario = parse(&text).expect("a scenario");
-    let result = attempt(&scenario, &Options::default(), &mut |_| Err(String::new()));
+    let result = attempt(
+        &scenario,
+        &Options::default(),
+        determinism::Time::MAX,
+        &mut |_| Err(String::new()),
+    );
     result.expect("a run").0
 }
 

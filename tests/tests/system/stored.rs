@@ -47,7 +47,13 @@ pub(crate) fn causes_of(name: &str) -> Vec<(Symptom, Vec<&'static str>)> {
 /// The checkers at the end of a scenario, with the logs that they have seen.
 pub(crate) fn checkers_after(text: &str) -> Invariants {
     let scenario = scenario::parse(text).unwrap();
-    let (run, _) = attempt(&scenario, &Options::default(), &mut |_| Err(String::new())).unwrap();
+    let (run, _) = attempt(
+        &scenario,
+        &Options::default(),
+        determinism::Time::MAX,
+        &mut |_| Err(String::new()),
+    )
+    .unwrap();
     run.observer().invariants().clone()
 }
 

@@ -59,7 +59,9 @@ fn failures_of_bug(scenario: &Scenario, release: Option<Release>, bug: &KnownBug
     let run = |bugs| {
         let mut options = Options::default().with_bug_overrides(bugs);
         options.release = release;
-        let (run, _) = attempt(scenario, &options, &mut |_| Err(String::new()))?;
+        let (run, _) = attempt(scenario, &options, determinism::Time::MAX, &mut |_| {
+            Err(String::new())
+        })?;
         let summary = run.check_summary();
         let exits = summary.process_exits.iter().map(|exit| &exit.violation);
         let all = summary.violations().iter().chain(exits);

@@ -108,7 +108,7 @@ fn count_cuts_with_findings(name: &str, text: &str) -> usize {
         };
         let (options, load) = (&Options::default(), &mut |_: &str| Err(String::new()));
         // A part of the header is no scenario yet.
-        let Some((mut audited, true)) = attempt(&cut, options, load) else {
+        let Some((mut audited, true)) = attempt(&cut, options, determinism::Time::MAX, load) else {
             return false;
         };
         audited.audit();

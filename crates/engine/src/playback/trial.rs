@@ -1,5 +1,6 @@
 //! Runs a scenario up to its first violation.
 
+use determinism::Time;
 use scenario::Problem;
 use scenario::check::check;
 use scenario::document::Scenario;
@@ -11,6 +12,9 @@ use super::partial::run_partially;
 use super::violation_filter::ViolationFilter;
 use crate::judge::AddedFaults;
 use crate::run::Run;
+
+/// A generated scenario has hundreds of waits. On a broken cluster, each of them would take its full time.
+const MAX_LATE_TIMEOUTS: usize = 4;
 
 /// Runs a scenario until `invariant` (any invariant if `None`) is violated, for at most `max_events` events.
 ///
@@ -29,16 +33,24 @@ pub fn trial(
     run_partially(scenario, options, (filter, max_events), load)
 }
 
-/// Runs a scenario up to the first command that cannot be executed. Returns the run and whether it completed; `None` if the
-/// scenario is invalid.
+/// Runs a scenario up to the first command that cannot be executed, or until a few waits have failed after `patience` has passed.
+/// Returns the run and whether it completed; `None` if the scenario is invalid.
 pub fn attempt(
     scenario: &Scenario,
     options: &Options,
+    patience: Time,
     load: &mut LoadFiles<'_>,
 ) -> Option<(Run, bool)> {
     check(scenario).ok()?;
     let mut executor = Executor::new(scenario, options, load).ok()?;
-    let is_complete = executor.execute_lines(&scenario.lines).is_ok();
+    let mut early_timeouts = 0;
+    let is_complete = scenario.statements().all(|statement| {
+        if executor.run.now() <= patience {
+            early_timeouts = executor.agent.timeout_count;
+        }
+        executor.agent.timeout_count < early_timeouts + MAX_LATE_TIMEOUTS
+            && executor.execute(statement).is_ok()
+    });
     executor.run.check_state();
     Some((executor.run, is_complete))
 }

@@ -220,8 +220,13 @@ impl Cluster {
         if judgement.first_failure().is_some()
             && let Ok(scenario) = parse(self.scenario())
             && (self.session.run().has_real_node()
-                || attempt(&scenario, &options, &mut |_| Err(String::new()))
-                    .is_some_and(|(run, _)| run.world().hash() == world.hash()))
+                || attempt(
+                    &scenario,
+                    &options,
+                    world.now(),
+                    &mut |_| Err(String::new()),
+                )
+                .is_some_and(|(run, _)| run.world().hash() == world.hash()))
         {
             ScenarioInputs::new(&scenario, &options, &InputFiles::new())
                 .attribute(judgement, world.events());

@@ -140,7 +140,13 @@ fn seeds_cover_every_invariant_and_their_scenarios_agree() {
         );
         let scenario = outcome.scenario();
         let no_files = &mut |_: &str| Err(String::new());
-        let (replay, is_complete) = attempt(&scenario, &Options::default(), no_files).unwrap();
+        let (replay, is_complete) = attempt(
+            &scenario,
+            &Options::default(),
+            determinism::Time::MAX,
+            no_files,
+        )
+        .unwrap();
         assert!(is_complete, "{scenario}");
         let replay = replay.check_summary();
         assert_eq!(

@@ -67,7 +67,13 @@ fn each_obstacle_prevents_a_commit() {
     ];
     for fault in harmless.iter().chain(&obstacles) {
         let scenario = parse(&format!("{start};{fault}").replace(';', "\n")).unwrap();
-        let (run, is_complete) = attempt(&scenario, &Options::default(), &mut no_files).unwrap();
+        let (run, is_complete) = attempt(
+            &scenario,
+            &Options::default(),
+            determinism::Time::MAX,
+            &mut no_files,
+        )
+        .unwrap();
         assert!(is_complete && run.holds(&Fact::Ready.into()), "{fault}");
         let results = [
             run.holds(&Fact::Writable.into()),
