@@ -16,7 +16,7 @@ from pathlib import Path
 from .mixed.writer import FIRST_VALUE, set_default
 from .reproduce.cluster import WAIT_SECONDS, Cluster, wait_for
 from .reproduce.finding import Run, SetupError, fetched, require
-from .timing import recording
+from .timing import recording, starts
 from .timing.questions import GROUPS, select
 
 SIGNALS = {"kill": signal.SIGKILL, "stop": signal.SIGTERM}
@@ -103,12 +103,18 @@ def run(parser: ArgumentParser, args: Namespace) -> int:
         parser.error("each question of --ask has its own release, so name none")
     if args.keep and args.keep.exists():
         parser.error(f"--keep: {args.keep} exists. Name a new folder")
+    asks_starts = starts.NAME in args.ask
+    if asks_starts and (len(args.ask) > 1 or args.wait or args.quorums):
+        parser.error(f"--ask {starts.NAME} takes no other question, and neither --quorums nor --wait")
     try:
-        questions = select(args.ask)
+        questions = [] if asks_starts else select(args.ask)
     except ValueError as problem:
         parser.error(str(problem))
     try:
-        print(recording.render(recording.record(questions, args.times, args.quorums or 1, args.wait, args.keep)))
+        if asks_starts:
+            print(recording.render(starts.record(args.times, args.keep)))
+        else:
+            print(recording.render(recording.record(questions, args.times, args.quorums or 1, args.wait, args.keep)))
     except SetupError as problem:
         print(f"kafka-oracle: setup failed: {problem}", file=sys.stderr)
         return 1
@@ -119,7 +125,8 @@ def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser = add_parser("failover", help="print tests/fixtures/chance/failover.json, or with --ask a recording for tests/fixtures/timing")
     parser.add_argument("release", nargs="?", help="default: 4.4.0")
     parser.add_argument("--times", type=positive, default=20, help="trials of each fault (default: %(default)s)")
-    parser.add_argument("--ask", nargs="+", metavar="QUESTION", help=f"scenarios of tests/fixtures/timing, or groups: {', '.join(GROUPS)}")
+    groups = ", ".join([*GROUPS, starts.NAME])
+    parser.add_argument("--ask", nargs="+", metavar="QUESTION", help=f"scenarios of tests/fixtures/timing, or groups: {groups}")
     parser.add_argument("--quorums", type=positive, metavar="N", help="share the trials of a configuration among up to N quorums")
     parser.add_argument("--wait", action="store_true", help="once the JVMs are warm, wait for a line on standard input")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the logs and data directories in this new folder")

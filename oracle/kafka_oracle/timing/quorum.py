@@ -1,4 +1,4 @@
-"""Real controllers, each on its own host. They are never restarted, so their JVMs stay warm."""
+"""Real controllers and brokers, each on its own host."""
 
 import itertools
 import json
@@ -6,22 +6,56 @@ import signal
 import socket
 import struct
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+from .. import client, home
 from ..mixed.writer import FIRST_VALUE, set_default, string
 from ..reproduce.cluster import WAIT_SECONDS
-from ..reproduce.finding import SetupError
+from ..reproduce.finding import SetupError, require
 from ..servers import Servers, format_storage, write_properties
 from .network import DISABLED, FORWARDING, Network, address
 from .syncs import Syncs
 
-PORT = 9093
-DESCRIBE_QUORUM = 55
+PORT, BROKER_PORT = 9093, 9092
+API_VERSIONS, DESCRIBE_QUORUM = 18, 55
 POLL_SECONDS = 0.01
 QUIET_SECONDS = 2
+# The defaults of kafka-server-start.sh and kafka-run-class.sh, without the log of the garbage collector.
+SCRIPT_HEAP = "1G"
+SCRIPT_FLAGS = (
+    f"-Xms{SCRIPT_HEAP}",
+    f"-Xmx{SCRIPT_HEAP}",
+    "-server",
+    "-XX:+UseG1GC",
+    "-XX:MaxGCPauseMillis=20",
+    "-XX:InitiatingHeapOccupancyPercent=35",
+    "-XX:+ExplicitGCInvokesConcurrent",
+    "-XX:MaxInlineLevel=15",
+    "-Djava.awt.headless=true",
+    "-Dcom.sun.management.jmxremote",
+    "-Dcom.sun.management.jmxremote.authenticate=false",
+    "-Dcom.sun.management.jmxremote.ssl=false",
+)
+
+
+def with_script_flags(command: list[str]) -> list[str]:
+    """Replaces the options with which the oracle speeds a JVM up."""
+    java, *rest = command
+    return [java, *SCRIPT_FLAGS, *(word for word in rest if word not in home.JVM_FLAGS and not word.startswith("-XX:SharedArchiveFile"))]
+
+
+def wait_for(what: str, condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + WAIT_SECONDS
+    while not condition():
+        require(time.monotonic() < deadline, f"waited {WAIT_SECONDS} s for {what}")
+        time.sleep(2 * POLL_SECONDS)
+
+
+def milliseconds_since(began: float) -> int:
+    return round((time.monotonic() - began) * 1000)
 
 
 @dataclass(frozen=True)
@@ -31,17 +65,23 @@ class Setup:
     release: str
     voters: int = 3
     settings: tuple[tuple[str, str], ...] = ()
+    brokers: tuple[int, ...] = ()
 
     @property
     def nodes(self) -> list[int]:
         return list(range(1, self.voters + 1))
 
+    @property
+    def hosts(self) -> list[int]:
+        return [*self.nodes, *self.brokers]
+
     def properties(self, node: int) -> dict[str, str]:
+        is_broker = node in self.brokers
         return {
-            "process.roles": "controller",
+            "process.roles": "broker" if is_broker else "controller",
             "node.id": str(node),
             "controller.listener.names": "CONTROLLER",
-            "listeners": f"CONTROLLER://{address(node)}:{PORT}",
+            "listeners": f"PLAINTEXT://{address(node)}:{BROKER_PORT}" if is_broker else f"CONTROLLER://{address(node)}:{PORT}",
             "controller.quorum.voters": ",".join(f"{voter}@{address(voter)}:{PORT}" for voter in self.nodes),
             "log.dirs": f"data-{node}",
             **dict(self.settings),
@@ -57,19 +97,40 @@ class Quorum(Servers):
         self.setup, self.network, self.syncs = setup, network, Syncs(folder)
         # A value that the cluster already has would be acknowledged without a write.
         self.values = itertools.count(FIRST_VALUE)
+        self.has_script_flags = False
 
     def command(self, release: str, config: str) -> list[str]:
         variables = [f"{name}={value}" for name, value in self.syncs.environment.items()]
-        return self.network.on(int(Path(config).stem), ["env", *variables, *super().command(release, config)])
+        java = super().command(release, config)
+        return self.network.on(int(Path(config).stem), ["env", *variables, *(with_script_flags(java) if self.has_script_flags else java)])
 
     def boot(self) -> None:
-        for node in self.setup.nodes:
+        for node in self.setup.hosts:
             write_properties(self.folder / f"{node}.properties", self.setup.properties(node))
             format_storage(self.setup.release, self.folder, f"{node}.properties")
-        for node in self.setup.nodes:
+        for node in self.setup.hosts:
             self.start(node, self.setup.release, f"{node}.properties")
         if set((states := self.settle(WAIT_SECONDS)).values()) != {"caught-up"}:
-            raise SetupError(f"the controllers of {self.setup.release} did not start: {states}")
+            raise SetupError(f"the servers of {self.setup.release} did not start: {states}")
+
+    def start_again(self, node: int) -> None:
+        """Unlike the first start, this one takes as long as with Kafka's own script."""
+        self.heap, self.has_script_flags = SCRIPT_HEAP, True
+        self.start(node, self.setup.release, f"{node}.properties")
+
+    def responds(self, node: int) -> bool:
+        require(self.processes[node].poll() is None, f"node {node} has exited: {self.log(node)[-500:]}")
+        try:
+            client.request((address(node), BROKER_PORT if node in self.setup.brokers else PORT), API_VERSIONS, 0, b"")
+        except OSError:
+            return False
+        return True
+
+    def accepted_connections(self, node: int) -> int:
+        """The kernel's count for the node's host."""
+        lines = Path(f"/proc/{self.processes[node].pid}/net/snmp").read_text().splitlines()
+        names, counts = (line.split() for line in lines if line.startswith("Tcp:"))
+        return int(counts[names.index("PassiveOpens")])
 
     def election(self, node: int) -> tuple[int, int]:
         """The node's epoch and leader. Reading its file disturbs it less than a request would."""

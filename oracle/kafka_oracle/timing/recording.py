@@ -7,9 +7,9 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor, as_completed
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -48,6 +48,11 @@ def processor_ticks() -> tuple[int, int]:
     user, nice, system, idle, waiting, *others = map(int, Path("/proc/stat").read_text().split()[1:9])
     busy = user + nice + system + sum(others)
     return busy, busy + idle + waiting
+
+
+def busy_percent_since(before: tuple[int, int]) -> int:
+    busy, ticks = processor_ticks()
+    return round(100 * (busy - before[0]) / max(1, ticks - before[1]))
 
 
 def warm_up(quorum: Quorum) -> None:
@@ -90,12 +95,10 @@ class Trials:
     def run(self, quorum: Quorum, question: Question) -> None:
         assert question.experiment
         epoch, leader = self.prepare(quorum, question)
-        (busy, ticks), began = processor_ticks(), time.time()
+        ticks, began = processor_ticks(), time.time()
         new_epoch, write_ms = question.experiment(quorum, leader)
         quorum.syncs.slow(0)
-        busy_after, ticks_after = processor_ticks()
-        busy_percent = round(100 * (busy_after - busy) / max(1, ticks_after - ticks))
-        answer = {"epochs": new_epoch - epoch, "write_ms": write_ms, "busy_percent": busy_percent}
+        answer = {"epochs": new_epoch - epoch, "write_ms": write_ms, "busy_percent": busy_percent_since(ticks)}
         self.answers.setdefault(question.name, []).append(answer)
         print(f"{began:.3f} {quorum.folder.name}, leader {leader}: {question.name} {answer}", file=sys.stderr)
 
@@ -122,7 +125,7 @@ def measure(shares: list[tuple[Setup, list[Question]]], folder: Path, waits: boo
     with ExitStack() as stack:
         quorums = []
         for index, (setup, _) in enumerate(shares):
-            network = stack.enter_context(Network(setup.nodes))
+            network = stack.enter_context(Network(setup.hosts))
             quorums.append(stack.enter_context(Quorum(setup, folder / f"quorum-{index}", network)))
             quorums[-1].boot()
         side_by_side(quorums, [[warm_up]] * len(quorums))
@@ -135,12 +138,18 @@ def measure(shares: list[tuple[Setup, list[Question]]], folder: Path, waits: boo
     return {"link_us": usual_range(trials.link_times_us), "sync_us": usual_range(syncs), "trials": dict(sorted(trials.answers.items()))}
 
 
-def record(questions: list[Question], times: int, quorums: int, waits: bool, keep: Path | None) -> dict[str, Any]:
-    for question in questions:
-        fetched(question.setup.release)
+@contextmanager
+def workspace(keep: Path | None) -> Iterator[Path]:
     with tempfile.TemporaryDirectory(prefix="kafka-oracle-timing-") as scratch:
         folder = (keep or Path(scratch)).resolve()
         folder.mkdir(parents=True, exist_ok=True)
+        yield folder
+
+
+def record(questions: list[Question], times: int, quorums: int, waits: bool, keep: Path | None) -> dict[str, Any]:
+    for question in questions:
+        fetched(question.setup.release)
+    with workspace(keep) as folder:
         synced = {
             question.name: synced_by_format(question.setup.release, folder / question.name, question.setup.properties(1))
             for question in questions
