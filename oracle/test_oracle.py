@@ -282,9 +282,10 @@ class Timing(unittest.TestCase):
         for question in asked:
             setup, text = question.setup, (folder / f"{question.name}.scenario").read_text()
             expected = [f"release {setup.release}", f"controllers {' '.join(map(str, setup.nodes))}"]
+            expected += [f"brokers {' '.join(map(str, setup.brokers))}"] * bool(setup.brokers)
             expected += [f"set {key} {value}" for key, value in setup.settings]
             expected += [f"disk all slow {question.sync_delay_ms}ms"] * bool(question.sync_delay_ms)
-            self.assertEqual(re.findall(r"^(?:release|controllers|set|disk) .*", text, re.MULTILINE), expected)
+            self.assertEqual(re.findall(r"^(?:release|controllers|brokers|set|disk) .*", text, re.MULTILINE), expected)
 
     def test_a_question_is_asked_once_and_must_exist(self):
         self.assertEqual(questions.select(["writes", "write-one-voter-4.4.0"]), questions.GROUPS["writes"])
@@ -296,6 +297,14 @@ class Timing(unittest.TestCase):
         expected = [(first.setup, [first, second] * 2), (first.setup, [first, second]), (old.setup, [old] * 3)]
         self.assertEqual(recording.plan([first, second, old], times=3, quorums=5), expected)
         self.assertEqual(recording.plan([first, second], times=1, quorums=2), [(first.setup, [first, second])])
+
+    def test_a_restart_waits_until_the_other_quorums_are_done(self):
+        roll, outage = questions.select(["roll-4.4.0", "all-cut-4s-4.4.0"])
+        events = []
+        quorums = [mock.Mock(kill=lambda index=index: events.append(index)) for index in range(2)]
+        trials = mock.Mock(run=lambda _, question: events.append(question))
+        recording.run_trials(trials, quorums, [[roll, outage], [outage]])
+        self.assertEqual(events, [outage, outage, 1, roll, 0])
 
     def test_a_range_leaves_out_a_tenth_at_each_end(self):
         self.assertEqual(recording.usual_range(list(range(100, 0, -1))), [10, 90])

@@ -4,7 +4,8 @@ import ctypes
 import itertools
 import os
 import subprocess
-from contextlib import ExitStack
+from collections.abc import Iterable, Iterator
+from contextlib import ExitStack, contextmanager
 from typing import Self
 
 from ..reproduce.finding import SetupError, require
@@ -16,9 +17,9 @@ CLIENT = 254
 DISABLED, FORWARDING = 0, 3
 
 
-def run(command: str) -> None:
+def run(command: str, lines: Iterable[str] = ()) -> None:
     try:
-        done = subprocess.run(command.split(), capture_output=True, text=True)
+        done = subprocess.run(command.split(), input="".join(f"{line}\n" for line in lines), capture_output=True, text=True)
     except FileNotFoundError as missing:
         raise SetupError(f"{missing.filename} is missing. Install iproute2.") from None
     require(done.returncode == 0, f"`{command}` failed: {done.stderr.strip()}. Network namespaces need root.")
@@ -32,12 +33,28 @@ def mac(host: int) -> str:
     return f"02:00:00:00:00:{host:02x}"
 
 
+def dropping_program(destination: int, percent: int) -> str:
+    """Classic BPF for `tc`, which drops this share of the frames for a host. Many kernels lack netem and the action `drop`."""
+    load_byte, load_word, jump_if_equal, jump_if_above, finish = 0x30, 0x20, 0x15, 0x25, 0x06
+    end_of_destination, random_number, drop, next_filter = 5, 0xFFFFF038, 2, 0xFFFFFFFF
+    program = [
+        (load_byte, 0, 0, end_of_destination),
+        (jump_if_equal, 0, 3, destination),
+        (load_word, 0, 0, random_number),
+        (jump_if_above, 1, 0, 0xFFFFFFFF * percent // 100),
+        (finish, 0, 0, drop),
+        (finish, 0, 0, next_filter),
+    ]
+    return ",".join([str(len(program)), *(" ".join(map(str, instruction)) for instruction in program)])
+
+
 class Network:
     """Deletes its namespaces at the end of its `with` block."""
 
     def __init__(self, hosts: list[int]) -> None:
         self.hosts, self.name = hosts, f"kafka-oracle-{os.getpid()}-{next(NUMBERS)}"
         self.cleanup = ExitStack()
+        self.filterable: set[int] = set()
 
     def __enter__(self) -> Self:
         with ExitStack() as cleanup:
@@ -80,3 +97,14 @@ class Network:
 
     def set_port(self, host: int, state: int) -> None:
         run(f"bridge -n {self.namespace(CLIENT)} link set dev port{host} state {state}")
+
+    @contextmanager
+    def dropping(self, links: Iterable[tuple[int, int]], percent: int = 100) -> Iterator[None]:
+        """The bridge drops packets from the first host of each link to the second, so no sender gets an error."""
+        filters = [(source, dropping_program(destination, percent)) for source, destination in links]
+        sources, tc = {source for source, _ in filters}, f"tc -n {self.namespace(CLIENT)} -batch -"
+        queues = [f"qdisc add dev port{source} clsact" for source in sources - self.filterable]
+        self.filterable |= sources
+        run(tc, [*queues, *(f"filter add dev port{source} ingress bpf da bytecode '{program}'" for source, program in filters)])
+        yield
+        run(tc, [f"filter delete dev port{source} ingress" for source in sources])

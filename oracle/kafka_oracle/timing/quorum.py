@@ -7,11 +7,12 @@ import socket
 import struct
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from .. import client, home
+from .. import client, home, stored
 from ..mixed.writer import FIRST_VALUE, set_default, string
 from ..reproduce.cluster import WAIT_SECONDS
 from ..reproduce.finding import SetupError, require
@@ -23,6 +24,7 @@ PORT, BROKER_PORT = 9093, 9092
 API_VERSIONS, DESCRIBE_QUORUM = 18, 55
 POLL_SECONDS = 0.01
 QUIET_SECONDS = 2
+TOPIC = "orders"
 # The defaults of kafka-server-start.sh and kafka-run-class.sh, without the log of the garbage collector.
 SCRIPT_HEAP = "1G"
 SCRIPT_FLAGS = (
@@ -98,6 +100,7 @@ class Quorum(Servers):
         # A value that the cluster already has would be acknowledged without a write.
         self.values = itertools.count(FIRST_VALUE)
         self.has_script_flags = False
+        self.replayed, self.replayed_bytes = stored.Image(), 0
 
     def command(self, release: str, config: str) -> list[str]:
         variables = [f"{name}={value}" for name, value in self.syncs.environment.items()]
@@ -107,7 +110,8 @@ class Quorum(Servers):
     def boot(self) -> None:
         for node in self.setup.hosts:
             write_properties(self.folder / f"{node}.properties", self.setup.properties(node))
-            format_storage(self.setup.release, self.folder, f"{node}.properties")
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda node: format_storage(self.setup.release, self.folder, f"{node}.properties"), self.setup.hosts))
         for node in self.setup.hosts:
             self.start(node, self.setup.release, f"{node}.properties")
         if set((states := self.settle(WAIT_SECONDS)).values()) != {"caught-up"}:
@@ -125,6 +129,35 @@ class Quorum(Servers):
         except OSError:
             return False
         return True
+
+    def await_start(self, node: int) -> None:
+        wait_for(f"node {node} to catch up", lambda: self.state(node) != "waiting")
+        wait_for(f"node {node} to respond", lambda: self.responds(node))
+
+    def crash(self, node: int) -> None:
+        self.processes[node].kill()
+        self.processes.pop(node).wait()
+
+    def image(self) -> stored.Image:
+        """The metadata of a sole voter, whose log is never truncated. Only new batches are read, so that polling is cheap."""
+        with (self.folder / f"data-1/{stored.METADATA_FOLDER}/{0:020}.log").open("rb") as segment:
+            segment.seek(self.replayed_bytes)
+            batches = stored.batches(segment.read())
+        self.replayed_bytes += sum(map(len, batches))
+        self.replayed.replay(batches)
+        return self.replayed
+
+    def create_topic(self) -> None:
+        """One partition on all brokers, which the first one leads."""
+        brokers = list(self.setup.brokers)
+        wait_for("the brokers to serve", lambda: self.image().unfenced() == set(brokers) and all(map(self.responds, brokers)))
+        client.create_topic((address(brokers[0]), BROKER_PORT), TOPIC, [brokers], {})
+
+    def await_fencing(self, broker: int) -> None:
+        wait_for(f"broker {broker} to be fenced", lambda: self.image().fenced[broker])
+
+    def await_isr(self, broker: int) -> None:
+        wait_for(f"broker {broker} to join the ISR", lambda: broker in self.image().partitions[f"{TOPIC}-0"].isr)
 
     def accepted_connections(self, node: int) -> int:
         """The kernel's count for the node's host."""

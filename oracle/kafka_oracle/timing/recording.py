@@ -16,7 +16,7 @@ from typing import Any
 
 from ..reproduce.finding import SetupError, fetched
 from .network import Network
-from .questions import Question, failover
+from .questions import Question, failover, return_to_isr
 from .quorum import Quorum, Setup
 from .syncs import synced_by_format
 
@@ -63,6 +63,9 @@ def warm_up(quorum: Quorum) -> None:
         quorum.link_times_us(leader, WARM_UP_LINKS)
         if quorum.setup.voters > 1:
             failover(quorum, leader)
+    if quorum.setup.brokers:
+        quorum.create_topic()
+        return_to_isr(quorum, leader)
 
 
 class Trials:
@@ -121,6 +124,18 @@ def side_by_side(quorums: list[Quorum], steps: list[list[Callable[[Quorum], None
             ends.set()
 
 
+def run_trials(trials: Trials, quorums: list[Quorum], shares: list[list[Question]]) -> None:
+    """The trials with restarts come last, on one quorum at a time. The quorums that are done are killed first."""
+
+    def steps(restarts: bool) -> list[list[Callable[[Quorum], None]]]:
+        return [[partial(trials.run, question=question) for question in own if question.restarts == restarts] for own in shares]
+
+    side_by_side(quorums, steps(restarts=False))
+    for quorum, own in sorted(zip(quorums, steps(restarts=True), strict=True), key=lambda pair: len(pair[1])):
+        side_by_side([quorum], [own])
+        quorum.kill()
+
+
 def measure(shares: list[tuple[Setup, list[Question]]], folder: Path, waits: bool) -> dict[str, Any]:
     with ExitStack() as stack:
         quorums = []
@@ -133,7 +148,7 @@ def measure(shares: list[tuple[Setup, list[Question]]], folder: Path, waits: boo
         if waits:
             sys.stdin.readline()
         earlier, trials = [len(quorum.syncs.durations_us()) for quorum in quorums], Trials()
-        side_by_side(quorums, [[partial(trials.run, question=question) for question in own] for _, own in shares])
+        run_trials(trials, quorums, [own for _, own in shares])
         syncs = [time for quorum, count in zip(quorums, earlier, strict=True) for time in quorum.syncs.durations_us()[count:]]
     return {"link_us": usual_range(trials.link_times_us), "sync_us": usual_range(syncs), "trials": dict(sorted(trials.answers.items()))}
 

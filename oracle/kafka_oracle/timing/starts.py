@@ -32,14 +32,14 @@ def restart(quorum: Quorum, answers: list[dict[str, int]]) -> None:
         wait_for("the controller to respond", lambda: quorum.responds(node))
     answers.append({"start_ms": milliseconds_since(began), "busy_percent_before": busy_percent})
     print(f"{quorum.folder.name} {answers[-1]}", file=sys.stderr)
-    wait_for(f"node {node} to serve", lambda: quorum.state(node) == "caught-up" and quorum.responds(node))
+    quorum.await_start(node)
 
 
 def fill_log(quorum: Quorum) -> None:
     for _ in range(WARM_UP_WRITES):
         quorum.write(quorum.setup.nodes)
     for node in quorum.setup.hosts:
-        wait_for(f"node {node} to respond", partial(quorum.responds, node))
+        quorum.await_start(node)
 
 
 def record(times: int, keep: Path | None) -> dict[str, Any]:
