@@ -104,8 +104,13 @@ class Quorum(Servers):
 
     def command(self, release: str, config: str) -> list[str]:
         variables = [f"{name}={value}" for name, value in self.syncs.environment.items()]
-        java = super().command(release, config)
-        return self.network.on(int(Path(config).stem), ["env", *variables, *(with_script_flags(java) if self.has_script_flags else java)])
+        node, java = int(Path(config).stem), super().command(release, config)
+        if self.has_script_flags:
+            java = with_script_flags(java)
+        elif node in self.setup.brokers:
+            # The raft thread of a broker that is cut off keeps a processor busy, which must not delay the other servers.
+            java = ["chrt", "--idle", "0", *java]
+        return self.network.on(node, ["env", *variables, *java])
 
     def boot(self) -> None:
         for node in self.setup.hosts:
