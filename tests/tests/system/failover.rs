@@ -2,21 +2,29 @@
 //!
 //! A question is a scenario in `tests/fixtures/timing`. Its empty line separates the setup from the experiment. `questions.tsv` says
 //! how the answers compare: the model `agrees`, it `differs`, or the outcome is a `race` that the model must be able to win and to lose.
+//! With the feature `full-tests`, `--nocapture` shows both answers to each question of the recording `connections` as a table row.
 
 use std::collections::BTreeMap;
 
+use determinism::Time;
 use engine::Measurements;
 use engine::playback::{Options, ScenarioOutcome};
 use kraftsim_tests::tier;
 use serde::Deserialize;
+use world::Environment;
 
 use crate::support::read_repo_file;
+
+/// The recording whose questions must agree in the share of trials, and not only in the usual outcome.
+const CONNECTIONS: &str = "connections";
 
 /// What a question asks about.
 #[derive(Clone, Copy)]
 enum Event {
     Election,
     SplitVote,
+    /// The question asks only for a time.
+    None,
 }
 
 impl Event {
@@ -24,6 +32,7 @@ impl Event {
         match self {
             Event::Election => trial.epochs > 0,
             Event::SplitVote => trial.epochs > 1,
+            Event::None => false,
         }
     }
 }
@@ -75,6 +84,37 @@ impl Answer {
         self.is_usual() == real.is_usual()
             && self.median_ms.zip(real.median_ms).is_none_or(is_close)
     }
+
+    /// Whether Fisher's exact test, two-sided and at 95 %, finds no difference between the shares of trials with the event.
+    fn has_share_of(&self, real: &Answer) -> bool {
+        let (hits, count) = (self.hits + real.hits, self.count + real.count);
+        let ways = |k: usize| binomial(hits, k) * binomial(count - hits, real.count - k);
+        let as_rare = (0..=real.count).map(ways).filter(|&n| n <= ways(real.hits));
+        20 * as_rare.sum::<u128>() >= binomial(count, real.count)
+    }
+
+    /// The shares must be the same within sampling error, and any median must be within 25 % of the real one.
+    fn agrees_closely_with(&self, real: &Answer) -> bool {
+        let is_close = |(model, real): (u64, u64)| 4 * model.abs_diff(real) <= real;
+        self.has_share_of(real) && self.median_ms.zip(real.median_ms).is_none_or(is_close)
+    }
+
+    /// The answer as the manual's table has it, such as `9 of 12, 2983 ms`.
+    fn cell(&self, event: Event, is_timed: bool) -> String {
+        let share = format!("{} of {}", self.hits, self.count);
+        match (event, self.median_ms.filter(|_| is_timed)) {
+            (Event::None, Some(median)) => format!("{median} ms"),
+            (_, Some(median)) => format!("{share}, {median} ms"),
+            (_, None) => share,
+        }
+    }
+}
+
+/// The number of ways to choose `k` of `n`.
+fn binomial(n: usize, k: usize) -> u128 {
+    (0..k).fold(1, |ways, chosen| {
+        ways * n.saturating_sub(chosen) as u128 / (chosen as u128 + 1)
+    })
 }
 
 fn recording(name: &str) -> Recording {
@@ -102,8 +142,20 @@ fn measure(text: &str, seed: u64) -> (ScenarioOutcome, Measurements) {
     engine::run_timed(&scenario.with_schedule(seed), &options, &mut load).unwrap()
 }
 
+/// The sum of the lines such as `run 4s`, which are not among the measured waits.
+fn written_ms(experiment: &str) -> u64 {
+    let milliseconds = |line: &str| -> Option<u64> {
+        let time = line.strip_prefix("run ")?;
+        match time.strip_suffix("ms") {
+            Some(number) => number.parse().ok(),
+            None => Some(1000 * time.strip_suffix('s')?.parse::<u64>().ok()?),
+        }
+    };
+    experiment.lines().filter_map(milliseconds).sum()
+}
+
 fn simulate(text: &str, seed: u64) -> Trial {
-    let (setup, _) = text.split_once("\n\n").unwrap();
+    let (setup, experiment) = text.split_once("\n\n").unwrap();
     // The first election can take several epochs too.
     let (_, before) = measure(setup, seed);
     let (outcome, after) = measure(text, seed);
@@ -111,14 +163,48 @@ fn simulate(text: &str, seed: u64) -> Trial {
     let won = after.won_elections - before.won_elections;
     let undecided = after.undecided_elections - before.undecided_elections;
     let waits = after.waits[before.waits.len()..].iter();
+    let waited_ms: u64 = waits.map(|(_, time)| time.unwrap().as_millis()).sum();
     Trial {
         epochs: if won == 0 { 0 } else { won + undecided },
-        write_ms: Some(waits.map(|(_, time)| time.unwrap().as_millis()).sum()),
+        write_ms: Some(waited_ms + written_ms(experiment)),
     }
 }
 
 fn simulate_seeds(text: &str, count: u64) -> Vec<Trial> {
     (1..=count).map(|seed| simulate(text, seed)).collect()
+}
+
+/// A seed moves only the first fault of a scenario, which can be a failover in the setup. So this also lengthens the setup's idle
+/// time, and spreads the experiment over the 2 s between two heartbeats, which are four cycles of fetches.
+fn simulate_phases(text: &str, count: u64) -> Vec<Trial> {
+    let (before, after) = text.split_once("\nrun 3s\n").unwrap();
+    let trial = |seed: u64| {
+        let idle_ms = 3000 + seed * 1237 % 2000;
+        simulate(&format!("{before}\nrun {idle_ms}ms\n{after}"), seed)
+    };
+    (1..=count).map(trial).collect()
+}
+
+/// Prints both answers as a row of the manual's table, and returns whether they agree.
+fn compare_closely(name: &str, real: &[Trial], event: Event, seed_count: u64) -> bool {
+    let text = question(name);
+    let model = Answer::new(&simulate_phases(&text, seed_count), event);
+    let real = Answer::new(real, event);
+    let agrees = model.agrees_closely_with(&real);
+    let declared = |key: &str| {
+        let value = text.lines().find_map(|line| line.strip_prefix(key));
+        value.unwrap().trim_matches('"')
+    };
+    let is_timed = real.median_ms.is_some();
+    println!(
+        "| {} | {} | {} | {} | {} |",
+        declared("title "),
+        declared("release "),
+        real.cell(event, is_timed),
+        model.cell(event, is_timed),
+        if agrees { "yes" } else { "no" }
+    );
+    agrees
 }
 
 /// The median of a race jumps with its usual outcome, so each outcome is compared by itself.
@@ -139,6 +225,7 @@ fn assert_same_race(name: &str, model: &[Trial], real: &[Trial], event: Event) {
 #[test]
 fn the_model_answers_questions_about_time_as_the_manual_says() {
     let table = read_repo_file("tests/fixtures/timing/questions.tsv");
+    let mut surprises = Vec::new();
     for row in table.lines().skip(1) {
         let cells: Vec<&str> = row.split('\t').collect();
         let [name, file, event, comparison] = cells[..] else {
@@ -147,13 +234,25 @@ fn the_model_answers_questions_about_time_as_the_manual_says() {
         let event = match event {
             "election" => Event::Election,
             "split-vote" => Event::SplitVote,
+            "none" => Event::None,
             _ => panic!("unknown event: {row}"),
         };
-        // The failovers and the held-back questions depend on races, so one seed does not show their usual outcome.
-        if tier::IS_DEFAULT && (name.starts_with("failover") || file == "held-back") {
+        // These questions depend on chance, so one seed does not show their usual outcome.
+        let needs_seeds =
+            name.starts_with("failover") || ["held-back", CONNECTIONS].contains(&file);
+        if tier::IS_DEFAULT && needs_seeds {
             continue;
         }
         let real = &recording(file).trials[name];
+        if file == CONNECTIONS {
+            // The number of seeds is the same in both tiers, because the sampling error depends on it.
+            let agrees = compare_closely(name, real, event, 50);
+            let found = if agrees { "agrees" } else { "differs" };
+            if found != comparison {
+                surprises.push(name);
+            }
+            continue;
+        }
         let model = simulate_seeds(&question(name), tier::by_tier(1, 50, 200));
         if comparison == "race" {
             assert_same_race(name, &model, real, event);
@@ -167,6 +266,32 @@ fn the_model_answers_questions_about_time_as_the_manual_says() {
         };
         assert_eq!(found, comparison, "{name}: {model:?}, Kafka: {real:?}");
     }
+    assert!(surprises.is_empty(), "not as in the table: {surprises:?}");
+}
+
+#[test]
+fn shares_differ_if_fishers_test_says_so() {
+    let answer = |hits, count| Answer {
+        hits,
+        count,
+        median_ms: None,
+    };
+    let model = answer(0, 50);
+    // The p-values are 1, 0.14 and 0.017.
+    let verdicts = [0, 1, 2].map(|hits| model.has_share_of(&answer(hits, 8)));
+    assert_eq!(verdicts, [true, true, false]);
+}
+
+#[test]
+fn the_default_start_time_is_the_recorded_range() {
+    #[derive(Deserialize)]
+    struct Starts {
+        start_ms: (u64, u64),
+    }
+    let text = read_repo_file("tests/fixtures/timing/starts.json");
+    let Starts { start_ms } = serde_json::from_str(&text).unwrap();
+    let recorded = (Time::from_millis(start_ms.0), Time::from_millis(start_ms.1));
+    assert_eq!(Environment::LAN.start(), recorded);
 }
 
 #[test]
