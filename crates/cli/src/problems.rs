@@ -8,6 +8,7 @@ mod open_fault;
 use std::cmp::Reverse;
 
 use engine::judge::{Acceptance, JudgedViolation, Judgement, KnownBugsHit, Status, explain_exit};
+use invariants::Breach;
 use releases::{KnownBug, Release, Severity, harm};
 use summary::{Block, Summary, Tone};
 use upgrade::Hazard;
@@ -63,7 +64,11 @@ impl Problem {
 
     pub(crate) fn of(judgement: &Judgement, entry: &JudgedViolation) -> Problem {
         let violation = &entry.violation;
-        let explanation = explain_exit(violation);
+        let by_design = explain_exit(violation);
+        let explanation = match &violation.breach {
+            Breach::SettingDeposes { setting, .. } => Some(setting.as_str()),
+            _ => by_design,
+        };
         let node = violation.node.map(|node| format!(" on node {node}"));
         let is_permitted_exit = violation.breach.exit_justification().is_some();
         let advice = violation.node.filter(|_| is_permitted_exit).map(|node| {
@@ -83,7 +88,7 @@ impl Problem {
             causes: strings(judgement.causes_of(entry)),
             explanation: explanation.map(str::to_owned),
             remedy: exit_remedy(&violation.breach),
-            is_by_design: explanation.is_some(),
+            is_by_design: by_design.is_some(),
             is_accepted: judgement.status(entry) == Status::Accepted,
             blocks: advice.into_iter().collect(),
         }

@@ -16,7 +16,7 @@ pub use playback::continued::{Continuation, PendingChecks, run_continued};
 pub use playback::convert::with_expected_violations;
 pub use playback::partial::{judge_until_error, run_partially};
 pub use playback::paused::PausedRun;
-pub use playback::stopwatch::Measurements;
 pub use playback::supervisor::{InstantActivity, NodeActivity};
 pub use playback::timed_run::run_timed;
 pub use playback::violation_filter::ViolationFilter;
+pub use run::Measurements;

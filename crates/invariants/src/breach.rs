@@ -224,6 +224,10 @@ breaches! {
         "`{request}`: the response is {found}, and the model gives {expected}");
     OtherEffect "other-effect" { request: String, difference: String } => ("after `{request}`, {difference}");
     BusyLoop "busy-loop" { events: u64, millis: u64 } => ("{events} events happen within {millis} ms, so the process is paused");
+    ElectionStorm "election-storm" { count: usize, millis: u64 } => ("{count} leaders are elected within {millis} ms, without a fault or an operation");
+    SettingDeposes "setting-deposes" { count: usize, millis: u64, setting: String } => (
+        "{count} leaders are elected within {millis} ms, without a fault or an operation: {setting}"
+    );
     FormatAccepted "format-accepted" { reason: &'static str } => ("the storage tool formats although {reason}");
     FormatRefused "format-refused" { error: String } => ("the storage tool refuses valid options: {error}");
     FormattedCredential "formatted-credential" { user: String } => ("the credential of {user} is not written");

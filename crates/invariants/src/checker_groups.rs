@@ -131,6 +131,7 @@ checkers! {
     memory_matches_log: process::MemoryMatchesLog,
     snapshots_continue: snapshots::SnapshotsContinue,
     no_busy_loop: process::NoBusyLoop,
+    leader_lasts: process::LeaderLasts,
     format_matches: format_matches::FormatMatches,
     format_changes_no_more: formatted_files::FormatChangesNoMore,
     format_is_complete: format_commands::FormatIsComplete,

@@ -16,7 +16,7 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
 use crate::content::CommittedBatch;
 use crate::inspection::{
-    Bootstrap, EventRate, FormattedFiles, Inspection, LogFiles, UnusedDirectory,
+    Bootstrap, Elections, EventRate, FormattedFiles, Inspection, LogFiles, UnusedDirectory,
 };
 use crate::metadata_facts::{Change, Exchange, Operations};
 use crate::observation::{
@@ -29,6 +29,9 @@ use crate::observation::{
 pub enum Fact<'a> {
     Started,
     DiskReplaced,
+    SyncInterrupted {
+        election: Option<(i32, Option<NodeId>)>,
+    },
     Epoch(i32),
     Election {
         epoch: i32,
@@ -114,6 +117,7 @@ pub enum Fact<'a> {
         longest_snapshot_retry: Time,
     },
     EventRate(EventRate),
+    Elected(Elections<'a>),
     FormattedFiles(&'a FormattedFiles),
     LooksFormatted(UnusedDirectory<'a>),
     /// The activation of this epoch has written bootstrap records.
@@ -145,6 +149,7 @@ impl<'a> Fact<'a> {
         Some(match *event {
             Observed::Started => Fact::Started,
             Observed::DiskReplaced => Fact::DiskReplaced,
+            Observed::SyncInterrupted { election } => Fact::SyncInterrupted { election },
             Observed::Epoch(epoch) => Fact::Epoch(epoch),
             Observed::Election { epoch, voted } => Fact::Election { epoch, voted },
             Observed::Beliefs { memory, files } => Fact::ElectionState { memory, files },
@@ -239,6 +244,7 @@ impl<'a> Fact<'a> {
                 voter_updates,
                 longest_snapshot_retry,
             },
+            Inspection::Elected(elections) => Fact::Elected(elections),
             Inspection::EventRate(rate) => Fact::EventRate(rate),
             Inspection::FormattedFiles(files) => Fact::FormattedFiles(files),
             Inspection::LooksFormatted(directory) => Fact::LooksFormatted(directory),

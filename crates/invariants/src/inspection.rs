@@ -74,6 +74,8 @@ pub enum Inspection<'a> {
     LooksFormatted(UnusedDirectory<'a>),
     /// A sample of recent events, most of which belonged to this node.
     EventRate(EventRate),
+    /// The node has won an election.
+    Elected(Elections<'a>),
     /// An administrator has sent a request.
     Sent {
         number: u32,
@@ -309,6 +311,15 @@ impl ObservedResponse<'_> {
             Err(RequestError::NotController { .. } | RequestError::TimedOut)
         )
     }
+}
+
+/// The latest elections.
+#[derive(Clone, Copy, Debug)]
+pub struct Elections<'a> {
+    /// When each leader since the last fault or operation was elected.
+    pub undisturbed: &'a [Time],
+    /// What is wrong with a setting that keeps followers from hearing from any leader in time.
+    pub setting: Option<&'a str>,
 }
 
 /// A sample of the simulation's event rate: `events` were handled in `elapsed` simulated time.

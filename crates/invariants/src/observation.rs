@@ -33,6 +33,11 @@ pub enum Observed<'a> {
     Started,
     /// The disk's content was replaced externally, so the node's earlier guarantees no longer apply.
     DiskReplaced,
+    /// A power loss has interrupted a sync, and so has taken back what the process wrote last. Nothing that depends on it has left the
+    /// process, unless that leads. `election` is the epoch and the vote that are left in `quorum-state`, if the loss has changed them.
+    SyncInterrupted {
+        election: Option<(i32, Option<NodeId>)>,
+    },
     /// The epoch in the replica's memory.
     Epoch(i32),
     /// The content of `quorum-state` changed.

@@ -325,6 +325,8 @@ skips! {
         "A replica may drop its vote once it knows the leader, and then restarts without it.";
     ReplacedDisk, "LDR-2/replaced-disk", ["LDR-2", "LDR-1"],
         "A node has lost its epoch or its vote, because its files were changed from outside.";
+    InterruptedSync, "LDR-2/interrupted-sync", ["LDR-2", "LDR-1", "LOG-1"],
+        "The power failed while a node was syncing an epoch, a vote or records, which it has then lost.";
     UnconfirmedRemoval, "LDR-4/unconfirmed-removal", ["LDR-4"],
         "A leader that is no longer a voter must resign only once it has confirmed its removal.";
     EarlierError, "RPC-1/earlier-error", ["RPC-1"],

@@ -21,6 +21,7 @@ pub enum StrictProperty {
     FormatMatches,
     EffectsMatch,
     NoBusyLoop,
+    LeaderLasts,
     RequestsAreValidated,
     FormatChangesNoMore,
     FormatIsComplete,
@@ -28,7 +29,7 @@ pub enum StrictProperty {
 }
 
 impl StrictProperty {
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::MemoryMatchesLog,
         Self::NoExit,
         Self::NoUnexpectedError,
@@ -38,6 +39,7 @@ impl StrictProperty {
         Self::FormatMatches,
         Self::EffectsMatch,
         Self::NoBusyLoop,
+        Self::LeaderLasts,
         Self::RequestsAreValidated,
         Self::FormatChangesNoMore,
         Self::FormatIsComplete,
@@ -58,6 +60,7 @@ impl StrictProperty {
             Self::FormatMatches => "a controller that 3.9 or later formats",
             Self::EffectsMatch => "a modelled request to an idle controller",
             Self::NoBusyLoop => "a running process",
+            Self::LeaderLasts => "an election without a fault in force",
             Self::RequestsAreValidated => "a raft request",
             Self::FormatChangesNoMore => "a run of the storage tool",
             Self::FormatIsComplete => "a controller that the storage tool formats",
@@ -119,6 +122,11 @@ impl StrictProperty {
                 "LIVE-5",
                 "No thread runs in a busy loop, and a raft thread does not poll without waiting.",
                 "4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClientDriver.java",
+            ),
+            Self::LeaderLasts => (
+                "LIVE-6",
+                "Without a fault or an operation, fewer than five leaders are elected within a minute.",
+                "KIP-595, and kraftsim's own limit",
             ),
             Self::FormatChangesNoMore => (
                 "TOOL-3",

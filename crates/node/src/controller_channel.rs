@@ -1,13 +1,37 @@
+use config::ServerConfig;
 use determinism::Time;
 use quorum_controller::{ControllerResponse, RequestError};
 use records::NodeId;
+
+use crate::Channel;
 
 /// Delay before a request is retried after `NOT_CONTROLLER`, a lost connection or a response timeout.
 const RECONNECT_BACKOFF: Time = Time::from_millis(50);
 /// Delay before the next search for the leader, if no controller is known.
 const NO_CONTROLLER_BACKOFF: Time = Time::from_millis(100);
-/// The default age after which a queued request times out instead of being sent.
-pub(crate) const RETRY_TIMEOUT: Time = Time::from_millis(5_000);
+
+/// The timeouts of a [`Channel`].
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Timeouts {
+    response: Time,
+    retry: Time,
+}
+
+impl Timeouts {
+    pub(crate) fn of(channel: Channel, config: &ServerConfig) -> Self {
+        Timeouts {
+            response: channel.request_timeout(config),
+            retry: channel.retry_timeout(config),
+        }
+    }
+
+    pub(crate) fn at_most(self, limit: Time) -> Self {
+        Timeouts {
+            response: self.response.min(limit),
+            retry: self.retry.min(limit),
+        }
+    }
+}
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum ChannelAction<T> {
@@ -35,18 +59,17 @@ struct PendingRequest<T> {
 pub(crate) struct RequestChannel<T> {
     pending: Option<PendingRequest<T>>,
     controller: Option<NodeId>,
-    timeout: Time,
+    pub(crate) timeouts: Timeouts,
     /// The correlation id of the last request sent. Responses with any other id are stale.
     last_id: u32,
 }
 
 impl<T: Clone> RequestChannel<T> {
-    /// `timeout` limits both the wait for one response and the age up to which a request is retried.
-    pub(crate) fn new(timeout: Time) -> Self {
+    pub(crate) fn new(timeouts: Timeouts) -> Self {
         RequestChannel {
             pending: None,
             controller: None,
-            timeout,
+            timeouts,
             last_id: 0,
         }
     }
@@ -87,7 +110,7 @@ impl<T: Clone> RequestChannel<T> {
             self.on_response(now, self.last_id, None); // Treat the overdue response as a lost connection.
             return ChannelAction::Nothing;
         }
-        if now.since(pending.created_at) >= self.timeout {
+        if now.since(pending.created_at) >= self.timeouts.retry {
             self.pending = None;
             return ChannelAction::TimedOut;
         }
@@ -97,7 +120,7 @@ impl<T: Clone> RequestChannel<T> {
             return ChannelAction::Nothing;
         };
         pending.is_in_flight = true;
-        pending.due_at = now + self.timeout;
+        pending.due_at = now + self.timeouts.response;
         self.last_id = self.last_id.wrapping_add(1);
         ChannelAction::Send(controller, self.last_id, pending.request.clone())
     }
@@ -128,6 +151,11 @@ impl<T: Clone> RequestChannel<T> {
 mod tests {
     use super::*;
 
+    const FIVE_SECONDS: Timeouts = Timeouts {
+        response: Time::from_secs(5),
+        retry: Time::from_secs(5),
+    };
+
     fn ms(millis: u64) -> Time {
         Time::from_millis(millis)
     }
@@ -136,7 +164,7 @@ mod tests {
     fn retries_at_the_new_leader_after_not_controller() {
         let not_controller = Err(RequestError::NotController { active: None });
         let success = Ok(ControllerResponse::BrokerRegistered { epoch: 1 });
-        let mut channel = RequestChannel::new(RETRY_TIMEOUT);
+        let mut channel = RequestChannel::new(FIVE_SECONDS);
         assert_eq!(channel.next_at(), None);
         channel.enqueue(ms(0), ());
         assert_eq!(channel.poll(ms(0), None), ChannelAction::Nothing);
@@ -156,7 +184,7 @@ mod tests {
 
     #[test]
     fn gives_up_after_the_retry_timeout() {
-        let mut channel = RequestChannel::new(RETRY_TIMEOUT);
+        let mut channel = RequestChannel::new(FIVE_SECONDS);
         channel.enqueue(ms(0), ());
         assert_eq!(
             channel.poll(ms(0), Some(NodeId(1))),

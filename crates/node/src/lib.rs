@@ -56,6 +56,7 @@
 mod any_node;
 mod broker;
 mod callback;
+mod channel;
 mod components;
 mod config;
 mod controller_channel;
@@ -88,6 +89,7 @@ mod view;
 pub use any_node::AnyNode;
 pub use broker::{Broker, BrokerFault, BrokerState, IsrExpansions, broker_features};
 pub use callback::{Callback, Listener};
+pub use channel::Channel;
 pub use components::Components;
 pub use config::{AddressMatch, AdvertisedRouting, NodeConfig};
 pub use directories::DirectoryRefusal;

@@ -379,7 +379,8 @@ impl Node {
         self.listeners.metadata.as_mut()?.registrar.as_mut()
     }
 
-    pub(crate) fn broker_mut(&mut self) -> Option<&mut Broker> {
+    /// The broker of the process, if it has that role.
+    pub fn broker_mut(&mut self) -> Option<&mut Broker> {
         self.listeners.metadata.as_mut()?.broker.as_deref_mut()
     }
 

@@ -1,3 +1,4 @@
+use config::ServerConfig;
 use determinism::Time;
 use image::Publication;
 use quorum_controller::{
@@ -5,7 +6,8 @@ use quorum_controller::{
 };
 use records::NodeId;
 
-use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
+use crate::Channel;
+use crate::controller_channel::{ChannelAction, RequestChannel, Timeouts};
 
 /// The state of a controller's registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,11 +26,11 @@ pub(crate) struct Registrar {
 }
 
 impl Registrar {
-    pub(crate) fn new(mut manager: RegistrationManager, now: Time) -> Self {
+    pub(crate) fn new(mut manager: RegistrationManager, config: &ServerConfig, now: Time) -> Self {
         manager.start();
         let mut registrar = Registrar {
             manager,
-            channel: RequestChannel::new(RETRY_TIMEOUT),
+            channel: RequestChannel::new(Timeouts::of(Channel::ControllerRegistration, config)),
         };
         registrar.enqueue_request(now);
         registrar

@@ -238,7 +238,7 @@ fn start_loader(
     let manager = RegistrationManager::new(registration, rules, rng.fork("registration"));
     Metadata {
         loader,
-        registrar: is_controller.then(|| Registrar::new(manager, now)),
+        registrar: is_controller.then(|| Registrar::new(manager, config.server(), now)),
         broker: None,
         snapshots: Snapshots::new(now, &config.server().metadata_log, rules),
         features: PublishedFeatures::default(),

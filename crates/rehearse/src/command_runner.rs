@@ -76,6 +76,10 @@ impl PlanRunner<'_> {
                 self.expectations.forbid(command, condition);
                 Ok(())
             }
+            Command::Declaration(start_time) => {
+                self.cluster.declare(start_time.clone());
+                Ok(())
+            }
             Command::Judging(Assertion::Audit) => {
                 self.cluster.audit();
                 Ok(())

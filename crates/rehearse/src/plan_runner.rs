@@ -268,7 +268,7 @@ impl<'a> PlanRunner<'a> {
         self.operate(self.pacing(), |it| it.stop_brokers_first(ids));
     }
 
-    /// Starts the nodes among `ids` that are down, except those that the plan keeps stopped.
+    /// Starts the nodes among `ids` that are down, except those that the plan keeps stopped. Returns when their ports are open.
     pub(super) fn start(&mut self, ids: &[NodeId], order: &StartOrder) {
         let now = self.run().now();
         let down = ids.iter().copied().filter(|id| !self.run().is_up(*id));
@@ -298,6 +298,10 @@ impl<'a> PlanRunner<'a> {
         // This is needed even if all nodes start at once: until the starts are processed, every process appears to have exited.
         let last = delays.into_values().max().unwrap_or(elapsed);
         self.run_until(last, |_| false);
+        let remaining = self.run().world().remaining_start_time();
+        if remaining > Time::ZERO {
+            self.run_until(remaining, |_| false);
+        }
     }
 
     /// Stops nodes cleanly, and keeps them down.

@@ -100,6 +100,7 @@ impl ClusterState {
         settled &= nodes().all(|node| {
             node.registration_state() != RegistrationState::Pending && !node.waits_to_join()
         });
+        settled &= run.world().remaining_start_time() == Time::ZERO;
         settled &= run.brokers().all(Broker::is_settled);
         digest.write_u64(running_count);
         ClusterState {

@@ -17,6 +17,8 @@ pub(crate) struct QuorumTimeout {
     count: u64,
     /// Whether a vote must be answered within it.
     pub(crate) limits_vote: bool,
+    /// What happens if it expires while the leader holds a fetch; `None` if it does not run then.
+    pub(crate) during_fetch: Option<&'static str>,
 }
 
 const LINGER: QuorumTimeout = QuorumTimeout {
@@ -25,6 +27,7 @@ const LINGER: QuorumTimeout = QuorumTimeout {
     value_ms: |settings| settings.append_linger_ms,
     count: 6,
     limits_vote: false,
+    during_fetch: None,
 };
 
 /// The defaults are those of `4.4:raft/…/QuorumConfig.java`.
@@ -36,6 +39,7 @@ pub(crate) const QUORUM_TIMEOUTS: [QuorumTimeout; 6] = [
         value_ms: |settings| settings.election_timeout_ms,
         count: 12,
         limits_vote: true,
+        during_fetch: None,
     },
     QuorumTimeout {
         key: "controller.quorum.request.timeout.ms",
@@ -43,6 +47,7 @@ pub(crate) const QUORUM_TIMEOUTS: [QuorumTimeout; 6] = [
         value_ms: |settings| settings.request_timeout_ms,
         count: 2,
         limits_vote: true,
+        during_fetch: Some("the connection is closed"),
     },
     QuorumTimeout {
         key: "controller.quorum.fetch.timeout.ms",
@@ -50,6 +55,7 @@ pub(crate) const QUORUM_TIMEOUTS: [QuorumTimeout; 6] = [
         value_ms: |settings| settings.fetch_timeout_ms,
         count: 4,
         limits_vote: false,
+        during_fetch: Some("an election begins"),
     },
     QuorumTimeout {
         key: "controller.quorum.election.backoff.max.ms",
@@ -57,6 +63,7 @@ pub(crate) const QUORUM_TIMEOUTS: [QuorumTimeout; 6] = [
         value_ms: |settings| settings.election_backoff_max_ms,
         count: 4,
         limits_vote: false,
+        during_fetch: None,
     },
     QuorumTimeout {
         key: "controller.quorum.retry.backoff.ms",
@@ -64,6 +71,7 @@ pub(crate) const QUORUM_TIMEOUTS: [QuorumTimeout; 6] = [
         value_ms: |settings| settings.retry_backoff_ms,
         count: 4,
         limits_vote: false,
+        during_fetch: None,
     },
     LINGER,
 ];

@@ -224,6 +224,17 @@ known_bugs! {
         scenario: Some("simulations/findings/unsynced-tail.scenario"),
         properties: [OutsideFaultModel],
     }
+    /// A sole voter commits a batch, and confirms its request, before it has synced it. A power loss during that sync can remove it.
+    COMMIT_BEFORE_SYNC = "COMMIT-BEFORE-SYNC" {
+        harm: High "With a single controller, a confirmed change can be lost if the power fails during its sync.",
+        sets: safeguards.sole_voter_syncs_first = Safeguard::Missing,
+        affects: &Release::ALL,
+        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (flushLeaderLog); a real controller confirms a write \
+            during its sync: tests/fixtures/timing/first.json",
+        scenario: Some("simulations/museum/COMMIT-BEFORE-SYNC.scenario"),
+        properties: [OutsideFaultModel],
+        workaround: "Run three voters.",
+    }
     /// A node that replays a topic's first config and its deletion together, as after a restart, keeps the config. A new topic of that
     /// name inherits it, and an old retention.ms deletes its messages.
     CONFIG_OF_A_DELETED_TOPIC = "CONFIG-OF-A-DELETED-TOPIC" {

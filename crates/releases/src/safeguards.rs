@@ -151,6 +151,9 @@ rules! {
         /// Does a replica sync the log that it finds at startup?
         log_is_synced_at_start: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Does a sole voter sync a batch before it commits it?
+        sole_voter_syncs_first: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Can a server start without `controller.quorum.voters`?
         voters_can_be_unset: Safeguard = Present;
             "core/src/main/scala/kafka/server/KafkaConfig.scala";

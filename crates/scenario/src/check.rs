@@ -3,6 +3,7 @@
 mod conditions;
 mod disks;
 mod impossible_names;
+mod zones;
 
 use std::collections::BTreeSet;
 use std::mem::Discriminant;
@@ -21,7 +22,7 @@ use super::verbs::inspection::Inspection;
 use super::verbs::time::{ElseInvariant, Timing};
 use crate::action::{
     Action, ClientAction, ClockChange, Declaration, MachineAction, MetadataRequest, NetworkAction,
-    NodeSelector, Nodes, ProcessAction,
+    NodeSelector, Nodes, ProcessAction, ZoneName,
 };
 use crate::invariant_ids::LIVENESS;
 use crate::{Problem, Span, Spanned, duration, feature_level};
@@ -93,6 +94,7 @@ pub struct Checker {
     is_header_complete: bool,
     saved_file_names: Vec<String>,
     backup_names: Vec<String>,
+    zones: Vec<(ZoneName, Vec<NodeId>)>,
     requested_names: BTreeSet<String>,
     seen_declarations: Vec<Discriminant<Declaration>>,
 }
@@ -215,6 +217,8 @@ impl Checker {
                 Rules::known_bug(&bug.value)
                     .map_err(|error| Problem::new(bug.span.clone(), error.to_string()))?;
             }
+            Declaration::Zone(name, nodes) => self.declare_zone(name, nodes)?,
+            Declaration::Latency(zones, time) => self.check_latency(zones.as_ref(), *time, span)?,
             Declaration::Accept(bugs) => names::check_accepted(bugs, span)?,
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
                 if let Some(node) = node {
@@ -229,7 +233,10 @@ impl Checker {
         let must_be_unique = is_header_only
             && !matches!(
                 declaration,
-                Declaration::Observers(_) | Declaration::Accept(_)
+                Declaration::Observers(_)
+                    | Declaration::Accept(_)
+                    | Declaration::Zone(..)
+                    | Declaration::Latency(..)
             );
         if (must_be_unique || matches!(declaration, Declaration::Title(_)))
             && self.seen_declarations.contains(&kind)
@@ -300,6 +307,7 @@ impl Checker {
     fn check_node(&self, node: &Spanned<NodeSelector>) -> CheckResult {
         match node.value {
             NodeSelector::Number(id) => self.check_node_id(&Spanned::new(id, node.span.clone())),
+            NodeSelector::Zone(name) => self.check_zone(name, &node.span),
             _ => Ok(()),
         }
     }
@@ -375,6 +383,9 @@ impl Checker {
             | NetworkAction::MendOneWay(link)
             | NetworkAction::Delay(link, _)
             | NetworkAction::Limit(link, _)
+            | NetworkAction::Loss {
+                link: Some(link), ..
+            }
             | NetworkAction::Single {
                 link: Some(link), ..
             } => {
@@ -388,7 +399,9 @@ impl Checker {
             }
             NetworkAction::Isolate(nodes) => self.check_nodes(nodes),
             NetworkAction::Split(sides) => sides.iter().try_for_each(|side| self.check_nodes(side)),
-            NetworkAction::Heal | NetworkAction::Single { link: None, .. } => Ok(()),
+            NetworkAction::Heal
+            | NetworkAction::Loss { link: None, .. }
+            | NetworkAction::Single { link: None, .. } => Ok(()),
         }
     }
 

@@ -167,6 +167,10 @@ pub enum Fact {
     RequestsCompleted,
     /// The highest epoch of any running node matches.
     Epoch(Count),
+    /// `elections at-most 2`: the elections so far, with or without a winner.
+    Elections(Count),
+    /// `outage at-most 5s`: the longest time so far for which the quorum was not `writable`, in microseconds.
+    Outage(Count),
     /// The log end offset matches.
     LogEnd(Count, OnNode),
     /// The high watermark matches.

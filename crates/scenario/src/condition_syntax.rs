@@ -16,7 +16,9 @@ use super::names;
 use super::nodes::{node, nodes};
 use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
-use crate::condition::{Clause, Condition, Fact, OnNode, PartitionState, Polarity, Quantifier};
+use crate::condition::{
+    Clause, Condition, Count, Fact, OnNode, PartitionState, Polarity, Quantifier,
+};
 use crate::entity::{count, entity};
 
 const VERSION_HINT: &str = "a metadata.version such as 4.4-IV2";
@@ -154,10 +156,23 @@ fn process_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact
     .parse_next(input)
 }
 
+fn time_bound(input: &mut Input<'_>) -> ParseResult<Count> {
+    let micros =
+        || super::grammar::time.map(|time| i64::try_from(time.as_micros()).unwrap_or(i64::MAX));
+    alt((
+        after("at-most", micros()).map(Count::AtMost),
+        after("at-least", micros()).map(Count::AtLeast),
+        micros().map(Count::Exactly),
+    ))
+    .parse_next(input)
+}
+
 fn offset_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
     let record_type = known_name("a record type", names::record_types);
     alt((
         after("epoch", count).map(Fact::Epoch),
+        after("elections", count).map(Fact::Elections),
+        after("outage", time_bound).map(Fact::Outage),
         after("log-end", (count, group.on())).map(|(count, on)| Fact::LogEnd(count, on)),
         after_either(["committed", "high-watermark"], (count, group.on()))
             .map(|(count, on)| Fact::Committed(count, on)),

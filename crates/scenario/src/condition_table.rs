@@ -58,7 +58,7 @@ pub const CONDITIONS: &[(&str, &str)] = &[
         "non-voter NODE",
         "the leader's voter set does not contain the node",
     ),
-    ("running NODES", "the process runs"),
+    ("running NODES", "the process runs, or is starting"),
     ("down NODES", "the process does not run, for any reason"),
     (
         "exited NODES [\"words\"]",
@@ -112,6 +112,14 @@ pub const CONDITIONS: &[(&str, &str)] = &[
     (
         "epoch COUNT",
         "the highest epoch of any running node matches",
+    ),
+    (
+        "elections COUNT",
+        "so many elections have begun since the last `mark-leader`, or else since the start. One without a winner counts, a round of pre-votes does not",
+    ),
+    (
+        "outage at-most|at-least TIME",
+        "the longest time for which the quorum was not `writable` matches. It counts from the last `mark-leader`, or else from the first moment that it was",
     ),
     (
         "log-end COUNT [on NODE]",

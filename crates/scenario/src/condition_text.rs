@@ -21,6 +21,16 @@ impl fmt::Display for Condition {
     }
 }
 
+fn time_bound(bound: Count) -> String {
+    let (word, micros) = match bound {
+        Count::Exactly(micros) => ("", micros),
+        Count::AtLeast(micros) => ("at-least ", micros),
+        Count::AtMost(micros) => ("at-most ", micros),
+    };
+    let time = determinism::Time::from_micros(micros.unsigned_abs());
+    format!("{word}{}", crate::duration::print(time))
+}
+
 impl fmt::Display for Count {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -83,6 +93,8 @@ impl fmt::Display for Fact {
             Fact::Quiescent => f.write_str("quiescent"),
             Fact::RequestsCompleted => f.write_str("requests-completed"),
             Fact::Epoch(count) => write!(f, "epoch {count}"),
+            Fact::Elections(count) => write!(f, "elections {count}"),
+            Fact::Outage(bound) => write!(f, "outage {}", time_bound(*bound)),
             Fact::LogEnd(count, node) => write!(f, "log-end {count}{}", on(node)),
             Fact::Committed(count, node) => write!(f, "committed {count}{}", on(node)),
             Fact::MetadataVersion(None, node) => write!(f, "metadata-version{}", on(node)),

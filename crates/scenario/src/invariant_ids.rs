@@ -7,9 +7,9 @@ pub(crate) const INVARIANTS: &[&str] = &[
     "BRK-6", "BRK-7", "CB-1", "CB-2", "CB-3", "DIR-1", "DIR-2", "DUR-1", "DUR-2", "DUR-3", "ELR-1",
     "ELR-2", "EXIT-1", "EXIT-2", "FEAT-1", "FEAT-2", "FEAT-3", "FEAT-4", "LDR-1", "LDR-2", "LDR-3",
     "LDR-4", "LIN-1", "LIN-2", "LIN-3", "LIN-4", "LIN-5", "LIVE-1", "LIVE-2", "LIVE-3", "LIVE-4",
-    "LIVE-5", "LOG-1", "LOG-2", "LOG-3", "META-1", "META-2", "META-3", "META-4", "PART-1",
-    "PART-2", "PART-3", "PART-4", "Q-1", "RPC-1", "SNAP-1", "SNAP-2", "SNAP-3", "SNAP-4", "SNAP-5",
-    "SNAP-6", "TOOL-1", "TOOL-2", "TOOL-3", "TOOL-4", "TXN-1",
+    "LIVE-5", "LIVE-6", "LOG-1", "LOG-2", "LOG-3", "META-1", "META-2", "META-3", "META-4",
+    "PART-1", "PART-2", "PART-3", "PART-4", "Q-1", "RPC-1", "SNAP-1", "SNAP-2", "SNAP-3", "SNAP-4",
+    "SNAP-5", "SNAP-6", "TOOL-1", "TOOL-2", "TOOL-3", "TOOL-4", "TXN-1",
 ];
 
 /// The liveness properties, which the `else ID` clause of an assertion accepts.

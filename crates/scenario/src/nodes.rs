@@ -4,9 +4,9 @@ use records::NodeId;
 use winnow::combinator::{alt, repeat};
 use winnow::prelude::*;
 
-use super::grammar::{Input, ParseResult, keyword, node_number, word_of_kind};
+use super::grammar::{Input, ParseResult, after, keyword, node_number, word_of_kind};
 use crate::Spanned;
-use crate::action::{NodeSelector, Nodes};
+use crate::action::{NodeSelector, Nodes, ZoneName};
 
 impl fmt::Display for NodeSelector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -21,6 +21,7 @@ impl fmt::Display for NodeSelector {
             NodeSelector::Controllers => f.write_str("controllers"),
             NodeSelector::Running => f.write_str("running"),
             NodeSelector::All => f.write_str("all"),
+            NodeSelector::Zone(name) => write!(f, "zone {name}"),
         }
     }
 }
@@ -42,11 +43,23 @@ pub(crate) fn node(input: &mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> 
         role("followers", NodeSelector::Followers),
         role("follower", NodeSelector::Follower),
         role("active", NodeSelector::Active),
-        role("brokers", NodeSelector::Brokers),
-        role("controllers", NodeSelector::Controllers),
-        role("all", NodeSelector::All),
+        alt((
+            role("brokers", NodeSelector::Brokers),
+            role("controllers", NodeSelector::Controllers),
+            role("all", NodeSelector::All),
+        )),
+        after("zone", zone_name)
+            .map(|name| Spanned::new(NodeSelector::Zone(name.value), name.span)),
     ))
     .parse_next(input)
+}
+
+pub(crate) fn zone_name(input: &mut Input<'_>) -> ParseResult<Spanned<ZoneName>> {
+    word_of_kind(
+        input,
+        "a zone name of up to 28 characters, such as `a` or `eu-west-1`",
+        ZoneName::new,
+    )
 }
 
 pub(crate) fn nodes(input: &mut Input<'_>) -> ParseResult<Nodes> {

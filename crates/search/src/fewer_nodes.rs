@@ -68,6 +68,9 @@ fn action_without(action: &Action, removed: NodeId) -> Option<Action> {
             | NetworkAction::MendOneWay(link)
             | NetworkAction::Delay(link, _)
             | NetworkAction::Limit(link, _)
+            | NetworkAction::Loss {
+                link: Some(link), ..
+            }
             | NetworkAction::Single {
                 link: Some(link), ..
             } => !touches_removed(link),
@@ -82,7 +85,9 @@ fn action_without(action: &Action, removed: NodeId) -> Option<Action> {
                 sides.retain_mut(|side| retain_others(side, removed));
                 sides.len() > 1
             }
-            NetworkAction::Heal | NetworkAction::Single { link: None, .. } => true,
+            NetworkAction::Heal
+            | NetworkAction::Loss { link: None, .. }
+            | NetworkAction::Single { link: None, .. } => true,
         },
         Action::Machine(machine) => retain_others(machine.nodes_mut(), removed),
         Action::Client(

@@ -5,6 +5,19 @@ mod lost_requests;
 mod planner;
 mod point;
 mod recovery;
+fn longest_start(scenario: &Scenario) -> Time {
+    let declared = scenario
+        .statements()
+        .filter_map(|statement| match statement.command.value {
+            Command::Declaration(Declaration::StartTime(_, longest)) => Some(longest),
+            _ => None,
+        });
+    declared.max().unwrap_or(match scenario.environment() {
+        EnvironmentKind::Ideal => Time::ZERO,
+        _ => Environment::LAN.start().1,
+    })
+}
+
 #[cfg(test)]
 mod tests;
 mod trial;
@@ -15,10 +28,10 @@ use engine::judge::{AcceptedBugs, AddedFaults, Judgement, Policy};
 use engine::playback::{Options, ScenarioOutcome};
 use engine::run::{CrashOverlaps, DownAfterStatement};
 use engine::run_continued;
-use scenario::action::{Action, ProcessAction};
+use scenario::action::{Action, Declaration, EnvironmentKind, ProcessAction};
 use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::{Command, Problem, Scenario};
-use world::TraceOptions;
+use world::{Environment, TraceOptions};
 
 pub use self::lost_requests::LostRequests;
 use self::planner::Planner;
@@ -113,6 +126,8 @@ pub struct Sweep<'a> {
     /// The processes that are down after each statement of the fault-free run.
     outages: Vec<DownAfterStatement>,
     recovery: Recovery,
+    /// The longest time that a start can take.
+    start_time: Time,
 }
 
 impl<'a> Sweep<'a> {
@@ -193,6 +208,7 @@ impl<'a> Sweep<'a> {
             start_line,
             points,
             planner,
+            start_time: longest_start(scenario),
             began: outcome.began.clone(),
             outages: overlaps.outages.unwrap_or_default(),
             without: classify(&outcome.judgement),

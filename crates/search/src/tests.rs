@@ -36,7 +36,7 @@ fn an_exhausted_budget_preserves_the_failure() {
 
 #[test]
 fn a_passing_scenario_is_not_shrunk() {
-    let scenario = parse("controllers 1\nformat 1\nstart 1\nrun 2s\n").unwrap();
+    let scenario = parse("controllers 1\nstart-time 0s\nformat 1\nstart 1\nrun 2s\n").unwrap();
     let result = shrink(
         &scenario,
         &InputFiles::new(),

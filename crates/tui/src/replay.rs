@@ -166,7 +166,7 @@ fn short_message(entry: &JournalEntry) -> Option<String> {
     match entry.what.as_trace()? {
         TraceEvent::Sent { to, kind, .. } => Some(format!("{kind} to {to}: {detail}")),
         TraceEvent::Arrived { from, kind } => Some(format!("{kind} from {from}: {detail}")),
-        TraceEvent::Lost { .. } | TraceEvent::Disk { .. } => None,
+        TraceEvent::Lost { .. } | TraceEvent::Disconnected { .. } | TraceEvent::Disk { .. } => None,
     }
 }
 

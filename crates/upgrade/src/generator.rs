@@ -17,7 +17,7 @@ use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::Step;
 use crate::stored_config::{Scope, differing_configs, differing_properties};
-use workload::{Fault, random_environment, supports};
+use workload::{Fault, random_environment, random_start_time, random_zone_latency, supports};
 
 /// How many supported paths are searched for a point at which one kind of unsupported step applies.
 const PATHS_PER_UNSUPPORTED_STEP: usize = 30;
@@ -217,6 +217,10 @@ impl Generator {
             let mut setup = self.random_setup(from, rng);
             formats::vary(&mut setup, to, rng);
             setup.environment = (self.environment).unwrap_or_else(|| random_environment(seed));
+            if self.environment.is_none() {
+                setup.start_time = random_start_time(seed, setup.environment);
+                setup.zone_latency = random_zone_latency(seed, setup.environment);
+            }
             let Ok(state) = ExpectedState::new(&setup) else {
                 continue;
             };

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use determinism::Rng;
+use determinism::Time;
 use engine::describe::{counted, version_name};
 use records::NodeId;
 use records::feature::MetadataVersion;
@@ -82,6 +83,10 @@ pub struct Setup {
     pub has_maintenance: bool,
     /// The network and the disks.
     pub environment: EnvironmentKind,
+    /// The shortest and the longest time of a start; `None` for those of the environment.
+    pub start_time: Option<(Time, Time)>,
+    /// The latency between three zones, over which the nodes are spread; `None` without zones.
+    pub zone_latency: Option<Time>,
 }
 
 /// The brokers of a cluster.
@@ -128,12 +133,28 @@ impl Setup {
             touches_records: false,
             has_maintenance: false,
             environment: EnvironmentKind::LAN,
+            start_time: None,
+            zone_latency: None,
         }
     }
 
     /// The release that formats the initial nodes.
     pub(crate) fn tool(&self) -> Release {
         self.format.release.unwrap_or(self.release)
+    }
+
+    /// The declarations of the starts and the latency, where the path has its own.
+    pub(crate) fn time_lines(&self) -> impl Iterator<Item = String> {
+        let start_time = self
+            .start_time
+            .map(|(min, max)| Declaration::StartTime(min, max));
+        let latency = self
+            .zone_latency
+            .map(|time| Declaration::Latency(None, time));
+        start_time
+            .into_iter()
+            .chain(latency)
+            .map(|line| line.to_string())
     }
 
     pub(crate) fn environment_line(&self) -> String {
@@ -314,7 +335,7 @@ impl fmt::Display for Setup {
         if self.environment != EnvironmentKind::LAN {
             write!(f, "; {}", self.environment_line())?;
         }
-        Ok(())
+        self.time_lines().try_for_each(|line| write!(f, "; {line}"))
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::str::FromStr;
 
+use determinism::Time;
 use releases::definitions::Default;
 use releases::{Definitions, Release};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
@@ -19,6 +20,10 @@ use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::{FeatureLevel, Step};
 use crate::step_text::{self, variant};
 use crate::stored_config::{Scope, StoredConfig};
+
+/// The waits of a path allow for a start that is under way, but not for the restart after a crash in a longer one.
+const MAX_START_TIME: Time = Time::from_secs(30);
+const MAX_LATENCY: Time = Time::from_millis(200);
 
 const EXAMPLE: &str = "on 4.3.1; roll to 4.4.0; admin upgrade-feature release-version 4.4";
 const HISTORIES: &[History] = &[
@@ -93,7 +98,12 @@ impl UpgradePath {
             flag(setup.has_wildcard_listener, "wildcard-listener"),
             flag(setup.touches_records, "touch-records"),
             flag(setup.has_maintenance, "maintenance"),
-            Some(setup.environment_line()),
+            Some(
+                std::iter::once(setup.environment_line())
+                    .chain(setup.time_lines())
+                    .collect::<Vec<_>>()
+                    .join("; "),
+            ),
             setup
                 .early_upgrade
                 .map(|(release, moment)| format!("early-upgrade {} {moment:?}", release.name())),
@@ -190,8 +200,16 @@ impl UpgradePath {
             ["wildcard-listener"] => setup.has_wildcard_listener = true,
             ["touch-records"] => setup.touches_records = true,
             ["maintenance"] => setup.has_maintenance = true,
-            ["environment", ..] => match parse_command(&words.join(" ")).ok()? {
+            ["environment" | "start-time" | "latency", ..] => match parse_command(&words.join(" "))
+                .ok()?
+            {
                 Command::Declaration(Declaration::Environment(kind)) => setup.environment = kind,
+                Command::Declaration(Declaration::StartTime(min, max)) if max <= MAX_START_TIME => {
+                    setup.start_time = Some((min, max));
+                }
+                Command::Declaration(Declaration::Latency(None, time)) if time <= MAX_LATENCY => {
+                    setup.zone_latency = Some(time);
+                }
                 _ => return None,
             },
             ["early-upgrade", release, moment] => {

@@ -192,6 +192,17 @@ pub(crate) fn cluster(
         Declaration::Quorum(setup.quorum),
         timing_declaration(setup.environment),
     ]);
+    declarations.extend(
+        setup
+            .start_time
+            .map(|(min, max)| Declaration::StartTime(min, max)),
+    );
+    let nodes: std::collections::BTreeSet<NodeId> =
+        controllers.iter().chain(&brokers).copied().collect();
+    declarations.extend(workload::zone_declarations(
+        &Vec::from_iter(nodes),
+        setup.zone_latency,
+    ));
     let is_ideal = setup.environment == EnvironmentKind::Ideal;
     declarations.extend(is_ideal.then_some(Declaration::ConnectionErrors));
     declarations.extend(bugs.declarations());

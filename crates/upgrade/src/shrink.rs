@@ -97,10 +97,13 @@ impl UpgradePath {
         add(&|path| path.setup.metadata_version = Setup::new(path.setup.release).metadata_version);
         add(&|path| path.setup.touches_records = false);
         add(&|path| path.setup.has_maintenance = false);
+        add(&|path| path.setup.zone_latency = None);
+        add(&|path| path.setup.start_time = None);
         if self.setup.environment != EnvironmentKind::Ideal {
-            for environment in [EnvironmentKind::Ideal, EnvironmentKind::LAN] {
-                add(&|path| path.setup.environment = environment);
-            }
+            add(&|path| {
+                (path.setup.environment, path.setup.start_time) = (EnvironmentKind::Ideal, None);
+            });
+            add(&|path| path.setup.environment = EnvironmentKind::LAN);
         }
         add(&|path| path.configs.clear());
         (0..self.configs.len()).for_each(|index| add(&|path| drop(path.configs.remove(index))));

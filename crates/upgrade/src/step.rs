@@ -102,23 +102,64 @@ pub enum RollOrder {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NodeList {
-    selectors: [Option<NodeSelector>; NodeList::CAPACITY],
+    members: [Option<Member>; NodeList::CAPACITY],
     pub(crate) is_leader_last: bool,
 }
 
-impl NodeList {
-    pub(crate) const CAPACITY: usize = 10;
+/// A [`NodeSelector`] without the room for the name of a zone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Member {
+    Node(NodeId),
+    Role(&'static NodeSelector),
+}
 
-    /// `None` if the list is too long.
-    pub(crate) fn new(nodes: &Nodes, is_leader_last: bool) -> Option<Self> {
-        (nodes.0.len() <= Self::CAPACITY).then(|| NodeList {
-            selectors: std::array::from_fn(|index| nodes.0.get(index).map(|node| node.value)),
+impl NodeList {
+    const CAPACITY: usize = 10;
+
+    pub(crate) fn new(nodes: &Nodes, is_leader_last: bool) -> Result<Self, String> {
+        use NodeSelector::{
+            Active, All, Brokers, Controllers, Follower, Followers, Leader, OldLeader,
+        };
+        const ROLES: &[NodeSelector] = &[
+            Leader,
+            OldLeader,
+            Followers,
+            Follower,
+            Active,
+            Brokers,
+            Controllers,
+            All,
+        ];
+        if nodes.0.len() > Self::CAPACITY {
+            return Err(format!(
+                "it names more than {} nodes; split it",
+                Self::CAPACITY
+            ));
+        }
+        let mut members = [None; Self::CAPACITY];
+        for (member, node) in members.iter_mut().zip(&nodes.0) {
+            *member = Some(
+                match (node.value, ROLES.iter().find(|role| **role == node.value)) {
+                    (NodeSelector::Number(id), _) => Member::Node(id),
+                    (_, Some(role)) => Member::Role(role),
+                    (_, None) => return Err("a path has no named zones; list the nodes".to_owned()),
+                },
+            );
+        }
+        Ok(NodeList {
+            members,
             is_leader_last,
         })
     }
 
     pub(crate) fn selectors(&self) -> impl Iterator<Item = NodeSelector> {
-        self.selectors.into_iter().flatten()
+        self.members
+            .into_iter()
+            .flatten()
+            .map(|member| match member {
+                Member::Node(id) => NodeSelector::Number(id),
+                Member::Role(role) => *role,
+            })
     }
 }
 

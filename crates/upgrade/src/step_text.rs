@@ -109,13 +109,7 @@ fn roll_step(nodes: &Nodes, is_leader_last: bool, release: Release) -> Result<St
         ([All], _) => Step::Roll(release, RollOrder::LeaderLast),
         ([Leader, All], false) => Step::Roll(release, RollOrder::LeaderFirst),
         ([Brokers, All], false) => Step::Roll(release, RollOrder::BrokersFirst),
-        _ => {
-            let too_long = || format!("it names more than {} nodes; split it", NodeList::CAPACITY);
-            Step::RollNodes(
-                release,
-                NodeList::new(nodes, is_leader_last).ok_or_else(too_long)?,
-            )
-        }
+        _ => Step::RollNodes(release, NodeList::new(nodes, is_leader_last)?),
     })
 }
 

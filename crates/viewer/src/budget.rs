@@ -72,7 +72,8 @@ mod tests {
 
     #[test]
     fn messages_are_dropped_first_and_state_changes_are_kept() {
-        let scenario = parse("controllers 1 2 3\nformat all\nstart all\nrun 5s\n").expect("valid");
+        let scenario = parse("controllers 1 2 3\nstart-time 0s\nformat all\nstart all\nrun 5s\n")
+            .expect("valid");
         let outcome = run(&scenario, &crate::options(), &mut |_| Ok(Vec::new()));
         let journal = outcome.expect("it runs").journal;
         let select = |max_events, required: &[usize]| {

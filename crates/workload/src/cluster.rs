@@ -92,7 +92,8 @@ impl Cluster {
         timeout: Time,
         invariant: Option<&str>,
     ) -> Option<Time> {
-        let (condition, start) = (condition.into(), self.run.now());
+        let (condition, start, timeout) =
+            (condition.into(), self.run.now(), self.after_starts(timeout));
         let is_met = self.wait_unrecorded(&condition, timeout, invariant);
         let command = Timing::RunUntil(condition, timeout, else_clause(invariant));
         self.director.record(command.into());
@@ -101,7 +102,8 @@ impl Cluster {
 
     /// Waits until a condition holds, and returns whether it does. A timeout is not a failure, neither here nor in the recorded script.
     pub fn try_wait(&mut self, condition: impl Into<Condition>, timeout: Time) -> bool {
-        let (condition, start) = (condition.into(), self.run.now());
+        let (condition, start, timeout) =
+            (condition.into(), self.run.now(), self.after_starts(timeout));
         let is_met = self.wait_unrecorded(&condition, timeout, None);
         let command = if is_met {
             Timing::RunUntil(condition, timeout, None)
@@ -110,6 +112,16 @@ impl Cluster {
         };
         self.director.record(command.into());
         is_met
+    }
+
+    /// A time limit, plus the time that the running and the scheduled starts can take.
+    fn after_starts(&self, limit: Time) -> Time {
+        let longest = self.run.world().environment().start().1;
+        if self.director.has_pending_start() {
+            limit + longest
+        } else {
+            self.run.after_starts(limit)
+        }
     }
 
     fn wait_unrecorded(

@@ -117,6 +117,10 @@ impl Director {
         }
     }
 
+    pub(crate) fn has_pending_start(&self) -> bool {
+        !self.pending_starts.is_empty()
+    }
+
     /// Prevents the supervisor from starting this node.
     pub fn disable_restart(&mut self, id: NodeId) {
         self.restart_disabled.insert(id);

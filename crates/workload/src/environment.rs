@@ -1,7 +1,9 @@
-//! The network and disks of random runs.
+//! The network, the disks and the starts of random runs.
 
 use determinism::{Rng, Time};
-use scenario::action::{Declaration, EnvironmentKind};
+use records::NodeId;
+use scenario::Spanned;
+use scenario::action::{Declaration, EnvironmentKind, ZoneName};
 
 const fn micros(least: u64, most: u64) -> (Time, Time) {
     (Time::from_micros(least), Time::from_micros(most))
@@ -28,6 +30,45 @@ pub fn random_environment(seed: u64) -> EnvironmentKind {
         link: range(&LINK_TIMES),
         sync: range(&SYNC_TIMES),
     }
+}
+
+/// The time of a start in `lan`; `None` for the default. Most are short, so that messages and timers of the previous process still matter.
+/// The long ones outlast a broker's session.
+pub fn random_start_time(seed: u64, environment: EnvironmentKind) -> Option<(Time, Time)> {
+    let millis = |least, most| Some((Time::from_millis(least), Time::from_millis(most)));
+    match Rng::from_seed(seed).fork("starts").below(16) {
+        _ if environment == EnvironmentKind::Ideal => None,
+        0..7 => millis(0, 0),
+        7..12 => millis(0, 300),
+        12..15 => None,
+        _ => millis(2_000, 15_000),
+    }
+}
+
+/// For one seed in eight in `lan`, the latency between three zones.
+pub fn random_zone_latency(seed: u64, environment: EnvironmentKind) -> Option<Time> {
+    let mut rng = Rng::from_seed(seed).fork("zones");
+    let has_zones = rng.chance(1, 8) && environment != EnvironmentKind::Ideal;
+    rng.pick(&[1, 5, 30])
+        .filter(|_| has_zones)
+        .map(|millis| Time::from_millis(*millis))
+}
+
+/// The declarations that spread the nodes over up to three zones.
+pub fn zone_declarations(ids: &[NodeId], latency: Option<Time>) -> Vec<Declaration> {
+    let Some(latency) = latency.filter(|_| ids.len() > 1) else {
+        return Vec::new();
+    };
+    let names = ["a", "b", "c"].into_iter().filter_map(ZoneName::new);
+    let zones = names.take(ids.len()).enumerate().map(|(first, name)| {
+        let members = ids[first..]
+            .iter()
+            .step_by(3)
+            .copied()
+            .map(Spanned::unspanned);
+        Declaration::Zone(Spanned::unspanned(name), members.collect())
+    });
+    zones.chain([Declaration::Latency(None, latency)]).collect()
 }
 
 /// The declaration that makes the timing of a generated run depend on its seed. `lan` needs no random delays for that.

@@ -48,12 +48,14 @@ pub enum Fault {
     SlowDisk,
     /// The controller or the metadata loader stalls, while the raft thread goes on.
     ThreadPause,
+    /// The links of a node lose a share of their packets.
+    PacketLoss,
     /// A node that has just become leader or active is, in half of the cases, partitioned for up to six seconds.
     LeaderIsolation,
 }
 
 /// Each kind with its name, in the order of the variants.
-const NAMES: [(Fault, &str); 23] = [
+const NAMES: [(Fault, &str); 24] = [
     (Fault::Kill, "crash"),
     (Fault::Crash, "crash-at-a-disk-operation"),
     (Fault::PowerLoss, "power-loss"),
@@ -76,6 +78,7 @@ const NAMES: [(Fault, &str); 23] = [
     (Fault::FullDisk, "full-disks"),
     (Fault::SlowDisk, "slow-disks"),
     (Fault::ThreadPause, "thread-pauses"),
+    (Fault::PacketLoss, "packet-loss"),
     (Fault::LeaderIsolation, "leader-isolation"),
 ];
 
@@ -107,6 +110,7 @@ impl Fault {
             Fault::Cut
                 | Fault::Partition
                 | Fault::SlowLink
+                | Fault::PacketLoss
                 | Fault::BrokenConnections
                 | Fault::LowBandwidth
                 | Fault::DnsError

@@ -68,6 +68,7 @@ impl FaultEffects {
             Fault::Cut | Fault::Partition | Fault::LeaderIsolation => {
                 traffic.map(|traffic| traffic.cut).sum()
             }
+            Fault::PacketLoss => traffic.map(|traffic| traffic.at_risk).sum(),
             Fault::DnsError => traffic.map(|traffic| traffic.misdirected).sum(),
             Fault::Drop | Fault::TargetedMessages | Fault::OvertakenRequests => network
                 .rules_used()

@@ -185,6 +185,7 @@ impl FaultParams {
             Fault::Cut
             | Fault::Partition
             | Fault::SlowLink
+            | Fault::PacketLoss
             | Fault::BrokenConnections
             | Fault::LowBandwidth
             | Fault::DnsError => self.network_fault(kind, rng),
@@ -303,6 +304,17 @@ impl FaultParams {
                     self.coin_flip && self.may_misroute && *wrong_node != peer()
                 });
                 (vec![resolve(wrong_node)], vec![resolve(Some(peer()))])
+            }
+            Fault::PacketLoss => {
+                let loss = |parts_per_million| {
+                    let on_link = move |other: &NodeId| NetworkAction::Loss {
+                        parts_per_million,
+                        link: Some(link(id, *other)),
+                        is_one_way: false,
+                    };
+                    self.others.iter().map(on_link).map(Action::from).collect()
+                };
+                (loss(20_000 << (self.magnitude % 6)), loss(0))
             }
             Fault::SlowLink => {
                 let delay = Time::from_millis(50 * (1 + self.magnitude));

@@ -31,7 +31,10 @@ pub use cluster::Cluster;
 pub use commands::{parse_action, selector, set_config, update_feature};
 pub use director::Director;
 pub use director::Supervision;
-pub use environment::{random_environment, timing_declaration};
+pub use environment::{
+    random_environment, random_start_time, random_zone_latency, timing_declaration,
+    zone_declarations,
+};
 pub use fault::{Fault, UnknownFault};
 pub use fault_effects::FaultEffects;
 pub use faults::{FaultContract, FaultPlan, FaultTiming, Faults};

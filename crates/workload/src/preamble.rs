@@ -17,7 +17,7 @@ use scenario::{Action, Command, Spanned};
 use crate::cluster::Cluster;
 use crate::commands::set_config;
 use crate::director::Supervision;
-use crate::environment::timing_declaration;
+use crate::environment::{timing_declaration, zone_declarations};
 use crate::shape::ClusterShape;
 
 /// After this time, the kernel has written back all that the storage tool left unsynced.
@@ -87,6 +87,16 @@ impl ClusterShape {
         }
         declarations.push(Declaration::Quorum(self.quorum));
         declarations.push(timing_declaration(self.environment));
+        declarations.extend(
+            self.start_time
+                .map(|(min, max)| Declaration::StartTime(min, max)),
+        );
+        let all: Vec<NodeId> = self
+            .ids()
+            .into_iter()
+            .chain(self.brokers.iter().map(|(id, _)| *id))
+            .collect();
+        declarations.extend(zone_declarations(&all, self.zone_latency));
         declarations.extend(self.is_pedantic.then_some(Declaration::Pedantic));
         declarations.extend(self.bootstrap_batch_size.map(Declaration::SmallAppends));
         if self.first_release.is_none() {
@@ -189,6 +199,7 @@ fn run_preamble(preamble: &[Command]) -> Run {
         }
     }
     let mut run = Run::new(spec).expect("every release takes a plain configuration");
+    run.ignore_outages();
     for command in preamble {
         if let Command::Action(format) = command {
             run.perform(format, &(0..0))

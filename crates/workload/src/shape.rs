@@ -1,14 +1,14 @@
 use std::fmt;
 
 use config::AutoJoin;
-use determinism::Rng;
+use determinism::{Rng, Time};
 use engine::run::BugOverrides;
 use records::NodeId;
 use releases::raft::VoterRecords;
 use releases::{BugProperty, Definitions, KnownBug, Release, Rules};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
-use crate::environment::random_environment;
+use crate::environment::{random_environment, random_start_time, random_zone_latency};
 
 /// The topology and configuration of a generated cluster: its quorum, its nodes and their releases.
 #[derive(Clone, Debug)]
@@ -43,6 +43,8 @@ pub struct ClusterShape {
     /// The seed for delays and faults. It differs from `seed` only when the same cluster is rerun with another schedule.
     pub world_seed: u64,
     pub(crate) environment: EnvironmentKind,
+    pub(crate) start_time: Option<(Time, Time)>,
+    pub(crate) zone_latency: Option<Time>,
 }
 
 /// Settings for small and frequent snapshots with a short retention. With them, snapshots and log deletion occur within seconds.
@@ -112,6 +114,8 @@ impl ClusterShape {
         shape.ensure_mixed_releases(rules, &mut rng);
         shape.bugs = bugs.clone();
         shape.environment = random_environment(seed);
+        shape.start_time = random_start_time(seed, shape.environment);
+        shape.zone_latency = random_zone_latency(seed, shape.environment);
         shape.has_several_directories = rng.chance(1, 4);
         shape
     }
@@ -175,6 +179,8 @@ impl ClusterShape {
             first_release: None,
             world_seed: seed,
             environment: EnvironmentKind::Ideal,
+            start_time: None,
+            zone_latency: None,
         }
     }
 
@@ -418,6 +424,12 @@ impl fmt::Display for ClusterShape {
         }
         if self.environment != EnvironmentKind::Ideal {
             write!(f, ", {}", Declaration::Environment(self.environment))?;
+        }
+        if let Some((min, max)) = self.start_time {
+            write!(f, ", {}", Declaration::StartTime(min, max))?;
+        }
+        if let Some(latency) = self.zone_latency {
+            write!(f, ", zones with {}", Declaration::Latency(None, latency))?;
         }
         Ok(())
     }

@@ -105,11 +105,13 @@ impl World {
                     && matches!(&message.content, Delivery::Message(payload)
                         if may_cause_change(payload, epoch))
             })
-            || self.retransmissions.iter().any(|waiting| {
-                let message = &waiting.message;
-                message.direction.to == id
-                    && !self.is_silent(message.direction)
-                    && may_cause_change(&message.payload, epoch)
-            })
+            || (self.retransmissions.iter())
+                .filter_map(|segment| Some((segment.direction, segment.payload()?)))
+                .chain(self.clients.unsent())
+                .any(|(direction, payload)| {
+                    direction.to == id
+                        && !self.is_silent(direction)
+                        && may_cause_change(payload, epoch)
+                })
     }
 }

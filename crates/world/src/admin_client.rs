@@ -99,6 +99,7 @@ impl World {
             Delivery::Failed(request, _) => {
                 Some((request_number(request), AdminResponse::Disconnected))
             }
+            Delivery::Signal(_) => None,
             Delivery::Message(payload) => {
                 payload.digest(&mut self.digest);
                 let rules = &*sender_rules;

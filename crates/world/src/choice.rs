@@ -25,7 +25,7 @@ pub struct EnabledEvent {
 pub enum Choice {
     /// The message with this number, or the failure of its connection, reaches its receiver.
     Deliver(u64),
-    /// The timer with this number halts, kills or resumes a process, or sends a message that has waited.
+    /// The timer with this number halts, kills or resumes a process, sends a message that has waited, or ends a request.
     Timer(u64),
     /// A thread handles one event.
     Run(NodeId, Thread),
@@ -35,7 +35,8 @@ impl Choice {
     fn for_event(scheduled: &ScheduledEvent) -> Self {
         match scheduled.event {
             Event::Arrive { .. } | Event::AdminResponse { .. } => Choice::Deliver(scheduled.number),
-            Event::Retransmit { .. }
+            Event::Retransmit(_)
+            | Event::ClientTimer(_)
             | Event::Synced(_)
             | Event::Halt(..)
             | Event::StopTimeout(..)

@@ -34,7 +34,7 @@ impl World {
                 catch_up_start + Time::from_millis(jump_back_ms.unsigned_abs());
         }
         if let ProcessState::Up(node) | ProcessState::Paused(node) = &mut machine.process {
-            node.set_clock(now, machine.wall_clock);
+            node.set_clock(now.max(machine.listens_at), machine.wall_clock);
         }
         self.hash_event("clock", id);
     }

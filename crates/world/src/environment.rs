@@ -8,13 +8,14 @@ use determinism::{Rng, Time};
 pub struct Environment {
     pub(super) link: TimeRange,
     pub(super) sync: TimeRange,
+    pub(super) start: TimeRange,
     /// How much later than its deadline a waiting thread can wake up.
     pub(super) max_wake_up_delay: Time,
     /// The time to which a round trip of a busy loop slows down.
     pub(super) busy_loop_period: Time,
-    /// Whether a message that meets a cut is sent again, a host without power is silent, and a refused connection backs off.
+    /// Whether requests travel over connections, and a host without power is silent.
     pub(super) has_tcp: bool,
-    /// Whether only syncs wait for the disk, outputs wait for their syncs, and the kernel writes unsynced data back.
+    /// Whether only syncs wait for the disk, outputs and exits wait for their syncs, and the kernel writes unsynced data back.
     pub(super) has_page_cache: bool,
 }
 
@@ -41,10 +42,11 @@ impl TimeRange {
 }
 
 impl Environment {
-    /// Links take 5 ms, and syncs take no time. Timers are exact, a cut loses messages for good, and `format` syncs all files.
+    /// Links take 5 ms, and syncs and starts take no time. Timers are exact, a cut loses messages for good, and `format` syncs all files.
     pub const IDEAL: Self = Environment {
         link: TimeRange::new(Time::from_millis(5), Time::from_millis(5)),
         sync: TimeRange::new(Time::ZERO, Time::ZERO),
+        start: TimeRange::new(Time::ZERO, Time::ZERO),
         max_wake_up_delay: Time::ZERO,
         busy_loop_period: Time::ZERO,
         has_tcp: false,
@@ -55,6 +57,8 @@ impl Environment {
     pub const LAN: Self = Environment {
         link: TimeRange::new(Time::from_micros(200), Time::from_millis(1)),
         sync: TimeRange::new(Time::from_micros(500), Time::from_millis(5)),
+        // Measured on real controllers: `tests/fixtures/timing/starts.json`.
+        start: TimeRange::new(Time::from_millis(3_600), Time::from_millis(4_400)),
         // Kafka computes a wait from a clock that it has truncated to milliseconds.
         max_wake_up_delay: Time::from_millis(1),
         busy_loop_period: Time::from_millis(10),
@@ -76,6 +80,27 @@ impl Environment {
         self
     }
 
+    /// Each start of a process takes between `min` and `max`. A smaller `max` counts as `min`.
+    #[must_use]
+    pub const fn with_start(mut self, min: Time, max: Time) -> Self {
+        self.start = TimeRange::new(min, max);
+        self
+    }
+
+    /// The shortest and the longest time of a start.
+    pub fn start(&self) -> (Time, Time) {
+        self.start.bounds()
+    }
+
+    /// The longest time for which a broker waits for a response about its partitions. Without connections, nothing reports a lost one.
+    pub fn max_replica_timeout(&self) -> Time {
+        if self.has_tcp {
+            Time::MAX
+        } else {
+            Time::from_secs(5)
+        }
+    }
+
     /// The shortest and the longest time of a message.
     pub fn link(&self) -> (Time, Time) {
         self.link.bounds()
@@ -86,7 +111,7 @@ impl Environment {
         self.sync.bounds()
     }
 
-    /// Whether this is [`Self::IDEAL`], apart from the times of links and syncs.
+    /// Whether this is [`Self::IDEAL`], apart from the times of links, syncs and starts.
     pub fn is_ideal(&self) -> bool {
         !self.has_tcp
     }

@@ -16,14 +16,13 @@ pub(super) enum Event {
     AdminResponse {
         message: u32,
     },
-    /// TCP sends the message with this key in `World::retransmissions` again. The admin client has no machine.
-    Retransmit {
-        machine: Option<MachineIndex>,
-        key: u32,
-    },
+    /// TCP sends the segment with this key in `World::retransmissions` again.
+    Retransmit(u32),
+    /// The network client with this index looks at its timeouts.
+    ClientTimer(u32),
     /// The syncs of an event have ended, so its messages can leave.
     Synced(MachineIndex),
-    /// A process with a fatal fault exits. Ignored unless the generation still equals `Machine::starts`.
+    /// A process that has a fatal fault, or has shut down, exits. Ignored unless the generation still equals `Machine::starts`.
     Halt(MachineIndex, Generation),
     /// A clean shutdown times out. Ignored unless the generation still equals `Machine::starts`.
     StopTimeout(MachineIndex, Generation),
@@ -39,8 +38,7 @@ impl Event {
             | Event::Halt(machine, _)
             | Event::StopTimeout(machine, _)
             | Event::Resume(machine, _) => Some(machine),
-            Event::Retransmit { machine, .. } => machine,
-            Event::AdminResponse { .. } => None,
+            Event::AdminResponse { .. } | Event::Retransmit(_) | Event::ClientTimer(_) => None,
         }
     }
 }

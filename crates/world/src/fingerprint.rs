@@ -13,6 +13,7 @@ impl World {
             by_id,
             environment,
             sync_rng,
+            tcp_rng,
             wake_up_seed,
             network,
             scheduler,
@@ -21,6 +22,7 @@ impl World {
             retransmissions,
             in_flight,
             clients,
+            lost_requests,
             root_rng,
             administrator,
             wire,
@@ -38,7 +40,14 @@ impl World {
             disk_latency: _,
         } = self;
         hasher.add(&(
-            now, by_id, network, scheduler, alarms, messages, in_flight, clients,
+            now,
+            by_id,
+            network,
+            scheduler,
+            alarms,
+            messages,
+            in_flight,
+            lost_requests,
         ));
         hasher.add(&(
             root_rng,
@@ -48,7 +57,10 @@ impl World {
             may_reject,
             components,
         ));
-        hasher.add(&(environment, sync_rng, wake_up_seed, retransmissions));
+        hasher.add(&(environment, sync_rng, wake_up_seed));
+        if environment.has_tcp {
+            hasher.add(&(tcp_rng, clients, retransmissions));
+        }
         for machine in machines {
             machine.fingerprint(hasher);
             hasher.add_hash(&(environment.has_tcp && machine.disk.has_lost_power()));
@@ -80,6 +92,8 @@ impl Machine {
             held_messages,
             busy_loop,
             threads_paused_until,
+            listens_at,
+            power_losses,
             // Derived from the configuration, or already hashed as part of `process`.
             reparsed_config: _,
             partition_dir: _,
@@ -93,6 +107,7 @@ impl Machine {
             voter_update_epoch: _,
             sent_requests: _,
             last_error: _,
+            has_undone_syncs: _,
             reported_kraft_version: _,
         } = self;
         disk.fingerprint(hasher);
@@ -118,6 +133,12 @@ impl Machine {
             resumed_at,
             fetches,
         ));
-        hasher.add(&(held_messages, busy_loop, threads_paused_until));
+        hasher.add(&(
+            held_messages,
+            busy_loop,
+            threads_paused_until,
+            listens_at,
+            power_losses,
+        ));
     }
 }

@@ -1,6 +1,5 @@
 use std::collections::BTreeMap;
 
-use determinism::Time;
 use node::{Connection, RequestId};
 use records::NodeId;
 
@@ -10,13 +9,13 @@ use crate::Direction;
 pub(super) struct PendingRequest {
     pub(super) direction: Direction,
     pub(super) request: RequestId,
-    /// Zero where no timeout depends on it, so that it does not distinguish states.
-    pub(super) sent_at: Time,
+    /// The index of the network client that sends it, if the environment has connections.
+    pub(super) client: Option<u32>,
 }
 
 /// The requests that await a response. Their senders must be notified if the connection is lost.
 ///
-/// Each request has its own connection. A response to an exited process can therefore never reach its successor.
+/// Each request has its own [`Connection`] number, also if several share a socket. A response to an exited process can therefore never reach its successor.
 #[derive(Clone, Debug, Default)]
 pub(super) struct InFlight {
     pending: BTreeMap<Connection, PendingRequest>,
@@ -25,12 +24,12 @@ pub(super) struct InFlight {
 
 impl InFlight {
     pub(super) fn open(&mut self, direction: Direction, request: RequestId) -> Connection {
-        self.open_at(Time::ZERO, direction, request)
+        self.open_for(None, direction, request)
     }
 
-    pub(super) fn open_at(
+    pub(super) fn open_for(
         &mut self,
-        sent_at: Time,
+        client: Option<u32>,
         direction: Direction,
         request: RequestId,
     ) -> Connection {
@@ -41,7 +40,7 @@ impl InFlight {
             PendingRequest {
                 direction,
                 request,
-                sent_at,
+                client,
             },
         );
         connection
@@ -97,14 +96,14 @@ impl InFlight {
             .collect()
     }
 
-    /// Drops the requests that `node` sent. Returns the sender, id and connection of each pending request to `node`.
+    /// Drops the requests that `node` sent. Returns the sender, id and connection of each request to `node` that has no socket.
     pub(super) fn on_process_exit(&mut self, node: NodeId) -> Vec<(NodeId, RequestId, Connection)> {
         self.pending
             .retain(|_, pending| pending.direction.from != node);
         let inbound = self
             .pending
             .iter()
-            .filter(|(_, pending)| pending.direction.to == node);
+            .filter(|(_, pending)| pending.direction.to == node && pending.client.is_none());
         inbound
             .map(|(connection, pending)| (pending.direction.from, pending.request, *connection))
             .collect()

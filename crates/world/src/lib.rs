@@ -2,8 +2,8 @@
 //!
 //! Reading order: [`World`], [`Environment`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, partitions,
 //! loss), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event), [`Choice`] (events in
-//! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `retransmission` and `syncs`
-//! (TCP and the page cache), `admin_client` (admin requests), [`TraceEvent`] (recorded messages and disk operations).
+//! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `tcp` and `syncs`
+//! (connections and the page cache), `admin_client` (admin requests), [`TraceEvent`] (recorded messages and disk operations).
 
 mod activity;
 mod admin_client;
@@ -27,17 +27,16 @@ mod manual;
 mod message_rule;
 mod message_summary;
 mod network;
-mod network_client;
 mod pending_message;
 mod process;
 mod replication;
-mod retransmission;
 mod schedule;
 mod scheduler;
 mod sending;
 mod sent_requests;
 mod slab;
 mod syncs;
+mod tcp;
 mod trace;
 #[doc(hidden)]
 pub mod unloaded_copies;
@@ -59,6 +58,7 @@ pub use process::STOP_TIMEOUT;
 pub use protocol::delivery::{MessageFault, Wire};
 pub use schedule::SCOPE_TARGET;
 pub use sent_requests::SentRequests;
+pub use tcp::Disconnection;
 pub use trace::{TraceEvent, TraceOptions};
 pub use unloaded_copies::is_metadata_log;
 pub use world::World;

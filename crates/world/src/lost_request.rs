@@ -1,26 +1,40 @@
-//! Simulates the error that Kafka's network client reports for a lost request.
+//! Reports a lost raft request to its sender in an environment without connections, at the time when Kafka's network client would.
+//!
+//! The request in flight times out and closes the connection. During the reconnect backoff, requests fail at once. Later requests
+//! wait until the request or the connection setup times out. `KafkaRaftClient` sees each failure as `BROKER_NOT_AVAILABLE`.
+
+use std::collections::BTreeMap;
 
 use determinism::{Rng, Time};
-use node::{Connection, Payload, RequestId};
-use raft::message::Errors;
+use node::{Channel, Payload, RequestId};
+use raft::message::Request;
 use records::NodeId;
 
 use super::World;
-use super::in_flight::PendingRequest;
-use super::network_client::{DETECTION_DELAY, Timeouts};
-use super::pending_message::Delivery;
 use crate::Direction;
+use crate::tcp::{DETECTION_DELAY, Timeouts};
 
-/// The longest time for which a node waits for the active controller's response.
-const CONTROLLER_CHANNEL_TIMEOUT: Time = Time::from_secs(5);
-/// The default of the admin client's `request.timeout.ms`.
-const ADMIN_REQUEST_TIMEOUT: Time = Time::from_secs(30);
+/// The reconnect state of each link that has lost a raft request since its last successful delivery.
+#[derive(Clone, Debug, Default)]
+pub(super) struct LostRequests {
+    /// Whether every lost Raft request fails with an error. Otherwise only `AddRaftVoter` and `RemoveRaftVoter` do.
+    fails_all_requests: bool,
+    attempts: BTreeMap<Direction, Attempt>,
+}
+
+/// A request in flight, or an attempt to connect.
+#[derive(Clone, Copy, Debug)]
+struct Attempt {
+    fails_at: Time,
+    retry_at: Time,
+    connect_count: u32,
+}
 
 impl World {
     /// Makes the network client report an error for every lost raft request. By default, only voter additions and removals get one, and
     /// other requests wait for raft's request timeout.
     pub fn fail_all_lost_requests(&mut self) {
-        self.clients.fails_all_requests = true;
+        self.lost_requests.fails_all_requests = true;
     }
 
     /// Schedules the error that the sender of a lost request gets from its own network client.
@@ -30,100 +44,106 @@ impl World {
         payload: &Payload,
         request: RequestId,
     ) {
-        if self.clients.reports_loss_of(payload) && self.by_id.contains_key(&direction.from) {
-            let connection = self.in_flight.open_at(self.now, direction, request);
-            self.time_out(connection);
-        }
-    }
-
-    /// Opens the connection of a request.
-    pub(super) fn open_connection(
-        &mut self,
-        direction: Direction,
-        request: RequestId,
-    ) -> Connection {
-        if self.environment.has_tcp {
-            self.in_flight.open_at(self.now, direction, request)
-        } else {
-            self.in_flight.open(direction, request)
-        }
-    }
-
-    /// Schedules the failure of a request at its timeout. A response that arrives before that closes the connection first.
-    pub(super) fn time_out(&mut self, connection: Connection) {
-        let Some(pending) = self.in_flight.get(connection) else {
+        let sender = self.machine(direction.from);
+        let Some(sender) = sender.filter(|_| self.lost_requests.reports_loss_of(payload)) else {
             return;
         };
-        let PendingRequest {
-            direction,
-            request,
-            sent_at,
-        } = pending;
-        let at = match (self.machine(direction.from), request) {
-            (Some(machine), RequestId::Raft(_)) => {
-                let timeouts = Timeouts::from_config(machine.started_config().server());
-                let mut rng = client_rng(&self.root_rng, self.messages_sent);
-                self.clients
-                    .record_loss(direction, sent_at, timeouts, &mut rng)
-            }
-            (Some(_), _) => sent_at + CONTROLLER_CHANNEL_TIMEOUT,
-            (None, _) => sent_at + ADMIN_REQUEST_TIMEOUT,
-        };
-        self.schedule_failure(at.max(self.now), direction, request, connection);
-    }
-
-    /// Fails a raft request without sending it, if its client is in the backoff after a lost connection. Returns whether it is.
-    pub(super) fn fail_during_backoff(&mut self, direction: Direction, request: RequestId) -> bool {
-        let fails = self.environment.has_tcp
-            && matches!(request, RequestId::Raft(_))
-            && self.clients.is_backing_off(direction, self.now);
-        if fails {
-            let connection = self.open_connection(direction, request);
-            self.schedule_failure(self.now + DETECTION_DELAY, direction, request, connection);
-        }
-        fails
-    }
-
-    /// Begins or lengthens the backoff of raft's network client, if this failure is a lost connection.
-    pub(super) fn begin_backoff(
-        &mut self,
-        direction: Direction,
-        request: RequestId,
-        error: Errors,
-    ) {
-        if self.environment.has_tcp
-            && matches!(request, RequestId::Raft(_))
-            && error == Errors::BROKER_NOT_AVAILABLE
-        {
-            let rng = || client_rng(&self.root_rng, self.messages_sent);
-            self.clients.on_disconnect(direction, self.now, rng);
-        }
-    }
-
-    /// Whether this node's host will refuse a connection, so that the sender's backoff grows.
-    pub(super) fn will_refuse(&self, id: NodeId) -> bool {
-        self.environment.has_tcp
-            && self
-                .machine(id)
-                .is_some_and(|machine| machine.process().is_none())
-    }
-
-    fn schedule_failure(
-        &mut self,
-        at: Time,
-        direction: Direction,
-        request: RequestId,
-        connection: Connection,
-    ) {
-        let Some(machine) = self.machine(direction.from).or(self.machine(direction.to)) else {
-            return;
-        };
-        let rules = machine.rules.clone();
-        let content = Delivery::Failed(request, Errors::BROKER_NOT_AVAILABLE);
-        self.schedule_arrival(at, direction.reversed(), connection, rules, content);
+        let timeouts = Timeouts::of(Channel::Raft, sender.started_config().server());
+        let connection = self.in_flight.open(direction, request);
+        let mut rng = (self.root_rng).fork(&format!("network client {}", self.messages_sent));
+        let at = (self.lost_requests).record_loss(direction, self.now, timeouts, &mut rng);
+        self.fail_request_at(at, connection);
     }
 }
 
-fn client_rng(root_rng: &Rng, messages_sent: u64) -> Rng {
-    root_rng.fork(&format!("network client {messages_sent}"))
+impl LostRequests {
+    fn reports_loss_of(&self, payload: &Payload) -> bool {
+        let Payload::RaftRequest { request, .. } = payload else {
+            return false;
+        };
+        self.fails_all_requests
+            || matches!(
+                request,
+                Request::AddRaftVoter(_) | Request::RemoveRaftVoter(_)
+            )
+    }
+
+    /// Records a lost request that was sent at `now`, and returns the time at which the client fails it.
+    fn record_loss(
+        &mut self,
+        direction: Direction,
+        now: Time,
+        timeouts: Timeouts,
+        rng: &mut Rng,
+    ) -> Time {
+        let deadline = now + timeouts.request + DETECTION_DELAY;
+        let (fails_at, connect_count) = match self.attempts.get(&direction) {
+            None => (deadline, 0),
+            Some(attempt) if now < attempt.retry_at => {
+                return attempt.fails_at.clamp(now, deadline);
+            }
+            Some(attempt) => (
+                now + timeouts.setup.uncapped(attempt.connect_count, rng),
+                attempt.connect_count + 1,
+            ),
+        };
+        let retry_at = fails_at + timeouts.reconnect.uncapped(connect_count, rng);
+        let attempt = Attempt {
+            fails_at,
+            retry_at,
+            connect_count,
+        };
+        self.attempts.insert(direction, attempt);
+        fails_at.min(deadline)
+    }
+
+    pub(super) fn on_delivery(&mut self, direction: Direction) {
+        self.attempts.remove(&direction);
+    }
+
+    pub(super) fn on_process_exit(&mut self, node: NodeId) {
+        self.attempts.retain(|direction, _| direction.from != node);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tcp::Backoff;
+
+    #[test]
+    fn a_timeout_is_followed_by_a_backoff_and_by_longer_attempts_to_connect() {
+        let direction = Direction {
+            from: NodeId(4),
+            to: NodeId(1),
+        };
+        let timeouts = Timeouts {
+            request: Time::from_secs(2),
+            setup: Backoff::new(10_000, 30_000),
+            reconnect: Backoff::new(50, 500),
+            idle: Time::MAX,
+        };
+        let (mut clients, mut rng) = (LostRequests::default(), Rng::from_seed(1));
+        let mut failure_ms = |clients: &mut LostRequests, ms| {
+            clients
+                .record_loss(direction, Time::from_millis(ms), timeouts, &mut rng)
+                .as_millis()
+        };
+        assert_eq!(failure_ms(&mut clients, 0), 2_001, "the request timeout");
+        assert_eq!(failure_ms(&mut clients, 2_000), 2_001, "queued behind it");
+        assert_eq!(failure_ms(&mut clients, 2_020), 2_020, "in the backoff");
+        assert_eq!(failure_ms(&mut clients, 3_000), 5_001, "while connecting");
+        let first = clients.attempts[&direction].fails_at.as_millis();
+        assert!((11_000..=15_000).contains(&first), "{first}");
+        assert_eq!(
+            failure_ms(&mut clients, first - 500),
+            first,
+            "setup timeout"
+        );
+        failure_ms(&mut clients, 20_000);
+        let second = clients.attempts[&direction].fails_at.as_millis();
+        assert!((36_000..=44_000).contains(&second), "{second}");
+        clients.on_delivery(direction);
+        assert_eq!(failure_ms(&mut clients, 21_000), 23_001);
+    }
 }

@@ -103,13 +103,19 @@ pub struct Machine {
     pub(super) exited_process: Option<AnyNode>,
     /// The reason and the exception with which a real Kafka process has refused to start.
     pub(super) refusal: Option<(ExitReason, Option<&'static str>)>,
-    /// The fatal fault that is about to end the process.
+    /// The fatal fault or the shutdown that is about to end the process.
     pub(super) halt_reason: Option<Termination>,
     /// For each thread, whether a fatal fault has stopped it.
     pub(super) stopped_threads: [bool; Thread::ALL.len()],
     /// Incremented by every pause and resume, to invalidate scheduled resumes.
     pub(super) pause_generation: u32,
     pub(super) starts: u32,
+    /// When the start of the last process ends; zero if it took no time.
+    pub(super) listens_at: Time,
+    /// How often the kernel has forgotten its sockets.
+    pub(super) power_losses: u32,
+    /// Whether a power loss has interrupted a sync of the last process.
+    pub(super) has_undone_syncs: bool,
     pub(super) thread_events: u64,
     /// Whether the last process continues one that was leading when its files were copied.
     pub(super) resumed_as_leader: bool,
@@ -213,6 +219,9 @@ impl Machine {
             stopped_threads: [false; Thread::ALL.len()],
             pause_generation: 0,
             starts: 0,
+            listens_at: Time::ZERO,
+            power_losses: 0,
+            has_undone_syncs: false,
             thread_events: 0,
             buffered_messages: Vec::new(),
             held_messages: Vec::new(),
@@ -304,6 +313,27 @@ impl Machine {
         self.last_process()?.model()
     }
 
+    /// Whether the process has been started, and does nothing yet.
+    pub fn is_starting(&self, now: Time) -> bool {
+        now < self.listens_at && self.process().is_some()
+    }
+
+    /// Whether the port accepts connections.
+    pub(super) fn is_listening(&self, now: Time) -> bool {
+        now >= self.listens_at && self.process().is_some() && !self.has_shut_down()
+    }
+
+    /// Whether the process has shut raft down, and only waits for its threads.
+    pub(super) fn has_shut_down(&self) -> bool {
+        matches!(self.halt_reason, Some(Termination::Stopped))
+    }
+
+    /// Whether a power loss has interrupted a sync of the last process, and so has taken back what that sync was to keep.
+    #[doc(hidden)]
+    pub fn has_undone_syncs(&self) -> bool {
+        self.has_undone_syncs
+    }
+
     pub fn is_paused(&self) -> bool {
         matches!(self.process, ProcessState::Paused(_))
     }
@@ -334,7 +364,7 @@ impl Machine {
     /// Takes the next message that the running process can send now.
     #[inline]
     pub(super) fn next_message(&mut self, now: Time) -> Option<(Destination, Payload)> {
-        let process = self.process.running()?;
+        let process = self.process.running().filter(|_| now >= self.listens_at)?;
         let mut held = self.held_messages.iter();
         let Some(index) = held.position(|(until, ..)| *until <= now) else {
             return process.poll_send();
@@ -348,12 +378,12 @@ impl Machine {
         now < self.busy_until
     }
 
-    /// When the last pause ended; zero if there was none.
+    /// When the last pause, or the last start that took time, has ended or will end; zero if there was none.
     pub fn resumed_at(&self) -> Time {
-        self.resumed_at
+        self.resumed_at.max(self.listens_at)
     }
 
-    /// Whether the process has a fatal fault and will end soon.
+    /// Whether the process has a fatal fault or has shut down, and will end soon.
     pub fn is_halting(&self) -> bool {
         self.halt_reason.is_some()
     }

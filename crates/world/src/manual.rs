@@ -100,6 +100,7 @@ impl World {
             connection: pending.connection,
             sender_rules: pending.sender_rules,
             version: pending.version,
+            socket: None,
             content: Delivery::Message(pending.payload),
         };
         self.enqueue_message(index, envelope);

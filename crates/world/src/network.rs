@@ -37,6 +37,8 @@ pub struct Traffic {
     pub passed: u64,
     /// Messages dropped because the link was cut.
     pub cut: u64,
+    /// Messages that packet loss has hit, or could have hit.
+    pub at_risk: u64,
     /// Requests whose receiver was resolved through a DNS override.
     pub misdirected: u64,
 }
@@ -44,6 +46,10 @@ pub struct Traffic {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Link {
     delay: Time,
+    /// The time between the zones of the two ends, which is no fault.
+    latency: Time,
+    /// The share of the packets that are lost, in parts per million.
+    loss: u32,
     state: LinkState,
     /// The last message's arrival time, at most `MAX_BLOCKING_TIME` after it was sent. Later messages arrive after it, to preserve order.
     last_arrival: Time,
@@ -72,7 +78,7 @@ pub enum SendOutcome {
     /// The message arrives at this time.
     Arrives(Time),
     Lost,
-    /// The connection breaks, but a request is still delivered at this time.
+    /// The connection breaks, but a request is still delivered at this time, unless that is [`Time::MAX`].
     Stranded(Time),
 }
 
@@ -89,6 +95,8 @@ pub struct Network {
     has_applied: Statistics<Vec<bool>>,
     /// The RNG for jitter, and the maximum jitter.
     jitter: Option<(Rng, Time)>,
+    /// It decides which packets are lost; `None` until a link loses some.
+    loss_rng: Option<Rng>,
     dns_overrides: BTreeMap<Direction, DnsResult>,
     lost_kinds: BTreeSet<&'static str>,
 }
@@ -112,6 +120,7 @@ impl Network {
             rules: Vec::new(),
             has_applied: Statistics::default(),
             jitter: None,
+            loss_rng: None,
             dns_overrides: BTreeMap::new(),
             lost_kinds: BTreeSet::new(),
         }
@@ -133,23 +142,63 @@ impl Network {
 
     /// The longest time of a message in this direction, without jitter.
     fn longest_delay(&self, direction: Direction) -> Time {
-        self.delay(direction) + self.spread.as_ref().map_or(Time::ZERO, |(_, max)| *max)
+        self.shortest_delay(direction) + self.spread.as_ref().map_or(Time::ZERO, |(_, max)| *max)
     }
 
-    /// Counts an attempt that gets no further than its sender. It is among the messages that a rule lets pass first, as on a cut link
-    /// without TCP, so a position in the trace selects the same message in a rule.
+    /// The shortest time of a message in this direction.
+    pub fn shortest_delay(&self, direction: Direction) -> Time {
+        let link = self.links.get(&direction);
+        link.map_or(self.default_delay, |link| link.delay + link.latency)
+    }
+
+    /// The mean time there and back, as TCP estimates it.
+    pub(crate) fn round_trip(&self, direction: Direction) -> Time {
+        self.shortest_delay(direction) + self.longest_delay(direction.reversed())
+    }
+
+    /// Sets the time that this direction takes beyond that of all links. [`Self::repair`] keeps it.
+    pub fn set_latency(&mut self, direction: Direction, latency: Time) {
+        self.link(direction).latency = latency;
+    }
+
+    /// Lets a direction lose this many of a million packets. The first call's `rng` decides which.
+    pub fn set_loss(&mut self, direction: Direction, parts_per_million: u32, rng: &Rng) {
+        self.loss_rng.get_or_insert_with(|| rng.clone());
+        self.link(direction).loss = parts_per_million;
+    }
+
+    /// How many of a million packets a direction loses.
+    pub fn loss(&self, direction: Direction) -> u32 {
+        self.links.get(&direction).map_or(0, |link| link.loss)
+    }
+
+    /// Draws whether one of this many packets is lost.
+    pub(crate) fn loses_one_of(&mut self, direction: Direction, packets: u32) -> bool {
+        let Some(rng) = &mut self.loss_rng else {
+            return false;
+        };
+        let link = self.links.get_mut(&direction).filter(|link| link.loss > 0);
+        link.is_some_and(|link| {
+            link.traffic.0.at_risk += 1;
+            (0..packets).any(|_| rng.below(1_000_000) < link.loss.into())
+        })
+    }
+
+    /// Counts an attempt that gets no further than its sender. If it has the `kinds` of a message, it is among those that a rule lets
+    /// pass first, as on a cut link without TCP. So a position in the trace selects the same message in a rule.
     pub(crate) fn count_silent_attempt(
         &mut self,
         direction: Direction,
-        kind: &'static str,
-        subkind: Option<&'static str>,
+        kinds: Option<(&'static str, Option<&'static str>)>,
     ) {
+        let is_cut = self.state(direction) == LinkState::Cut;
+        self.link(direction).traffic.0.cut += u64::from(is_cut);
+        let Some((kind, subkind)) = kinds else { return };
         let kinds = [kind, subkind.unwrap_or(kind)];
         for (rule, _) in self.rules.iter_mut().filter(|(rule, _)| rule.after > 0) {
             rule.count_message(direction, &kinds);
         }
-        if self.state(direction) == LinkState::Cut {
-            self.link(direction).traffic.0.cut += 1;
+        if is_cut {
             self.lost_kinds.extend(kinds);
         }
     }
@@ -203,12 +252,12 @@ impl Network {
         overridden.unwrap_or(DnsResult::Machine(direction.to))
     }
 
-    /// Opens one direction of a link, and resets its delay and its bandwidth limit.
+    /// Opens one direction of a link, and resets its delay, its packet loss and its bandwidth limit.
     pub fn repair(&mut self, direction: Direction) {
         let delay = self.default_delay;
         let link = self.link(direction);
         link.state = LinkState::Open;
-        link.delay = delay;
+        (link.delay, link.loss) = (delay, 0);
         // Kafka closes a connection after a request timeout, so its queued messages do not delay new ones.
         if link.bytes_per_second.take().is_some() {
             link.busy_until = Time::ZERO;
@@ -265,6 +314,7 @@ impl Network {
     pub fn is_impaired(&self, direction: Direction) -> bool {
         self.state(direction) == LinkState::Cut
             || self.is_limited(direction)
+            || self.loss(direction) > 0
             || self.delay(direction) != self.default_delay
     }
 
@@ -286,7 +336,22 @@ impl Network {
         self.dns_result(direction)
     }
 
+    fn draw_jitter(&mut self) -> Time {
+        (self.jitter.iter_mut().chain(&mut self.spread)).fold(Time::ZERO, |sum, (rng, max)| {
+            sum + Time::from_micros(rng.below(max.as_micros().saturating_add(1)))
+        })
+    }
+
+    /// Sends a small packet to which no rule applies, and returns when it arrives.
+    pub(crate) fn send_packet(&mut self, now: Time, direction: Direction) -> Time {
+        let (jitter, link) = (self.draw_jitter(), self.link(direction));
+        link.traffic.0.passed += 1;
+        now + link.delay + link.latency + jitter
+    }
+
     /// Sends a message of `size` bytes, and returns whether and when it arrives. `kinds` lists the names by which rules match it.
+    ///
+    /// The message is one packet, and does not overtake earlier ones.
     pub fn send(
         &mut self,
         now: Time,
@@ -294,10 +359,28 @@ impl Network {
         kinds: &[&'static str],
         size: u64,
     ) -> SendOutcome {
-        let jitter = (self.jitter.iter_mut().chain(&mut self.spread))
-            .fold(Time::ZERO, |sum, (rng, max)| {
-                sum + Time::from_micros(rng.below(max.as_micros().saturating_add(1)))
-            });
+        let outcome = self.send_unordered(now, direction, kinds, size);
+        let SendOutcome::Arrives(arrival) = outcome else {
+            return outcome;
+        };
+        if self.loses_one_of(direction, 1) {
+            return SendOutcome::Lost;
+        }
+        let link = self.link(direction);
+        let arrival = arrival.max(link.last_arrival + Time::from_micros(1));
+        link.last_arrival = arrival.min(now + MAX_BLOCKING_TIME);
+        SendOutcome::Arrives(arrival)
+    }
+
+    /// Like [`Self::send`], for a socket, which takes care of the order and of packet loss.
+    pub(crate) fn send_unordered(
+        &mut self,
+        now: Time,
+        direction: Direction,
+        kinds: &[&'static str],
+        size: u64,
+    ) -> SendOutcome {
+        let jitter = self.draw_jitter();
         // Every rule counts every matching message, even if another rule drops the message.
         let (mut dropped, mut extra_delay, mut delay_after_disconnect) = (false, Time::ZERO, None);
         for (rule, index) in &mut self.rules {
@@ -322,12 +405,11 @@ impl Network {
         let link = self.link(direction);
         link.traffic.0.passed += 1;
         if let Some(delay) = delay_after_disconnect {
-            return SendOutcome::Stranded(now + link.delay + delay);
+            return SendOutcome::Stranded(now + link.delay + link.latency + delay);
         }
-        let arrival = link.transmit(now, size) + link.delay + jitter + extra_delay;
-        let arrival = arrival.max(link.last_arrival + Time::from_micros(1));
-        link.last_arrival = arrival.min(now + MAX_BLOCKING_TIME);
-        SendOutcome::Arrives(arrival)
+        SendOutcome::Arrives(
+            link.transmit(now, size) + link.delay + link.latency + jitter + extra_delay,
+        )
     }
 
     /// Predicts a message's latency, excluding jitter, without sending it; `None` if it would be lost or its connection would break.
@@ -379,121 +461,4 @@ impl Network {
 }
 
 #[cfg(test)]
-mod tests {
-    use records::NodeId;
-
-    use determinism::{Rng, Time};
-
-    use crate::{Direction, LinkState, MessageFault, MessageRule, Network, SendOutcome};
-
-    const ONE_TO_TWO: Direction = Direction {
-        from: NodeId(1),
-        to: NodeId(2),
-    };
-
-    #[test]
-    fn a_link_keeps_order_when_its_delay_shrinks() {
-        let mut network = Network::new(Time::from_millis(5));
-        let first = network.send(Time::ZERO, ONE_TO_TWO, &["fetch-request"], 1);
-        network.set_delay(ONE_TO_TWO, Time::from_millis(1));
-        let second = network.send(Time::ZERO, ONE_TO_TWO, &["fetch-request"], 1);
-        assert_eq!(first, SendOutcome::Arrives(Time::from_millis(5)));
-        assert_eq!(second, SendOutcome::Arrives(Time::from_micros(5_001)));
-    }
-
-    #[test]
-    fn cuts_are_directional_and_drop_rules_count_messages() {
-        let mut network = Network::new(Time::from_millis(1));
-        let reverse = ONE_TO_TWO.reversed();
-        network.set_state(ONE_TO_TWO, LinkState::Cut);
-        assert_eq!(
-            network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1),
-            SendOutcome::Lost
-        );
-        assert_ne!(
-            network.send(Time::ZERO, reverse, &["a"], 1),
-            SendOutcome::Lost
-        );
-        network.heal();
-        let rule = |direction, kind, after, count| MessageRule {
-            direction,
-            kind,
-            after,
-            count,
-            fate: MessageFault::Dropped,
-        };
-        network.add_rule(rule(Some(ONE_TO_TWO), Some("a"), 0, 2));
-        network.add_rule(rule(None, Some("b"), 1, 1));
-        let losses: Vec<bool> = ["a", "b", "a", "a", "b", "b"]
-            .iter()
-            .map(|k| network.send(Time::ZERO, ONE_TO_TWO, &[k], 1) == SendOutcome::Lost)
-            .collect();
-        assert_eq!(losses, [true, false, true, false, true, false]);
-        network.add_rule(rule(None, None, 0, u64::MAX));
-        assert_eq!(
-            network.send(Time::ZERO, reverse, &["c"], 1),
-            SendOutcome::Lost
-        );
-        assert_eq!(
-            network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1),
-            SendOutcome::Lost
-        );
-        network.heal();
-        assert_ne!(
-            network.send(Time::ZERO, reverse, &["c"], 1),
-            SendOutcome::Lost
-        );
-    }
-
-    #[test]
-    fn a_delayed_message_delays_those_behind_it() {
-        let mut network = Network::new(Time::from_millis(1));
-        network.add_rule(MessageRule {
-            direction: Some(ONE_TO_TWO),
-            kind: Some("a"),
-            after: 1,
-            count: 1,
-            fate: MessageFault::Delayed(Time::from_secs(1)),
-        });
-        let arrivals = ["a", "a", "b"].map(|kind| network.send(Time::ZERO, ONE_TO_TWO, &[kind], 1));
-        let at = |micros| SendOutcome::Arrives(Time::from_micros(micros));
-        assert_eq!(arrivals, [at(1_000), at(1_001_000), at(1_001_001)]);
-        let later = network.send(Time::from_secs(2), ONE_TO_TWO, &["a"], 1);
-        assert_eq!(later, at(2_001_000), "only one message was late");
-        network.set_delay(ONE_TO_TWO, Time::from_secs(9));
-        network.send(Time::from_secs(3), ONE_TO_TWO, &["a"], 1);
-        network.repair(ONE_TO_TWO);
-        let arrival = network.send(Time::from_secs(4), ONE_TO_TWO, &["a"], 1);
-        assert_eq!(arrival, at(5_000_001), "a new connection carries it");
-    }
-
-    #[test]
-    fn a_bandwidth_limit_queues_messages() {
-        let mut network = Network::new(Time::from_millis(1));
-        network.set_bandwidth(ONE_TO_TWO, 1_000);
-        let arrivals = [500, 100, 0].map(|size| network.send(Time::ZERO, ONE_TO_TWO, &["a"], size));
-        let at = |millis| SendOutcome::Arrives(Time::from_millis(millis));
-        assert_eq!(arrivals[..2], [at(501), at(601)]);
-        assert_eq!(
-            arrivals[2],
-            SendOutcome::Arrives(Time::from_micros(601_001))
-        );
-        network.repair(ONE_TO_TWO);
-        let now = Time::from_secs(5);
-        let unthrottled = network.send(now, ONE_TO_TWO, &["a"], 1_000_000);
-        assert_eq!(unthrottled, at(5_001));
-    }
-
-    #[test]
-    fn jitter_is_bounded() {
-        let mut network = Network::new(Time::from_millis(1));
-        network.set_jitter(Rng::from_seed(1), Time::from_millis(2));
-        for second in 0..50 {
-            let now = Time::from_secs(second);
-            let SendOutcome::Arrives(at) = network.send(now, ONE_TO_TWO, &["a"], 1) else {
-                panic!("lost")
-            };
-            assert!(at >= now + Time::from_millis(1) && at <= now + Time::from_millis(3));
-        }
-    }
-}
+mod tests;

@@ -1,12 +1,12 @@
 use std::sync::Arc;
 
-use determinism::Time;
 use node::{Connection, Destination, Payload, RequestId};
 use raft::message::{Errors, Response};
 use records::NodeId;
 use releases::Rules;
 
 use crate::Direction;
+use crate::tcp::{Signal, Socket};
 
 /// A message, or the notice of a failed request, on its way to a machine.
 #[derive(Clone, Debug)]
@@ -17,7 +17,28 @@ pub(super) struct Envelope {
     pub(super) sender_rules: Arc<Rules>,
     /// The API version of a request; `None` to negotiate it.
     pub(super) version: Option<i16>,
+    /// The socket that carries it, if the environment has connections.
+    pub(super) socket: Option<Socket>,
     pub(super) content: Delivery,
+}
+
+impl Envelope {
+    /// An envelope that needs no socket.
+    pub(super) fn new(
+        direction: Direction,
+        connection: Connection,
+        sender_rules: Arc<Rules>,
+        content: Delivery,
+    ) -> Self {
+        Envelope {
+            direction,
+            connection,
+            sender_rules,
+            version: None,
+            socket: None,
+            content,
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -25,25 +46,7 @@ pub(super) enum Delivery {
     Message(Payload),
     /// The request with this id lost its connection, or was rejected.
     Failed(RequestId, Errors),
-}
-
-/// A message that has a receiver, and is not on its link yet.
-#[derive(Clone, Debug)]
-pub(super) struct Outgoing {
-    pub(super) direction: Direction,
-    pub(super) destination: Destination,
-    pub(super) sender_rules: Arc<Rules>,
-    pub(super) payload: Payload,
-}
-
-/// A message that TCP will send again.
-#[derive(Clone, Debug)]
-pub(super) struct Retransmission {
-    pub(super) message: Outgoing,
-    pub(super) connection: Connection,
-    pub(super) first_sent_at: Time,
-    /// How often the two ends had started at the first attempt.
-    pub(super) starts: u32,
+    Signal(Signal),
 }
 
 /// An undelivered message that the caller owns. The caller can deliver it, let it fail, or drop it.

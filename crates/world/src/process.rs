@@ -13,25 +13,59 @@ use records::NodeId;
 use super::World;
 use super::event::Event;
 use super::machine::{DownReason, Machine, ProcessState};
-use super::pending_message::Delivery;
+use super::pending_message::{Delivery, Envelope};
 use super::scheduler::{Order, Scheduler};
 use crate::Direction;
 
 /// The default timeout of a clean shutdown, after which the process is killed.
 pub const STOP_TIMEOUT: Time = Time::from_secs(30);
+/// The default of the admin client's `request.timeout.ms`.
+const ADMIN_REQUEST_TIMEOUT: Time = Time::from_secs(30);
 
 /// The roles with which the next process continues. Only a rehearsal of running nodes stores any.
-fn take_running_state(machine: &mut Machine) -> RunningState {
+fn take_running_state(machine: &mut Machine) -> Option<RunningState> {
     let file = RunningState::path(machine.config().server());
     let content = machine.disk.peek(&file);
     let content = content.filter(|_| machine.disk.remove(&file).is_ok());
-    content
-        .and_then(|it| RunningState::parse(&it))
-        .unwrap_or_default()
+    content.and_then(|it| RunningState::parse(&it))
+}
+
+/// Creates the model of a process, or an external node that runs real Kafka classes.
+fn create_process(
+    machine: &mut Machine,
+    start: NodeStart,
+    running: RunningState,
+    at: Time,
+) -> ProcessState {
+    let result = if ExternalNode::is_needed(&start.config, &start.rules) {
+        let result = ExternalNode::start(start, at, &mut machine.disk);
+        result
+            .map(Box::new)
+            .map(AnyNode::External)
+            .map_err(|failure| {
+                machine.refusal = Some((failure.reason, failure.exception));
+                failure.error
+            })
+    } else {
+        Node::start_as(start, running, at, &mut machine.disk)
+            .map(Box::new)
+            .map(AnyNode::Model)
+    };
+    let reason = match result {
+        Ok(node) => return ProcessState::Up(node),
+        Err(StartError::Crashed) => DownReason::Ended(Termination::CrashedAtDisk),
+        Err(StartError::Refused(refusal)) => DownReason::Refused(refusal),
+        Err(StartError::Hangs(reason)) => DownReason::Ended(Termination::Hangs {
+            thread: Thread::Raft,
+            reason,
+        }),
+    };
+    ProcessState::Down(reason)
 }
 
 impl World {
-    /// Starts a process. If startup fails, [`super::Machine::down_reason`] returns the cause.
+    /// Starts a process. It opens its files at once, and does nothing else until the environment's start time has passed. If it refuses
+    /// them, [`super::Machine::down_reason`] returns the cause.
     pub fn start(&mut self, id: NodeId) {
         let components = self.components;
         self.start_with(id, |rng| (components, NodeRng::from_rng(rng)));
@@ -53,7 +87,18 @@ impl World {
         }
         machine.disk.recover();
         let running = take_running_state(machine);
-        machine.resumed_as_leader = running.is_leader;
+        let mut start_rng = root_rng.fork(&format!("node {id} start time {}", machine.starts));
+        let start_time = running
+            .is_none()
+            .then(|| self.environment.start.draw(&mut start_rng));
+        let start_time = start_time.unwrap_or(Time::ZERO);
+        machine.listens_at = if start_time > Time::ZERO {
+            now + start_time
+        } else {
+            Time::ZERO
+        };
+        let running = running.unwrap_or_default();
+        (machine.resumed_as_leader, machine.has_undone_syncs) = (running.is_leader, false);
         // The syncs of the storage tool are not those of this process.
         machine.disk.take_sync_count();
         if trace_options.disk {
@@ -79,37 +124,21 @@ impl World {
         };
         machine.startup_settings = (start.config.clone(), start.rules.clone());
         (machine.exited_process, machine.refusal) = (None, None);
-        // An external node runs real Kafka classes instead of the model. `refusal` records why it failed to start.
-        let result = if ExternalNode::is_needed(&start.config, &start.rules) {
-            let result = ExternalNode::start(start, now, &mut machine.disk);
-            result
-                .map(Box::new)
-                .map(AnyNode::External)
-                .map_err(|failure| {
-                    machine.refusal = Some((failure.reason, failure.exception));
-                    failure.error
-                })
-        } else {
-            Node::start_as(start, running, now, &mut machine.disk)
-                .map(Box::new)
-                .map(AnyNode::Model)
-        };
-        machine.process = match result {
-            Ok(node) => ProcessState::Up(node),
-            Err(StartError::Crashed) => {
-                ProcessState::Down(DownReason::Ended(Termination::CrashedAtDisk))
-            }
-            Err(StartError::Refused(refusal)) => ProcessState::Down(DownReason::Refused(refusal)),
-            Err(StartError::Hangs(reason)) => {
-                ProcessState::Down(DownReason::Ended(Termination::Hangs {
-                    thread: Thread::Raft,
-                    reason,
-                }))
-            }
-        };
+        machine.process = create_process(machine, start, running, now + start_time);
+        if let ProcessState::Up(node) = &mut machine.process
+            && let Some(broker) = node.model_mut().and_then(Node::broker_mut)
+        {
+            broker.limit_replica_timeouts(self.environment.max_replica_timeout());
+        }
         machine.clear_faults();
-        let started_at = now + self.take_disk_time(index);
+        let (listens_at, started_at) = (
+            machine.listens_at,
+            now + start_time + self.take_disk_time(index),
+        );
         self.alarms.clear(index);
+        for thread in Thread::ALL {
+            self.alarms.set_busy(index, thread, listens_at);
+        }
         self.alarms.set_busy(index, Thread::Raft, started_at);
         self.hold_outputs(index, Thread::Raft, started_at);
         drop(span);
@@ -122,8 +151,12 @@ impl World {
         self.terminate(id, DownReason::Killed);
     }
 
-    /// Simulates a power loss. Synced data survives and, with a `torn_write_seed`, so does a random part of the unsynced data.
+    /// Simulates a power loss. Data whose sync has ended survives and, with a `torn_write_seed`, so does a random part of the unsynced data.
     pub fn power_loss(&mut self, id: NodeId, torn_write_seed: Option<u64>) {
+        let now = self.now;
+        if let Some(machine) = self.machine_mut(id) {
+            machine.has_undone_syncs |= machine.disk.undo_unfinished_syncs(now);
+        }
         self.write_back(id);
         if let Some(machine) = self.machine_mut(id) {
             match torn_write_seed {
@@ -147,7 +180,7 @@ impl World {
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         if let Some(process) = machine.process.running() {
-            process.begin_stop(now);
+            process.begin_stop(now.max(machine.listens_at));
             let generation = machine.starts;
             let kill = Event::StopTimeout(index, generation);
             self.scheduler.schedule(now + timeout, Order::Last, kill);
@@ -223,9 +256,17 @@ impl World {
         {
             if *until > now {
                 *until = now;
-                self.alarms
-                    .set_busy(index, thread, now.max(machine.busy_until));
+                self.alarms.set_busy(
+                    index,
+                    thread,
+                    now.max(machine.busy_until).max(machine.listens_at),
+                );
             }
+        }
+        if machine.has_shut_down() {
+            let exit = Event::Halt(index, machine.starts);
+            self.scheduler
+                .schedule(now.max(machine.busy_until), Order::Last, exit);
         }
         for message in std::mem::take(&mut machine.buffered_messages) {
             let event = Event::Arrive {
@@ -234,7 +275,27 @@ impl World {
             };
             self.scheduler.schedule(now, Order::Random, event);
         }
+        self.resume_clients(id);
         self.hash_event("resume", id);
+        self.flush_machine(index);
+    }
+
+    /// Ends a process whose raft client has shut down. It closes its port, and exits when its syncs and its stalled threads have ended
+    /// (`shutdown` in `4.4:core/…/server/ControllerServer.scala`).
+    pub(super) fn finish_stop(&mut self, index: u16) {
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let (id, at) = (
+            machine.id,
+            machine.busy_until.max(machine.threads_paused_until()),
+        );
+        if !self.environment.has_page_cache || at <= self.now || machine.is_halting() {
+            return self.terminate(id, DownReason::Ended(Termination::Stopped));
+        }
+        machine.halt_reason = Some(Termination::Stopped);
+        machine.stopped_threads = [true; Thread::ALL.len()];
+        self.scheduler
+            .schedule(at, Order::Last, Event::Halt(index, machine.starts));
+        self.close_accepted_sockets(id);
         self.flush_machine(index);
     }
 
@@ -254,11 +315,17 @@ impl World {
             self.messages.remove(message);
         }
         machine.held_messages.clear();
+        // A process dies only when its sync has returned.
+        machine.disk.finish_syncs();
+        machine.power_losses +=
+            u32::from(self.environment.has_tcp && machine.disk.has_lost_power());
         for until in &mut machine.threads_paused_until {
             *until = self.now.min(*until);
         }
         self.write_back(id);
+        self.lost_requests.on_process_exit(id);
         self.clients.on_process_exit(id);
+        self.close_accepted_sockets(id);
         self.hash_event("end", id);
         self.fail_requests_to(id);
     }
@@ -277,9 +344,13 @@ impl World {
     pub fn break_connections(&mut self, first: NodeId, second: NodeId) {
         for (from, to) in [(first, second), (second, first)] {
             let direction = Direction { from, to };
+            if self.environment.has_tcp {
+                self.reset_sockets(direction);
+                continue;
+            }
             for request in self.in_flight.close_all(direction) {
                 // The failure needs a new connection, because a closed one delivers nothing to the requester.
-                let connection = self.open_connection(direction, request);
+                let connection = self.in_flight.open(direction, request);
                 self.notify_disconnected(to, from, request, connection);
             }
         }
@@ -315,7 +386,8 @@ impl World {
     ) {
         if self.is_silent(direction) {
             if self.environment.has_tcp {
-                self.time_out(connection);
+                // Only the admin client gets here, when a host has no power.
+                self.fail_request_at(self.now + ADMIN_REQUEST_TIMEOUT, connection);
             } else {
                 self.in_flight.close(connection);
             }
@@ -323,9 +395,12 @@ impl World {
         }
         if let Some(machine) = self.machine(direction.from) {
             let sender_rules = machine.rules.clone();
-            let arrival = self.now + self.network.delay(direction);
+            let arrival = self.now + self.network.shortest_delay(direction);
             let content = Delivery::Failed(request, error);
-            self.schedule_arrival(arrival, direction, connection, sender_rules, content);
+            self.schedule_arrival(
+                arrival,
+                Envelope::new(direction, connection, sender_rules, content),
+            );
         }
     }
 }

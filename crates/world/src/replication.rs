@@ -39,9 +39,12 @@ impl World {
     pub fn is_fetching(&self, follower: NodeView<'_>, leader: NodeView<'_>) -> bool {
         let (from, to) = (follower.id(), leader.id());
         let has_pending_failure = |connection| {
-            self.messages.iter().any(|message| {
-                message.connection == connection && !matches!(message.content, Delivery::Message(_))
-            })
+            let client = self.in_flight.get(connection).and_then(|it| it.client);
+            client.is_some_and(|index| self.clients.is_held_up(index))
+                || self.messages.iter().any(|message| {
+                    message.connection == connection
+                        && matches!(message.content, Delivery::Failed(..))
+                })
         };
         let mut connections = self.in_flight.raft_connections(Direction { from, to });
         // A runnable Raft thread is about to fetch only if it did not wake for an expired fetch timeout, so require a recent fetch.

@@ -87,7 +87,8 @@ impl World {
         match event {
             Event::Arrive { machine, message } => self.on_arrival(machine, message),
             Event::AdminResponse { message } => self.receive_admin_response(message),
-            Event::Retransmit { key, .. } => self.retransmit(key),
+            Event::Retransmit(key) => self.retransmit(key),
+            Event::ClientTimer(client) => self.on_client_timer(client),
             Event::Synced(machine) => self.send_all(machine),
             Event::Halt(machine, generation) => {
                 let machine = &self.machines[usize::from(machine)];
@@ -185,6 +186,7 @@ impl World {
         machine.thread_events += 1;
         let disk = &mut machine.disk;
         disk.syncs_take_time = self.environment.has_page_cache;
+        disk.begin_event(now);
         let result = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
         let stopped = process.lifecycle() == Lifecycle::Stopped;
         let disk_time = self.take_disk_time(index);
@@ -197,18 +199,13 @@ impl World {
                 if let Some(node) = machine.process() {
                     node.digest(&mut self.digest);
                 }
-                // A leader completes waiting fetches and raises its high watermark before it syncs its log
-                // (`flushLeaderLog` in `4.4:raft/…/KafkaRaftClient.java`).
-                let syncs_last = thread == Thread::Raft
-                    && led_before.is_some()
-                    && led_before == led_epoch(machine.process());
-                if !syncs_last && !stopped {
+                if !self.syncs_last(index, thread, led_before) && !stopped {
                     self.hold_outputs(index, thread, now + disk_time);
                 }
                 self.alarms.delay(index, thread, disk_time);
                 self.flush_machine(index);
                 if stopped {
-                    self.terminate(id, DownReason::Ended(Termination::Stopped));
+                    self.finish_stop(index);
                 }
                 Ok(())
             }
@@ -289,11 +286,16 @@ impl World {
             connection,
             sender_rules,
             version,
+            socket,
             content,
         } = envelope;
+        if socket.is_some_and(|socket| !self.read(socket, &content)) {
+            return;
+        }
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
-        let ProcessState::Up(node) = &mut machine.process else {
+        let is_closed = now < machine.listens_at || machine.has_shut_down();
+        let (ProcessState::Up(node), false) = (&mut machine.process, is_closed) else {
             if let Delivery::Message(payload) = content
                 && let Some(request) = payload.request_id()
             {
@@ -356,9 +358,9 @@ impl World {
                     process.request_failed(now, request, error);
                     machine.sent_requests.on_failure(now, request);
                     LastError::on_failure(&mut machine.last_error, now, direction.from, error);
-                    self.begin_backoff(direction.reversed(), request, error);
                 }
             }
+            Delivery::Signal(_) => {}
         }
     }
 

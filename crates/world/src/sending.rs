@@ -4,13 +4,15 @@ use determinism::Time;
 use node::{AddressMatch, Connection, Destination, Payload};
 use protocol::transit;
 use raft::Address;
+use raft::message::Errors;
 use records::NodeId;
 use releases::Rules;
 
 use super::activity::is_follower_request;
 use super::event::Event;
+use super::in_flight::PendingRequest;
 use super::machine::Machine;
-use super::pending_message::{Delivery, Envelope, Outgoing};
+use super::pending_message::{Delivery, Envelope};
 use super::scheduler::{Order, Scheduler};
 use super::trace::TraceEvent;
 use super::{ADMINISTRATOR, World};
@@ -45,73 +47,60 @@ impl World {
         self.controller_traffic
             .on_send(from, &destination, &payload);
         match self.scheduler {
-            Scheduler::Seeded(_) => self.transmit(from, sender_rules, destination, payload),
+            Scheduler::Seeded(_) if self.environment.has_tcp && from != ADMINISTRATOR => {
+                match (&destination, payload.request_id()) {
+                    (
+                        Destination::Answer {
+                            node: ADMINISTRATOR,
+                            ..
+                        },
+                        _,
+                    ) => self.transmit(from, sender_rules, &destination, payload),
+                    (Destination::Answer { connection, .. }, _) => {
+                        self.respond(*connection, sender_rules, payload);
+                    }
+                    (_, Some(request)) => {
+                        self.submit(from, sender_rules, destination, (request, payload));
+                    }
+                    (_, None) => {}
+                }
+            }
+            Scheduler::Seeded(_) => self.transmit(from, sender_rules, &destination, payload),
             Scheduler::Manual(_) => {
                 self.queue_for_manual_delivery(from, sender_rules, destination, payload);
             }
         }
     }
 
+    /// Sends a message that needs no connection: one of the admin client, or any in an environment without TCP.
     fn transmit(
         &mut self,
         from: NodeId,
         sender_rules: Arc<Rules>,
-        destination: Destination,
+        destination: &Destination,
         payload: Payload,
     ) {
         // If there is no receiver, the connection failure travels over the sender's link to itself.
-        let receiver = self.find_receiver(&destination);
-        let to = receiver.unwrap_or(from);
-        let mut direction = Direction { from, to };
+        let receiver = self.find_receiver(destination);
+        let mut direction = Direction {
+            from,
+            to: receiver.unwrap_or(from),
+        };
         if let Some(request) = payload.request_id() {
             match self.network.look_up(direction) {
                 DnsResult::Machine(to) if receiver.is_some() => direction.to = to,
                 _ => {
-                    let connection = self.open_connection(direction, request);
-                    self.notify_disconnected(to, from, request, connection);
-                    return;
+                    let connection = self.in_flight.open(direction, request);
+                    return self.notify_disconnected(direction.to, from, request, connection);
                 }
             }
-            if self.fail_during_backoff(direction, request) {
-                return;
-            }
         }
-        let message = Outgoing {
-            direction,
-            destination,
-            sender_rules,
-            payload,
-        };
-        if self.environment.has_tcp && self.is_silent(direction) {
-            self.begin_retransmission(message);
-        } else {
-            self.put_on_link(message, None);
-        }
-    }
-
-    /// Sends a message. A `retransmitted` one already has its connection, and a timeout.
-    pub(super) fn put_on_link(&mut self, message: Outgoing, retransmitted: Option<Connection>) {
-        let Outgoing {
-            direction,
-            destination,
-            sender_rules,
-            payload,
-        } = message;
-        let (outcome, kind) = (
+        let (to, outcome) = (
+            direction.to,
             self.send_on_link(direction, &sender_rules, &payload),
-            payload.kind(),
         );
-        let Direction { from, to } = direction;
-        let trace_event = match outcome {
-            SendOutcome::Arrives(arrives) | SendOutcome::Stranded(arrives) => {
-                TraceEvent::Sent { to, kind, arrives }
-            }
-            SendOutcome::Lost => TraceEvent::Lost { to, kind },
-        };
-        self.trace
-            .record_message(self.now, from, trace_event, &payload);
         // `Answer` addresses a response. `Stranded` means that the connection breaks while the message is in flight.
-        let connection = match (&destination, payload.request_id(), outcome) {
+        let connection = match (destination, payload.request_id(), outcome) {
             (Destination::Answer { connection, .. }, _, SendOutcome::Arrives(_)) => *connection,
             (Destination::Answer { connection, .. }, _, SendOutcome::Lost) => {
                 self.in_flight.close(*connection);
@@ -123,16 +112,13 @@ impl World {
                 }
                 return;
             }
-            (_, Some(request), SendOutcome::Lost) if retransmitted.is_none() => {
+            (_, Some(request), SendOutcome::Lost) => {
                 return self.on_request_lost(direction, &payload, request);
             }
             (_, Some(request), SendOutcome::Arrives(_) | SendOutcome::Stranded(_)) => {
-                if !self.will_refuse(to) {
-                    self.clients.on_delivery(direction);
-                }
-                let connection =
-                    retransmitted.unwrap_or_else(|| self.open_connection(direction, request));
-                if let Some(error) = self.rejection(direction, &destination) {
+                self.lost_requests.on_delivery(direction);
+                let connection = self.in_flight.open(direction, request);
+                if let Some(error) = self.rejection(direction, destination) {
                     self.notify_failed(direction.reversed(), request, connection, error);
                     return;
                 }
@@ -146,11 +132,15 @@ impl World {
         };
         if let SendOutcome::Arrives(at) | SendOutcome::Stranded(at) = outcome {
             let content = Delivery::Message(payload);
-            self.schedule_arrival(at, direction, connection, sender_rules, content);
+            self.schedule_arrival(
+                at,
+                Envelope::new(direction, connection, sender_rules, content),
+            );
         }
     }
 
-    fn send_on_link(
+    /// Decides and traces the fate of a message.
+    pub(super) fn send_on_link(
         &mut self,
         direction: Direction,
         sender_rules: &Rules,
@@ -162,13 +152,27 @@ impl World {
             Some(subkind) => &[payload.kind(), subkind],
             None => &[payload.kind()],
         };
-        match self.network.send(sent_at, direction, kinds, size) {
-            // The link does not know of this delay, so a vote request that follows does not wait for it.
-            SendOutcome::Arrives(at) => {
-                SendOutcome::Arrives(at + self.busy_loop_delay(direction.from, payload))
-            }
-            outcome => outcome,
+        // A socket has one request in flight, which keeps its messages in order.
+        let has_socket =
+            self.environment.has_tcp && ![direction.from, direction.to].contains(&ADMINISTRATOR);
+        let mut outcome = if has_socket {
+            self.network.send_unordered(sent_at, direction, kinds, size)
+        } else {
+            self.network.send(sent_at, direction, kinds, size)
+        };
+        if let SendOutcome::Arrives(at) = &mut outcome {
+            *at += self.busy_loop_delay(direction.from, payload);
         }
+        let (to, kind) = (direction.to, payload.kind());
+        let event = match outcome {
+            SendOutcome::Lost | SendOutcome::Stranded(Time::MAX) => TraceEvent::Lost { to, kind },
+            SendOutcome::Arrives(arrives) | SendOutcome::Stranded(arrives) => {
+                TraceEvent::Sent { to, kind, arrives }
+            }
+        };
+        self.trace
+            .record_message(self.now, direction.from, event, payload);
+        outcome
     }
 
     fn busy_loop_delay(&mut self, from: NodeId, payload: &Payload) -> Time {
@@ -191,21 +195,28 @@ impl World {
         transit::size(payload, sender_rules, receiver.unwrap_or(sender_rules))
     }
 
-    pub(super) fn schedule_arrival(
-        &mut self,
-        at: Time,
-        direction: Direction,
-        connection: Connection,
-        sender_rules: Arc<Rules>,
-        content: Delivery,
-    ) {
-        let envelope = Envelope {
-            direction,
-            connection,
-            sender_rules,
-            version: None,
-            content,
+    /// Lets a request fail at this time, unless its response arrives first.
+    pub(super) fn fail_request_at(&mut self, at: Time, connection: Connection) {
+        let Some(PendingRequest {
+            direction, request, ..
+        }) = self.in_flight.get(connection)
+        else {
+            return;
         };
+        if let Some(machine) = self.machine(direction.from).or(self.machine(direction.to)) {
+            let content = Delivery::Failed(request, Errors::BROKER_NOT_AVAILABLE);
+            let envelope = Envelope::new(
+                direction.reversed(),
+                connection,
+                machine.rules.clone(),
+                content,
+            );
+            self.schedule_arrival(at, envelope);
+        }
+    }
+
+    pub(super) fn schedule_arrival(&mut self, at: Time, envelope: Envelope) {
+        let direction = envelope.direction;
         let message = self.messages.insert(envelope);
         let event = if direction.to == ADMINISTRATOR {
             Event::AdminResponse { message }
@@ -227,7 +238,7 @@ impl World {
 
     /// Resolves an address. Prefers a node configured with that exact address, then the node that the sender `expected` if it listens
     /// on the port, and then the only node with a wildcard listener on the port.
-    fn node_at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
+    pub fn node_at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
         let matching_nodes = |match_kind: AddressMatch| {
             self.machines
                 .iter()

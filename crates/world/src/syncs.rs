@@ -54,9 +54,38 @@ impl World {
             DiskState::Slow(delay) => delay,
             _ => Time::ZERO,
         };
-        (0..syncs).fold(Time::ZERO, |time, _| {
-            time + self.environment.sync.draw(&mut self.sync_rng) + slowdown
-        })
+        let draw = || self.environment.sync.draw(&mut self.sync_rng) + slowdown;
+        disk.end_event(self.now, syncs, draw)
+    }
+
+    /// Whether the event's outputs leave before its syncs have ended. A leader completes waiting fetches and raises its high watermark
+    /// before it syncs its log (`flushLeaderLog` in `4.4:raft/…/KafkaRaftClient.java`).
+    pub(super) fn syncs_last(
+        &mut self,
+        index: u16,
+        thread: Thread,
+        led_before: Option<i32>,
+    ) -> bool {
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        if thread != Thread::Raft
+            || led_before.is_none()
+            || led_before != led_epoch(machine.process())
+        {
+            return false;
+        }
+        let syncs_first = machine
+            .started_rules()
+            .safeguards
+            .sole_voter_syncs_first
+            .is_present()
+            && machine
+                .process()
+                .is_some_and(|node| node.voters().len() == 1);
+        if syncs_first {
+            // The event has raised the high watermark, which with the fix it does only after the sync.
+            machine.disk.finish_syncs();
+        }
+        !syncs_first
     }
 
     /// Holds back the messages and the listener callbacks of the current event until its syncs have ended.

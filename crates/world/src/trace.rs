@@ -5,7 +5,7 @@ use disk::Operation;
 use node::Payload;
 use records::NodeId;
 
-use crate::MessageSummary;
+use crate::{Disconnection, MessageSummary};
 
 /// A message or a disk operation in the trace of a run.
 ///
@@ -26,6 +26,11 @@ pub enum TraceEvent {
     Arrived {
         from: NodeId,
         kind: &'static str,
+    },
+    /// A connection that the node has opened, or tried to open, has ended.
+    Disconnected {
+        to: NodeId,
+        reason: Disconnection,
     },
     /// The process attempted a disk operation, which may have failed.
     Disk {

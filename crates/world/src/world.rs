@@ -11,11 +11,12 @@ use super::administrator::Administrator;
 use super::alarms::Alarms;
 use super::controller_traffic::ControllerTraffic;
 use super::in_flight::InFlight;
+use super::lost_request::LostRequests;
 use super::machine::Machine;
-use super::network_client::NetworkClients;
-use super::pending_message::{Envelope, Retransmission};
+use super::pending_message::Envelope;
 use super::scheduler::{Scheduler, SeededScheduler};
 use super::slab::Slab;
+use super::tcp::{Clients, Segment};
 use super::trace::{TraceBuffer, TraceEvent, TraceOptions};
 use crate::{Environment, Network, SimDisk};
 
@@ -35,14 +36,17 @@ pub struct World {
     pub(super) environment: Environment,
     /// Draws the times of syncs.
     pub(super) sync_rng: Rng,
+    /// Draws the backoffs of connections.
+    pub(super) tcp_rng: Rng,
     pub(super) wake_up_seed: u64,
     pub(super) network: Network,
     pub(super) scheduler: Scheduler,
     pub(super) alarms: Alarms,
     pub(super) messages: Slab<Envelope>,
-    pub(super) retransmissions: Slab<Retransmission>,
+    pub(super) retransmissions: Slab<Segment>,
     pub(super) in_flight: InFlight,
-    pub(super) clients: NetworkClients,
+    pub(super) clients: Clients,
+    pub(super) lost_requests: LostRequests,
     pub(super) root_rng: Rng,
     pub(super) event_count: u64,
     pub(super) messages_sent: u64,
@@ -73,6 +77,7 @@ impl World {
             by_id: BTreeMap::new(),
             environment: Environment::IDEAL,
             sync_rng: root_rng.clone(),
+            tcp_rng: root_rng.clone(),
             wake_up_seed: 0,
             network: Network::new(Environment::IDEAL.link.min),
             scheduler: Scheduler::Seeded(SeededScheduler::new(root_rng.fork("schedule"))),
@@ -80,7 +85,8 @@ impl World {
             messages: Slab::new(),
             retransmissions: Slab::new(),
             in_flight: InFlight::default(),
-            clients: NetworkClients::default(),
+            clients: Clients::default(),
+            lost_requests: LostRequests::default(),
             root_rng,
             event_count: 0,
             messages_sent: 0,
@@ -120,7 +126,21 @@ impl World {
         self.wake_up_seed = self.root_rng.fork("wake-ups").next_u64();
         self.network
             .set_link_times(environment.link, self.root_rng.fork("links"));
-        self.clients.fails_all_requests |= environment.has_tcp;
+        self.tcp_rng = self.root_rng.fork("connections");
+    }
+
+    /// Sets the shortest and the longest time of the starts from now on.
+    pub fn set_start_time(&mut self, min: Time, max: Time) {
+        self.environment = self.environment.with_start(min, max);
+    }
+
+    /// The time until every process that is starting has opened its port.
+    pub fn remaining_start_time(&self) -> Time {
+        let starting = self
+            .machines()
+            .filter(|machine| machine.is_starting(self.now));
+        let last = starting.map(|machine| machine.listens_at).max();
+        last.map_or(Time::ZERO, |at| at.since(self.now))
     }
 
     /// How the network, the disks and the timers behave.

@@ -27,7 +27,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "A..B")]
     path_seeds: Option<Seeds>,
     /// Simulate each path with at most N seeds, and with N more in which the first leaders are isolated
-    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..))]
     seed_count: u64,
     /// Print docs/generated/agreement-paths.md instead
     #[arg(long)]

@@ -157,8 +157,7 @@ fn the_causal_slice_has_the_triggering_event() {
             .then(|| format!("{slice:?} lacks {trigger:?}"))
     });
 
-    let text =
-        "controllers 1 2 3 4 5\nwith MUTANT-VOTE-NOT-STORED\nformat all\nstart all\nrun 2s\n";
+    let text = "controllers 1 2 3 4 5\nstart-time 0s\nwith MUTANT-VOTE-NOT-STORED\nformat all\nstart all\nrun 2s\n";
     let journal = journal_with_messages(&parse(text).unwrap());
     let is_vote = |index: &usize| {
         matches!(

@@ -96,7 +96,7 @@ fn a_sweep_continues_runs_that_end_before_their_restart() {
     );
     // The scenario restarts the node itself, so the expectation after the restart is checked.
     let (code, rows) = sweep_outcomes(&format!(
-        "{start}run 300ms\nstop 1\nstart 1\nrun 300ms\nexpect epoch 2\n"
+        "start-time 0s\n{start}run 300ms\nstop 1\nstart 1\nrun 300ms\nexpect epoch 2\n"
     ));
     assert!(code == 1 && rows.contains(&failed), "{rows:?}");
 }

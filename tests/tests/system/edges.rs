@@ -20,7 +20,7 @@ fn oversized_input_is_refused_early_with_its_limit() {
     let start_time = Instant::now();
     for (text, limit) in [
         (
-            format!("controllers {node_ids}\nformat all\nstart all\nrun 1s\n"),
+            format!("controllers {node_ids}\nstart-time 0s\nformat all\nstart all\nrun 1s\n"),
             "64",
         ),
         (

@@ -39,6 +39,7 @@ fn a_bootstrap_file_counts_after_the_server_has_deleted_it() {
         "MUTANT-LEGACY-FILE-DELETED-AT-START",
         Symptom::FormattedRecordLost,
         "controllers 1 2 3
+start-time 0s
 format all with 4.3.1 scram alice
 start all on 4.4.0
 run 10ms

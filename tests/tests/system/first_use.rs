@@ -98,7 +98,7 @@ fn exploring_upgrade_paths_can_resume_and_records_coverage() {
     let dir = folder.path().display();
     let explore = |seeds| {
         let out = stdout_of_success(&format!(
-            "explore --from 4.3.1 --voters 1 --seeds {seeds} --json --resume --failures {dir} --coverage {dir}/reached"
+            "explore --from 4.3.1 --voters 1 --seeds {seeds} --accept all --json --resume --failures {dir} --coverage {dir}/reached"
         ));
         serde_json::from_str::<Value>(&out).unwrap()["ran"].clone()
     };

@@ -46,7 +46,7 @@ fn archives() {
     let path = |name: &str| folder.arg(name);
     folder.write(
         "a.scenario",
-        "controllers 1\nload 1 from x.tar\nstart 1\nrun 1s\n",
+        "controllers 1\nstart-time 0s\nload 1 from x.tar\nstart 1\nrun 1s\n",
     );
     let config = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                   listeners=CONTROLLER://localhost:9093\ncontroller.quorum.voters=1@localhost:9093\n";

@@ -191,7 +191,8 @@ fn each_hazard_of_an_upgrade_links_to_its_run() {
 #[test]
 fn a_report_contains_no_secrets() {
     let folder = Workdir::new();
-    let text = "controllers 1\nset 1 ssl.key.password hunter2\nformat 1\nstart 1\nrun 1s\n";
+    let text =
+        "controllers 1\nstart-time 0s\nset 1 ssl.key.password hunter2\nformat 1\nstart 1\nrun 1s\n";
     let scenario = folder.write("a.scenario", text);
     let file = folder.arg("run.html");
     run_cli(&["run", &scenario, "--report", &file]);
@@ -233,7 +234,7 @@ fn a_sweep_shows_the_first_run_of_each_outcome() {
     let file = folder.arg("a.html");
     let scenario = folder.write(
         "a.scenario",
-        "title \"A start\"\ncontrollers 1\nformat 1\nstart 1\nrun 1s\n",
+        "title \"A start\"\ncontrollers 1\nstart-time 0s\nformat 1\nstart 1\nrun 1s\n",
     );
     let output = run_cli(&[
         "sweep", &scenario, "--only", "crashes", "--json", "--report", &file,

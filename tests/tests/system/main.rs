@@ -17,6 +17,7 @@ mod batch_oracle;
 mod campaigns;
 mod causes;
 mod command_line;
+mod connections;
 mod control_oracle;
 mod copied_directories;
 mod crash_points;

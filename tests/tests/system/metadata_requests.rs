@@ -265,7 +265,7 @@ fn most_requests_of_the_metadata_profile_are_checked() {
 fn a_run_warns_about_skipped_checks() {
     let warned_lines = |declaration: &str, commands: &str| {
         let text = format!(
-            "controllers 1\n{declaration}\nformat all\nstart all\nrun 1s\nregister-broker 11\nrun 1s\n{commands}\nrun 1s\n"
+            "controllers 1\nstart-time 0s\n{declaration}\nformat all\nstart all\nrun 1s\nregister-broker 11\nrun 1s\n{commands}\nrun 1s\n"
         );
         let warnings = outcome_of(&text).warnings;
         warnings
@@ -276,9 +276,9 @@ fn a_run_warns_about_skipped_checks() {
     assert!(warned_lines("strict", "broker-heartbeat 11").is_empty());
     assert!(warned_lines("strict", "register-broker 12\nregister-broker 13").is_empty());
     let unknown_config = "create-topic a on 11 config remote.storage.enable true";
-    assert_eq!(warned_lines("strict", unknown_config), [6]);
+    assert_eq!(warned_lines("strict", unknown_config), [7]);
     let manual_heartbeat = "broker-heartbeat 11\nrun 1s\nexpect partitions offline 0";
-    assert_eq!(warned_lines("", manual_heartbeat), [10]);
+    assert_eq!(warned_lines("", manual_heartbeat), [11]);
     assert!(warned_lines("brokers 21", manual_heartbeat).is_empty());
 }
 

@@ -190,7 +190,7 @@ fn a_mistake_with_a_parameter_is_an_error_at_its_line() {
 fn an_injected_bug_must_change_some_combination() {
     let folder = folder_with(START);
     folder
-        .run("run @a --vary limit=5s,10s --with KAFKA-16530")
+        .run("run @a --vary limit=10s,20s --with KAFKA-16530")
         .assert_code(2);
 }
 

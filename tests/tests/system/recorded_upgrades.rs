@@ -12,7 +12,7 @@ use rayon::prelude::*;
 use records::NodeId;
 
 /// The number of seeds to simulate for each recorded upgrade, the same as in `cargo xtask paths`.
-const SEED_COUNT: u64 = 32;
+const SEED_COUNT: u64 = 64;
 
 fn verdicts() -> &'static [(String, PathVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, PathVerdict)>> = OnceLock::new();

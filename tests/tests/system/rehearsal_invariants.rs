@@ -19,6 +19,7 @@ const CRASHED_TWICE: &str = "\
 title \"A log whose only records are a transaction that was aborted\"
 accept LOG-1/changed-files
 controllers 1
+start-time 0s
 release 4.4.0
 format 1 standalone
 crash 1 at sync 2 of *.log

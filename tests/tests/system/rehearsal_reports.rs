@@ -60,7 +60,7 @@ impl Workdir {
         node.append(SEGMENT, batches.collect::<Vec<u8>>());
         node.append(
             "a.scenario",
-            "controllers 1\nset 1 ssl.key.password DUMMYSET\nload 1 from data\nstart 1\nrun 3s\n",
+            "controllers 1\nstart-time 0s\nset 1 ssl.key.password DUMMYSET\nload 1 from data\nstart 1\nrun 3s\n",
         );
         node
     }

@@ -66,7 +66,7 @@ fn config_records_are_redacted_in_scenario_output() {
         assert_ne!(changed, recorded);
         let folder = Workdir::new();
         folder.write("r.json", changed);
-        let text = "controllers 1\nformat 1\nstart 1\nrun 3s\nwrite r.json/3/15-16\nrun 1s\nlog 1\nimage 1\n";
+        let text = "controllers 1\nstart-time 0s\nformat 1\nstart 1\nrun 3s\nwrite r.json/3/15-16\nrun 1s\nlog 1\nimage 1\n";
         let scenario = folder.write("a.scenario", text);
         for options in [&[][..], &["--json", "--trace"], &["--bless"]] {
             let output = run_cli(&[&["run", &scenario], options].concat());

@@ -90,7 +90,7 @@ fn an_outage_that_the_end_of_the_scenario_cuts_short_is_reported() {
 #[test]
 fn a_quorum_that_is_never_writable_has_no_outage_of_zero() {
     let result = measurements(
-        "controllers 1 2 3\nformat all\nstart 1\nrun 5s\n",
+        "controllers 1 2 3\nstart-time 0s\nformat all\nstart 1\nrun 5s\n",
         &["--seeds", "2"],
     );
     let failed =

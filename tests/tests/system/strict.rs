@@ -20,7 +20,7 @@ fn violations(text: &str) -> Vec<(&'static str, Symptom)> {
 fn overdue_log_retention_is_reported() {
     let scenario = |fault: &str| {
         format!(
-            "controllers 1 2 3\nstrict\nset metadata.log.max.record.bytes.between.snapshots 1000\nset metadata.max.retention.bytes 2000\n\
+            "controllers 1 2 3\nstart-time 0s\nstrict\nset metadata.log.max.record.bytes.between.snapshots 1000\nset metadata.max.retention.bytes 2000\n\
              set metadata.log.segment.ms 3000\nformat all\nstart all\nrun 5s\n{fault}\nrun 170s\n"
         )
     };
@@ -41,7 +41,7 @@ fn a_stall_is_distinguished_from_an_unsatisfiable_wait_condition() {
         ("", 1_000, Symptom::NoProgress),
     ] {
         let text = format!(
-            "controllers 1 2 3\nformat all\nstart all\nrun 5s\n{fault}\nrun 5s\n\
+            "controllers 1 2 3\nstart-time 0s\nformat all\nstart all\nrun 5s\n{fault}\nrun 5s\n\
              run until caught-up all and committed at-least {offset} on all within 5s else LIVE-3\n"
         );
         assert_eq!(violations(&text), [("LIVE-3", symptom)], "{fault}");
@@ -87,14 +87,14 @@ fn stored_random_runs_raise_no_alarm() {
 
 #[test]
 fn an_observer_of_3_7_fetches_again_after_lost_requests() {
-    let text = "controllers 1\nrelease 3.7.2\nbrokers 11\nformat all\nstart all\nrun 5s\nisolate 11\nrun 10s\nheal\n\
+    let text = "controllers 1\nstart-time 0s\nrelease 3.7.2\nbrokers 11\nformat all\nstart all\nrun 5s\nisolate 11\nrun 10s\nheal\n\
                 run until committed at-least 30 on 11 within 5s else LIVE-3\n";
     assert_eq!(violations(text), []);
 }
 
 #[test]
 fn a_topic_whose_records_do_not_fit_into_a_batch_may_be_refused() {
-    let text = "controllers 1\nstrict\nformat all\nstart all\nrun 1s\nbroker-heartbeat 11\nrun 1s\nbroker-heartbeat 11\nrun 1s\n\
+    let text = "controllers 1\nstart-time 0s\nstrict\nformat all\nstart all\nrun 1s\nbroker-heartbeat 11\nrun 1s\nbroker-heartbeat 11\nrun 1s\n\
                 create-topic a partitions 10000\nrun 1s\n";
     assert_eq!(violations(text), []);
 }

@@ -101,7 +101,7 @@ fn an_existing_target_is_refused_before_the_run() {
 #[test]
 fn a_recording_of_another_scenario_is_refused() {
     let root = Workdir::new();
-    let text = "controllers 1\nformat 1\nstart 1\nrun 2s\n";
+    let text = "controllers 1\nstart-time 0s\nformat 1\nstart 1\nrun 2s\n";
     root.write("one.scenario", text);
     root.write("same.scenario", format!("# The same.\n{text}"));
     root.write("other.scenario", text.replace("2s", "3s"));
@@ -128,7 +128,7 @@ fn a_recording_of_another_repeat_is_refused() {
 #[test]
 fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
     let root = Workdir::new();
-    let text = "release 4.3.0\ncontrollers 1 2\nformat all\nstart all\nrun 2s\n";
+    let text = "release 4.3.0\ncontrollers 1 2\nstart-time 0s\nformat all\nstart all\nrun 2s\n";
     root.write("one.scenario", text);
     let mut counts = Vec::new();
     for trace in [

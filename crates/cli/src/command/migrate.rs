@@ -23,7 +23,7 @@ use crate::output::{overwrite, reject};
 
 const AFTER_HELP: &str = "\
 Every command reads older files as they are, so converting them is optional. A converted file has the same run and the same result, \
-also if it fails, and its transcript gets the current wording. The files are rewritten in place, so keep them under version control and read the diff.\n\n\
+also if it fails, and its transcript gets the current wording. One in `environment lan` can have another run, and its transcript is renewed. The files are rewritten in place, so keep them under version control and read the diff.\n\n\
 Exit status: 0 all scenarios have the current version; 2 a scenario cannot be read or run.";
 
 const MAX_SEED_TO_TRY: u64 = 100;
@@ -124,7 +124,8 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
         old::with_version_line(&source.text)
     })?;
     let mut changes = Vec::new();
-    if args.reseed && !before.outcome.mismatches.is_empty() {
+    let renews_transcript = args.reseed || old::has_earlier_lan(&written);
+    if renews_transcript && !before.outcome.mismatches.is_empty() {
         changes.push(Block::text("Its transcript differed, and is renewed."));
     }
     if args.reseed && !before.outcome.expectations_hold() && may_depend_on_seed(&before) {
@@ -159,7 +160,7 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
     let mut text = before.file_text_with(Refusals::AsWritten);
     if !written.has_transcript() {
         text = parse(&text)?.bless(&text, &[]);
-    } else if !args.reseed {
+    } else if !renews_transcript {
         let new = parse(&text)?;
         text = new.bless(&text, &keeping_differences(&before, &new));
     }

@@ -241,6 +241,8 @@ fn compare(
     Ok(exit)
 }
 
+const EARLIER_RECORDING: &str = "An earlier release made this recording. If it ran in `lan`, it did not model connections: record it again.";
+
 impl Comparison<'_> {
     fn summary(&self, first: &RunTrace, args: &ReplayArgs) -> Summary {
         let common = self.common_event_count;
@@ -293,6 +295,7 @@ impl Comparison<'_> {
         Summary::new(Tone::Bad, "different", headline)
             .with_all(next)
             .with_all(releases)
+            .with_all(first.is_old.then(|| Block::step("note", EARLIER_RECORDING)))
             .with(Block::step("next", advice))
             .with_all(problems)
             .with(Summary::section("Before that, in both runs").with_all(before))

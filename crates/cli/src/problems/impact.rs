@@ -48,6 +48,7 @@ const IMPACTS: &[(&[&str], Severity, &str)] = &[
     (&["LIVE-3"], Medium, "a node or a request is stuck"),
     (&["LIVE-4"], Low, "a node waits for a timeout needlessly"),
     (&["LIVE-5"], Low, "a thread runs in a busy loop"),
+    (&["LIVE-6"], Medium, "the leader does not last"),
     (&["SNAP-6"], Low, "the metadata log is not compacted in time"),
 ];
 

@@ -10,6 +10,7 @@ use quorum_controller::is_valid_config;
 use raft::Assertion;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
+use releases::raft::UpdateVoterLeaderAddress;
 use releases::topic_configs::TopicConfig;
 
 use super::expected_bootstrap::latest_snapshot;
@@ -126,7 +127,8 @@ impl MachineObserver<'_> {
         let offered = self.machine.sent_requests().epoch_with_leader_address;
         let process = self.machine.last_process();
         offered.zip(process).is_some_and(|(epoch, node)| {
-            node.epoch() < epoch || node.epoch() == epoch && node.leader().is_none()
+            node.rules().raft.update_voter_leader_address == UpdateVoterLeaderAddress::WhenAbsent
+                && (node.epoch() < epoch || node.epoch() == epoch && node.leader().is_none())
         })
     }
 

@@ -9,6 +9,7 @@ use invariants::logs::Logs;
 use node::{ExitReason, NodeView, Termination};
 use raft::Role;
 use raft_log::batch::{Batch, MAX_BATCH_SIZE_BYTES};
+use raft_log::quorum_state::{self, QuorumStateFile};
 use records::feature::METADATA_VERSION;
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
@@ -220,8 +221,25 @@ impl MachineObserver<'_> {
             .collect()
     }
 
+    fn on_interrupted_sync(&mut self, state: &MachineState) {
+        let path = disk::path::join(self.machine.partition_dir(), quorum_state::FILE_NAME);
+        let file = self.machine.disk().peek(&path).unwrap_or_default();
+        let left = QuorumStateFile::parse(quorum_state::FILE_NAME, &file).ok();
+        let left = left.map_or((0, None), |left| (left.leader_epoch, left.voted_id));
+        let election = (file != state.quorum_state_bytes).then_some(left);
+        self.check(invariants::Observed::SyncInterrupted { election });
+        let mut last = self.machine.last_process().into_iter();
+        if last.any(|node| node.role() == raft::Role::Leader && node.voters().len() == 1) {
+            let invariants = &mut self.results.invariants;
+            invariants.begin_precondition(self.now, Precondition::InterruptedSoleVoter);
+        }
+    }
+
     /// Reports what a power loss has left of the log, before the observer reads the shorter log.
-    pub(super) fn on_power_loss(&mut self) {
+    pub(super) fn on_power_loss(&mut self, state: &MachineState) {
+        if self.machine.has_undone_syncs() {
+            self.on_interrupted_sync(state);
+        }
         if self.machine.has_started_with_unsynced_log() {
             let invariants = &mut self.results.invariants;
             invariants.begin_precondition(self.now, Precondition::LostUnsyncedTail);

@@ -416,7 +416,7 @@ impl Observer {
         let is_without_power = machine.process().is_none() && machine.disk().has_lost_power();
         let power_loss_after = is_without_power.then(|| machine.starts());
         if is_without_power && state.power_loss_after != power_loss_after {
-            observer.on_power_loss();
+            observer.on_power_loss(state);
         }
         observer.observe_process(state);
         state.power_loss_after = power_loss_after;

@@ -159,6 +159,15 @@ fn write_trace_event(f: &mut fmt::Formatter<'_>, node: NodeId, event: &TraceEven
         TraceEvent::Sent { to, kind, .. } => write!(f, "node {node} sends {kind} to {to}"),
         TraceEvent::Lost { to, kind } => write!(f, "node {node}'s {kind} to {to} is lost"),
         TraceEvent::Arrived { from, kind } => write!(f, "node {node} receives {kind} from {from}"),
+        TraceEvent::Disconnected { to, reason } => {
+            let outcome = match reason {
+                world::Disconnection::Unresolved => "finds no host",
+                world::Disconnection::Refused => "is refused",
+                world::Disconnection::TimedOut => "times out",
+                _ => "is reset",
+            };
+            write!(f, "node {node}'s connection to {to} {outcome}")
+        }
         TraceEvent::Disk { operation, path } => {
             write!(f, "node {node}'s disk: {} {path}", operation.name())
         }

@@ -79,7 +79,9 @@ impl<H: Host> Operator<'_, H> {
     fn request_until(&mut self, request: &ClientAction, goal: &Fact) -> Result<Outcome, H::Error> {
         let limit = self.pacing.retry_limit;
         let deadline = match limit {
-            RetryLimit::Time(length) => self.host.run().now() + length,
+            RetryLimit::Time(length) => {
+                self.host.run().now() + self.host.run().after_starts(length)
+            }
             RetryLimit::Attempts(_) => Time::MAX,
         };
         let (mut request, mut earlier) = (request.clone(), None);

@@ -34,7 +34,7 @@ impl<'h, H: Host> Operator<'h, H> {
         condition: impl Into<scenario::Condition>,
         purpose: Purpose,
     ) -> Result<bool, H::Error> {
-        self.host
-            .wait(&condition.into(), self.pacing.timeout, purpose)
+        let timeout = self.host.run().after_starts(self.pacing.timeout);
+        self.host.wait(&condition.into(), timeout, purpose)
     }
 }

@@ -13,7 +13,39 @@ use crate::run::Run;
 
 impl<H: Host> Operator<'_, H> {
     /// Shuts nodes down cleanly, and waits until they have exited. Returns those that were running.
+    ///
+    /// Except in the ideal environment, the brokers stop first, because a controlled shutdown needs the quorum.
     pub fn stop(
+        &mut self,
+        nodes: &Nodes,
+        kill_after: Option<Time>,
+    ) -> Result<Vec<NodeId>, H::Error> {
+        let run = self.host.run();
+        let (running, down): (Vec<_>, Vec<_>) = run
+            .select_all(nodes)
+            .into_iter()
+            .partition(|id| run.is_up(*id));
+        let is_controller = |id: &&NodeId| run.has_role(**id, ProcessRole::Controller);
+        let (mut rest, brokers): (Vec<NodeId>, Vec<NodeId>) =
+            running.iter().partition(is_controller);
+        if run.world().environment().is_ideal() || brokers.is_empty() || rest.is_empty() {
+            return self.stop_at_once(nodes, kill_after);
+        }
+        self.stop_at_once(&Nodes::from_ids(brokers), kill_after)?;
+        rest.retain(|id| self.host.run().is_up(*id));
+        // A scenario reports that it cannot stop these.
+        let is_named = |id: &NodeId| {
+            nodes
+                .0
+                .iter()
+                .any(|it| it.value == NodeSelector::Number(*id))
+        };
+        rest.extend(down.into_iter().filter(is_named));
+        self.stop_at_once(&Nodes::from_ids(rest), kill_after)?;
+        Ok(running)
+    }
+
+    fn stop_at_once(
         &mut self,
         nodes: &Nodes,
         kill_after: Option<Time>,
@@ -31,7 +63,10 @@ impl<H: Host> Operator<'_, H> {
             self.host.perform(stop.into())?;
         }
         if running.iter().any(|id| self.host.run().is_up(*id)) {
-            let (down, timeout) = (Fact::Down(stopping).into(), self.pacing.shutdown_timeout);
+            let (down, timeout) = (
+                Fact::Down(stopping).into(),
+                self.host.run().after_starts(self.pacing.shutdown_timeout),
+            );
             self.host.wait(&down, timeout, Purpose::Shutdown)?;
         }
         if !running.is_empty() {
@@ -40,7 +75,7 @@ impl<H: Host> Operator<'_, H> {
         Ok(running)
     }
 
-    /// Stops the brokers before the controllers, because a controlled shutdown needs the quorum.
+    /// Stops the brokers before the controllers, in any environment.
     pub fn stop_brokers_first(&mut self, ids: &[NodeId]) -> Result<(), H::Error> {
         let is_controller = |id: &&NodeId| self.host.run().has_role(**id, ProcessRole::Controller);
         let (controllers, brokers): (Vec<_>, Vec<_>) = ids.iter().partition(is_controller);

@@ -10,6 +10,7 @@ fn count_mut(fact: &mut Fact) -> Option<&mut Count> {
     match fact {
         Fact::Partitions(_, count)
         | Fact::Epoch(count)
+        | Fact::Elections(count)
         | Fact::LogEnd(count, _)
         | Fact::Committed(count, _)
         | Fact::BootstrapRecords(count, _)

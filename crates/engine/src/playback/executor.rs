@@ -159,7 +159,7 @@ impl<'l, 's> Executor<'l, 's> {
         run.effects.is_tracked = true;
         let mut agent = ScenarioAgent::default();
         agent.policy = crate::judge::Policy::of(scenario);
-        agent.stopwatch = (options.is_timed).then(|| Box::new(super::stopwatch::Stopwatch::new()));
+        agent.waits = options.is_timed.then(Vec::new);
         agent.recorder = (options.states == States::Recorded).then(Box::<Recorder>::default);
         Ok(Executor {
             run,

@@ -121,7 +121,7 @@ impl ExternalRun {
             change.entries -= violation_indexes.partition_point(|at| *at < change.entries);
         }
         ScenarioOutcome {
-            measurements: super::stopwatch::Measurements::default(),
+            measurements: crate::Measurements::default(),
             answers: Vec::new(),
             title: None,
             stalled_nodes: Vec::new(),

@@ -71,8 +71,10 @@ impl Executor<'_, '_> {
         journal_starts: Vec<usize>,
         printed: Vec<Vec<String>>,
     ) -> ScenarioOutcome {
-        let stopwatch = self.agent.stopwatch.take();
-        let measurements = stopwatch.map(|stopwatch| stopwatch.finish(&self.run));
+        let measurements = crate::Measurements {
+            waits: self.agent.waits.take().unwrap_or_default(),
+            ..self.run.measurements()
+        };
         let ineffective = self.agent.finish_pending_commands(&mut self.run);
         let checks_output = options.has_no_overrides() && scenario.has_transcript();
         let mismatches = if checks_output {
@@ -94,6 +96,7 @@ impl Executor<'_, '_> {
         let mut warnings = agent.warnings;
         warnings.extend(coverage_warnings(scenario, &run));
         warnings.extend(super::pitfalls::bootstrap_warning(scenario, &run));
+        warnings.extend(super::pitfalls::unfinished_start_warning(&run));
         warnings
             .extend(stop_warnings(&judgement.checks()).map(|message| Problem::new(0..0, message)));
         judgement.warnings.clone_from(&warnings);
@@ -130,7 +133,7 @@ impl Executor<'_, '_> {
             events: run.world().events(),
             simulated: run.now(),
             left: final_states(&run),
-            measurements: measurements.unwrap_or_default(),
+            measurements,
             answers: run.answers(&options.questions),
             changes,
             steps,

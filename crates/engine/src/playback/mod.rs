@@ -45,7 +45,6 @@ mod scenario_agent;
 mod session;
 mod set_up;
 mod show;
-pub(crate) mod stopwatch;
 pub(crate) mod supervisor;
 mod table;
 #[cfg(test)]

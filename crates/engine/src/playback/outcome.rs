@@ -56,8 +56,8 @@ pub struct ScenarioOutcome {
     pub changes: Vec<StateChange>,
     /// For each journal entry, its step: the number of events and actions so far. Empty unless `changes` were recorded.
     pub steps: Vec<u64>,
-    /// Empty unless the options ask for them.
-    pub measurements: super::stopwatch::Measurements,
+    /// Its waits are empty unless the options ask for them.
+    pub measurements: crate::Measurements,
     /// One for each question of the options.
     pub answers: Vec<crate::run::Answer>,
 }

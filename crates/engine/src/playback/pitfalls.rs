@@ -238,3 +238,15 @@ pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Proble
         )
     })
 }
+
+/// A process that would exit as soon as it runs has not done so yet.
+pub(super) fn unfinished_start_warning(run: &Run) -> Option<Problem> {
+    let starting = run
+        .machines()
+        .find(|machine| machine.is_starting(run.now()))?;
+    let message = format!(
+        "node {} is still starting at the end, so nothing shows that it can run",
+        starting.id()
+    );
+    Some(Problem::new(0..0, message).with_suggestion("end with `run until stable`"))
+}

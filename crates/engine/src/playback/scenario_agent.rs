@@ -17,7 +17,6 @@ use super::pitfalls::weak_assertion_warning;
 use super::recorder::Recorder;
 use super::requirements::Requirements;
 use super::saver::{SavePoint, StateSaver};
-use super::stopwatch::Stopwatch;
 use super::supervisor::{Order, Restart, Supervisor};
 use super::violation_filter::ViolationFilter;
 use crate::describe::escape_unprintable;
@@ -75,8 +74,8 @@ pub(super) struct ScenarioAgent {
     pub(super) saver: Option<Box<StateSaver<ScenarioAgent>>>,
     /// Records the changes of files and metadata for an HTML report, if enabled.
     pub(super) recorder: Option<Box<Recorder>>,
-    /// Measures waits, elections and outages, if enabled.
-    pub(super) stopwatch: Option<Box<Stopwatch>>,
+    /// The time of each line that has waited; `None` if they are not measured.
+    pub(super) waits: Option<Vec<(Span, Option<Time>)>>,
     /// Restarts the processes that a search kills, if there is one.
     pub(super) supervisor: Option<Box<Supervisor>>,
     /// Number of waits that have timed out.
@@ -271,9 +270,6 @@ impl ScenarioAgent {
             run.effects.overlaps.on_step_end(steps);
             if let Some(recorder) = &mut self.recorder {
                 recorder.observe_step(run, steps);
-            }
-            if let Some(stopwatch) = &mut self.stopwatch {
-                stopwatch.observe(run);
             }
             self.supervise(run);
             let is_due = |deferred: &DeferredCommand| matches!(deferred.trigger, Trigger::After(step) if step <= steps);

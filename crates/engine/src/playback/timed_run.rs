@@ -1,4 +1,4 @@
-//! Runs a scenario with a stopwatch, and measures each line that waits.
+//! Runs a scenario, and measures each line that waits.
 
 use determinism::Time;
 use scenario::action::{Action, ProcessAction};
@@ -7,7 +7,7 @@ use scenario::{Command, Problem, Scenario, Span};
 
 use super::executor::{Executor, LoadFiles, Options};
 use super::outcome::ScenarioOutcome;
-use super::stopwatch::Measurements;
+use crate::Measurements;
 
 /// Like [`run`](fn@super::run), with the same outcome, but also measures the run.
 pub fn run_timed(
@@ -46,7 +46,7 @@ pub(super) struct Lap {
 impl Executor<'_, '_> {
     /// Returns `None` if the run is not measured, or if the command does not wait.
     pub(super) fn begin_lap(&self, command: &Command, span: &Span) -> Option<Lap> {
-        (self.agent.stopwatch.is_some() && is_wait(command)).then(|| Lap {
+        (self.agent.waits.is_some() && is_wait(command)).then(|| Lap {
             began: self.run.now(),
             failure_count: self.failure_count(span),
         })
@@ -56,8 +56,8 @@ impl Executor<'_, '_> {
         let Some(lap) = lap else { return };
         let has_succeeded = self.failure_count(span) == lap.failure_count;
         let time = has_succeeded.then(|| self.run.now().since(lap.began));
-        if let Some(stopwatch) = &mut self.agent.stopwatch {
-            stopwatch.measurements.waits.push((span.clone(), time));
+        if let Some(waits) = &mut self.agent.waits {
+            waits.push((span.clone(), time));
         }
     }
 

@@ -3,7 +3,7 @@
 use determinism::Time;
 use scenario::action::Nodes;
 use scenario::limits::MAX_TIME;
-use scenario::verbs::time::{ElseInvariant, Timing};
+use scenario::verbs::time::{ELECTION_TIMEOUT, ElseInvariant, Timing};
 use scenario::{Condition, Problem, Span, duration};
 
 use super::executor::Executor;
@@ -16,7 +16,9 @@ impl Executor<'_, '_> {
             Timing::RunFor(length) => self.advance(*length, None).map(|_| ()),
             Timing::RunUntil(condition, within, invariant) => {
                 let id = invariant.as_ref().map(|id| id.value.as_str());
-                let result = self.run.wait(condition, *within, id, &mut self.agent)?;
+                let is_default = condition.default_timeout() == Some(*within);
+                let within = self.allow_for_starts(*within, is_default);
+                let result = self.run.wait(condition, within, id, &mut self.agent)?;
                 self.finish_wait(result, condition, invariant, span);
                 Ok(())
             }
@@ -75,7 +77,10 @@ impl Executor<'_, '_> {
             }
             Timing::Roll(roll) => self.roll(roll, span),
             Timing::Admin(request) => self.admin(request, span),
-            Timing::MakeLeader(node, within) => self.make_leader(node, *within, span),
+            Timing::MakeLeader(node, within) => {
+                let within = self.allow_for_starts(*within, *within == ELECTION_TIMEOUT);
+                self.make_leader(node, within, span)
+            }
             Timing::MarkLeader => {
                 if !self.run.mark_leader() {
                     self.agent
@@ -84,6 +89,15 @@ impl Executor<'_, '_> {
                 Ok(())
             }
             Timing::Write { path, until } => self.write(path, *until, span),
+        }
+    }
+
+    /// A limit that the user has not written counts from the end of the starts.
+    fn allow_for_starts(&self, limit: Time, is_default: bool) -> Time {
+        if is_default {
+            self.run.after_starts(limit)
+        } else {
+            limit
         }
     }
 

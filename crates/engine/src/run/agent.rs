@@ -80,6 +80,7 @@ impl Run {
                 self.flush_trace();
                 let touched = self.observe_touched();
                 self.detect_busy_loop(touched);
+                self.track_availability();
                 agent.touched(self, touched)?;
             } else if action_at <= deadline {
                 self.iterations += 1;

@@ -51,6 +51,7 @@ impl Run {
         let rules = release.map(|release| Arc::new(self.spec.rules(release)));
         let settings = (Arc::new(active.config().clone()), active.rules().features);
         let mut broker = Broker::from_registration(record, rules.clone(), settings, new_ids, now);
+        broker.limit_replica_timeouts(self.world.environment().max_replica_timeout());
         let offset = active.loader().map_or(-1, |loader| loader.offset);
         broker.image_published(now, active.image(), offset);
         if let Some(rules) = &rules {

@@ -74,6 +74,7 @@ pub(super) enum Impairment {
     Cut,
     Delay(Time),
     Bandwidth(u64),
+    Loss(u32),
     Dns(DnsResult),
 }
 
@@ -83,6 +84,7 @@ impl Impairment {
             Impairment::Cut => network.state(direction) == LinkState::Cut,
             Impairment::Delay(delay) => network.delay(direction) == delay,
             Impairment::Bandwidth(rate) => network.bandwidth(direction) == Some(rate),
+            Impairment::Loss(rate) => network.loss(direction) == rate,
             Impairment::Dns(to) => network.dns_result(direction) == to,
         }
     }
@@ -93,6 +95,7 @@ impl Impairment {
         match self {
             Impairment::Cut => traffic.cut,
             Impairment::Delay(_) | Impairment::Bandwidth(_) => traffic.passed,
+            Impairment::Loss(_) => traffic.at_risk,
             Impairment::Dns(_) => traffic.misdirected,
         }
     }

@@ -2,7 +2,7 @@
 
 use determinism::Time;
 use scenario::action::EnvironmentKind;
-use world::{Environment, World};
+use world::{Direction, Environment, World};
 
 use super::setting::{ClusterSpec, Delays};
 
@@ -22,11 +22,30 @@ impl ClusterSpec {
         }
     }
 
-    /// Sets the environment and the random delays of a world that has not run yet.
+    pub(super) fn configure_starts(&self, world: &mut World) {
+        if let Some((min, max)) = self.start_time {
+            world.set_start_time(min, max);
+        }
+    }
+
+    /// Sets the environment, the zones and the random delays of a world that has not run yet.
     pub(super) fn configure_times(&self, world: &mut World) {
         // A caller that brings its own world may have chosen an environment for it.
         if self.environment.is_some() {
             world.set_environment(self.environment());
+        }
+        self.configure_starts(world);
+        for (zones, latency) in &self.latencies {
+            let nodes = || self.zones.iter().map(|(id, zone)| (*id, *zone));
+            for ((from, a), (to, b)) in
+                nodes().flat_map(|one| nodes().map(move |other| (one, other)))
+            {
+                if zones.map_or(a != b, |zones| zones == [a, b] || zones == [b, a]) {
+                    world
+                        .network_mut()
+                        .set_latency(Direction { from, to }, *latency);
+                }
+            }
         }
         if self.delays == Delays::Random {
             let rng = world.fork_rng("delays");

@@ -30,6 +30,12 @@ fn is_about_partitions(fact: &Fact) -> bool {
 }
 
 impl Run {
+    /// A time limit, plus the whole seconds that the starting processes still need.
+    pub fn after_starts(&self, limit: Time) -> Time {
+        let remaining = self.world.remaining_start_time().as_micros();
+        limit + Time::from_secs(remaining.div_ceil(1_000_000))
+    }
+
     /// Waits until a condition holds, but at most for `within`. After a timeout, the inner `Err` describes the actual state, and the
     /// invariant with the id `invariant`, if any, is reported as violated.
     ///

@@ -10,6 +10,7 @@ mod admin_changes;
 mod admin_model;
 mod agent;
 mod audits;
+mod availability;
 mod awaited_request;
 mod broker_processes;
 mod bug_overrides;
@@ -51,6 +52,7 @@ mod stalled;
 mod stopping;
 
 pub use agent::Agent;
+pub use availability::Measurements;
 pub use awaited_request::Outcome;
 pub use bug_overrides::BugOverrides;
 pub use crash_overlaps::{CrashOverlaps, DownAfterStatement, Edit, EditKind};

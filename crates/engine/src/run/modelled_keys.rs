@@ -11,7 +11,9 @@ use super::setting::ClusterSpec;
 
 /// Keys that have no typed field, because the model looks them up by name.
 const UNTYPED_KEYS: &[&str] = &[
+    "connections.max.idle.ms",
     "controlled.shutdown.enable",
+    "controller.socket.timeout.ms",
     "cordoned.log.dirs",
     "initial.broker.registration.timeout.ms",
     "listener.security.protocol.map",

@@ -26,7 +26,7 @@ impl Run {
         }
     }
 
-    /// Whether a pause or a slow disk holds up a machine. An ordinary sync does not count.
+    /// Whether a start, a pause or a slow disk holds up a machine. An ordinary sync does not count.
     fn is_stalled(&self, machine: &Machine) -> bool {
         let now = self.world.now();
         let ordinary = if self.world.environment().is_ideal() {
@@ -35,6 +35,7 @@ impl Run {
             ORDINARY_DISK_TIME
         };
         machine.is_paused()
+            || machine.is_starting(now)
             || machine.threads_paused_until() > now
             || machine.is_busy(now + ordinary)
     }

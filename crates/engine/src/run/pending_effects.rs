@@ -19,11 +19,13 @@ const EARLY_REQUEST_ERRORS: [&str; 3] = [
 impl Run {
     /// Whether the command selects this node individually. For a selector such as `all`, an effect on any of its nodes is enough.
     pub(super) fn selects_individually(&self, nodes: &Nodes, id: NodeId) -> bool {
-        use NodeSelector::{All, Brokers, Controllers, Followers};
-        let mut single = nodes
-            .0
-            .iter()
-            .filter(|selector| !matches!(selector.value, All | Brokers | Controllers | Followers));
+        use NodeSelector::{All, Brokers, Controllers, Followers, Zone};
+        let mut single = nodes.0.iter().filter(|selector| {
+            !matches!(
+                selector.value,
+                All | Brokers | Controllers | Followers | Zone(_)
+            )
+        });
         single.any(|selector| self.selector_matches(selector.value, id))
     }
 

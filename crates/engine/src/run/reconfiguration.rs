@@ -16,6 +16,7 @@ impl Run {
         span: &Span,
     ) -> Result<(), Problem> {
         self.spec.apply(declaration, span);
+        self.spec.configure_starts(&mut self.world);
         if !matches!(
             declaration,
             Declaration::Set { .. } | Declaration::Unset { .. }

@@ -9,6 +9,7 @@ use scenario::action::{Action, ClientAction, Declaration, ProcessAction};
 use scenario::{Problem, Span};
 use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
 
+use super::availability::Availability;
 use super::effects::{Effect, Effects};
 use super::event_stats::EventStats;
 use super::output_log::OutputLog;
@@ -76,6 +77,7 @@ pub struct Run {
     /// The span of the first command that changes metadata.
     pub(super) first_admin_request: Option<Span>,
     pub(super) event_stats: EventStats,
+    pub(super) availability: Availability,
     /// The releases whose real Kafka jars have run a tool or a node.
     pub(super) used_jars: Vec<Release>,
 }
@@ -144,6 +146,7 @@ impl Run {
             stops_at_endless_loop: false,
             first_admin_request: None,
             event_stats: EventStats::default(),
+            availability: Availability::default(),
             used_jars: Vec::new(),
         }
     }
@@ -183,6 +186,7 @@ impl Run {
         }
         let result = self.record_edits(action, |run| run.dispatch(action, span));
         self.check_pending_effects();
+        self.track_action(action);
         result
     }
 
@@ -213,6 +217,7 @@ impl Run {
     /// Fails if the configuration of a node is not valid.
     pub fn declare(&mut self, declaration: &Declaration, span: &Span) -> Result<(), Problem> {
         self.spec.apply(declaration, span);
+        self.spec.configure_starts(&mut self.world);
         self.readers = SnapshotReaders::default();
         match declaration {
             Declaration::Set { .. } | Declaration::Unset { .. } => self.configure_all(),
@@ -437,6 +442,7 @@ impl Run {
         self.world.fingerprint(into);
         self.observer.fingerprint(into);
         into.add(&(&self.open_requests, &self.machineless_brokers));
+        self.availability.fingerprint(into);
     }
 
     /// The output of the actions since the last call.

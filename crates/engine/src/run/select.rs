@@ -63,6 +63,7 @@ impl Run {
                     && self.leader() != Some(id)
                     && self.has_role(id, ProcessRole::Controller)
             }
+            NodeSelector::Zone(name) => self.spec.zones.get(&id) == Some(&name),
             NodeSelector::Follower => self.follower() == Some(id),
             NodeSelector::Brokers => self.has_role(id, ProcessRole::Broker),
             NodeSelector::Controllers => self.has_role(id, ProcessRole::Controller),

@@ -5,10 +5,11 @@ use std::convert::Infallible;
 
 use config::{ConfigError, ProcessRole, ServerConfig};
 use determinism::RecentResults;
+use determinism::Time;
 use node::NodeConfig;
 use records::NodeId;
 use releases::{Release, Rules, Variation};
-use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
+use scenario::action::{Declaration, EnvironmentKind, QuorumKind, ZoneName};
 use scenario::{Problem, Span, Spanned};
 use world::{EPOCH_MS, Wire};
 
@@ -48,6 +49,11 @@ pub struct ClusterSpec {
     pub(super) connection_errors: bool,
     /// `None` until a declaration selects one.
     pub(super) environment: Option<EnvironmentKind>,
+    /// `None` for that of the environment.
+    pub(super) start_time: Option<(Time, Time)>,
+    pub(super) zones: BTreeMap<NodeId, ZoneName>,
+    /// A later one replaces an earlier one.
+    pub(super) latencies: Vec<(Option<[ZoneName; 2]>, Time)>,
     /// Whether the run knows every fault and request, so that it can check the strict properties. See [`Run::new`](super::Run::new).
     pub(super) is_strict: bool,
     pub(super) is_pedantic: bool,
@@ -118,6 +124,9 @@ impl Default for ClusterSpec {
             may_start_brokers: true,
             connection_errors: false,
             environment: None,
+            start_time: None,
+            zones: BTreeMap::new(),
+            latencies: Vec::new(),
             is_strict: false,
             is_pedantic: false,
             format_seed: None,
@@ -190,6 +199,14 @@ impl ClusterSpec {
             | Declaration::Strict => {}
             Declaration::ConnectionErrors => self.connection_errors = true,
             Declaration::Environment(kind) => self.environment = Some(*kind),
+            Declaration::StartTime(min, max) => self.start_time = Some((*min, *max)),
+            Declaration::Zone(name, nodes) => self
+                .zones
+                .extend(nodes.iter().map(|id| (id.value, name.value))),
+            Declaration::Latency(zones, time) => {
+                let zones = zones.as_ref().map(|[a, b]| [a.value, b.value]);
+                self.latencies.push((zones, *time));
+            }
             Declaration::Pedantic => self.is_pedantic = true,
             Declaration::FormatSeed(seed) => self.format_seed = Some(*seed),
             Declaration::Seed(seed) => self.seed = *seed,

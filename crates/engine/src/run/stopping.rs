@@ -40,7 +40,8 @@ mod tests {
     use crate::run::{ClusterSpec, Run};
 
     fn scenario_completes() -> bool {
-        let scenario = scenario::parse("controllers 1 2 3\nformat all\nstart all\nrun 5s\n");
+        let scenario =
+            scenario::parse("controllers 1 2 3\nstart-time 0s\nformat all\nstart all\nrun 5s\n");
         let mut load = |_: &str| Err(String::new());
         run(&scenario.unwrap(), &Options::default(), &mut load).is_ok()
     }

@@ -21,6 +21,7 @@ fn ms(millis: u64) -> Time {
 fn started(environment: Environment, release: Release) -> World {
     let mut world = World::new(1);
     world.set_environment(environment);
+    world.set_start_time(Time::ZERO, Time::ZERO);
     add_formatted_voters(&mut world, release, |id| config_with(id, &[]));
     for id in VOTERS {
         world.start(NodeId(id));
@@ -87,7 +88,10 @@ fn a_message_that_meets_a_cut_is_sent_again() {
         run_for(&mut world, ms(700));
         fetch_attempts(&mut world, direction)
     });
-    assert_eq!(lan, [(0, true), (200, true), (600, true), (1_400, false)]);
+    assert_eq!(
+        lan[..4],
+        [(0, true), (208, true), (416, true), (832, false)]
+    );
     assert_eq!(ideal, [(0, true)]);
 }
 

@@ -74,6 +74,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
         .signatures(&[Prefix("LIVE-1/feature-change-pending/kraft.version/1")]),
     // A rerun alone cannot confirm this bug, because its fix adds a sync at startup and so changes every run.
     bug(Bug::UNSYNCED_TAIL).symptoms(&[LOST_RECORDS, DIVERGED_METADATA, &[NoMajority]]).needs(&[LostUnsyncedTail]),
+    bug(Bug::COMMIT_BEFORE_SYNC).symptoms(&[LOST_RECORDS, DIVERGED_METADATA]).needs(&[InterruptedSoleVoter]),
     bug(Bug::KAFKA_12619).symptoms(&[LOST_RECORDS, DIVERGED_METADATA, &[HighWatermarkDecreased, EarlierEpochCommitted]]),
     // A node registers only with a leader that is among its voters. A majority of the wrong voters can elect a leader that lacks
     // committed records, and its followers exit when they must truncate them.
@@ -96,7 +97,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_17333).symptoms(&[&[Contract, OtherBootstrapSource]]),
     bug(Bug::KAFKA_15489).symptoms(&[&[UnheardLeaderStays]]),
     bug(Bug::KAFKA_16531).symptoms(&[&[UnheardLeaderStays]]),
-    bug(Bug::KAFKA_16144).symptoms(&[&[LeaderDeposed]]),
+    bug(Bug::KAFKA_16144).symptoms(&[&[LeaderDeposed, ElectionStorm]]),
     bug(Bug::KAFKA_16530).symptoms(&[&[NoMajority], LOST_RECORDS]),
     bug(Bug::KAFKA_16541).exits(&[Exit::DamagedFile]),
     // Other bugs end in the same exit, and the additional sync of the fix could hide them by changing the schedule.

@@ -38,6 +38,8 @@ pub enum Precondition {
     OlderThanTool,
     /// A power loss destroyed unsynced records that a process had found in its log at startup.
     LostUnsyncedTail,
+    /// The power failed while a sole voter was syncing its log.
+    InterruptedSoleVoter,
     /// A leader of the process's epoch, or of a later one, is not in the voter set that the process has on disk.
     LeaderOutsideVoters,
     /// The run has used more than one minor version of Kafka.

@@ -24,6 +24,7 @@ pub struct CommittedIsKept {
 struct ProcessState {
     high_watermark: Option<i64>,
     checked_end: i64,
+    has_interrupted_sync: bool,
 }
 
 impl Promise for CommittedIsKept {
@@ -40,6 +41,15 @@ impl Promise for CommittedIsKept {
         match *fact {
             Fact::Started | Fact::DiskReplaced => {
                 *process = ProcessState::default();
+                Ok(())
+            }
+            // A follower takes the high watermark from the response whose records it is syncing. LOG-3 judges what the disks have left.
+            Fact::SyncInterrupted { .. } => {
+                process.has_interrupted_sync = true;
+                Ok(())
+            }
+            Fact::Truncated(end) if process.has_interrupted_sync => {
+                cx.excuse_if(Some(end) < process.high_watermark, Skip::InterruptedSync);
                 Ok(())
             }
             Fact::Truncated(end) => match process.high_watermark {

@@ -39,6 +39,14 @@ impl Promise for MonotonicEpoch {
                 self.replaced.extend(self.on_disk.remove_entry(&node));
                 return Ok(());
             }
+            Fact::SyncInterrupted {
+                election: Some((epoch, _)),
+            } => {
+                let before = self.on_disk.insert(node, epoch);
+                self.in_memory.insert(node, epoch);
+                cx.excuse_if(before > Some(epoch), Skip::InterruptedSync);
+                return Ok(());
+            }
             Fact::Epoch(epoch) => ("memory", &mut self.in_memory, epoch),
             Fact::Election { epoch, .. } => ("quorum-state", &mut self.on_disk, epoch),
             _ => return Ok(()),

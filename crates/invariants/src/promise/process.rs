@@ -1,4 +1,6 @@
-//! DUR-3 and LIVE-5: the voters and epochs in memory match the log, and no thread runs in a busy loop.
+//! DUR-3, LIVE-5 and LIVE-6: the voters and epochs in memory match the log, no thread runs in a busy loop, and a leader lasts.
+
+use determinism::Time;
 
 use super::{Fact, Promise};
 use crate::{Breach, Context};
@@ -67,6 +69,38 @@ impl Promise for NoBusyLoop {
                 millis: rate.elapsed.as_millis(),
             }),
             _ => Ok(()),
+        }
+    }
+}
+
+/// This many elections within [`STORM_PERIOD`] are a storm.
+const STORM_ELECTIONS: usize = 5;
+const STORM_PERIOD: Time = Time::from_secs(60);
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LeaderLasts;
+
+impl Promise for LeaderLasts {
+    property_constants!(LeaderLasts);
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Elected(elections) = *fact else {
+            return Ok(());
+        };
+        cx.coverage.mark_if(!elections.undisturbed.is_empty());
+        let Some([first, .., last]) = elections.undisturbed.last_chunk::<STORM_ELECTIONS>() else {
+            return Ok(());
+        };
+        let (count, millis) = (STORM_ELECTIONS, last.since(*first).as_millis());
+        match elections.setting.map(str::to_owned) {
+            _ if last.since(*first) > STORM_PERIOD => Ok(()),
+            Some(setting) => Err(Breach::SettingDeposes {
+                count,
+                millis,
+                setting,
+            }),
+            None => Err(Breach::ElectionStorm { count, millis }),
         }
     }
 }

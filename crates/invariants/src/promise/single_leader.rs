@@ -47,6 +47,19 @@ impl Promise for SingleLeader {
                 }
                 self.stored.remove(&node);
             }
+            Fact::SyncInterrupted {
+                election: Some((epoch, voted)),
+            } => {
+                let is_undone =
+                    |vote: &(i32, NodeId)| vote.0 > epoch || vote.0 == epoch && voted.is_none();
+                if cx.excuse_if(
+                    self.votes.get(&node).is_some_and(is_undone),
+                    Skip::InterruptedSync,
+                ) {
+                    self.votes.remove(&node);
+                    self.stored.remove(&node);
+                }
+            }
             Fact::Started => match (self.stored.get_mut(&node), self.votes.get(&node)) {
                 (Some(is_new), _) => *is_new = true,
                 (None, Some((epoch, _))) => {

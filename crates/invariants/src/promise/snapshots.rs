@@ -31,7 +31,7 @@ impl Promise for SnapshotsAreUsed {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
-            Fact::DiskReplaced => _ = self.0.remove(&cx.node),
+            Fact::DiskReplaced | Fact::SyncInterrupted { .. } => _ = self.0.remove(&cx.node),
             Fact::Started => {
                 let reader = self.0.entry(cx.node).or_default();
                 (reader.first_event_at, reader.has_empty_log) = (None, false);

@@ -171,8 +171,8 @@ fn no_command_line_is_bad_input() {
                 .unwrap();
             assert!(
                 matches!(result.status.code(), Some(0 | 1))
-                    // The few seeds of a shortened search may not reach a changed rule.
-                    || line.contains("--seeds") && result.stdout.starts_with(b"no verdict"),
+                    // Seeds have other runs, and a shortened search has few, so they may not reach a changed rule or an injected bug.
+                    || line.contains("--seed") && result.stdout.starts_with(b"no verdict"),
                 "{line}: {result:?}"
             );
         } else if let Err(error) = <cli::cli::Cli as clap::Parser>::try_parse_from(words) {
@@ -202,6 +202,11 @@ fn has_path(value: &Value, path: &[&str]) -> bool {
 #[cfg(feature = "full-tests")]
 fn each_command_prints_its_json_keys() {
     let (files, text) = (files_of("0.1.5"), read("json-keys.txt"));
+    // The changelog has this step for a file without a version and a transcript.
+    files.write(
+        "small.scenario",
+        format!("version 1\n{}", files.read("small.scenario")),
+    );
     let (mut command, mut document, mut missing) = ("", Value::Null, Vec::new());
     for line in text.lines() {
         match line.strip_prefix("  ") {

@@ -10,7 +10,7 @@ fn missing_or_unusable_jars_are_an_input_error() {
     let dir = Workdir::new();
     dir.write(
         "real.scenario",
-        "controllers 1\nrelease 4.4.0+jars\nformat 1\nstart 1\nrun 1s\n",
+        "controllers 1\nstart-time 0s\nrelease 4.4.0+jars\nformat 1\nstart 1\nrun 1s\n",
     );
     for (directory, version) in [("old", "3.8.1"), ("libs", "4.4.0")] {
         fs::create_dir(dir.join(directory)).unwrap();

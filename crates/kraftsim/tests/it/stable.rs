@@ -164,7 +164,7 @@ fn nothing_changes_once_a_run_is_stable() {
             }
             let run = run_until(&outcome.script, end).unwrap();
             if early_count == 0 {
-                let changes = changes_after(run.clone(), Fact::Quiescent);
+                let changes = changes_after(run.clone(), Fact::Writable);
                 early_count += changes.map_or(0, |changes| changes.len());
             }
             let Some(changes) = changes_after(run, Fact::Stable) else {
@@ -181,7 +181,7 @@ fn nothing_changes_once_a_run_is_stable() {
         failures.join("\n")
     );
     assert!(stable_count >= 20, "only {stable_count} runs became stable");
-    assert!(early_count > 0, "the same check fails for `quiescent`");
+    assert!(early_count > 0, "the same check fails for `writable`");
 }
 
 #[test]

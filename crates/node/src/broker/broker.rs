@@ -17,9 +17,9 @@ use super::lifecycle::{BrokerState, HeartbeatStatus, Lifecycle};
 use super::log_dirs::LogDirs;
 use super::metadata_checks::{check_topic_configs, ignored_broker_configs};
 use super::replicas::IsrExpansions;
-use crate::NodeConfig;
 use crate::config::endpoint_of;
-use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
+use crate::controller_channel::{ChannelAction, RequestChannel, Timeouts};
+use crate::{Channel, NodeConfig};
 
 /// The time that a broker takes, after a metadata change, to create its replicas and let its followers catch up.
 const RECONCILE_DELAY: Time = Time::from_millis(500);
@@ -41,6 +41,7 @@ pub struct Broker {
     /// When the broker next reconciles its replicas with the image.
     replicas_due: Option<Time>,
     replica_channel: RequestChannel<ControllerRequest>,
+    max_replica_timeout: Time,
     /// The time of a state change that [`Self::poll`] has not handled yet.
     wakeup_at: Option<Time>,
     is_stopped: bool,
@@ -169,6 +170,10 @@ impl Broker {
     ) -> Self {
         Broker {
             lifecycle: Lifecycle::new(registration, config.server(), rules.as_deref(), now),
+            replica_channel: RequestChannel::new(Timeouts::of(
+                Channel::AlterPartition,
+                config.server(),
+            )),
             config,
             rules,
             features,
@@ -178,12 +183,17 @@ impl Broker {
             image_offset: None,
             has_loaded_logs: false,
             replicas_due: None,
-            replica_channel: RequestChannel::new(RETRY_TIMEOUT),
+            max_replica_timeout: Time::MAX,
             wakeup_at: None,
             is_stopped: false,
             has_wrong_metadata: false,
             warnings: Vec::new(),
         }
+    }
+
+    /// Shortens the timeouts of the requests about partitions and directories.
+    pub fn limit_replica_timeouts(&mut self, limit: Time) {
+        self.max_replica_timeout = limit;
     }
 
     /// Handles a new image from the metadata loader. `image_offset` is the last offset in the image.
@@ -402,6 +412,8 @@ impl Broker {
         } else {
             return Ok(());
         };
+        let timeouts = Timeouts::of(Channel::of_broker(&request), self.config.server());
+        self.replica_channel.timeouts = timeouts.at_most(self.max_replica_timeout);
         self.replica_channel.enqueue(now, request);
         Ok(())
     }

@@ -11,7 +11,8 @@ use records::{NodeId, Uuid};
 use releases::{Mutants, Rules, Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::fault::BrokerFault;
-use crate::controller_channel::RequestChannel;
+use crate::Channel;
+use crate::controller_channel::{RequestChannel, Timeouts};
 
 const CATCH_UP_HEARTBEAT_INTERVAL: Time = Time::from_millis(10);
 const SHUTDOWN_FIRST_RETRY_DELAY: Time = Time::from_millis(50);
@@ -99,7 +100,7 @@ impl Lifecycle {
             state: BrokerState::Starting,
             epoch: None,
             last_error: None,
-            channel: RequestChannel::new(heartbeat_interval),
+            channel: RequestChannel::new(Timeouts::of(Channel::Heartbeat, config)),
             sent: None,
             acknowledged: None,
             heartbeat_interval,

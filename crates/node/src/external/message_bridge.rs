@@ -18,9 +18,9 @@ use records::NodeId;
 use releases::{Rules, controller_api_versions};
 
 use super::driver::{DriverError, Input};
-use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
+use crate::controller_channel::{ChannelAction, RequestChannel, Timeouts};
 use crate::requester::{ControllerRequester, Requester};
-use crate::{Destination, HandledRequest, Payload, RequestId, Sender, Thread, Versions};
+use crate::{Channel, Destination, HandledRequest, Payload, RequestId, Sender, Thread, Versions};
 
 /// The timeout of admin requests whose schema has no default. Kafka expires a request with a timeout of 0 at once.
 const TIMEOUT_MS: i32 = 60_000;
@@ -106,7 +106,10 @@ impl MessageBridge {
             snapshot_request: None,
             received_requests: BTreeMap::new(),
             next_token: 0,
-            registration: RequestChannel::new(RETRY_TIMEOUT),
+            registration: RequestChannel::new(Timeouts::of(
+                Channel::ControllerRegistration,
+                server,
+            )),
             registration_version: 0,
         }
     }

@@ -16,8 +16,6 @@ use super::shared_procedures::missing_version_procedures;
 use crate::plan::{Edit, Plan};
 use crate::timeouts::{MAX_EXTRA_WAIT, QUORUM_TIMEOUTS};
 
-const FETCH_TIMEOUT: &str = "controller.quorum.fetch.timeout.ms";
-const DEFAULT_FETCH_TIMEOUT_MS: i32 = 2_000;
 /// What a fetch can take beyond the time for which the leader holds it.
 const FETCH_MARGIN_MS: i32 = 100;
 /// What a vote can take: a round trip, and a sync of the voter's disk.
@@ -75,34 +73,29 @@ pub(crate) fn short_vote_timeout(plan: &Plan) -> Option<Finding> {
     })
 }
 
-/// Reports the voters whose fetch timeout can expire while an idle leader holds their fetch. This matters only if the cluster does
-/// not settle.
+/// Reports the voters whose fetch or request timeout can expire while an idle leader holds their fetch. This matters only if the cluster
+/// does not settle.
 pub(crate) fn short_fetch_timeout(world: &World) -> Option<Finding> {
     let processes = || world.machines().filter_map(Machine::process);
     let hold_ms = processes().map(|node| fetch_hold_ms(node, node)).max()?;
-    let too_short = processes().filter(|node| {
-        node.voters().len() > 1
-            && node.voters().voter(node.id()).is_some()
-            && node.config().server().quorum.fetch_timeout_ms < hold_ms + FETCH_MARGIN_MS
-    });
-    let ids: Vec<NodeId> = too_short.map(node::NodeView::id).collect();
-    ids.first()?;
-    let named = nodes(&ids);
-    let description = format!(
-        "{FETCH_TIMEOUT} of {named} is too short: an idle leader holds a fetch for {hold_ms} ms, so the timeout expires and an election begins"
-    );
-    let title =
-        format!("set {FETCH_TIMEOUT}={DEFAULT_FETCH_TIMEOUT_MS} in the configuration of {named}");
-    let value = Some(DEFAULT_FETCH_TIMEOUT_MS.to_string());
-    let edits = ids
-        .iter()
-        .map(|id| Edit::set(*id, FETCH_TIMEOUT, value.clone()));
-    let finding = Finding::new(Cause::Configuration, description);
-    Some(
-        finding
-            .with_node_and_tag(None, FETCH_TIMEOUT)
-            .with_edits(title, edits),
-    )
+    QUORUM_TIMEOUTS.iter().rev().find_map(|timeout| {
+        let (key, default, effect) = (timeout.key, timeout.default_ms, timeout.during_fetch?);
+        let too_short = processes().filter(|node| {
+            node.voters().len() > 1
+                && node.voters().voter(node.id()).is_some()
+                && (timeout.value_ms)(&node.config().server().quorum) < hold_ms + FETCH_MARGIN_MS
+        });
+        let ids: Vec<NodeId> = too_short.map(node::NodeView::id).collect();
+        ids.first()?;
+        let named = nodes(&ids);
+        let description = format!(
+            "{key} of {named} is too short: an idle leader holds a fetch for {hold_ms} ms, so the timeout expires and {effect}"
+        );
+        let title = format!("set {key}={default} in the configuration of {named}");
+        let edits = ids.iter().map(|id| Edit::set(*id, key, Some(default.to_string())));
+        let finding = Finding::new(Cause::Configuration, description);
+        Some(finding.with_node_and_tag(None, key).with_edits(title, edits))
+    })
 }
 
 /// Reports an active controller whose log has metadata but no metadata.version (KAFKA-20839).

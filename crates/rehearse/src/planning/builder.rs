@@ -176,6 +176,7 @@ impl<'a> StepBuilder<'a> {
 
     fn translate(&mut self, step: &PathStep) -> Built {
         match &step.command {
+            Command::Declaration(Declaration::StartTime(..)) => self.push_as_written(step),
             Command::Declaration(declaration) => self.set(declaration),
             Command::Timing(Timing::Roll(roll)) => self.roll(roll, step),
             Command::Timing(Timing::Restart(nodes, release)) => {
@@ -227,7 +228,10 @@ impl<'a> StepBuilder<'a> {
             Command::Action(Action::Network(
                 NetworkAction::CutOneWay(link)
                 | NetworkAction::Delay(link, _)
-                | NetworkAction::Limit(link, _),
+                | NetworkAction::Limit(link, _)
+                | NetworkAction::Loss {
+                    link: Some(link), ..
+                },
             )) => [&link.from, &link.to],
             _ => return Ok(()),
         };

@@ -41,7 +41,9 @@ pub(super) fn advice(command: &Command, outcome: ExpectedOutcome) -> Option<&'st
 
 fn of_declaration(declaration: &Declaration) -> Option<&'static str> {
     Some(match declaration {
-        Declaration::Set { .. } | Declaration::Unset { .. } => return None,
+        Declaration::Set { .. } | Declaration::Unset { .. } | Declaration::StartTime(..) => {
+            return None;
+        }
         Declaration::Controllers(_)
         | Declaration::Observers(_)
         | Declaration::Brokers(_)

@@ -3,6 +3,7 @@ use protocol::delivery::Wire;
 use records::NodeId;
 use releases::Release;
 
+use super::ZoneName;
 use crate::Spanned;
 
 /// A command that configures the simulated cluster or the run.
@@ -63,6 +64,12 @@ pub enum Declaration {
     Accept(Vec<Spanned<String>>),
     /// `environment lan`: how the network, the disks and the timers behave.
     Environment(EnvironmentKind),
+    /// `start-time 20s..90s`: the shortest and the longest time of the starts from here on.
+    StartTime(Time, Time),
+    /// `zone a 1 2`: a named group of nodes.
+    Zone(Spanned<ZoneName>, Vec<Spanned<NodeId>>),
+    /// `latency a b 30ms`: the added time of each message between these two zones, or else between any two.
+    Latency(Option<[Spanned<ZoneName>; 2]>, Time),
 }
 
 impl Declaration {
@@ -87,6 +94,8 @@ impl Declaration {
                 | Declaration::Version(_)
                 | Declaration::Accept(_)
                 | Declaration::Environment(_)
+                | Declaration::Zone(..)
+                | Declaration::Latency(..)
         )
     }
 }

@@ -13,6 +13,7 @@ mod machine;
 mod network;
 mod nodes;
 mod process;
+mod zone;
 
 pub use client::CompoundRequest;
 pub use client::{ClientAction, RELEASE_VERSION, UpgradeType};
@@ -26,6 +27,7 @@ pub use network::{LinkEnds, MessageKind, MessageRange, NetworkAction};
 pub use nodes::{NodeSelector, Nodes};
 pub use process::{DiskPoint, PausedThread, PowerLoss, ProcessAction};
 pub use protocol::delivery::MessageFault;
+pub use zone::ZoneName;
 
 /// An action that changes the world at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]

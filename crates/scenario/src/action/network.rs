@@ -37,6 +37,13 @@ pub enum NetworkAction {
     },
     /// `limit 1 to 3 to 20000 bytes per second`: limits the bandwidth, so that messages queue up.
     Limit(LinkEnds, u64),
+    /// `loss 2% [1 [to] 3]`: loses a share of the packets.
+    Loss {
+        parts_per_million: u32,
+        /// `None` for all links.
+        link: Option<LinkEnds>,
+        is_one_way: bool,
+    },
     /// `drop|delay|strand KIND [A to B] [by TIME|for TIME] [next N [after K]|number K]`: injects a fault into individual messages.
     /// `strand` closes the connection, but still delivers the request late.
     Single {

@@ -1,5 +1,6 @@
 use records::NodeId;
 
+use super::ZoneName;
 use crate::Spanned;
 
 /// One node, or the nodes with a certain role at the time of the command.
@@ -25,6 +26,8 @@ pub enum NodeSelector {
     Follower,
     /// `running`, after `any of` or `all of`: all nodes whose process is running.
     Running,
+    /// `zone a`: the nodes of this zone.
+    Zone(ZoneName),
 }
 
 /// One or more selectors, in source order.

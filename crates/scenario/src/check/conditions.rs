@@ -61,6 +61,8 @@ impl Checker {
             | Fact::Quiescent
             | Fact::RequestsCompleted
             | Fact::Epoch(_)
+            | Fact::Elections(_)
+            | Fact::Outage(_)
             | Fact::Ready
             | Fact::Stable
             | Fact::Writable

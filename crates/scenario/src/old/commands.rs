@@ -1,5 +1,6 @@
 //! Gives each command of an earlier version the form that has the same effect in the current one.
 
+use determinism::Time;
 use releases::Release;
 
 use crate::action::{Action, Declaration, DiskAction, EnvironmentKind, NetworkAction};
@@ -44,6 +45,12 @@ pub(super) fn convert(scenario: &mut Scenario, version: u32) {
     let mut defaults = Vec::new();
     if version < 4 && !declarations().any(|line| matches!(line, Declaration::Environment(_))) {
         defaults.push(Declaration::Environment(EnvironmentKind::Ideal));
+    }
+    if declarations()
+        .any(|line| matches!(line, Declaration::Environment(EnvironmentKind::Lan { .. })))
+        || version >= 4 && !declarations().any(|line| matches!(line, Declaration::Environment(_)))
+    {
+        defaults.push(Declaration::StartTime(Time::ZERO, Time::ZERO));
     }
     if version < 2 && formats_with_default_tool(&statements) {
         defaults.push(Declaration::Release(TOOL_OF_VERSION_1));

@@ -10,7 +10,7 @@ mod transcript;
 use commands::version_of;
 pub use transcript::{comparable_line, comparable_output};
 
-use crate::action::Declaration;
+use crate::action::{Declaration, EnvironmentKind};
 use crate::limits::VERSION;
 use crate::lines::parse_as_written;
 use crate::{Command, ExpectedOutcome, Problem, Scenario, ScenarioLine, Statement};
@@ -76,6 +76,15 @@ pub fn with_version_line(text: &str) -> String {
 pub fn has_implied_try(statement: &Statement) -> bool {
     statement.expected_outcome() == ExpectedOutcome::Any && statement.demand.span.is_empty()
 }
+
+/// Whether the scenario was written for an earlier model of `lan`, so that its run can differ from its transcript.
+pub fn has_earlier_lan(scenario: &Scenario) -> bool {
+    earlier_version(scenario).is_some() && scenario.environment() != EnvironmentKind::Ideal
+}
+
+/// Why the transcript of such a scenario can differ.
+pub const EARLIER_LAN: &str = "This file was written when `lan` had no connections, and neither a power loss nor a stop could meet a sync. \
+    Its commands can have another run.";
 
 /// What the reader of a result should know about the version of a file. `has_violation`: it has a violation that it does not expect.
 pub fn notes(scenario: &Scenario, has_violation: bool) -> Vec<Problem> {

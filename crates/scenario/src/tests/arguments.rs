@@ -26,6 +26,7 @@ pub(super) fn node() -> Gen<Spanned<NodeSelector>> {
         NodeSelector::Follower,
         NodeSelector::Brokers,
         NodeSelector::Controllers,
+        NodeSelector::Zone(crate::action::ZoneName::new("eu-west-1").unwrap()),
         NodeSelector::Active,
         NodeSelector::All,
     ]);

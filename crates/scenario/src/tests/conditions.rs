@@ -66,6 +66,9 @@ pub(super) fn condition() -> Gen<Condition> {
         Just(Fact::Quiescent),
         Just(Fact::RequestsCompleted),
         count().prop_map(Fact::Epoch),
+        count().prop_map(Fact::Elections),
+        (0..1_000_000_000_i64)
+            .prop_map(|micros| Fact::Outage(crate::condition::Count::AtMost(micros))),
         (count(), on()).prop_map(|(count, on)| Fact::LogEnd(count, on)),
         (count(), on()).prop_map(|(count, on)| Fact::Committed(count, on)),
         (option::of(metadata_version()), on()).prop_map(|(v, on)| Fact::MetadataVersion(v, on)),

@@ -58,6 +58,11 @@ fn declaration() -> Gen<Declaration> {
         unspanned(Just("KAFKA-17333".to_owned()).boxed())
             .prop_map(|name| Declaration::Accept(vec![name])),
         Just(Declaration::RandomDelays),
+        (0..900_u64, 0..3_u64).prop_map(|(min, spread)| Declaration::StartTime(
+            Time::from_secs(min),
+            Time::from_secs(min + spread)
+        )),
+        (0..60_000_u64).prop_map(|millis| Declaration::Latency(None, Time::from_millis(millis))),
         environment().prop_map(Declaration::Environment),
         Just(Declaration::Strict),
         Just(Declaration::Pedantic),
@@ -174,6 +179,19 @@ fn network() -> Gen<NetworkAction> {
         Just(NetworkAction::Heal),
         (link(), time()).prop_map(|(link, by)| NetworkAction::Delay(link, by)),
         (link(), any::<u64>()).prop_map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
+        (
+            0..1_000_000_u32,
+            proptest::option::of(link()),
+            any::<bool>()
+        )
+            .prop_map(|(parts_per_million, link, is_one_way)| {
+                let is_one_way = is_one_way && link.is_some();
+                NetworkAction::Loss {
+                    parts_per_million,
+                    link,
+                    is_one_way,
+                }
+            }),
         (node(), option::of(node()), option::of(nodes())).prop_map(|(name, to, on)| {
             NetworkAction::Resolve {
                 name,

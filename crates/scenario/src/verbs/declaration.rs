@@ -7,7 +7,7 @@ use records::NodeId;
 use winnow::combinator::{alt, opt, preceded, repeat};
 use winnow::prelude::*;
 
-use super::environment::environment;
+use super::environment;
 use crate::action::{Declaration, QuorumKind};
 use crate::grammar::{
     Input, ParseResult, abort, after, keyword, node_number, number, one_of, release, text,
@@ -16,7 +16,7 @@ use crate::grammar::{
 use crate::names::canonical_case;
 use crate::nodes::node_numbers;
 use crate::token::{quoted, word_or_quoted};
-use crate::{Problem, Spanned, moment};
+use crate::{Problem, Spanned, duration, moment};
 
 const QUORUM_KINDS: [(&str, QuorumKind); 2] = [
     ("static", QuorumKind::Static),
@@ -26,8 +26,7 @@ const QUORUM_KINDS: [(&str, QuorumKind); 2] = [
 const WIRE_MODES: [(&str, Wire); 2] = [("on", Wire::On), ("off", Wire::Off)];
 
 pub(crate) fn declaration(input: &mut Input<'_>) -> ParseResult<Declaration> {
-    let environment = after("environment", environment).map(Declaration::Environment);
-    alt((header, cluster, settings, environment)).parse_next(input)
+    alt((header, cluster, settings, environment::declaration)).parse_next(input)
 }
 
 /// Parses the lines that describe the file itself. `shows` lists its labels for summary tables.
@@ -170,6 +169,20 @@ impl fmt::Display for Declaration {
             Declaration::Version(_) => write!(f, "version {}", crate::VERSION),
             Declaration::ConnectionErrors => f.write_str("connection errors"),
             Declaration::Environment(kind) => write!(f, "environment {kind}"),
+            Declaration::StartTime(min, max) if min == max => {
+                write!(f, "start-time {}", duration::print(*min))
+            }
+            Declaration::StartTime(min, max) => write!(
+                f,
+                "start-time {}..{}",
+                duration::print(*min),
+                duration::print(*max)
+            ),
+            Declaration::Zone(name, nodes) => write_ids(f, &format!("zone {name}"), nodes),
+            Declaration::Latency(None, time) => write!(f, "latency {}", duration::print(*time)),
+            Declaration::Latency(Some([a, b]), time) => {
+                write!(f, "latency {a} {b} {}", duration::print(*time))
+            }
             Declaration::Strict => f.write_str("strict"),
             Declaration::Pedantic => f.write_str("pedantic"),
             Declaration::RandomDelays => f.write_str("random delays"),

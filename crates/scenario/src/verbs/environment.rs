@@ -1,21 +1,37 @@
-//! Parses and prints what follows `environment`: `ideal`, or `lan [link A..B] [sync A..B]`.
+//! Parses and prints the declarations of the environment: `environment`, `start-time`, `zone` and `latency`.
 
 use std::fmt;
 
 use determinism::Time;
-use winnow::combinator::{alt, opt};
+use winnow::combinator::{alt, cut_err, opt};
 use winnow::prelude::*;
 use winnow::stream::Stream;
 
-use crate::action::EnvironmentKind;
-use crate::grammar::{Input, ParseResult, abort, after, word_of_kind};
+use crate::action::{Declaration, EnvironmentKind};
+use crate::grammar::{Input, ParseResult, abort, after, time, word_of_kind};
+use crate::nodes::{node_numbers, zone_name};
 use crate::{Problem, duration};
 
 /// Every timeout of the quorum is far shorter, so a longer time is a mistake in the unit.
-const MAX_TIME: Time = Time::from_secs(60);
+pub(crate) const MAX_TIME: Time = Time::from_secs(60);
 
-pub(super) fn environment(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
-    alt((after("lan", lan), after("ideal", ideal))).parse_next(input)
+/// A large broker can need minutes to load its logs.
+const MAX_START_TIME: Time = Time::from_secs(3_600);
+
+pub(super) fn declaration(input: &mut Input<'_>) -> ParseResult<Declaration> {
+    let start_time = |input: &mut Input<'_>| range_up_to(input, MAX_START_TIME);
+    let zones = opt((zone_name, cut_err(zone_name)).map(<[_; 2]>::from));
+    alt((
+        after(
+            "environment",
+            alt((after("lan", lan), after("ideal", ideal))),
+        )
+        .map(Declaration::Environment),
+        after("start-time", start_time).map(|(min, max)| Declaration::StartTime(min, max)),
+        after("zone", (zone_name, node_numbers)).map(|(name, ids)| Declaration::Zone(name, ids)),
+        after("latency", (zones, time)).map(|(zones, time)| Declaration::Latency(zones, time)),
+    ))
+    .parse_next(input)
 }
 
 fn ideal(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
@@ -41,19 +57,23 @@ fn lan(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
     Ok(EnvironmentKind::Lan { link, sync })
 }
 
-/// Parses `1ms..5ms`, or `2ms` for a fixed time.
 fn range(input: &mut Input<'_>) -> ParseResult<(Time, Time)> {
+    range_up_to(input, MAX_TIME)
+}
+
+/// Parses `1ms..5ms`, or `2ms` for a fixed time.
+fn range_up_to(input: &mut Input<'_>, limit: Time) -> ParseResult<(Time, Time)> {
     let word = word_of_kind(input, "times such as 1ms..5ms", |word| {
         word.starts_with(|c: char| c.is_ascii_digit())
             .then_some(word)
     })?;
-    parse_range(word.value).or_else(|mut problem| {
+    parse_range(word.value, limit).or_else(|mut problem| {
         problem.span = word.span.clone();
         abort(input, problem)
     })
 }
 
-fn parse_range(word: &str) -> Result<(Time, Time), Problem> {
+fn parse_range(word: &str, limit: Time) -> Result<(Time, Time), Problem> {
     let reject =
         |message: String, hint: String| Err(Problem::new(0..0, message).with_suggestion(hint));
     let (first, last) = word.split_once("..").unwrap_or((word, word));
@@ -74,10 +94,10 @@ fn parse_range(word: &str) -> Result<(Time, Time), Problem> {
             format!("write `{last}..{first}`"),
         );
     }
-    if max > MAX_TIME {
+    if max > limit {
         return reject(
-            format!("`{last}` is too long for every message or sync"),
-            format!("the longest time is {}", duration::print(MAX_TIME)),
+            format!("`{last}` is too long for every message, sync or start"),
+            format!("the longest time is {}", duration::print(limit)),
         );
     }
     Ok((min, max))

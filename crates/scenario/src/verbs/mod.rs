@@ -7,7 +7,7 @@ pub mod assertion;
 pub mod client;
 pub mod declaration;
 pub mod disk;
-mod environment;
+pub(crate) mod environment;
 pub mod inspection;
 pub mod machine;
 mod metadata;

@@ -3,13 +3,14 @@
 
 use std::fmt;
 
-use winnow::combinator::{alt, opt, separated, terminated};
+use winnow::combinator::{alt, cut_err, opt, separated, terminated};
 use winnow::prelude::*;
 
 use crate::action::{LinkEnds, MessageFault, MessageKind, MessageRange, NetworkAction};
 use crate::duration;
 use crate::grammar::{
-    Input, ParseResult, after, after_either, bar, keyword, number, one_of, ordinal, time,
+    Input, ParseResult, after, after_either, bar, is_digits, keyword, number, one_of, ordinal,
+    time, word_of_kind,
 };
 use crate::nodes::{node, nodes};
 
@@ -86,6 +87,7 @@ fn links(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
         after("limit", (link, after("to", bytes_per_second)))
             .map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
         after("resolve", resolve),
+        after("loss", loss),
     ))
     .parse_next(input)
 }
@@ -121,6 +123,29 @@ fn link(input: &mut Input<'_>) -> ParseResult<LinkEnds> {
     (node, after("to", node))
         .map(|(from, to)| LinkEnds { from, to })
         .parse_next(input)
+}
+
+fn loss(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
+    let rate = word_of_kind(
+        input,
+        "a share below 100%, such as 2% or 0.5%",
+        parts_per_million,
+    )?;
+    let ends = opt((node, opt(keyword("to")), cut_err(node))).parse_next(input)?;
+    Ok(NetworkAction::Loss {
+        parts_per_million: rate.value,
+        is_one_way: ends.as_ref().is_some_and(|(_, to, _)| to.is_some()),
+        link: ends.map(|(from, _, to)| LinkEnds { from, to }),
+    })
+}
+
+/// Reads a percentage with up to four decimals.
+fn parts_per_million(word: &str) -> Option<u32> {
+    let number = word.strip_suffix('%')?;
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
+    let is_number = is_digits(whole) && is_digits(fraction) && fraction.len() <= 4;
+    let parts = format!("{whole}{fraction:0<4}").parse().ok();
+    parts.filter(|parts| is_number && *parts < 1_000_000)
 }
 
 fn link_delay(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
@@ -236,6 +261,27 @@ impl fmt::Display for NetworkAction {
                 }
                 let flag = if *spares_itself { " except-itself" } else { "" };
                 write!(f, "{}{flag}", crate::token::optional("on", on.as_ref()))
+            }
+            NetworkAction::Loss {
+                parts_per_million,
+                link,
+                is_one_way,
+            } => {
+                let rate = format!(
+                    "{}.{:04}",
+                    parts_per_million / 10_000,
+                    parts_per_million % 10_000
+                );
+                write!(
+                    f,
+                    "loss {}%",
+                    rate.trim_end_matches('0').trim_end_matches('.')
+                )?;
+                match link {
+                    Some(link) if *is_one_way => write!(f, " {link}"),
+                    Some(LinkEnds { from, to }) => write!(f, " {from} {to}"),
+                    None => Ok(()),
+                }
             }
             NetworkAction::Limit(link, bytes) => {
                 write!(f, "limit {link} to {bytes} bytes per second")

@@ -23,7 +23,7 @@ pub use crate::verbs::syntax::{Roll, Timing, WriteUntil};
 use crate::{Problem, duration};
 
 /// The default limit of `make-leader`. Before 4.0, the chosen voter can lose many rounds to rivals that have voted for themselves.
-const ELECTION_TIMEOUT: Time = Time::from_secs(120);
+pub const ELECTION_TIMEOUT: Time = Time::from_secs(120);
 
 /// Parses a timing command, using `command` for a nested command. The caller parses the body of a `repeat`.
 pub(crate) fn timing(

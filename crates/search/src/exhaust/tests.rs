@@ -4,7 +4,7 @@ use scenario::parse;
 use super::{Bounds, Counterexample, ExhaustiveSearch, SearchResult, StartError};
 use crate::InputFiles;
 
-const ONE_NODE: &str = "controllers 1\nformat 1\n";
+const ONE_NODE: &str = "controllers 1\nstart-time 0s\nformat 1\n";
 /// Both followers get the first records in the same instant.
 const THREE_NODES: &str = "controllers 1 2 3\nset 1 controller.quorum.election.timeout.ms 100\nformat all\nstart all\n\
                      run until quiet within 10s\nrun until log-end at-least 14 within 1s\nrun 4ms\n";

@@ -140,7 +140,7 @@ impl Sweep<'_> {
             let condition = Condition::all([Fact::Running(Nodes::single(node)), Fact::Stable]);
             handling.wait = Some((
                 line,
-                Timing::RunUntil(condition, LIVENESS_BOUND, None).into(),
+                Timing::RunUntil(condition, LIVENESS_BOUND + self.start_time, None).into(),
             ));
         } else {
             // A wait inside a `repeat` would apply to every round.
@@ -184,7 +184,7 @@ impl Sweep<'_> {
         let mut again = Statement::new(refused.command.value.clone());
         // A statement is identified by where it starts.
         again.command.span = refused.command.span.start + 1..refused.command.span.end;
-        let wait = Timing::RunUntil(Fact::Stable.into(), LIVENESS_BOUND, None);
+        let wait = Timing::RunUntil(Fact::Stable.into(), LIVENESS_BOUND + self.start_time, None);
         handling.retry = Some((line, [Statement::new(wait.into()), again]));
         true
     }
@@ -208,7 +208,9 @@ impl Sweep<'_> {
             _ => true,
         });
         let count = checks.count();
-        let is_down = trial.failed_at.is_some_and(|end| end < at + DOWNTIME);
+        let is_down = trial
+            .failed_at
+            .is_some_and(|end| end < at + DOWNTIME + self.start_time);
         is_down && std::mem::replace(&mut handling.trailing_line_count, count) != count
     }
 

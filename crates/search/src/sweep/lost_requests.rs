@@ -62,12 +62,16 @@ impl LostRequests {
 }
 
 /// Whether the fault can be the reason why a request has no definite response.
-pub(super) fn can_cost(point: &SweepPoint, request: &UnacknowledgedRequest) -> bool {
+pub(super) fn can_cost(
+    point: &SweepPoint,
+    start_time: Time,
+    request: &UnacknowledgedRequest,
+) -> bool {
     if request.is_pending {
         // A crash closes the connection, and a leader that resigns responds. Otherwise, the controller owes a response.
         return matches!(point, SweepPoint::Loss { from, to, .. } if [from, to].contains(&&ADMINISTRATOR));
     }
-    let recovered_at: Time = point.at() + DOWNTIME + ALL_TIMEOUTS;
+    let recovered_at: Time = point.at() + DOWNTIME + start_time + ALL_TIMEOUTS;
     request.at <= recovered_at
 }
 

@@ -87,7 +87,7 @@ impl Planner {
                 self.messages.next();
                 None
             }
-            TraceEvent::Arrived { .. } => None,
+            TraceEvent::Arrived { .. } | TraceEvent::Disconnected { .. } => None,
         }
     }
 

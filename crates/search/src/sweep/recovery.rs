@@ -175,6 +175,10 @@ impl Recovery {
         &self,
         cluster: &mut Continuation<'_, '_, '_>,
     ) -> Result<bool, Problem> {
+        let starting = cluster.run().after_starts(Time::ZERO);
+        if starting > Time::ZERO {
+            cluster.execute(Timing::RunFor(starting).into())?;
+        }
         for stage in &self.stages {
             // Allow time for the exits that the fault-free run also has, so that those nodes are not awaited.
             if *stage == Stage::CaughtUp && self.compare_exits(cluster.run()).1 > 0 {

@@ -145,7 +145,7 @@ fn a_crash_that_ends_a_wait_does_not_make_a_roll_skip_the_node() {
 
 #[test]
 fn a_remove_command_is_not_a_crash_point() {
-    let text = "release 4.3.1\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
+    let text = "release 4.3.1\ncontrollers 1\nstart-time 0s\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
     let crashes_at = |file: &str| {

@@ -119,7 +119,7 @@ impl Sweep<'_> {
         ScenarioInputs::new(scenario, options, self.files).attribute(judgement, outcome.events);
         let lost = LostRequests::excuse(
             judgement,
-            |request| can_cost(point, request),
+            |request| can_cost(point, self.start_time, request),
             (self.scenario, &self.judgement),
             (options, self.files),
         );

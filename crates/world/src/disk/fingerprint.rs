@@ -23,6 +23,7 @@ impl SimDisk {
             disk_state,
             disk_latency,
             write_back,
+            unfinished,
             // Each event resets these.
             sync_count: _,
             syncs_take_time: _,
@@ -81,6 +82,7 @@ impl SimDisk {
             disk_state,
             disk_latency,
             write_back,
+            unfinished.summary(),
         ));
     }
 }

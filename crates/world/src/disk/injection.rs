@@ -43,6 +43,12 @@ impl SimDisk {
             operation_log.push((operation, path.into()));
         }
         if operation.changes_disk() {
+            if !matches!(
+                operation,
+                Operation::Append | Operation::Sync | Operation::SyncDirectory
+            ) {
+                self.before_change();
+            }
             let number = self.operations;
             self.operations += 1;
             if self.crash_at_operation == Some(number) {

@@ -17,6 +17,7 @@ mod sharing;
 mod sim_disk;
 #[cfg(test)]
 mod tests;
+mod unfinished_syncs;
 mod view;
 mod write_back;
 

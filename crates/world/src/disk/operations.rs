@@ -81,9 +81,11 @@ impl Disk for SimDisk {
 
     fn sync(&mut self, path: &str) -> Result<()> {
         let path = &*normalize(path);
+        let position = self.sync_count;
         let takes_effect = self.check_sync_faults(Operation::Sync, path)?;
         let id = self.existing_file(Operation::Sync, path)?;
         if takes_effect {
+            self.before_sync(position, Some(id));
             self.file_mut(id).sync();
             self.content_changed(id, true);
             self.sync_truncations();
@@ -117,11 +119,13 @@ impl Disk for SimDisk {
 
     fn sync_dir(&mut self, dir: &str) -> Result<()> {
         let dir = &*normalize(dir);
+        let position = self.sync_count;
         let takes_effect = self.check_sync_faults(Operation::SyncDirectory, dir)?;
         self.require_directory(Operation::SyncDirectory, dir)?;
         if !takes_effect {
             return Ok(());
         }
+        self.before_sync(position, None);
         self.sync_entries(dir);
         self.sync_truncations();
         self.drop_unnamed_files();

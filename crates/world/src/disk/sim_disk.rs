@@ -11,6 +11,7 @@ use super::content::FileContent;
 use super::fault::DiskFault;
 use super::file::{File, FileId, Mode};
 use super::names::{DirEntry, descendants, is_root, is_shareable, normalize, prefix_of};
+use super::unfinished_syncs::UnfinishedSyncs;
 
 /// The disk of a machine, in memory.
 ///
@@ -62,6 +63,7 @@ pub struct SimDisk {
     /// Whether the machine has lost power since the last [`Self::recover`].
     pub(super) has_lost_power: bool,
     pub(super) write_back: WriteBack,
+    pub(super) unfinished: UnfinishedSyncs,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -200,6 +202,7 @@ impl SimDisk {
 
     pub(super) fn lose_unsynced(&mut self, mut rng: Option<Rng>) {
         self.has_lost_power = true;
+        self.finish_syncs();
         self.changes.invalidate(self.operations);
         let changes = std::mem::take(&mut self.unsynced_entries);
         let mut dir_changes_survive = changes.is_empty();
@@ -287,6 +290,7 @@ impl SimDisk {
 
     /// Makes all written data durable. This is used after loading files from outside.
     pub fn sync_all(&mut self) {
+        self.finish_syncs();
         self.sync_all_entries();
         let unsynced = self
             .files

@@ -14,7 +14,7 @@ use world::TraceOptions;
 const DOWNTIME: Time = Time::from_secs(1);
 
 const BOOTSTRAP: &str =
-    "controllers 1 2 3\nformat all\nstart all\nrun until working within 20s\nrun 3s\n";
+    "controllers 1 2 3\nformat all\nstart all\nrun until working within 20s\nrun 7s\n";
 
 /// Sweeps the points of a scenario that `is_selected` chooses.
 fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPoint, SweepTrial)> {
@@ -51,8 +51,10 @@ fn every_point_injects_its_fault() {
     let play =
         |scenario: &Scenario| run(scenario, &Options::default(), &mut |_| Err(String::new()));
     let fault_free = play(&scenario).unwrap();
-    // Skip the points in the last second, because a process that crashes then does not restart before the end.
-    let restarts_before_end = |point: &&SweepPoint| point.at() + DOWNTIME < fault_free.simulated;
+    // A process that crashes in the last seconds has not started again at the end.
+    let start_time = world::Environment::LAN.start().1;
+    let restarts_before_end =
+        |point: &&SweepPoint| point.at() + DOWNTIME + start_time < fault_free.simulated;
     for point in sweep.points.iter().filter(restarts_before_end).step_by(7) {
         let outcome = play(&sweep.scenario_with_fault(point)).unwrap();
         assert_eq!(outcome.warnings, [], "{point}");

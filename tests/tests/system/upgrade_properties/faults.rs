@@ -55,6 +55,7 @@ fn every_kind_fires_in_a_roll_and_is_in_its_scenario() {
         " disk ",
         " slow ",
         " pause ",
+        " loss ",
         " isolate ",
     ];
     assert_eq!(commands.len(), Fault::ALL.len());

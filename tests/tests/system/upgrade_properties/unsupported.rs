@@ -66,7 +66,7 @@ fn no_unsupported_step_excuses_a_violation() {
     #[rustfmt::skip]
     let cases = [
         ("4.3.1", "voters 1; format by 4.4.0; format scram-users 1; unsupported FirstStart", "formatted-by-4.4-for-an-older-server"),
-        ("4.4.0", "unsupported ReformatLeader", "leader-with-an-empty-disk"),
+        ("4.4.0", "start-time 0s; unsupported ReformatLeader", "leader-with-an-empty-disk"),
         ("4.4.0", "unsupported ReformatMajority", "formatted-during-an-outage"),
     ];
     for (release, items, cause) in cases {

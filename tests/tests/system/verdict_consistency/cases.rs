@@ -10,7 +10,7 @@ use super::entry_points::{ScenarioFile, run_json_command};
 
 const THREE_VOTERS: &str = "controllers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
 const ROLLBACK: &str = "upgrade 3 to 4.0.2\nrun 5s\n"; // Node 3 exits: 4.0.2 is too old for the cluster.
-const SOLE_VOTER: &str = "controllers 1\nrelease 3.9.2\nset metadata.max.idle.interval.ms 0\nformat 1\nstart 1\nrun 5s\n";
+const SOLE_VOTER: &str = "controllers 1\nstart-time 0s\nrelease 3.9.2\nset metadata.max.idle.interval.ms 0\nformat 1\nstart 1\nrun 5s\n";
 
 /// Returns [passed runs, failed runs] from the JSON output of `sweep`, whose `endings` groups the runs by outcome.
 fn run_counts(sweep: &Value) -> [u64; 2] {

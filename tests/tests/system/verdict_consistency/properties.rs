@@ -155,7 +155,15 @@ fn all_entry_points_agree_on_generated_scenarios() {
             .unwrap();
         let seeds =
             &file.run_json(&format!("run --seeds {seed}..={seed}")).1["scenarios"][0]["seeds"];
-        assert_eq!(seeds["failed"][0].is_null(), judgement.passed(), "{text}");
+        // `--seeds` only counts a fault that meets nothing.
+        if seeds["missed_faults"] == serde_json::json!({}) {
+            let is_open = seeds["results"]["no-verdict"] == 1;
+            assert_eq!(
+                seeds["failed"][0].is_null() && !is_open,
+                judgement.passed(),
+                "{text}"
+            );
+        }
         assert_same(&json_results(seeds), &results(&judgement.checks()), &text);
 
         // Disabling a known bug that is reported as a cause must change the run.

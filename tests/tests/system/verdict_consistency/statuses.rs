@@ -157,8 +157,9 @@ fn one_form_is_printed_and_no_foreign_file_is_replaced() {
 fn every_search_follows_the_rule() {
     let idle = Folder::with("version 5\ncontrollers 1\nformat all\nstart all\n");
     idle.assert_verdict("sweep $/a --only losses", 2, "no verdict");
-    let folder =
-        Folder::with("version 5\nrelease 3.9.2\ncontrollers 1\nformat all\nstart all\nrun 3s\n");
+    let folder = Folder::with(
+        "version 5\nrelease 3.9.2\ncontrollers 1\nstart-time 0s\nformat all\nstart all\nrun 3s\n",
+    );
     folder.assert_verdict(
         "sweep $/a --only crashes --accept all",
         0,

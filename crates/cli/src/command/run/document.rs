@@ -105,6 +105,9 @@ struct ScenarioResult<'a> {
     hash: String,
     events: u64,
     simulated_us: u64,
+    elections: u64,
+    /// `None` if the quorum was never writable.
+    longest_outage_us: Option<u64>,
     last_errors: Vec<LastErrorDocument>,
     activations: Vec<ActivationDocument<'a>>,
     #[serde(serialize_with = "outcomes::serialize")]
@@ -185,7 +188,7 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         let located = problems.iter().map(|problem| locate(problem, text, None));
         located.collect()
     };
-    let judgement = &outcome.judgement;
+    let (judgement, measured) = (&outcome.judgement, &outcome.measurements);
     let violation = |entry: &JudgedViolation| Violation {
         details: json::violation(&entry.violation),
         expected: judgement.status(entry) == Status::Expected,
@@ -230,6 +233,8 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         hash: format!("{:016x}", outcome.hash),
         events: outcome.events,
         simulated_us: outcome.simulated.as_micros(),
+        elections: measured.won_elections + measured.undecided_elections,
+        longest_outage_us: (measured.first_writable).map(|_| measured.longest_outage.as_micros()),
         last_errors: last_errors(outcome, text),
         activations: activations.collect(),
         outcome: &outcome.bootstrap,

@@ -9,7 +9,7 @@ use engine::observer::{BootstrapOutcome, Difference, EventData, JournalEvent};
 use engine::playback::Mismatch;
 use invariants::Violation;
 use releases::{Severity, harm};
-use scenario::{Command, LineColumn, Span};
+use scenario::{Command, LineColumn, Span, old};
 use summary::{Block, Summary, Tone, whole};
 
 use super::report::RunReport;
@@ -373,6 +373,10 @@ fn difference(report: &RunReport, text: &str, mismatch: &Mismatch) -> Finding {
             .iter()
             .map(move |line| (tone, format!("{sign} {line}")))
     });
+    let (file, has_earlier_lan) = (
+        shell::path(&report.source.path),
+        old::has_earlier_lan(&report.scenario),
+    );
     let advice = if report.has_real_node() {
         Block::step("note", "Real nodes have printed the new lines.")
     } else if !report.outcome.expectations_hold() {
@@ -380,13 +384,15 @@ fn difference(report: &RunReport, text: &str, mismatch: &Mismatch) -> Finding {
             "note",
             "This can follow from the other problems, so solve them first.",
         )
+    } else if has_earlier_lan {
+        Block::command("to renew it", format!("kraftsim migrate {file}"))
     } else {
-        let file = shell::path(&report.source.path);
         Block::command("if + is right", format!("kraftsim run --bless {file}"))
     };
     let headline = "lines with - are only in the scenario, lines with + were printed";
     let summary = Summary::new(Tone::Bad, "other output", headline)
         .with_all(place(report, text, &mismatch.span))
+        .with_all(has_earlier_lan.then(|| Block::step("cause", old::EARLIER_LAN)))
         .with(advice)
         .with(Block::Lines(diff.collect()));
     let gist = if report.only_output_differs() {

@@ -86,6 +86,7 @@ fn measurements<'a>(report: &RunReport, seeds: &'a SeedRuns) -> Vec<Measurement<
             &measurements.unwritable,
             seconds as _,
         ),
+        ("longest outage", &measurements.longest_outage, seconds as _),
         ("elections", &measurements.elections, number),
         (
             "elections without a winner",
@@ -176,6 +177,7 @@ pub(super) struct Document {
     waits: Vec<Wait>,
     first_writable_us: Figures,
     unwritable_us: Figures,
+    longest_outage_us: Figures,
     elections: Figures,
     elections_without_winner: Figures,
     outages_cut_short: u64,
@@ -195,6 +197,7 @@ pub(super) fn document(report: &RunReport, seeds: &SeedRuns) -> Document {
         waits: waits.collect(),
         first_writable_us: (&measurements.first_writable).into(),
         unwritable_us: (&measurements.unwritable).into(),
+        longest_outage_us: (&measurements.longest_outage).into(),
         elections: (&measurements.elections).into(),
         elections_without_winner: (&measurements.undecided_elections).into(),
         outages_cut_short: measurements.open_outages,

@@ -17,6 +17,7 @@ pub(super) struct SeedMeasurements {
     pub(super) undecided_elections: Distribution,
     pub(super) first_writable: Distribution,
     pub(super) unwritable: Distribution,
+    pub(super) longest_outage: Distribution,
     /// The number of seeds in which `unwritable` has a value, although the scenario ended during an outage.
     pub(super) open_outages: u64,
 }
@@ -37,6 +38,8 @@ impl SeedMeasurements {
         let is_known = first_writable.is_some() && (run.ends_writable || !has_failed_wait);
         self.unwritable
             .add(is_known.then(|| run.unwritable.as_micros()));
+        self.longest_outage
+            .add(is_known.then(|| run.longest_outage.as_micros()));
         self.open_outages += u64::from(is_known && !run.ends_writable);
     }
 

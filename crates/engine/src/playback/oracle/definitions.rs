@@ -143,6 +143,8 @@ impl<'a> Reference<'a> {
             )),
             Fact::RequestsCompleted => Some(self.run.world().pending_admin_requests() == 0),
             Fact::Response(code) => Some(self.response()? == code),
+            // These need the history of the run.
+            Fact::Elections(_) | Fact::Outage(_) => unreachable!("no test draws `{fact}`"),
             Fact::Epoch(count) => Some(count_matches(
                 *count,
                 self.running().map(Node::epoch).max()?.into(),
@@ -271,6 +273,7 @@ impl<'a> Reference<'a> {
             | NodeSelector::Running
             | NodeSelector::Brokers
             | NodeSelector::Controllers
+            | NodeSelector::Zone(_)
             | NodeSelector::All => None,
         };
         let is_selected = |machine: &&Machine| match selector {

@@ -16,6 +16,10 @@ impl Run {
         let Some(node) = machine.process().filter(|_| is_up) else {
             return false;
         };
+        if machine.is_starting(self.now()) {
+            reason.set("it is starting");
+            return false;
+        }
         let Some(leader) = self.leading_process() else {
             reason.set(super::NO_LEADER);
             return false;

@@ -157,6 +157,10 @@ impl Run {
             Fact::Partitions(state, count) => self.check_partition_count(*state, *count, reason),
             Fact::RequestsCompleted => self.all_requests_completed(reason).into(),
             Fact::Epoch(count) => self.check_epoch(*count, reason),
+            Fact::Elections(count) => {
+                check_count("elections", *count, Ok(self.elections_since_mark()), reason)
+            }
+            Fact::Outage(bound) => self.check_outage(*bound, reason),
             Fact::LogEnd(count, on) => self.has_log_end(*count, on, reason),
             Fact::Committed(count, on) => self.check_high_watermark(*count, on, reason),
             Fact::MetadataVersion(version, on) => {

@@ -20,9 +20,10 @@ impl Run {
         node.is_some_and(|node| (node.id(), node.epoch()) == (id, epoch))
     }
 
-    /// Records the current leader as the reference for `leader-unchanged`. Returns whether there is a leader.
+    /// Records the current leader as the reference for `leader-unchanged`, and restarts `elections` and `outage`. Returns whether there is a leader.
     pub fn mark_leader(&mut self) -> bool {
         let current = self.leading_process().map(|node| (node.id(), node.epoch()));
+        self.mark_availability();
         self.effects.marked_leader = current.or(self.effects.marked_leader);
         current.is_some()
     }
@@ -79,8 +80,10 @@ impl Run {
             return format!("node {id} is active, and no metadata.version is committed");
         }
         let down = machines().filter_map(|machine| {
-            let why = machine.down_reason()?;
-            Some(format!("node {}: {why}", machine.id()))
+            if machine.is_starting(self.now()) {
+                return Some(format!("node {} is starting", machine.id()));
+            }
+            Some(format!("node {}: {}", machine.id(), machine.down_reason()?))
         });
         let down: Vec<String> = down.collect();
         if down.is_empty() {
@@ -112,7 +115,10 @@ impl Run {
         let mut first = None;
         for machine in self.machines() {
             let id = machine.id();
-            let state = machine.process().and_then(|node| {
+            let process = machine
+                .process()
+                .filter(|_| !machine.is_starting(self.now()));
+            let state = process.and_then(|node| {
                 // Logs that end with the same offset and epoch are equal (log matching).
                 let end = node.log_end()?;
                 Some((node.leader()?, node.epoch(), end))

@@ -18,12 +18,15 @@ use crate::run::Run;
 
 /// What a round trip can take beyond the delay of its links: random delays, disk writes, and the linger before an append.
 const ROUND_TRIP_MARGIN: Time = Time::from_millis(50);
+/// Twenty fetches of an idle follower.
+const PROOF_OF_A_LASTING_LEADER: Time = Time::from_secs(10);
 
 /// What a node has yet to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Pending {
     /// It cannot append to its log, for this reason.
     Append(&'static str),
+    Start,
     Notice,
     Resume,
     Resignation,
@@ -48,12 +51,13 @@ impl fmt::Display for Pending {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Pending::Append(why) => why,
+            Pending::Start => "it is starting",
             Pending::Notice => "it has not had the time to notice its fault",
             Pending::Resume => "its pause has not ended",
             Pending::Resignation => "it has not given up its earlier leadership",
             Pending::Disruption => "it cannot reach the leader, and its elections can depose it",
             Pending::Follow => "it does not follow the leader",
-            Pending::Timeout => "its fetch timeout can expire before the next fetch completes",
+            Pending::Timeout => "its controller.quorum.fetch.timeout.ms can expire before the next fetch completes",
             Pending::CatchUp => "it has not loaded the committed records",
             Pending::Request => "it has a request to handle",
             Pending::Commit => "it has a change to commit",
@@ -205,6 +209,7 @@ impl<'a> WritableCluster<'a> {
         let Some(node) = machine.process() else {
             return Ok(());
         };
+        require(!machine.is_starting(self.run.now()), Pending::Start)?;
         require(self.has_noticed_fault(machine, node), Pending::Notice)?;
         if machine.is_paused() {
             return require(!world.will_resume(id), Pending::Resume);
@@ -282,6 +287,13 @@ impl<'a> WritableCluster<'a> {
     /// Whether a voter's fetch timeout, or the leader's check-quorum timeout, outlasts a fetch that the leader holds as long as it can.
     fn outlasts_next_fetch(self, node: NodeView<'_>, round_trip: Time) -> bool {
         let hold = millis(fetch_hold_ms(node, self.leader));
+        // With pre-vote, a timeout that keeps expiring need not depose the leader. Only time tells whether it does.
+        if millis(node.config().server().quorum.fetch_timeout_ms)
+            <= hold + round_trip + ROUND_TRIP_MARGIN
+            && self.run.time_since_election() >= PROOF_OF_A_LASTING_LEADER
+        {
+            return true;
+        }
         // The timers of a real node cannot be inspected.
         let remaining_ms = node.model().map_or_else(
             || Some(node.config().server().quorum.fetch_timeout_ms.into()),

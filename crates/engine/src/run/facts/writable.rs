@@ -4,9 +4,10 @@ use determinism::Time;
 use node::{Lifecycle, NodeView, Thread};
 use raft::Role;
 use records::ReplicaKey;
+use scenario::condition::Count;
 use world::{DiskState, Machine};
 
-use super::Reason;
+use super::{Reason, Truth};
 use crate::run::Run;
 
 /// How long a resumed leader needs to run its raft thread, and so to resign if the pause was too long.
@@ -28,6 +29,8 @@ impl Run {
         let is_slow = write_time > Time::ZERO && write_time >= timeout;
         if machine.is_paused() {
             Some("it is paused")
+        } else if machine.is_starting(self.now()) {
+            Some("it is starting")
         } else if machine.is_halting()
             || machine.process().map(NodeView::lifecycle) != Some(Lifecycle::Running)
         {
@@ -42,6 +45,10 @@ impl Run {
         } else {
             None
         }
+    }
+
+    pub(in crate::run) fn is_writable_now(&self) -> bool {
+        self.is_writable(&mut Reason::Discard)
     }
 
     pub(super) fn is_writable(&self, reason: &mut Reason<'_>) -> bool {
@@ -66,6 +73,16 @@ impl Run {
             None => format!("node {} replicates to a majority", leader.id()),
         });
         obstacle.is_none()
+    }
+
+    pub(super) fn check_outage(&self, bound: Count, reason: &mut Reason<'_>) -> Truth {
+        const NEVER_WRITABLE: &str = "the quorum has not been writable yet";
+        let Some(longest) = self.longest_outage_since_mark() else {
+            reason.set(NEVER_WRITABLE);
+            return Truth::Unknown(NEVER_WRITABLE);
+        };
+        reason.describe(|| format!("the longest time without writes is {longest}"));
+        bound.matches(longest.as_micros() as i64).into()
     }
 
     /// Why an active controller cannot commit; `None` if it can. Followers need only be able to fetch, not be fetching now.

@@ -133,6 +133,7 @@ impl Run {
                 *down == DownReason::Killed || down.crashed_at_disk() || down.is_error_exit()
             });
         if self.is_up(id) || was_killed {
+            disk.undo_unfinished_syncs(self.now());
             disk.power_loss();
         } else {
             disk.sync_all();

@@ -1,4 +1,4 @@
-//! Performs `cut`, `break`, `isolate`, `split`, `mend`, `heal`, `delay`, `limit`, `drop`, `strand` and `resolve`.
+//! Performs `cut`, `break`, `isolate`, `split`, `mend`, `heal`, `delay`, `limit`, `loss`, `drop`, `strand` and `resolve`.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -53,6 +53,13 @@ impl Run {
     ) -> Range<usize> {
         self.record_outages();
         self.last_fault_at = self.now();
+        self.track_operation();
+        // A lost request would block its connection until its timeout, also for the first fetch from the new leader.
+        let fate = if self.world.environment().is_ideal() {
+            MessageFault::Dropped
+        } else {
+            MessageFault::Stranded(Time::MAX)
+        };
         let network = self.world.network_mut();
         let first = network.rules_used().len();
         for link in links {
@@ -61,7 +68,7 @@ impl Run {
                 kind: Some(kind.name()),
                 after: 0,
                 count: u64::MAX,
-                fate: MessageFault::Dropped,
+                fate,
             });
         }
         first..network.rules_used().len()
@@ -71,6 +78,7 @@ impl Run {
         self.record_outages();
         self.last_fault_at = self.now();
         self.world.network_mut().remove_rules(rules);
+        self.track_operation();
     }
 
     /// Records that the impairment should affect a message, so that an ineffective command is reported. Must precede the change.
@@ -157,6 +165,13 @@ impl Run {
                     network.set_bandwidth(direction, *bytes_per_second);
                 }
             }
+            NetworkAction::Loss {
+                parts_per_million,
+                link,
+                is_one_way,
+            } => {
+                self.set_loss(*parts_per_million, link.as_ref(), *is_one_way, span);
+            }
             // A fault of individual messages, rather than of a whole link.
             NetworkAction::Single {
                 fate: fault,
@@ -166,6 +181,31 @@ impl Run {
             } => {
                 self.add_rule(*fault, *kind, link.as_ref(), *range, span);
             }
+        }
+    }
+
+    fn set_loss(&mut self, rate: u32, link: Option<&LinkEnds>, is_one_way: bool, span: &Span) {
+        let mut directions = match link {
+            Some(link) => self.directions(link, span),
+            None => links_between(&self.all_nodes(), &self.all_nodes()),
+        };
+        if link.is_some() && !is_one_way {
+            let reversed = directions.clone().into_iter();
+            directions
+                .extend(reversed.map(|Direction { from, to }| Direction { from: to, to: from }));
+        }
+        if directions
+            .iter()
+            .all(|it| self.world.network().loss(*it) == rate)
+        {
+            self.effects
+                .no_effect("it changes the packet loss of no link");
+        } else if rate > 0 {
+            self.expect_impairment(&directions, Impairment::Loss(rate));
+        }
+        let rng = self.world.fork_rng("packet loss");
+        for direction in directions {
+            self.world.network_mut().set_loss(direction, rate, &rng);
         }
     }
 

@@ -30,7 +30,8 @@ impl Run {
                             format!("node {id} is paused, and does not stop")
                         });
                     }
-                    self.world.stop_within(id, limit.unwrap_or(STOP_TIMEOUT));
+                    let default = STOP_TIMEOUT + self.world.remaining_start_time();
+                    self.world.stop_within(id, limit.unwrap_or(default));
                     self.observe(id);
                 }
             }

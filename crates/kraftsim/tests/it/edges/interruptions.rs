@@ -172,7 +172,8 @@ mod signals {
         };
         dir.run("run flaky.scenario --seeds 9 --report flaky.html");
         assert!(has_banner("flaky.html", "failed"));
-        let expects_exit = "controllers 1\nformat 1\nstart 1\nrun 30ms\nexpect no running 1\n";
+        let expects_exit =
+            "controllers 1\nstart-time 0s\nformat 1\nstart 1\nrun 30ms\nexpect no running 1\n";
         dir.write("alive.scenario", expects_exit);
         // These commands fail, although every run in their HTML reports passes.
         for (command, report_file) in [

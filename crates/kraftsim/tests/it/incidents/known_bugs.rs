@@ -126,7 +126,9 @@ fn the_library_accepts_a_known_bug_by_name() {
 
 #[test]
 fn a_cluster_that_does_not_start_has_failed() {
-    let dir = cluster_after("release 4.4.0\ncontrollers 1\nformat all\nstart all\nrun 2s\n");
+    let dir = cluster_after(
+        "release 4.4.0\ncontrollers 1\nstart-time 0s\nformat all\nstart all\nrun 2s\n",
+    );
     let document = dir.json("rehearse -c kept/a/node-1/server.properties --on 4.0.2 --seeds 1");
     assert_eq!(answer(&document), json!(["failed", 1, []]));
 }

@@ -83,9 +83,10 @@ fn the_waits_follow_long_timeouts() {
 }
 
 #[test]
-fn a_timeout_that_prevents_elections_is_the_cause() {
+fn a_timeout_that_keeps_the_quorum_from_settling_is_the_cause() {
     for (key, value, default) in [
         ("request.timeout.ms", 1, 2_000),
+        ("request.timeout.ms", 400, 2_000),
         ("election.timeout.ms", 2, 1_000),
         ("election.timeout.ms", i32::MAX, 1_000),
     ] {
@@ -100,7 +101,8 @@ fn a_timeout_that_prevents_elections_is_the_cause() {
 fn a_timeout_that_only_fast_servers_meet_is_a_warning() {
     for key in ["request.timeout.ms", "election.timeout.ms"] {
         for (value, status) in [(99, "warning"), (100, "passed")] {
-            let verdict = &with_setting("rehearse", "4.4.0", &format!("{key}={value}"))["verdict"];
+            // From 4.1 on, such a request timeout can also keep a voter from reporting its endpoints.
+            let verdict = &with_setting("rehearse", "4.0.2", &format!("{key}={value}"))["verdict"];
             assert_eq!(verdict["status"], status, "{key}={value}: {verdict}");
         }
     }

@@ -24,7 +24,9 @@ fn a_recording_has_the_events_of_its_scenario() {
     }
     let line = "replay simulations/kip-1170/state-4-dynamic-on-4.4.0.scenario --recorded recording-lan.json";
     let (status, text) = output(&files_of("0.1.5"), line);
-    assert_eq!(status, 0, "{text}");
+    assert_eq!(status, 1, "{text}");
+    assert_contains(&text, "after 21 events in common");
+    assert_contains(&text, "An earlier release made this recording");
 }
 
 #[test]

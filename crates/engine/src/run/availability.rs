@@ -1,0 +1,292 @@
+//! Counts the elections of a run, and measures for how long its quorum cannot commit a write.
+
+use std::collections::BTreeSet;
+
+use determinism::{Fingerprint, Time};
+use invariants::inspection::{Elections, Inspection};
+use node::NodeView;
+use raft::Role;
+use records::NodeId;
+use scenario::Span;
+use scenario::action::{Action, ClientAction};
+use world::{Direction, DiskState, Machine};
+
+use super::{Run, fetch_hold_ms};
+
+/// A link or a sync that can take longer than this is a fault, also if the environment declares it.
+const LONGEST_USUAL_LINK: Time = Time::from_millis(10);
+const LONGEST_USUAL_SYNC: Time = Time::from_millis(25);
+/// What a fetch can take beyond the time for which the leader holds it.
+const FETCH_MARGIN_MS: i32 = 50;
+
+/// The durations of one run, in simulated time.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Measurements {
+    /// Each execution of a line that waits, in order. The time is `None` if the line timed out or failed.
+    pub waits: Vec<(Span, Option<Time>)>,
+    /// The elections that were won, including the first one.
+    pub won_elections: u64,
+    /// The epochs that had a candidate, but no leader. A round of pre-votes is no election.
+    pub undecided_elections: u64,
+    /// When `writable` first held; `None` if it never did.
+    pub first_writable: Option<Time>,
+    /// For how long `writable` did not hold between [`Self::first_writable`] and the end of the run.
+    pub unwritable: Time,
+    /// The longest part of that time.
+    pub longest_outage: Time,
+    /// Whether `writable` held at the end. If not, the end of the run has cut the last outage short.
+    pub ends_writable: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Availability {
+    /// The outages that have ended.
+    measured: Measurements,
+    ignores_outages: bool,
+    outage_since: Option<Time>,
+    journal_length: usize,
+    /// Whether `writable` can change without an entry in the journal.
+    needs_every_event: bool,
+    /// The epochs that have had a candidate, and no leader yet.
+    undecided: BTreeSet<i32>,
+    /// Each epoch with its leader and that node's number of starts, because epochs repeat after all disks are wiped.
+    leaderships: BTreeSet<(i32, NodeId, u32)>,
+    elected_at: Time,
+    /// When the latest leaders since the last fault or operation were elected.
+    undisturbed: Vec<Time>,
+    /// The disk errors and the processes that were down at the last of these.
+    mishaps: u64,
+    mark: Mark,
+}
+
+/// The last `mark-leader`.
+#[derive(Clone, Copy, Debug, Default)]
+struct Mark {
+    at: Time,
+    elections: usize,
+    /// The longest outage that has ended since.
+    longest_outage: Time,
+}
+
+impl Availability {
+    fn election_count(&self) -> usize {
+        self.leaderships.len() + self.undecided.len()
+    }
+
+    fn open_outage(&self, since: Time, now: Time) -> Time {
+        self.outage_since
+            .map_or(Time::ZERO, |begin| now.since(begin.max(since)))
+    }
+
+    fn set_writable(&mut self, is_writable: bool, now: Time) {
+        if is_writable {
+            let (outage, since_mark) = (
+                self.open_outage(Time::ZERO, now),
+                self.open_outage(self.mark.at, now),
+            );
+            self.measured.unwritable += outage;
+            self.measured.longest_outage = self.measured.longest_outage.max(outage);
+            self.mark.longest_outage = self.mark.longest_outage.max(since_mark);
+            self.measured.first_writable.get_or_insert(now);
+            self.outage_since = None;
+        } else if self.measured.first_writable.is_some() {
+            self.outage_since.get_or_insert(now);
+        }
+        self.measured.ends_writable = is_writable;
+    }
+
+    /// Adds what LIVE-6 and the conditions can still depend on.
+    pub(super) fn fingerprint(&self, into: &mut Fingerprint) {
+        into.add(&self.undisturbed.len());
+    }
+}
+
+impl Run {
+    /// Saves the time that measuring outages takes. The condition `outage` is then unknown.
+    pub fn ignore_outages(&mut self) {
+        self.availability.ignores_outages = true;
+    }
+
+    /// The elections and the outages so far.
+    pub fn measurements(&self) -> Measurements {
+        let availability = &self.availability;
+        let open = availability.open_outage(Time::ZERO, self.now());
+        Measurements {
+            won_elections: availability.leaderships.len() as u64,
+            undecided_elections: availability.undecided.len() as u64,
+            unwritable: availability.measured.unwritable + open,
+            longest_outage: availability.measured.longest_outage.max(open),
+            ..availability.measured.clone()
+        }
+    }
+
+    pub(super) fn mark_availability(&mut self) {
+        self.availability.mark = Mark {
+            at: self.now(),
+            elections: self.availability.election_count(),
+            longest_outage: Time::ZERO,
+        };
+    }
+
+    pub(super) fn elections_since_mark(&self) -> i64 {
+        let availability = &self.availability;
+        availability
+            .election_count()
+            .saturating_sub(availability.mark.elections) as i64
+    }
+
+    /// `None` until the quorum is writable for the first time.
+    pub(super) fn longest_outage_since_mark(&self) -> Option<Time> {
+        let (availability, mark) = (&self.availability, self.availability.mark);
+        let open = availability.open_outage(mark.at, self.now());
+        availability
+            .measured
+            .first_writable
+            .and(Some(mark.longest_outage.max(open)))
+    }
+
+    pub(super) fn time_since_election(&self) -> Time {
+        self.now().since(self.availability.elected_at)
+    }
+
+    /// Call it after each event.
+    #[inline]
+    pub(super) fn track_availability(&mut self) {
+        let length = self.observer.journal().len();
+        if std::mem::replace(&mut self.availability.journal_length, length) != length {
+            self.track_elections();
+        } else if !self.availability.needs_every_event {
+            return;
+        }
+        self.track_outage();
+    }
+
+    pub(super) fn track_action(&mut self, action: &Action) {
+        use ClientAction::{AddVoter, AddVoterWithDirectory, InjectException, RemoveVoter};
+        // Other requests give no reason for an election, and a stream of them must not hide a storm.
+        if let Action::Client(request) = action
+            && !matches!(
+                request,
+                AddVoter(_) | AddVoterWithDirectory { .. } | RemoveVoter { .. } | InjectException
+            )
+        {
+            return;
+        }
+        self.track_operation();
+    }
+
+    pub(super) fn track_operation(&mut self) {
+        self.availability.undisturbed.clear();
+        self.track_elections();
+        self.track_outage();
+    }
+
+    fn track_outage(&mut self) {
+        if !self.availability.ignores_outages {
+            let is_writable = self.is_writable_now();
+            self.availability
+                .set_writable(is_writable, self.world.now());
+            self.availability.needs_every_event = !is_writable || self.has_fault_in_force();
+        }
+    }
+
+    fn track_elections(&mut self) {
+        let (availability, mut winner) = (&mut self.availability, None);
+        for machine in self.world.machines() {
+            let Some(node) = machine.process() else {
+                continue;
+            };
+            let (epoch, leaderships) = (node.epoch(), &mut availability.leaderships);
+            match node.role() {
+                Role::Candidate if !leaderships.iter().rev().any(|(led, ..)| *led == epoch) => {
+                    availability.undecided.insert(epoch);
+                }
+                Role::Leader if leaderships.insert((epoch, node.id(), machine.starts())) => {
+                    availability.undecided.remove(&epoch);
+                    winner = Some(node.id());
+                }
+                _ => {}
+            }
+        }
+        if let Some(winner) = winner {
+            self.on_election(winner);
+        }
+    }
+
+    fn on_election(&mut self, winner: NodeId) {
+        let (now, has_fault) = (self.world.now(), self.has_fault_in_force());
+        let mishaps = self
+            .machines()
+            .map(|it| it.disk().errors() + u64::from(it.process().is_none()));
+        let mishaps = mishaps.sum();
+        let setting = self.deposing_setting();
+        let availability = &mut self.availability;
+        availability.elected_at = now;
+        if std::mem::replace(&mut availability.mishaps, mishaps) != mishaps || has_fault {
+            availability.undisturbed.clear();
+        }
+        availability.undisturbed.extend((!has_fault).then_some(now));
+        if self.spec.is_strict {
+            let elections = Elections {
+                undisturbed: &availability.undisturbed,
+                setting: setting.as_deref(),
+            };
+            self.observer
+                .inspect(now, winner, &Inspection::Elected(elections));
+        }
+    }
+
+    fn has_fault_in_force(&self) -> bool {
+        let (now, environment, network) = (
+            self.world.now(),
+            self.world.environment(),
+            self.world.network(),
+        );
+        let is_impaired = |machine: &Machine| {
+            machine.is_paused()
+                || machine
+                    .threads_paused_until()
+                    .max(machine.clock_behind_until())
+                    > now
+                || machine.disk().disk_state() != DiskState::Healthy
+                || !machine.wall_clock().is_drift_free()
+        };
+        let ids = || self.spec.zones.keys().copied();
+        let mut between_zones = ids().flat_map(|from| ids().map(move |to| Direction { from, to }));
+        !network.is_healthy()
+            || environment.link().1 > LONGEST_USUAL_LINK
+            || environment.sync().1 > LONGEST_USUAL_SYNC
+            || self.machines().any(is_impaired)
+            || between_zones.any(|link| network.shortest_delay(link) > LONGEST_USUAL_LINK)
+    }
+
+    /// Describes a timeout of a voter that expires while an idle leader holds its fetch, or an address of a voter that leads nowhere.
+    fn deposing_setting(&self) -> Option<String> {
+        let leader = self.leading_process()?;
+        let describe = |node: NodeView<'_>| {
+            let (quorum, hold_ms) = (&node.config().server().quorum, fetch_hold_ms(node, leader));
+            let timeouts = [
+                ("fetch", quorum.fetch_timeout_ms),
+                ("request", quorum.request_timeout_ms),
+            ];
+            let (name, millis) = timeouts
+                .into_iter()
+                .find(|(_, millis)| *millis < hold_ms + FETCH_MARGIN_MS)?;
+            let id = node.id();
+            Some(format!(
+                "controller.quorum.{name}.timeout.ms is {millis} on node {id}, but must be well above the {hold_ms} ms for which an idle leader holds a fetch"
+            ))
+        };
+        let mut voters = self
+            .processes()
+            .filter(|node| leader.voters().voter(node.id()).is_some());
+        let unreachable = |node: NodeView<'_>| {
+            let (id, voter) = (node.id(), leader.voters().voter(node.id())?);
+            let (_, address) = voter.listeners.iter().next()?;
+            let is_wrong = self.world.node_at_address(address, Some(id)) != Some(id);
+            is_wrong.then(|| format!("the voter set has the address {address} for node {id}, which does not listen there"))
+        };
+        voters.find_map(|node| describe(node).or_else(|| unreachable(node)))
+    }
+}

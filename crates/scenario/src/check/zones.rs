@@ -1,0 +1,70 @@
+//! Checks the declarations of zones, and their uses.
+
+use determinism::Time;
+use records::NodeId;
+
+use super::{CheckResult, Checker, reject};
+use crate::action::ZoneName;
+use crate::verbs::environment::MAX_TIME;
+use crate::{Span, Spanned, duration};
+
+impl Checker {
+    pub(super) fn declare_zone(
+        &mut self,
+        name: &Spanned<ZoneName>,
+        nodes: &[Spanned<NodeId>],
+    ) -> CheckResult {
+        if self.check_zone(name.value, &name.span).is_ok() {
+            return reject(
+                &name.span,
+                format!("zone {name} is declared twice"),
+                "name all its nodes in one line",
+            );
+        }
+        for node in nodes {
+            self.check_node_id(node)?;
+            if let Some((zone, _)) = self.zones.iter().find(|(_, ids)| ids.contains(&node.value)) {
+                return reject(
+                    &node.span,
+                    format!("node {node} is in zone {zone} already"),
+                    "give each node one zone",
+                );
+            }
+        }
+        self.zones
+            .push((name.value, nodes.iter().map(|node| node.value).collect()));
+        Ok(())
+    }
+
+    pub(super) fn check_zone(&self, name: ZoneName, span: &Span) -> CheckResult {
+        if self.zones.iter().any(|(zone, _)| *zone == name) {
+            return Ok(());
+        }
+        let hint = format!("declare it below the nodes, as in `zone {name} 1 2`");
+        reject(
+            span,
+            format!("there is no zone {name} before this line"),
+            &hint,
+        )
+    }
+
+    pub(super) fn check_latency(
+        &self,
+        zones: Option<&[Spanned<ZoneName>; 2]>,
+        time: Time,
+        span: &Span,
+    ) -> CheckResult {
+        let mut named = zones.into_iter().flatten();
+        named.try_for_each(|zone| self.check_zone(zone.value, &zone.span))?;
+        if self.zones.len() < 2 || zones.is_some_and(|[a, b]| a.value == b.value) {
+            let hint =
+                "declare two zones above it; `environment lan link` sets the time within a zone";
+            return reject(span, "a latency needs two different zones", hint);
+        }
+        if time > MAX_TIME {
+            let hint = format!("the longest time is {}", duration::print(MAX_TIME));
+            return reject(span, "this is too long for every message", &hint);
+        }
+        Ok(())
+    }
+}

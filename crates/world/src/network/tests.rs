@@ -1,0 +1,116 @@
+use records::NodeId;
+
+use determinism::{Rng, Time};
+
+use crate::{Direction, LinkState, MessageFault, MessageRule, Network, SendOutcome};
+
+const ONE_TO_TWO: Direction = Direction {
+    from: NodeId(1),
+    to: NodeId(2),
+};
+
+#[test]
+fn a_link_keeps_order_when_its_delay_shrinks() {
+    let mut network = Network::new(Time::from_millis(5));
+    let first = network.send(Time::ZERO, ONE_TO_TWO, &["fetch-request"], 1);
+    network.set_delay(ONE_TO_TWO, Time::from_millis(1));
+    let second = network.send(Time::ZERO, ONE_TO_TWO, &["fetch-request"], 1);
+    assert_eq!(first, SendOutcome::Arrives(Time::from_millis(5)));
+    assert_eq!(second, SendOutcome::Arrives(Time::from_micros(5_001)));
+}
+
+#[test]
+fn cuts_are_directional_and_drop_rules_count_messages() {
+    let mut network = Network::new(Time::from_millis(1));
+    let reverse = ONE_TO_TWO.reversed();
+    network.set_state(ONE_TO_TWO, LinkState::Cut);
+    assert_eq!(
+        network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1),
+        SendOutcome::Lost
+    );
+    assert_ne!(
+        network.send(Time::ZERO, reverse, &["a"], 1),
+        SendOutcome::Lost
+    );
+    network.heal();
+    let rule = |direction, kind, after, count| MessageRule {
+        direction,
+        kind,
+        after,
+        count,
+        fate: MessageFault::Dropped,
+    };
+    network.add_rule(rule(Some(ONE_TO_TWO), Some("a"), 0, 2));
+    network.add_rule(rule(None, Some("b"), 1, 1));
+    let losses: Vec<bool> = ["a", "b", "a", "a", "b", "b"]
+        .iter()
+        .map(|k| network.send(Time::ZERO, ONE_TO_TWO, &[k], 1) == SendOutcome::Lost)
+        .collect();
+    assert_eq!(losses, [true, false, true, false, true, false]);
+    network.add_rule(rule(None, None, 0, u64::MAX));
+    assert_eq!(
+        network.send(Time::ZERO, reverse, &["c"], 1),
+        SendOutcome::Lost
+    );
+    assert_eq!(
+        network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1),
+        SendOutcome::Lost
+    );
+    network.heal();
+    assert_ne!(
+        network.send(Time::ZERO, reverse, &["c"], 1),
+        SendOutcome::Lost
+    );
+}
+
+#[test]
+fn a_delayed_message_delays_those_behind_it() {
+    let mut network = Network::new(Time::from_millis(1));
+    network.add_rule(MessageRule {
+        direction: Some(ONE_TO_TWO),
+        kind: Some("a"),
+        after: 1,
+        count: 1,
+        fate: MessageFault::Delayed(Time::from_secs(1)),
+    });
+    let arrivals = ["a", "a", "b"].map(|kind| network.send(Time::ZERO, ONE_TO_TWO, &[kind], 1));
+    let at = |micros| SendOutcome::Arrives(Time::from_micros(micros));
+    assert_eq!(arrivals, [at(1_000), at(1_001_000), at(1_001_001)]);
+    let later = network.send(Time::from_secs(2), ONE_TO_TWO, &["a"], 1);
+    assert_eq!(later, at(2_001_000), "only one message was late");
+    network.set_delay(ONE_TO_TWO, Time::from_secs(9));
+    network.send(Time::from_secs(3), ONE_TO_TWO, &["a"], 1);
+    network.repair(ONE_TO_TWO);
+    let arrival = network.send(Time::from_secs(4), ONE_TO_TWO, &["a"], 1);
+    assert_eq!(arrival, at(5_000_001), "a new connection carries it");
+}
+
+#[test]
+fn a_bandwidth_limit_queues_messages() {
+    let mut network = Network::new(Time::from_millis(1));
+    network.set_bandwidth(ONE_TO_TWO, 1_000);
+    let arrivals = [500, 100, 0].map(|size| network.send(Time::ZERO, ONE_TO_TWO, &["a"], size));
+    let at = |millis| SendOutcome::Arrives(Time::from_millis(millis));
+    assert_eq!(arrivals[..2], [at(501), at(601)]);
+    assert_eq!(
+        arrivals[2],
+        SendOutcome::Arrives(Time::from_micros(601_001))
+    );
+    network.repair(ONE_TO_TWO);
+    let now = Time::from_secs(5);
+    let unthrottled = network.send(now, ONE_TO_TWO, &["a"], 1_000_000);
+    assert_eq!(unthrottled, at(5_001));
+}
+
+#[test]
+fn jitter_is_bounded() {
+    let mut network = Network::new(Time::from_millis(1));
+    network.set_jitter(Rng::from_seed(1), Time::from_millis(2));
+    for second in 0..50 {
+        let now = Time::from_secs(second);
+        let SendOutcome::Arrives(at) = network.send(now, ONE_TO_TWO, &["a"], 1) else {
+            panic!("lost")
+        };
+        assert!(at >= now + Time::from_millis(1) && at <= now + Time::from_millis(3));
+    }
+}
