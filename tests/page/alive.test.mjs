@@ -34,6 +34,7 @@ test("a bug is fixed in the page, and the run passes", async (t) => {
 test("a command at a moment makes another run, and its link opens it elsewhere", async (t) => {
   const page = await opened(t, "failure.html", { hash: "#run=0" });
   const before = await page.evaluate(() => run.hash);
+  await page.focus("#lanes");
   await after_keys(page, "Home", "n", "n");
   await page.fill("#whatif", "crash 2");
   await page.click("#goon");
@@ -119,6 +120,7 @@ test("markup in a scenario stays text, and a run without events takes every key"
   const hash = linkTo({ file: markup, what: markup, text: `# ${markup}\ntitle "${markup}"\n# ${markup}\ncontrollers 1\n` });
   const page = await opened(t, "failure.html", { hash, width: 400 });
   assert.ok((await page.innerText("#title")).startsWith(markup));
+  await page.focus("#lanes");
   assert.equal(await after_keys(page, "End", "Shift+ArrowRight", "ArrowDown", ..."nNvcCbBft+0"), 0);
   assert.ok(await page.evaluate(() => !document.images.length && document.documentElement.scrollWidth <= innerWidth));
 });

@@ -12,6 +12,7 @@ test("every key moves what it should", async (t) => {
   const page = await opened(t, "failure.html", { hash: "#run=0" });
   const run = await page.evaluate(() => ({ last: run.events.length - 1, kinds: run.events.map((one) => one[2]), nodes: run.events.map((one) => one[1]), places: list.places }));
   const { places } = run;
+  await page.focus("#lanes");
   assert.equal(await after_keys(page, "End", "ArrowRight"), run.last);
   assert.equal(await after_keys(page, "Home", "ArrowLeft"), 0);
   const first = await after_keys(page, "ArrowRight");
@@ -47,6 +48,56 @@ test("every key moves what it should", async (t) => {
   assert.equal(await after_keys(page, "Enter"), violation);
 });
 
+test("outside the timeline, keys scroll the page and the focused box", async (t) => {
+  const page = await opened(t, "failure.html", { width: 400 }), first = await after_keys(page);
+  assert.equal(await after_keys(page, "ArrowDown"), first);
+  await page.waitForFunction(() => scrollY > 0);
+  await page.focus("#text");
+  assert.equal(await after_keys(page, "Home"), first);
+  await page.waitForFunction(() => by("text").scrollTop === 0);
+  assert.equal(await after_keys(page, "ArrowRight"), first);
+  await page.waitForFunction(() => by("text").scrollLeft > 0);
+  await page.focus("#events");
+  assert.equal(await after_keys(page, "ArrowUp"), await page.evaluate((place) => list.next(place, -1), first));
+  assert.equal(await page.locator("#keys dt:text-is('w')").count(), await page.evaluate(() => Number(Simulator.isHere())));
+});
+
+test("the keyboard saves only what Enter confirms", async (t) => {
+  const page = await opened(t, "failure.html");
+  await page.focus("#export");
+  const download = page.waitForEvent("download");
+  // The first key opens the list. The second option is the picture.
+  await after_keys(page, "ArrowDown");
+  await after_keys(page, "ArrowDown", "ArrowDown", "Enter");
+  assert.match((await download).suggestedFilename(), /\.svg$/);
+});
+
+test("the focus survives a button that is drawn again or removed", async (t) => {
+  const page = await opened(t, "failure.html", { hash: "#run=0&event=0" }), focused = () => page.evaluate(() => document.activeElement.textContent.slice(0, 80));
+  await page.focus("#metadata button:has-text('next change')");
+  const places = [0];
+  do places.unshift(await after_keys(page, "Enter")); while (places[0] !== places[1]);
+  assert.ok(places.length > 3, String(places));
+  assert.equal(await focused(), "next change →");
+  await page.focus("#files [data-key='node 2']");
+  await after_keys(page, "ArrowLeft");
+  assert.match(await focused(), /^node 2/);
+  await page.press("text=With the messages between them", "Enter");
+  assert.ok(await page.evaluate(() => document.activeElement.matches(".why .link")));
+});
+
+test("a search says what the filter hides, and when nothing matches", async (t) => {
+  const page = await opened(t, "failure.html");
+  await page.fill("#search", "no such text");
+  assert.deepEqual([await page.textContent("#found"), await page.inputValue("#least")], ["No event matches.", "1"]);
+  await page.fill("#search", "receives");
+  const [listed, all] = await page.evaluate(() => [list.places.length, run.events.filter((one) => words(run, one).includes("receives")).length]);
+  assert.equal(await page.textContent("#found"), `${listed} of ${all} matches: the filter hides ${all - listed}.`);
+  await page.click("#unfilter");
+  assert.equal(await page.textContent("#found"), `${all} matches.`);
+  assert.doesNotMatch(await page.innerText("#summary") + await page.innerText(".why h3"), /\d+ (listed )?events/);
+});
+
 test("the first screen says what went wrong, why, and how to run it again", async (t) => {
   const page = await opened(t, "failure.html", { hash: "#run=0" });
   const verdict = await page.innerText("#verdict");
@@ -68,6 +119,28 @@ test("a single run has its own heading, and a change of a disk is among its caus
   assert.match(await page.innerText("#result.failed h1"), /^known bug:.*given\.scenario/);
   assert.match(await page.innerText("#summary"), /^✗ known bug, not accepted/);
   assert.match(await page.innerText(".why"), /crash 2[\s\S]*node 2's disk is changed from outside[\s\S]*node 2 is formatted[\s\S]*crash 1/);
+});
+
+test("a run opens where its line failed", async (t) => {
+  for (const line of ["run until writable within 100ms", "expect writable"]) {
+    const page = await opened(t, reportOf(`${START}crash leader\n${line}\n`));
+    assert.match(await page.innerText("#now"), /node 1 exits: killed/, line);
+    assert.match(await page.innerText(".why"), /command: crash leader/);
+    await page.evaluate(() => go(0));
+    await page.click("text=Show the state at this line");
+    await after_keys(page);
+    assert.match(await page.innerText("#now"), /node 1 exits: killed/, line);
+  }
+});
+
+test("an exit that violates no invariant has its event and what came before it", async (t) => {
+  const upgrade = "version 5\nrelease 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until active within 10s\nupgrade 1 to 4.3.1\nrun until active within 10s\n";
+  const page = await opened(t, reportOf(`${upgrade}upgrade-feature metadata.version 4.3-IV0\nrun 2s\nstop 1\nstart 1 on 3.9.2\nrun 5s\n`), { hash: "#event=0" });
+  assert.deepEqual(await page.evaluate(() => [run.violations.length, placesOf(run, "violation").length]), [1, 0]);
+  await page.click("text=Show the event");
+  await after_keys(page);
+  assert.match(await page.innerText("#now"), /node 1 exits: fatal fault/);
+  assert.match(await page.innerText(".why"), /command: .*3\.9\.2/);
 });
 
 test("a run that passed warns of a safety check that stopped, and of nothing else", async (t) => {
@@ -97,6 +170,18 @@ test("a hazard opens its run", async (t) => {
   assert.equal(await page.inputValue("#run"), "0");
   await link.click();
   await page.waitForFunction((wanted) => by("run").value === wanted && by("title").getBoundingClientRect().top < innerHeight, number);
+  await page.goBack();
+  await page.waitForFunction(() => by("run").value === "0" && by("title").getBoundingClientRect().top > innerHeight / 2);
+  await page.goForward();
+  await page.waitForFunction((wanted) => by("run").value === wanted, number);
+});
+
+test("an address with a run opens at that run, and one without at the result", async (t) => {
+  const page = await opened(t, "hazards.html", { hash: "#run=2" }), isAt = (number) => by("run").value === number && Math.abs(document.querySelector("header").getBoundingClientRect().top) < 2;
+  assert.ok(await page.evaluate(isAt, "2"));
+  await page.evaluate(() => { scrollTo(0, 0); location.hash = "#run=1"; });
+  await page.waitForFunction(isAt, "1");
+  assert.equal(await (await opened(t, "hazards.html")).evaluate(() => scrollY), 0);
 });
 
 test("the decision that differs between releases is marked", async (t) => {
@@ -111,6 +196,7 @@ test("the decision that differs between releases is marked", async (t) => {
 
 test("all files open down to their fields", async (t) => {
   const page = await opened(t, "failure.html", { hash: "#run=0" });
+  await page.focus("#lanes");
   await after_keys(page, "End");
   const fields = await page.evaluate(async () => {
     const counts = [], within = () => [...by("files").querySelectorAll("button")];
@@ -130,19 +216,34 @@ test("all files open down to their fields", async (t) => {
   assert.ok(fields.length > 3 && fields.every((count) => count > 40), String(fields));
 });
 
-test("every run of a page with a hundred runs opens", async (t) => {
+// Unpacking the runs takes most of the time, so one pass checks both.
+test("every run of the museum opens, and every link of its verdict selects the event at its time", async (t) => {
   const page = await opened(t, "museum.html");
-  const titles = await page.evaluate(async () => {
-    const titles = new Set();
+  const { count, wrong, titleCount } = await page.evaluate(async () => {
+    const found = { count: 0, wrong: [] }, titles = new Set();
+    const check = (link, time, text) => {
+      go(0);
+      link.click();
+      const event = run.events[selected];
+      if (seconds(event[0]) !== time || !words(run, event).includes(text)) found.wrong.push(`${run.file}: ${time} ${text} goes to ${seconds(event[0])} ${words(run, event)}`);
+    };
     for (const number of RUNS.keys()) {
       await open(number);
       goToResult();
       render();
       titles.add(by("title").textContent);
+      const links = [...by("verdict").querySelectorAll("button")].filter((one) => one.textContent === "Show the event");
+      run.violations.forEach(({ at, what, permittedBecause }, index) => check(links[index], seconds(at), permittedBecause ? "" : what));
+      const causes = by("verdict").querySelectorAll(".why .link");
+      for (const link of causes) check(link, link.firstChild.textContent, link.lastChild.textContent.trim());
+      if (links.length && !causes.length) found.wrong.push(`${run.file}: nothing led to it`);
+      found.count += links.length;
     }
-    return titles.size;
+    return { ...found, titleCount: titles.size };
   });
-  assert.ok(titles > 60, `${titles} titles`);
+  assert.ok(titleCount > 60, `${titleCount} titles`);
+  assert.deepEqual(wrong, []);
+  assert.ok(count > 100, `${count} violations`);
 });
 
 test("a hundred thousand events open and move", async (t) => {

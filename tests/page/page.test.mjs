@@ -44,6 +44,12 @@ test("every event has words", () => {
   for (const run of runs) for (const event of run.events) assert.notEqual(words(run, event), event[2]);
 });
 
+test("a sender without a lane is not called a node", () => {
+  const texts = runs.flatMap((run) => run.events.filter((event) => event[3] === -1 && ["send", "receive"].includes(event[2])).map((event) => words(run, event)));
+  assert.ok(texts.length > 10);
+  for (const text of texts) assert.match(text, /^node \d+ \w+ \S+ (from|to) an external client/);
+});
+
 test("bands and messages lie within the run", () => {
   for (const run of runs) {
     const { bands, messages } = shapes(run);

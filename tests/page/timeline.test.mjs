@@ -1,6 +1,7 @@
 // The layout and the marks of the timeline. `.ci/browser` writes the pages.
-/* global by, drawTimeline, selected, timeline, zoom */
+/* global by, drawTimeline, run, selected, timeline, zoom */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import test from "node:test";
 import { after_keys, opened, reportOf } from "./chromium.mjs";
 
@@ -37,6 +38,7 @@ for (const [width, height] of [[1280, 720], [400, 800]]) {
     for (const name of ["failure.html", "upgrade.html", "explore.html", "matrix.html"]) {
       const page = await opened(t, name, { hash: "#run=0", width, height });
       await page.evaluate(() => by("map").scrollIntoView());
+      await page.focus("#lanes");
       const seen = new Set();
       for (const key of ["ArrowRight", "Home", "End"]) {
         await after_keys(page, key);
@@ -52,6 +54,42 @@ for (const [width, height] of [[1280, 720], [400, 800]]) {
     }
   });
 }
+
+test("a link to an event brings the timeline into view", async (t) => {
+  // The timeline is pinned only on the higher screen.
+  for (const [height, links] of [[800, [".why .link"]], [420, ["#story .links .link", "#difference .link"]]]) {
+    const page = await opened(t, "failure.html", { width: 400, height });
+    for (const link of links) {
+      await page.locator(link).first().evaluate((one) => one.scrollIntoView({ block: "end" }));
+      assert.ok(!(await isInView(page, "#lanes")), link);
+      await page.locator(link).first().click();
+      await after_keys(page);
+      assert.ok(await isInView(page, "#lanes"), link);
+    }
+  }
+});
+
+test("Zoom out undoes Zoom in", async (t) => {
+  const page = await opened(t, "failure.html"), share = () => page.evaluate(() => timeline.span / timeline.axis.length);
+  await page.dblclick("#closer");
+  assert.equal(await share(), 0.25);
+  await page.click("#farther");
+  assert.equal(await share(), 0.5);
+});
+
+test("the picture of a comparison has both runs, and only valid coordinates", async (t) => {
+  const page = await opened(t, "failure.html", { hash: "#run=0&other=1" });
+  assert.ok(await page.evaluate(() => run.cause.some((place) => !run.events[place][1])), "a cause has no lane");
+  const [download] = await Promise.all([page.waitForEvent("download"), page.selectOption("#export", "picture")]);
+  const picture = readFileSync(await download.path(), "utf8");
+  assert.doesNotMatch(picture, /NaN|undefined|Infinity/);
+  const { lanes, height } = await page.evaluate((text) => {
+    const svg = document.body.appendChild(new DOMParser().parseFromString(text, "image/svg+xml").documentElement), box = svg.getBoundingClientRect();
+    const names = [...svg.querySelectorAll("text")].filter((one) => one.textContent === "node 3");
+    return { lanes: names.map((one) => one.getBoundingClientRect().bottom - box.top), height: box.height };
+  }, picture);
+  assert.ok(lanes.length === 2 && lanes[0] + 200 < lanes[1] && lanes[1] < height, `${lanes} in ${height}`);
+});
 
 test("the pinned timeline lets the page scroll, and gives way on a low screen", async (t) => {
   const page = await opened(t, "upgrade.html"), isZoomed = () => timeline.span < timeline.axis.length;

@@ -13,7 +13,7 @@ function foundAt(run, node, start, log) {
   const { files } = statesAt(run, start - 1).get(node);
   const texts = [...files].filter(([path]) => path.endsWith(".checkpoint")).map(([path, file]) => {
     const records = partsOf(file).filter((part) => part >= 0 && !batchFactsOf(run, part).control).flatMap((part) => run.batches[part].slice(3));
-    const some = records.slice(0, 2).join(", ") + (records.length > 2 ? ` and ${records.length - 2} more` : "");
+    const named = leadingRecords(records, 2), some = named.join(", ") + (records.length > named.length ? ` and ${records.length - named.length} more` : "");
     return `${path.split("/").at(-1).replace(/^0+-0+\./, "0-0.")} (${partsOf(file).some((part) => part.omitted) ? `${file.size} bytes` : some || "no metadata records"})`;
   });
   if (texts.length > MOST_TOLD) texts.splice(0, texts.length - MOST_TOLD + 1, `${texts.length - MOST_TOLD + 1} other snapshots`);
@@ -82,8 +82,8 @@ function endOf(run, active) {
   if (factsOf(run.events[active]).records === 0) return [{ name: "result", place: active, text: "nothing to commit" }];
   const end = Math.min(...["renounce", "end", "active"].map((kind) => eventsOf(run, node, kind, active, Infinity)[0] ?? Infinity));
   const written = writtenBy(run, active, end), [place, answer, reason] = resultOf(run, active, end, written);
-  const records = written.places.flatMap((one) => batchAt(run, one).slice(3)), rest = records.length - MOST_RECORDS;
-  const text = records.slice(0, MOST_RECORDS).join("; ") + (rest > 0 ? `; and ${rest} more` : "");
+  const records = written.places.flatMap((one) => batchAt(run, one).slice(3)), named = leadingRecords(records, MOST_RECORDS), rest = records.length - named.length;
+  const text = named.join("; ") + (rest > 0 ? `; and ${rest} more` : "");
   return [{ name: "writes", place: written.places[0], text }, { name: "result", place, text: `${answer}: ${reason}`, answer }];
 }
 

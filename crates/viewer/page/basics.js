@@ -9,9 +9,19 @@ function element(name, text = "", classes = "") {
   return made;
 }
 
+// Makes a change that can remove the focused control of a box. The control with the same key, or else in the same position, gets the focus.
+function keepingFocus(box, change) {
+  const old = document.activeElement, controls = () => [...box.querySelectorAll("button, summary")];
+  const at = box.contains(old) ? controls().indexOf(old) : -1;
+  change();
+  if (at < 0 || old.isConnected) return;
+  const now = controls(), same = old.dataset.key && now.find((one) => one.dataset.key === old.dataset.key);
+  (same || now[at] || now.at(-1))?.focus({ preventScroll: true });
+}
+
 function button(text, action, classes = "") {
   const made = element("button", text, classes);
-  made.onclick = action;
+  made.onclick = () => keepingFocus(made.closest("section") ?? document.body, action);
   return made;
 }
 
@@ -31,6 +41,11 @@ function seconds(micros) {
 
 function sentence(text) {
   return text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".");
+}
+
+// The first `most` records of a list, and any later one that sets metadata.version, because it decides which releases can start.
+function leadingRecords(records, most) {
+  return records.filter((text, at) => at < most || text.startsWith("metadata.version"));
 }
 
 // A function of a run that computes its result once for each run.

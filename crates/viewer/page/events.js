@@ -5,7 +5,7 @@ const ROW = 22;
 class EventList {
   // `levels` has the importance of each event; the list has the events from `least` on.
   constructor(run, levels, least, go) {
-    Object.assign(this, { run, levels, go, text: "", marks: new Set() });
+    Object.assign(this, { run, levels, go, text: by("search").value, marks: new Set() });
     this.filter({ least });
     by("events").onscroll = () => this.draw(this.selected);
   }
@@ -13,10 +13,22 @@ class EventList {
   filter({ least = this.least, text = this.text }) {
     Object.assign(this, { least, text });
     const wanted = text.toLowerCase(), { run, levels } = this, places = [];
+    this.hiddenCount = 0;
     for (let place = 0; place < run.events.length; place++) {
-      if (levels[place] >= least && (!wanted || words(run, run.events[place]).toLowerCase().includes(wanted))) places.push(place);
+      if (wanted && !words(run, run.events[place]).toLowerCase().includes(wanted)) continue;
+      if (levels[place] >= least) places.push(place); else this.hiddenCount++;
     }
     this.places = places;
+    by("found").textContent = this.status();
+    by("unfilter").hidden = !this.hiddenCount;
+  }
+
+  // The list counts rows, because the command's summary counts the simulator's events, and one of these can make several rows.
+  status() {
+    const count = this.places.length + this.hiddenCount, [one, many] = this.text ? ["match", "matches"] : ["row", "rows"];
+    if (this.text && !count) return "No event matches.";
+    const all = `${count} ${count === 1 ? one : many}`;
+    return this.hiddenCount ? `${this.places.length} of ${all}: the filter hides ${this.hiddenCount}.` : `${all}.`;
   }
 
   shows(place) { return this.levels[place] >= this.least; }

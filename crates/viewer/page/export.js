@@ -46,11 +46,11 @@ function baseName(file) {
   return (file || "run").split("/").at(-1).replace(/\.scenario$/, "");
 }
 
-function exportRun(form, run, timeline, selected) {
+function exportRun(form, run, timeline, selected, beside) {
   const name = baseName(run.file);
   if (form === "trace") save(`${name}.trace.json`, chromeTrace(run, timeline));
   if (form === "mermaid") save(`${name}.mmd`, mermaid(run, timeline, ...timeline.visible()));
-  if (form === "picture") save(`${name}.svg`, timeline.picture(selected));
+  if (form === "picture") save(`${name}.svg`, timeline.picture(selected, beside));
   if (form === "tla") save(`${name}.tla.ndjson`, tlaSteps(run));
   if (form === "scenario" && run.saved.text) save(`${name}.scenario`, run.saved.text);
   if (form === "events") save(`${name}.ndjson`, run.events.map((event) => JSON.stringify({ at_us: event[0], node: event[1] || null, kind: event[2], text: words(run, event) })).join("\n") + "\n");

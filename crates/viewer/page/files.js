@@ -89,8 +89,9 @@ function showMetadata(run, place, before, after, go) {
   const tools = element("p", "", "tools");
   for (const [step, text] of [[-1, "← previous change"], [1, "next change →"]]) {
     const found = nextImage(run, place, step), button = element("button", text);
-    button.disabled = found === undefined;
-    button.onclick = () => go(found);
+    // A disabled button would lose the focus at the last change.
+    button.setAttribute("aria-disabled", found === undefined);
+    if (found !== undefined) button.onclick = () => go(found);
     tools.append(button);
   }
   by("metadata").replaceChildren(tools, ...parts);
@@ -115,7 +116,7 @@ function fieldsOf(run, batch, start) {
 function batchDetails(run, batch, start, isNew) {
   const [first, last, epoch, ...records] = run.batches[batch];
   const details = element("details", "", isNew ? "changed" : "");
-  const what = records.slice(0, 3).join("; ") + (records.length > 3 ? `; and ${records.length - 3} more` : "");
+  const named = leadingRecords(records, 3), what = named.join("; ") + (records.length > named.length ? `; and ${records.length - named.length} more` : "");
   details.append(element("summary", `${isNew ? "new: " : ""}byte ${start}, ${offsets([first, last])}, epoch ${epoch}: ${what}`));
   details.open = opened.batches.has(start);
   details.ontoggle = () => {
@@ -131,7 +132,10 @@ function batchDetails(run, batch, start, isNew) {
   return details;
 }
 
-function fileContent(run, file, place, most = MOST_BATCHES) {
+// Segments and checkpoints, also while Kafka writes or deletes them: see `FileKind` in `raft-log`.
+const HAS_BATCHES = /\.(log|checkpoint)(\.(deleted|part|tmp|swap|cleaned))*$/;
+
+function fileContent(run, path, file, place, most = MOST_BATCHES) {
   let start = 0;
   const parts = partsOf(file).map((part) => {
     const begin = start;
@@ -141,11 +145,12 @@ function fileContent(run, file, place, most = MOST_BATCHES) {
   const made = parts.slice(-most).map(([part, begin, isNew]) => {
     if (typeof part === "string") return element("pre", part);
     if (part.omitted) return element("p", `byte ${begin}: ${part.omitted} bytes, not in this report`, "soft");
+    if (part < 0 && !HAS_BATCHES.test(path)) return element("p", `byte ${begin}: ${-part} bytes of binary data, not in this report`, "soft");
     if (part < 0) return element("p", `byte ${begin}: ${-part} bytes that are not a complete batch`, "bad");
     return batchDetails(run, part, begin, isNew);
   });
   const hidden = parts.length - made.length;
-  const all = button(`Show ${hidden} earlier batches`, () => all.replaceWith(...fileContent(run, file, place, parts.length).slice(0, hidden)));
+  const all = button(`Show ${hidden} earlier batches`, () => all.replaceWith(...fileContent(run, path, file, place, parts.length).slice(0, hidden)));
   return hidden ? [all, ...made] : made;
 }
 
@@ -178,7 +183,7 @@ function showFiles(run, place, after) {
     const name = choice(path, path, () => { opened.path = isOpen ? null : path; }, "link");
     name.setAttribute("aria-expanded", isOpen);
     row.append(name, ` ${file.size} bytes${file.changed === place ? ", changed by this event" : ""}`);
-    if (isOpen) row.append(...fileContent(run, file, place));
+    if (isOpen) row.append(...fileContent(run, path, file, place));
     return row;
   }));
   by("files").replaceChildren(tabs, files.length ? list : element("p", "There are no files."));

@@ -3,7 +3,7 @@
 const KEYS = [
   ["← →", "previous and next event of the list"],
   ["Shift ← →", "previous and next event of the same node"],
-  ["↑ ↓", "nearest event of the node above or below"],
+  ["↑ ↓", "nearest event of the node above or below; in the list, previous and next row"],
   ["Home End", "first and last event"],
   ["n N", "next and previous step of the story"],
   ["v", "next violation"],
@@ -41,12 +41,12 @@ async function open(number) {
   by("besideName").textContent = beside ? `Below, for comparison: ${nameOf(RUNS[numberOf(other)])}` : "";
   rescale();
   by("run").value = number;
-  showVerdict(run, go);
-  showStory(run, go);
+  showVerdict(run, goInView);
+  showStory(run, goInView);
   showText(run, go);
   showSaving(run);
-  showActivations(run, go);
-  showDifference([run, ...compared.filter((one) => one !== run)], visit);
+  showActivations(run, goInView);
+  keepingFocus(by("difference"), () => showDifference([run, ...compared.filter((one) => one !== run)], visit));
   by("alive").hidden = !Simulator.isHere() || !run.files;
   if (!by("alive").hidden) {
     offerMend();
@@ -62,7 +62,7 @@ function rescale() {
 
 function drawTimeline() {
   timeline.draw(selected);
-  beside?.drawLike(timeline, Math.min(beside.axis.at(timeline.axis.of(selected)), beside.run.events.length - 1));
+  beside?.drawLike(timeline, beside.counterpart(timeline, selected));
   // The note keeps its room, so that the timeline does not move while the reader zooms.
   by("dense").style.visibility = timeline.hiddenCount || beside?.hiddenCount ? "visible" : "hidden";
 }
@@ -71,9 +71,26 @@ function drawTimeline() {
 async function visit(other, place) {
   if (other !== run) {
     if (by("other").value !== ALL) by("other").value = numberOf(run);
-    await open(numberOf(other));
+    await enter(numberOf(other), () => go(place));
   }
-  go(place);
+  goInView(place);
+}
+
+// Marks the history entries that the page has written. The browser restores their scroll position.
+const VISITED = "visited";
+
+// Writes the address of the last rendered event into the current history entry.
+function recordAddress() {
+  clearTimeout(go.later);
+  if (go.address) history.replaceState(VISITED, "", go.address);
+}
+
+// Opens a run in a new history entry, so that Back returns to the run and the place that the reader has left.
+async function enter(number, seek = goToResult) {
+  recordAddress();
+  await open(number);
+  seek();
+  history.pushState(VISITED, "", address());
 }
 
 // The bug that the scenario shows or plants can be mended with one button.
@@ -99,6 +116,12 @@ function go(place) {
   go.frame ??= requestAnimationFrame(render);
 }
 
+// Selects an event from a link. The timeline shows the effect, so it must be on the screen.
+function goInView(place) {
+  go(place);
+  by("time").scrollIntoView({ block: "nearest" });
+}
+
 function render() {
   cancelAnimationFrame(go.frame);
   go.frame = null;
@@ -114,10 +137,11 @@ function render() {
   showNodes(run, before, after, recordedBefore, recorded);
   showGlance(run, before, after);
   showLogs(run, before, after, recorded);
-  showMetadata(run, selected, recordedBefore, recorded, go);
-  showFiles(run, selected, recorded);
+  keepingFocus(by("metadata"), () => showMetadata(run, selected, recordedBefore, recorded, go));
+  keepingFocus(by("files"), () => showFiles(run, selected, recorded));
   clearTimeout(go.later);
-  go.later = setTimeout(() => history.replaceState(null, "", address()), 300);
+  go.address = address();
+  go.later = setTimeout(recordAddress, 300);
 }
 
 // The address of this page with the run and the event. A changed run is in the address itself.
@@ -158,14 +182,27 @@ function turn(id) {
   by(id).onchange();
 }
 
+// Whether the browser needs this key to scroll the page, or a box around the focused element.
+function scrolls({ key, target }) {
+  if (target.matches("#lanes, #events, #stepper button")) return false;
+  if (["ArrowUp", "ArrowDown", "Home", "End"].includes(key)) return true;
+  if (key !== "ArrowLeft" && key !== "ArrowRight") return false;
+  for (let box = target; box; box = box.parentElement) {
+    if (box.scrollWidth > box.clientWidth && getComputedStyle(box).overflowX === "auto") return true;
+  }
+  return false;
+}
+
 function press(event) {
   if (!run || event.ctrlKey || event.metaKey || event.altKey || by("keys").open || ["INPUT", "SELECT", "TEXTAREA"].includes(event.target.tagName)) return;
+  if (scrolls(event)) return;
+  const vertical = (way) => (event.target === by("events") ? list.next(selected, way) : lane(way));
   const same = (one, place) => one[1] === run.events[selected][1] && list.shows(place);
   const actions = {
     ArrowLeft: () => go(event.shiftKey ? next(-1, same) : list.next(selected, -1)),
     ArrowRight: () => go(event.shiftKey ? next(1, same) : list.next(selected, 1)),
-    ArrowUp: () => go(lane(-1)),
-    ArrowDown: () => go(lane(1)),
+    ArrowUp: () => go(vertical(-1)),
+    ArrowDown: () => go(vertical(1)),
     Home: () => go(0),
     End: () => go(run.events.length - 1),
     "+": () => zoom(0.5),
@@ -238,27 +275,31 @@ function listen() {
   by("forth").onclick = () => go(list.next(selected, 1));
   by("whole").onclick = () => { timeline.whole(); drawTimeline(); };
   by("closer").onclick = () => zoom(0.5);
+  by("farther").onclick = () => zoom(2);
   by("help").onclick = () => by("keys").showModal();
-  by("export").onchange = () => { exportRun(by("export").value, run, timeline, selected); by("export").value = ""; };
+  by("export").onchange = () => { exportRun(by("export").value, run, timeline, selected, beside); by("export").value = ""; };
+  // On a closed list these keys would choose an option, and so start a download. They open the list instead.
+  by("export").onkeydown = (event) => {
+    if (event.ctrlKey || event.metaKey || event.altKey || !/^(Arrow\w+|Page\w+|Home|End|\S)$/.test(event.key)) return;
+    event.preventDefault();
+    by("export").showPicker?.();
+  };
+  const unfilter = () => { by("least").value = "0"; by("least").onchange(); };
+  by("unfilter").onclick = () => { unfilter(); by("events").focus(); };
   by("least").onchange = () => { list.filter({ least: Number(by("least").value) }); timeline.filter(); beside?.filter(); drawTimeline(); list.reveal(selected); };
   by("scale").onchange = () => { rescale(); drawTimeline(); };
   by("search").oninput = () => {
     list.filter({ text: by("search").value });
     // The filter must not hide everything that the reader looks for.
-    if (!list.places.length && by("least").value !== "0") {
-      by("least").value = "0";
-      by("least").onchange();
-    }
+    if (!list.places.length && list.hiddenCount) unfilter();
     by("events").scrollTop = 0;
     list.draw(selected);
   };
   by("search").onkeydown = (event) => { if (event.key === "Escape") by("search").blur(); if (event.key === "Enter" && list.places.length) go(list.next(selected, 1) === selected ? list.places[0] : list.next(selected, 1)); };
   by("other").onchange = () => open(numberOf(run)).then(() => go(selected), complain);
-  by("run").onchange = () => open(Number(by("run").value)).then(goToResult, complain);
+  by("run").onchange = () => enter(Number(by("run").value)).catch(complain);
   listenTimeline();
   addEventListener("keydown", press);
-  // The reader opens another link to the same file.
-  addEventListener("hashchange", () => location.reload());
   addEventListener("resize", () => timeline && drawTimeline());
   // The browser prints at once, in light colours and in another width.
   for (const medium of ["(prefers-color-scheme: dark)", "print"]) matchMedia(medium).onchange = () => { palette = null; if (run) render(); };
@@ -316,7 +357,8 @@ function listenAlive() {
   };
   by("share").onclick = async () => {
     run.link ??= await packed(requestOf(run));
-    history.replaceState(null, "", address());
+    go.address = address();
+    recordAddress();
     const isCopied = await navigator.clipboard?.writeText(address()).then(() => true, () => false);
     by("share").textContent = isCopied ? "Copied" : "Copy the address of the page";
     setTimeout(() => { by("share").textContent = "Copy link"; }, 1500);
@@ -329,9 +371,8 @@ function goToDifference() {
   if (place === undefined) goToResult(); else go(place);
 }
 
-// The first event that most readers want to see: the violation, else the first activation.
 function goToResult() {
-  go(placesOf(run, "violation")[0] ?? placesOf(run, "active")[0] ?? 0);
+  go(placeOfResult(run));
 }
 
 // Opens the run and the event that the address names. If this is not possible, the page says why, and shows its first run.
@@ -343,9 +384,22 @@ async function follow(asked, compared) {
     if (Simulator.isHere()) await unpacked(asked.get("scenario")).then((request) => again(request, seek), complain);
     else complain({ message: "This link contains a scenario, but this page has no simulator to run it." });
   }
-  if (run) return;
+  if (run && asked.has("scenario")) return;
   await open(RUNS[number("run")] ? number("run") : 0);
   if (asked.has("scenario")) goToResult(); else seek();
+}
+
+// Shows what the address names. A link from elsewhere also scrolls to its run or event, past the result of the command.
+async function arrive(compared) {
+  const asked = new URLSearchParams(location.hash.slice(1)), isNew = history.state !== VISITED;
+  clearTimeout(go.later);
+  // Only a page that has just loaded runs the scenario of a link.
+  if (run && asked.has("scenario")) return location.reload();
+  by("grids").querySelector("[aria-current]")?.removeAttribute("aria-current");
+  await follow(asked, compared);
+  render();
+  if (isNew && (asked.has("run") || asked.has("scenario"))) document.querySelector("header").scrollIntoView();
+  if (isNew && asked.has("event")) goInView(selected);
 }
 
 async function begin() {
@@ -353,7 +407,7 @@ async function begin() {
   for (const one of document.querySelectorAll("#result table")) one.tabIndex = 0;
   // The report of a rehearsal can consist of its verdict alone.
   if (!ABOUT.runs.length && by("result")) return;
-  by("keys").querySelector("dl").append(...KEYS.flatMap(([key, what]) => [element("dt", key), element("dd", what)]));
+  by("keys").querySelector("dl").append(...KEYS.filter(([key]) => key !== "w" || Simulator.isHere()).flatMap(([key, what]) => [element("dt", key), element("dd", what)]));
   ABOUT.runs.forEach(addRun);
   const canCompareAll = RUNS.length > 1 && RUNS.length <= MOST_COMPARED && !RUNS[0].text;
   if (canCompareAll) by("other").append(new Option("all runs of this page", ALL));
@@ -362,15 +416,17 @@ async function begin() {
   fillChoices();
   listen();
   listenAlive();
-  const reveal = (number) => open(number).then(() => { goToResult(); by("title").scrollIntoView(); }, complain);
+  const reveal = (number) => enter(number).then(() => by("title").scrollIntoView(), complain);
   showGrids(ABOUT.grids, reveal);
   for (const link of document.querySelectorAll("#result a")) {
     link.onclick = (event) => { event.preventDefault(); reveal(Number(new URLSearchParams(link.hash.slice(1)).get("run"))); };
   }
   // The distinct failures of random runs have nothing in common.
   const areUnrelated = ABOUT.made_by?.startsWith("kraftsim explore ");
-  await follow(new URLSearchParams(location.hash.slice(1)), canCompareAll && !areUnrelated ? ALL : "");
-  render();
+  const compared = canCompareAll && !areUnrelated ? ALL : "";
+  // Back, Forward, and another link to the same file.
+  addEventListener("popstate", () => arrive(compared).catch(complain));
+  await arrive(compared);
   document.body.dataset.ready = run.hash;
 }
 

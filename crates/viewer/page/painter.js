@@ -124,6 +124,13 @@ class SvgPainter {
     this.rect(x, y, width, height, `url(#${this.patterns.get(key).id})`);
   }
 
+  // Moves everything that `paint` draws down by `y`.
+  below(y, paint) {
+    this.parts.push(`<g transform="translate(0 ${y})">`);
+    paint();
+    this.parts.push("</g>");
+  }
+
   add(name, attributes, text = "") {
     const safe = (value) => String(typeof value === "number" ? short(value) : value).replace(/[<&"]/g, (letter) => `&#${letter.charCodeAt(0)};`);
     const list = Object.entries(attributes).map(([key, value]) => ` ${key}="${safe(value)}"`).join("");

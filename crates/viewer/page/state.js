@@ -64,6 +64,13 @@ function words(run, event) {
   return messageClass === undefined ? detail : `${recordedWords(run, event)}: ${detail}`;
 }
 
+// The id of every sender that is no simulated node: the admin client, and the brokers that a rehearsal only imitates.
+const EXTERNAL = -1;
+
+function peerName(id) {
+  return id === EXTERNAL ? "an external client" : `node ${id}`;
+}
+
 function recordedWords(run, [, node, kind, a, b, facts]) {
   const who = node ? `node ${node}` : "";
   const batch = kind === "append" ? run.batches[a] : [];
@@ -85,9 +92,9 @@ function recordedWords(run, [, node, kind, a, b, facts]) {
     case "commit": return `${who}'s high watermark is ${a}`;
     case "callback": return `${who}, ${a} listener: ${b}`;
     case "answer": return `${who} responds to \`${a}\`: ${b}`;
-    case "send": return `${who} sends ${b} to node ${a}`;
-    case "lose": return `${who}'s ${b} to node ${a} is lost`;
-    case "receive": return `${who} receives ${b} from node ${a}`;
+    case "send": return `${who} sends ${b} to ${peerName(a)}`;
+    case "lose": return `${who}'s ${b} to ${peerName(a)} is lost`;
+    case "receive": return `${who} receives ${b} from ${peerName(a)}`;
     case "disk": return `${who}'s disk: ${a} ${b}`;
     case "act": return `command: ${a}`;
     case "disk-changed": return facts?.formatted ? `${who} is formatted` : `${who}'s disk is changed from outside`;

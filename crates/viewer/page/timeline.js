@@ -1,7 +1,7 @@
 // The timeline has one lane for each node: its roles, its troubles, its messages and its disk. A red line is a violation. The row
 // above the lanes has the commands of the scenario, and the numbers of the steps of the story. Above it are the phases.
 
-const LANE = 64, TOP = 44, PHASES = 20, LABEL = 64, BAND = 24, MOST_MARKS = 1500, MAX_COMMAND_LENGTH = 32, NARROW = 600;
+const LANE = 64, TOP = 44, PHASES = 20, LABEL = 64, BAND = 24, CAPTION = 24, MOST_MARKS = 1500, MAX_COMMAND_LENGTH = 32, NARROW = 600;
 // Colour, width and dashes of the lines by kind of message.
 const LINES = {
   election: { colour: "vote", width: 1.3, dash: [], of: /^(vote|begin-quorum|end-quorum)/ },
@@ -101,11 +101,20 @@ class Timeline {
     this.drawMap(selected);
   }
 
-  picture(selected) {
-    const painter = new SvgPainter(new CanvasPainter(document.createElement("canvas"), 1));
-    this.paint(painter, selected);
-    if (this.hiddenCount) painter.text(by("dense").textContent, LABEL, this.height() + 12, ink("soft"));
-    return painter.picture(this.width, this.height() + (this.hiddenCount ? 16 : 0), ink("ground"));
+  // The index of the event that has the same place on the axis as an event of another timeline.
+  counterpart(other, place) { return Math.min(this.axis.at(other.axis.of(place)), this.run.events.length - 1); }
+
+  // The visible part as SVG. With the timeline of a compared run, the picture has both runs, each below its name.
+  picture(selected, beside = null) {
+    const painter = new SvgPainter(new CanvasPainter(document.createElement("canvas"), 1)), timelines = beside ? [this, beside] : [this];
+    let height = 0;
+    for (const one of timelines) {
+      if (beside) painter.text(nameOf(RUNS[numberOf(one.run)]), 4, (height += CAPTION) - 6, ink("ink"));
+      painter.below(height, () => one.paint(painter, one === this ? selected : one.counterpart(this, selected)));
+      height += one.height();
+    }
+    if (timelines.some((one) => one.hiddenCount)) painter.text(by("dense").textContent, LABEL, (height += 16) - 4, ink("soft"));
+    return painter.picture(this.width, height, ink("ground"));
   }
 
   paint(painter, selected) {
@@ -252,8 +261,10 @@ class Timeline {
     const disk = this.ticks.filter(seen);
     if (disk.length < MOST_MARKS) painter.lines(disk.flatMap((place) => [this.x(place), this.lanes.get(this.run.events[place][1]) + 48, this.x(place), this.lanes.get(this.run.events[place][1]) + 54]), ink("ink"));
     for (const place of this.cause) {
-      const { 2: kind, 7: messageClass } = this.run.events[place];
-      if (seen(place) && kind !== "receive" && !(this.hiddenCount && messageClass === ROUTINE)) painter.circle(this.x(place), this.lanes.get(this.run.events[place][1]) + 6, 4, ink("ink"));
+      const { 1: node, 2: kind, 7: messageClass } = this.run.events[place];
+      // A command, or a violation of the whole cluster, has no lane.
+      if (!this.lanes.has(node)) continue;
+      if (seen(place) && kind !== "receive" && !(this.hiddenCount && messageClass === ROUTINE)) painter.circle(this.x(place), this.lanes.get(node) + 6, 4, ink("ink"));
     }
     this.paintAxis(painter);
     this.paintCommands(painter, seen);

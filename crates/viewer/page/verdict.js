@@ -2,6 +2,39 @@
 
 const MOST_CAUSES = 8, MOST_PINNED_CAUSES = 20;
 
+// The index of the event of a violation. An invariant can fail several times, even at one instant, and a permitted exit has only its exit event.
+function placeOfViolation(run, { id, at, node, what }) {
+  const here = (...kinds) => placesOf(run, ...kinds).filter((place) => run.events[place][0] === at && run.events[place][1] === (node ?? 0));
+  const same = here("violation").filter((place) => factsOf(run.events[place]).invariant === id);
+  return same.find((place) => run.events[place][3].endsWith(what)) ?? same[0] ?? here("end", "refuse")[0] ??
+    Math.max(run.events.findLastIndex(([time]) => time <= at), 0);
+}
+
+// The index of the last event that changed a node before a line of the scenario failed. The nodes are then as that line found them.
+function placeOfFailure(run, line) {
+  const failed = run.commands.findLastIndex(([, one]) => one <= line), end = (failed < 0 ? undefined : run.commands[failed + 1]?.[0]) ?? run.events.length;
+  return Math.max(levelsOf(run).subarray(0, end).findLastIndex((level) => level >= 2), 0);
+}
+
+// The event that most readers want to see first: what went wrong, else the bug that the scenario shows, else the first activation.
+function placeOfResult(run) {
+  const violation = run.violations.find(({ expected }) => !expected) ?? (run.failures.length ? undefined : run.violations[0]);
+  if (violation) return placeOfViolation(run, violation);
+  if (run.failures.length) return placeOfFailure(run, run.failures[0][0]);
+  // The scenario of a failed rehearsal expects nothing, so only its events show that a node gave up.
+  const exit = run.held ? undefined : placesOf(run, "refuse", "end").find((place) => factsOf(run.events[place]).exit);
+  return exit ?? placesOf(run, "active")[0] ?? 0;
+}
+
+// The commands and decisions up to an event whose causes the run has not recorded.
+function showPrelude(run, last, go) {
+  const section = element("div", "", "why"), levels = levelsOf(run), places = [];
+  for (let place = 0; place <= last; place++) if (levels[place] === 3 || place === last) places.push(place);
+  const command = placesOf(run, "act").findLast((place) => place <= last);
+  section.append(element("h3", "What came before it"), ...eventLinks(run, places, MOST_CAUSES, go, [command]));
+  return section;
+}
+
 // The events that led to the first violation: first the decisions alone, on request also the messages between them.
 function showCause(run, go) {
   const section = element("div", "", "why"), kindOf = (place) => run.events[place][2];
@@ -9,10 +42,10 @@ function showCause(run, go) {
   // What was done to the cluster stays visible however early it was, except for the preparation of the disks before the first start.
   const [firstStart = 0] = placesOf(run, "start");
   const pinned = decisions.filter((place) => place > firstStart && ["act", "disk-changed"].includes(kindOf(place))).slice(-MOST_PINNED_CAUSES);
-  section.append(element("h3", `What led to it: ${decisions.length} of ${run.events.length} events`), ...eventLinks(run, decisions, MOST_CAUSES, go, pinned));
+  section.append(element("h3", "What led to it"), ...eventLinks(run, decisions, MOST_CAUSES, go, pinned));
   if (decisions.length < run.cause.length) {
     const all = button("With the messages between them", () => {
-      section.replaceChildren(element("h3", `The ${run.cause.length} events that led to it`), ...eventLinks(run, run.cause, run.cause.length, go));
+      section.replaceChildren(element("h3", "What led to it, with the messages"), ...eventLinks(run, run.cause, run.cause.length, go));
     });
     section.append(all);
   }
@@ -57,14 +90,18 @@ function bugOf({ text, choices }) {
   return ABOUT.quirks.find(([id]) => id === bug);
 }
 
+// The timeline gets the focus, so that the keys continue from the event.
+function eventButton(text, place, go) {
+  return button(text, () => { go(place); by("lanes").focus({ preventScroll: true }); });
+}
+
 function violationArticle(run, one, go) {
   const article = element("article", "", one.expected ? "expected" : ""), what = element("div");
   const where = one.node ? ` on node ${one.node}` : "";
-  const place = run.events.findIndex((event) => factsOf(event).invariant === one.id);
   const rule = element("p", one.permittedBecause ? sentence(one.permittedBecause) : `This violates invariant ${one.id}: ${one.rule} `);
   rule.append(element("small", one.source && !one.permittedBecause ? `Source: ${one.source}` : "", "soft"));
   const tools = element("p", "", "tools");
-  tools.append(button("Show the event", () => { go(Math.max(place, 0)); by("lanes").focus(); }));
+  tools.append(eventButton("Show the event", placeOfViolation(run, one), go));
   if (run.saved.text) tools.append(button("Save the scenario", () => exportRun("scenario", run)));
   what.append(element("h2", `${one.expected ? "The bug that this scenario shows" : "What went wrong"}, at ${seconds(one.at)}${where}`),
     element("p", sentence(one.node ? one.what.replace(/^it /, `node ${one.node} `) : one.what), "what"), rule, tools);
@@ -104,15 +141,24 @@ function showVerdict(run, go) {
   const example = `${run.request ? "A changed run, which the result above does not cover" : "One of the runs behind the result above"}: ${outcome}`;
   const isExample = by("result") && (run.request || !("onlyRun" in by("result").dataset));
   const verdict = isExample ? example : element("strong", ...resultLabel(run));
-  by("summary").replaceChildren(verdict, ` · ${run.events.length} listed events in ${seconds(run.simulated)} · hash `, element("code", run.hash));
+  by("summary").replaceChildren(verdict, ` · ${seconds(run.simulated)} simulated · hash `, element("code", run.hash));
   showUnchecked(run);
   by("omissions").textContent = run.omissions.join(" ");
   by("omissions").hidden = !run.omissions.length;
   const articles = run.violations.map((one) => violationArticle(run, one, go));
-  articles[0]?.append(showCause(run, go));
-  const failures = run.failures.map(([line, message]) => {
-    const article = element("article", "", isOther ? "expected" : "");
-    article.append(element("h2", `Line ${line}: ${message}`));
+  // The recorded causes end with their violation, which need not be the first in the list.
+  const places = run.violations.map((one) => placeOfViolation(run, one)), explained = places.indexOf(run.cause.at(-1));
+  articles[explained]?.append(showCause(run, go));
+  if (explained !== 0 && run.events.length) articles[0]?.append(showPrelude(run, places[0], go));
+  const failures = run.failures.map(([line, message], at) => {
+    const article = element("article", "", isOther ? "expected" : ""), what = element("div"), tools = element("p", "", "tools");
+    what.append(element("h2", `Line ${line}: ${message}`));
+    article.append(what);
+    if (!run.events.length) return article;
+    const place = placeOfFailure(run, line);
+    tools.append(eventButton("Show the state at this line", place, go));
+    what.append(tools);
+    if (!at && !articles.length) article.append(showPrelude(run, place, go));
     return article;
   });
   const again = element("p", run.request ? "Save the scenario file, and run it again: " : run.file ? "Run it again: " : "", "soft");
