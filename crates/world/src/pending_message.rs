@@ -6,7 +6,7 @@ use records::NodeId;
 use releases::Rules;
 
 use crate::Direction;
-use crate::tcp::{Signal, Socket};
+use crate::socket::{Signal, Socket};
 
 /// A message, or the notice of a failed request, on its way to a machine.
 #[derive(Clone, Debug)]

@@ -333,13 +333,7 @@ impl World {
                     .on_arrival(direction.to, connection, &payload);
                 machine.sent_requests.on_arrival(&payload);
                 LastError::on_response(&mut machine.last_error, now, from, &payload);
-                if is_follower_request(&payload) {
-                    machine.record_fetch(direction.from, now);
-                } else if is_begin_epoch_response(&payload) {
-                    machine.record_epoch_response(direction.from, now);
-                } else if let Some(epoch) = super::activity::voter_update_epoch(&payload) {
-                    machine.voter_update_epoch = Some(epoch);
-                }
+                note_contact(machine, from, &payload, now);
                 let Some(process) = machine.process.running() else {
                     return;
                 };
@@ -388,5 +382,21 @@ impl World {
             self.alarms
                 .set(index, thread, next, || self.scheduler.next_rank());
         }
+    }
+}
+
+/// Remembers the messages with which another node shows that it takes this one for its leader.
+fn note_contact(
+    machine: &mut crate::Machine,
+    from: records::NodeId,
+    payload: &node::Payload,
+    now: Time,
+) {
+    if is_follower_request(payload) {
+        machine.record_fetch(from, now);
+    } else if is_begin_epoch_response(payload) {
+        machine.record_epoch_response(from, now);
+    } else if let Some(epoch) = super::activity::voter_update_epoch(payload) {
+        machine.voter_update_epoch = Some(epoch);
     }
 }

@@ -25,7 +25,7 @@ impl Backoff {
         Time::from_micros(millis * rng.range(800, 1_200))
     }
 
-    pub(super) fn after(self, failures: u32, rng: &mut Rng) -> Time {
+    pub(crate) fn after(self, failures: u32, rng: &mut Rng) -> Time {
         let max = Time::from_millis(self.max_ms);
         if self.initial_ms >= self.max_ms {
             return max;

@@ -9,14 +9,15 @@ use releases::Rules;
 
 use super::administrator::Administrator;
 use super::alarms::Alarms;
+use super::clients::Clients;
 use super::controller_traffic::ControllerTraffic;
 use super::in_flight::InFlight;
-use super::lost_request::LostRequests;
 use super::machine::Machine;
 use super::pending_message::Envelope;
+use super::reconnects::LostRequests;
 use super::scheduler::{Scheduler, SeededScheduler};
+use super::segment::Segment;
 use super::slab::Slab;
-use super::tcp::{Clients, Segment};
 use super::trace::{TraceBuffer, TraceEvent, TraceOptions};
 use crate::{Environment, Network, SimDisk};
 

@@ -15,6 +15,7 @@ mod names;
 mod operations;
 mod sharing;
 mod sim_disk;
+mod sync_state;
 #[cfg(test)]
 mod tests;
 mod unfinished_syncs;

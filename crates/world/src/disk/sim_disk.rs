@@ -1,4 +1,3 @@
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -11,7 +10,7 @@ use super::content::FileContent;
 use super::fault::DiskFault;
 use super::file::{File, FileId, Mode};
 use super::names::{DirEntry, descendants, is_root, is_shareable, normalize, prefix_of};
-use super::unfinished_syncs::UnfinishedSyncs;
+use super::sync_state::{EntryChange, UnfinishedSyncs, WriteBack};
 
 /// The disk of a machine, in memory.
 ///
@@ -72,17 +71,6 @@ pub(super) enum CrashState {
     Up,
     Crashed,
 }
-
-/// Since when the kernel has seen unsynced changes, and when it looks again.
-#[derive(Clone, Debug, Default, Hash)]
-pub(super) struct WriteBack {
-    pub(super) files: BTreeMap<FileId, Time>,
-    pub(super) entries: Option<Time>,
-    pub(super) next_at: Time,
-}
-
-/// One atomic change of directory entries. `None` removes an entry.
-pub(super) type EntryChange = Vec<(Arc<str>, Option<DirEntry>)>;
 
 impl SimDisk {
     pub fn new() -> Self {

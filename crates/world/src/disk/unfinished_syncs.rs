@@ -3,59 +3,14 @@
 //! An event performs all its operations at once, and its thread then waits for their time. If the power fails meanwhile, the thread was
 //! in fact blocked in one of the syncs. The disk therefore goes back to the beginning of that sync, before it loses what is not durable.
 
-use std::sync::Arc;
-
 use determinism::Time;
-use imbl::OrdMap;
 
-use super::file::{DurableContent, File, FileId};
-use super::names::DirEntry;
-use super::sim_disk::{EntryChange, SimDisk, WriteBack};
+use super::file::{DurableContent, FileId};
+use super::sim_disk::SimDisk;
+use super::sync_state::{State, UnfinishedSync};
 
 /// Each sync can keep a copy of the disk's state. Further ones end together with the last of these.
 const MAX_SYNCS: usize = 16;
-
-#[derive(Clone, Debug, Default)]
-pub(super) struct UnfinishedSyncs {
-    /// Whether a thread of a process is running an event.
-    is_in_event: bool,
-    /// In the order in which they end, because the disk performs one after the other.
-    syncs: Vec<UnfinishedSync>,
-}
-
-#[derive(Clone, Debug)]
-struct UnfinishedSync {
-    /// How many syncs its event has made before.
-    position: u32,
-    /// `Time::MAX` until its event ends.
-    ends_at: Time,
-    /// For the usual sync, which only keeps appended bytes: the file, and its durable size before.
-    file: Option<(FileId, u64)>,
-    /// The state before any other sync, or else before the next operation that is neither an append nor a sync.
-    state: Option<Box<State>>,
-}
-
-#[derive(Clone, Debug)]
-struct State {
-    names: OrdMap<Arc<str>, DirEntry>,
-    durable_names: OrdMap<Arc<str>, DirEntry>,
-    files: OrdMap<FileId, File>,
-    unlinked: Vec<FileId>,
-    unsynced_entries: Vec<EntryChange>,
-    changed_paths: Vec<Arc<str>>,
-    truncated: Vec<FileId>,
-    write_back: WriteBack,
-}
-
-impl UnfinishedSyncs {
-    /// What tells two of these apart, given equal disks.
-    pub(super) fn summary(&self) -> Vec<(Time, Option<u64>)> {
-        let syncs = self.syncs.iter();
-        syncs
-            .map(|sync| (sync.ends_at, sync.file.map(|(_, size)| size)))
-            .collect()
-    }
-}
 
 impl SimDisk {
     fn state(&self) -> Box<State> {

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use determinism::Time;
 
 use super::file::FileId;
-use super::sim_disk::{SimDisk, WriteBack};
+use super::sim_disk::SimDisk;
+use super::sync_state::WriteBack;
 
 /// Linux's defaults for `vm.dirty_expire_centisecs` and `vm.dirty_writeback_centisecs`.
 const EXPIRY: Time = Time::from_secs(30);

@@ -1,8 +1,8 @@
-//! Kafka's network client: the state of one connection, and the requests that wait for it.
+//! Kafka's network client: how it connects, sends, and times out.
 //!
 //! Sources: `4.4:clients/…/NetworkClient.java`, `clients/…/ClusterConnectionStates.java`, `server-common/…/InterBrokerSendThread.java`.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use determinism::Time;
@@ -11,147 +11,14 @@ use raft::message::Errors;
 use records::NodeId;
 use releases::Rules;
 
-use super::socket::{Content, Signal, Socket};
-use super::timeouts::{DETECTION_DELAY, Timeouts};
+use crate::clients::{Client, Key, State, Unsent};
 use crate::event::Event;
 use crate::pending_message::Delivery;
 use crate::scheduler::Order;
+use crate::segment::Content;
+use crate::socket::{Disconnection, Signal, Socket};
+use crate::timeouts::{DETECTION_DELAY, Timeouts};
 use crate::{Direction, DnsResult, TraceEvent, World};
-
-/// Why a connection has ended, or has not come about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Disconnection {
-    /// Its address leads to no host.
-    Unresolved,
-    /// Nothing listens on its port.
-    Refused,
-    Reset,
-    /// Its handshake or its request has timed out.
-    TimedOut,
-}
-
-/// Kafka has one connection for each node id. That of a bootstrap server is unknown, so it is not the one to the same voter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Key {
-    node: NodeId,
-    channel: Channel,
-    /// The machine that has the address.
-    peer: Option<NodeId>,
-    expected: Option<NodeId>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum State {
-    Disconnected {
-        retry_at: Time,
-    },
-    Connecting {
-        until: Time,
-    },
-    /// It waits for the response to this request, or else for that to `ApiVersions`.
-    Awaiting {
-        request: Option<Connection>,
-        until: Time,
-    },
-    Idle {
-        since: Time,
-    },
-}
-
-#[derive(Clone, Debug)]
-struct Unsent {
-    connection: Connection,
-    destination: Destination,
-    rules: Arc<Rules>,
-    payload: Payload,
-    expires_at: Time,
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Client {
-    key: Key,
-    timeouts: Timeouts,
-    state: State,
-    /// The current connection, or else the next one.
-    socket: Socket,
-    unsent: VecDeque<Unsent>,
-    failed_attempts: u32,
-    failed_handshakes: u32,
-    /// When its earliest [`Event::ClientTimer`] is due.
-    timer_at: Time,
-    /// Whether the network has lost a part of the current exchange.
-    pub(super) is_held_up: bool,
-    /// When the server's latest segment arrives. Its next one cannot overtake that.
-    pub(super) last_arrival: Time,
-}
-
-impl Client {
-    fn close(&mut self, retry_at: Time) {
-        self.state = State::Disconnected { retry_at };
-        self.socket.number += 1;
-        (self.is_held_up, self.last_arrival) = (false, Time::ZERO);
-    }
-
-    fn deadline(&self) -> Time {
-        let of_state = match self.state {
-            State::Connecting { until } | State::Awaiting { until, .. } => until,
-            State::Disconnected { .. } | State::Idle { .. } => Time::MAX,
-        };
-        let first = self.unsent.front();
-        first.map_or(of_state, |unsent| unsent.expires_at.min(of_state))
-    }
-
-    fn is_established(&self) -> bool {
-        matches!(self.state, State::Awaiting { .. } | State::Idle { .. })
-    }
-}
-
-/// The network clients of all processes. A restarted process takes over those of its predecessor, with their connections closed.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Clients {
-    all: Vec<Client>,
-    indexes: BTreeMap<Key, u32>,
-}
-
-impl Clients {
-    fn get_mut(&mut self, index: u32) -> &mut Client {
-        &mut self.all[index as usize]
-    }
-
-    /// The client, unless it has closed this socket.
-    pub(super) fn owner(&mut self, socket: Socket) -> Option<&mut Client> {
-        Some(self.get_mut(socket.client)).filter(|client| client.socket.number == socket.number)
-    }
-
-    fn sockets(&self, is_selected: impl Fn(&Client) -> bool) -> Vec<Socket> {
-        let selected = self.all.iter().filter(|client| is_selected(client));
-        selected.map(|client| client.socket).collect()
-    }
-
-    pub(crate) fn is_held_up(&self, index: u32) -> bool {
-        self.all[index as usize].is_held_up
-    }
-
-    /// The requests that wait for a connection, each with its direction.
-    pub(crate) fn unsent(&self) -> impl Iterator<Item = (Direction, &Payload)> {
-        self.all.iter().flat_map(|client| {
-            let direction = client.socket.direction;
-            client
-                .unsent
-                .iter()
-                .map(move |unsent| (direction, &unsent.payload))
-        })
-    }
-
-    pub(crate) fn on_process_exit(&mut self, node: NodeId) {
-        for client in self.all.iter_mut().filter(|client| client.key.node == node) {
-            client.close(Time::ZERO);
-            client.unsent.clear();
-            (client.failed_attempts, client.failed_handshakes) = (0, 0);
-        }
-    }
-}
 
 impl World {
     /// Hands a server's request to the network client of its channel.

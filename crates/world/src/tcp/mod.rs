@@ -8,11 +8,3 @@
 
 mod client;
 mod socket;
-mod timeouts;
-
-pub(crate) use client::Clients;
-pub use client::Disconnection;
-pub(crate) use socket::{Segment, Signal, Socket};
-#[cfg(test)]
-pub(crate) use timeouts::Backoff;
-pub(crate) use timeouts::{DETECTION_DELAY, Timeouts};

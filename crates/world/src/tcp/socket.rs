@@ -1,107 +1,23 @@
 //! Linux's TCP with its default settings: what is written to a socket is sent again until it gets through.
 //!
-//! Sources: RFC 9293; RFC 8985, section 7; `tcp_schedule_loss_probe` in Linux's `net/ipv4/tcp_output.c`; `ip-sysctl.rst`.
+//! Sources: RFC 9293; Linux's `ip-sysctl.rst`.
 
 use std::sync::Arc;
 
 use determinism::Time;
 use node::{Connection, Payload};
-use raft::message::Response;
 use releases::Rules;
 
 use crate::event::Event;
 use crate::pending_message::{Delivery, Envelope};
 use crate::scheduler::Order;
+use crate::segment::{Content, Segment};
+use crate::socket::{Signal, Socket};
 use crate::{Direction, LinkState, Machine, SendOutcome, TraceEvent, World};
 
-/// The retransmission timeout beyond the round trip: the minimum of 200 ms, and the granularity of the kernel's timers.
-const MIN_TIMEOUT: Time = Time::from_millis(207);
-const MAX_TIMEOUT: Time = Time::from_secs(120);
-/// The time until the tail loss probe beyond two round trips, if several segments are in flight.
-const PROBE_DELAY: Time = Time::from_millis(8);
-/// A SYN is sent again after one second this often, before its timeout begins to double (`tcp_syn_linear_timeouts`).
-const LINEAR_SYN_TIMEOUTS: u32 = 4;
 /// `tcp_retries2`, and `tcp_orphan_retries` for a socket that its process has closed.
 const MAX_RETRIES: u32 = 15;
 const MAX_ORPHAN_RETRIES: u32 = 8;
-
-/// One connection of a network client.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Socket {
-    pub(super) client: u32,
-    /// It counts the client's connections.
-    pub(super) number: u32,
-    /// From the client to the server.
-    pub(super) direction: Direction,
-    /// The process that has accepted it, by the number of its start.
-    pub(super) server: u32,
-}
-
-/// What a connection carries besides the messages of processes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Signal {
-    Accepted,
-    /// The network client's own `ApiVersions` request. Only a process that runs can answer it.
-    VersionsRequest,
-    VersionsResponse,
-    /// The server has closed the connection, does not know it, or does not listen.
-    Reset,
-}
-
-#[derive(Clone, Debug)]
-pub(super) enum Content {
-    Syn,
-    Data(Delivery, Connection, Arc<Rules>),
-}
-
-/// What a host has yet to get through.
-#[derive(Clone, Debug)]
-pub(crate) struct Segment {
-    socket: Socket,
-    pub(crate) direction: Direction,
-    content: Content,
-    retries: u32,
-    /// The sender's power losses so far. With the next one, it forgets the segment.
-    power_losses: u32,
-}
-
-impl Segment {
-    pub(crate) fn payload(&self) -> Option<&Payload> {
-        match &self.content {
-            Content::Data(Delivery::Message(payload), ..) => Some(payload),
-            _ => None,
-        }
-    }
-
-    /// Kafka writes the records of a response apart from the bytes before and after them (`4.4:clients/…/protocol/SendBuilder.java`).
-    fn write_count(&self) -> u32 {
-        let has_records = match self.payload() {
-            Some(Payload::RaftResponse { response, .. }) => match response {
-                Response::Fetch(fetch) => {
-                    fetch.partition.iter().any(|part| !part.records.is_empty())
-                }
-                Response::FetchSnapshot(_) => true,
-                _ => false,
-            },
-            _ => false,
-        };
-        if has_records { 3 } else { 1 }
-    }
-
-    /// The time from the latest attempt to the next. The first retry of data is the tail loss probe, which starts the timer again.
-    fn timeout(&self, round_trip: Time) -> Time {
-        let doubled = |time: Time, times: u32| Time::from_micros(time.as_micros() << times.min(10));
-        let timeout = match (&self.content, self.retries) {
-            (Content::Syn, retries) => doubled(
-                Time::from_secs(1),
-                retries.saturating_sub(LINEAR_SYN_TIMEOUTS),
-            ),
-            (_, 0) if self.write_count() > 1 => PROBE_DELAY + round_trip + round_trip,
-            (_, retries) => doubled(MIN_TIMEOUT + round_trip, retries.saturating_sub(1)),
-        };
-        timeout.min(MAX_TIMEOUT)
-    }
-}
 
 fn is_for_server(content: &Delivery) -> bool {
     match content {
