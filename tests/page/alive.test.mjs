@@ -8,7 +8,7 @@ import { deflateRawSync } from "node:zlib";
 import { after_keys, opened } from "./chromium.mjs";
 
 const { PAGES, KRAFTSIM } = process.env;
-const STARTED = "controllers 1 2 3\nformat all\nstart all\n";
+const STARTED = "controllers 1 2 3\nstart-time 0s\nformat all\nstart all\n";
 
 function nativeHash(text, ...options) {
   const file = join(PAGES, "edited.scenario");

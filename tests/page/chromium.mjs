@@ -45,7 +45,8 @@ export function reportOf(text, ...options) {
   const cwd = mkdtempSync(join(PAGES, "report-"));
   writeFileSync(join(cwd, "given.scenario"), text);
   const { status, stderr } = spawnSync(KRAFTSIM, ["run", "given.scenario", "--report", "report.html", ...options], { cwd, encoding: "utf8" });
-  assert.ok(status === 0 || status === 1, stderr);
+  // A run without a verdict has the status 2, and a report.
+  assert.ok(status === 0 || status === 1 || (status === 2 && stderr === ""), stderr);
   return `file://${join(cwd, "report.html")}`;
 }
 

@@ -8,7 +8,7 @@ import test from "node:test";
 import { opened, reportOf } from "./chromium.mjs";
 
 const { PAGES, KRAFTSIM } = process.env;
-const STARTED = "controllers 1 2 3\nformat all\nstart all\nrun 4s\n";
+const STARTED = "controllers 1 2 3\nstart-time 0s\nformat all\nstart all\nrun 4s\n";
 
 function resultOf(cwd, ...words) {
   const { status, stdout, stderr } = spawnSync(KRAFTSIM, [...words, "--json"], { cwd, encoding: "utf8" });

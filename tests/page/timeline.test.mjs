@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import test from "node:test";
 import { after_keys, opened, reportOf } from "./chromium.mjs";
 
-const STARTED = "controllers 1 2 3\nformat all\nstart all\nrun 3s\n";
+const STARTED = "controllers 1 2 3\nstart-time 0s\nformat all\nstart all\nrun 3s\n";
 
 /** The texts that the timeline draws. Its SVG export has the same content as its canvas. */
 const drawnTexts = (page) => page.evaluate(() => {

@@ -226,7 +226,7 @@ breaches! {
     BusyLoop "busy-loop" { events: u64, millis: u64 } => ("{events} events happen within {millis} ms, so the process is paused");
     ElectionStorm "election-storm" { count: usize, millis: u64 } => ("{count} leaders are elected within {millis} ms, without a fault or an operation");
     SettingDeposes "setting-deposes" { count: usize, millis: u64, setting: String } => (
-        "{count} leaders are elected within {millis} ms, without a fault or an operation: {setting}"
+        "{count} elections take place within {millis} ms, without a fault or an operation: {setting}"
     );
     FormatAccepted "format-accepted" { reason: &'static str } => ("the storage tool formats although {reason}");
     FormatRefused "format-refused" { error: String } => ("the storage tool refuses valid options: {error}");

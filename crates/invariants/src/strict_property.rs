@@ -118,16 +118,8 @@ impl StrictProperty {
                  leader, or to a candidate whose log is behind.",
                 "KIP-595; KIP-853; KIP-996",
             ),
-            Self::NoBusyLoop => (
-                "LIVE-5",
-                "No thread runs in a busy loop, and a raft thread does not poll without waiting.",
-                "4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClientDriver.java",
-            ),
-            Self::LeaderLasts => (
-                "LIVE-6",
-                "Without a fault or an operation, fewer than five leaders are elected within a minute.",
-                "KIP-595, and kraftsim's own limit",
-            ),
+            Self::NoBusyLoop => NO_BUSY_LOOP,
+            Self::LeaderLasts => LEADER_LASTS,
             Self::FormatChangesNoMore => (
                 "TOOL-3",
                 "The storage tool changes only the log directories without a meta.properties. Each gets that file, a controller's \
@@ -156,3 +148,14 @@ impl StrictProperty {
         }
     }
 }
+
+const LEADER_LASTS: (&str, &str, &str) = (
+    "LIVE-6",
+    "Without a fault or an operation, fewer than five elections take place within a minute.",
+    "KIP-595, and kraftsim's own limit",
+);
+const NO_BUSY_LOOP: (&str, &str, &str) = (
+    "LIVE-5",
+    "No thread runs in a busy loop, and a raft thread does not poll without waiting.",
+    "4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClientDriver.java",
+);

@@ -68,11 +68,17 @@ pub fn with_quantifier(quantifier: Quantifier, fact: &Fact) -> Fact {
 
 /// Whether a clause could mean either `any of` or `all of` its nodes. `in_never`: the clause is negated by a `never` command.
 pub(crate) fn is_ambiguous(clause: &Clause, in_never: bool) -> bool {
-    use NodeSelector::{All, Brokers, Controllers, Followers, Running};
+    use NodeSelector::{All, Brokers, Controllers, Followers, Running, Zone};
     let is_negated = in_never || clause.polarity() == Polarity::Negative;
     nodes_of(&clause.fact).is_some_and(|nodes| match nodes.0.as_slice() {
         [] => false,
-        [only] => is_negated && matches!(only.value, Brokers | Controllers | Followers | Running),
+        [only] => {
+            is_negated
+                && matches!(
+                    only.value,
+                    Brokers | Controllers | Followers | Running | Zone(_)
+                )
+        }
         // `all brokers` reads like a quantifier, but is the union of two selectors.
         [first, ..] => is_negated || first.value == All,
     })

@@ -5,7 +5,7 @@
 function levelOf(event) {
   switch (event[2]) {
     case "send": case "lose": case "receive": return event[4].startsWith("fetch-re") && event[7] !== FAILED ? 0 : 1;
-    case "disk": return 0;
+    case "disk": case "disconnect": return 0;
     case "role": return event[3] === "Leader" ? 3 : 2;
     case "commit": return factsOf(event).fencing ? 3 : 2;
     case "append": case "callback": case "claim": case "disk-changed": return 2;

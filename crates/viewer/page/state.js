@@ -94,6 +94,7 @@ function recordedWords(run, [, node, kind, a, b, facts]) {
     case "answer": return `${who} responds to \`${a}\`: ${b}`;
     case "send": return `${who} sends ${b} to ${peerName(a)}`;
     case "lose": return `${who}'s ${b} to ${peerName(a)} is lost`;
+    case "disconnect": return `${who}'s connection to ${peerName(a)} fails`;
     case "receive": return `${who} receives ${b} from ${peerName(a)}`;
     case "disk": return `${who}'s disk: ${a} ${b}`;
     case "act": return `command: ${a}`;

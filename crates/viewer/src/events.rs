@@ -287,7 +287,7 @@ fn trace_details<'a>(event: &'a TraceEvent) -> Details<'a> {
             ("send", vec![number(to.0), name(kind), arrival_time])
         }
         TraceEvent::Lost { to, kind } => ("lose", vec![number(to.0), name(kind)]),
-        TraceEvent::Disconnected { to, .. } => ("lose", vec![number(to.0), name("connection")]),
+        TraceEvent::Disconnected { to, .. } => ("disconnect", vec![number(to.0)]),
         TraceEvent::Arrived { from, kind } => ("receive", vec![number(from.0), name(kind)]),
         TraceEvent::Disk { operation, path } => ("disk", vec![text(operation.name()), name(path)]),
     }

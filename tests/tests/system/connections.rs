@@ -109,6 +109,7 @@ fn a_zone_is_a_group_of_nodes_with_a_latency() {
     write(1, "500ms").assert_code(0);
     run(&zones, "crash zone b\nexpect down 2 3 and running zone a").assert_code(0);
     run(&zones, "crash zone c").assert_err(2, "there is no zone c");
+    run(&zones, "crash 2\nexpect no down zone b").assert_err(2, "any of");
 }
 
 #[test]
@@ -130,6 +131,31 @@ fn a_start_takes_its_time_and_built_in_waits_allow_for_it() {
         "restart 1\ncrash 2\nrun 15s\nexpect no writable\nrun until stable",
     )
     .assert_code(0);
+}
+
+#[test]
+fn a_process_that_is_starting_does_not_lead() {
+    run(
+        QUORUM,
+        "crash all\nstart all\nrun 1s\nexpect no leader\nrun until stable",
+    )
+    .assert_code(0);
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn searches_allow_for_a_long_start() {
+    let folder = crate::support::Workdir::new();
+    let text = "version 5\nstart-time 70s..70s\ncontrollers 1\nformat all\nstart all\n";
+    folder.write("a", text);
+    folder.write(
+        "b",
+        format!("{text}run until stable\nadmin set-credential alice SCRAM-SHA-256\n"),
+    );
+    folder.run("exhaust @a --drops 0").assert_code(0);
+    folder
+        .run("sweep @b --only crashes --from-line 7")
+        .assert_code(0);
 }
 
 #[test]
@@ -172,6 +198,10 @@ fn a_storm_of_elections_fails_and_names_its_setting() {
     output.assert_out(1, "LIVE-6");
     output.assert_out(1, "controller.quorum.fetch.timeout.ms is 500");
     storm("3.9.2", "loss 1%").assert_code(0);
+    let never_won = format!(
+        "version 5\n{QUORUM}\nset controller.quorum.election.timeout.ms 1\nformat all\nstart all\nrun 6s\n"
+    );
+    run_scenario(&never_won, &[]).assert_out(1, "election.timeout.ms is at most 1");
     storm("4.4.0", "run until stable").assert_code(0);
 }
 

@@ -128,11 +128,9 @@ fn a_skipped_liveness_check_of_a_voter_change_is_counted() {
     let options =
         "--profile membership --kafka 3.9.2 --quorum dynamic --new-only --with STALE-VOTER-ADDRESS";
     for skip in ["LIVE-1/address-update", "LIVE-1/voter-change"] {
-        let has_skip = |report: &Value| report["skipped"][skip]["seeds"] == 1;
-        let (seed, _) = first_seed(options, |report| {
-            has_skip(report) && report["passed"] == true
-        });
-        assert_explore_exit(&format!("{options} --seed {seed}"), 0);
+        let (_, report) = first_seed(options, |report| report["skipped"][skip]["seeds"] == 1);
+        // The seed can meet a finding that the injected bug keeps from being named.
+        assert!(!report["failures"].to_string().contains("LIVE-1"), "{skip}");
     }
 }
 

@@ -180,9 +180,6 @@ impl MachineObserver<'_> {
                 ) <= MAX_EXIT_DELAY
                 && is_removed(responder)
         });
-        let is_too_old = |(feature, level): &(String, i16)| {
-            feature == METADATA_VERSION && *level < rules.features.minimum_supported.0
-        };
         let segment_bytes = machine.started_config().server().metadata_log.segment_bytes;
         let preconditions = [
             (Precondition::Restart, is_restart),
@@ -208,7 +205,7 @@ impl MachineObserver<'_> {
             ),
             (
                 Precondition::OldFirstLevel,
-                levels.iter().flatten().any(is_too_old),
+                was_raised_from_too_old_level(levels, rules),
             ),
             (
                 Precondition::Downgrade,
@@ -290,4 +287,19 @@ impl MachineObserver<'_> {
             }
         }
     }
+}
+
+/// Whether a metadata.version that the release no longer supports was raised later. One that is still in force is refused by design.
+fn was_raised_from_too_old_level(histories: &[Levels], rules: &Rules) -> bool {
+    let are_too_old = |levels: &Levels| -> Vec<bool> {
+        let versions = levels
+            .iter()
+            .filter(|(feature, _)| feature == METADATA_VERSION);
+        versions
+            .map(|(_, level)| *level < rules.features.minimum_supported.0)
+            .collect()
+    };
+    let all: Vec<Vec<bool>> = histories.iter().map(are_too_old).collect();
+    all.iter().any(|history| history.contains(&true))
+        && all.iter().any(|history| history.last() == Some(&false))
 }

@@ -181,11 +181,28 @@ impl<'l, 's> Executor<'l, 's> {
                 saver.statement = number;
             }
             journal_starts.push(self.run.observer().journal().len());
-            self.execute(statement)?;
+            self.execute(statement)
+                .map_err(|error| self.earlier_refusal(error))?;
             printed.push(self.agent.take_printed());
         }
         self.run.check_configs()?;
         Ok((journal_starts, printed))
+    }
+
+    /// The first command that was refused before a line that cannot be executed, or else that line's `error`. The refusal is the likely
+    /// reason, as that of a `format` is for a missing file.
+    fn earlier_refusal(&self, error: Problem) -> Problem {
+        let mut unmet = self.agent.requirements.unmet.iter();
+        match unmet.find(|command| command.is_refusal() && command.problem.span != error.span) {
+            Some(first) => {
+                let advice = format!(
+                    "correct this first; a later line cannot run: {}",
+                    error.message
+                );
+                first.problem.clone().with_suggestion(advice)
+            }
+            None => error,
+        }
     }
 
     pub(super) fn execute(&mut self, statement: &Statement) -> Result<(), Problem> {

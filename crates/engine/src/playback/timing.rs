@@ -82,13 +82,17 @@ impl Executor<'_, '_> {
                 self.make_leader(node, within, span)
             }
             Timing::MarkLeader => {
-                if !self.run.mark_leader() {
-                    self.agent
-                        .warn(&mut self.run, span, "there is no leader".to_owned());
-                }
+                self.mark_leader(span);
                 Ok(())
             }
             Timing::Write { path, until } => self.write(path, *until, span),
+        }
+    }
+
+    fn mark_leader(&mut self, span: &Span) {
+        if !self.run.mark_leader() {
+            self.agent
+                .warn(&mut self.run, span, "there is no leader".to_owned());
         }
     }
 

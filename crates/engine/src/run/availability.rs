@@ -1,16 +1,14 @@
 //! Counts the elections of a run, and measures for how long its quorum cannot commit a write.
 
-use std::collections::BTreeSet;
-
-use determinism::{Fingerprint, Time};
+use determinism::Time;
 use invariants::inspection::{Elections, Inspection};
 use node::NodeView;
 use raft::Role;
 use records::NodeId;
-use scenario::Span;
 use scenario::action::{Action, ClientAction};
 use world::{Direction, DiskState, Machine};
 
+use super::measurements::{Mark, Measurements};
 use super::{Run, fetch_hold_ms};
 
 /// A link or a sync that can take longer than this is a fault, also if the environment declares it.
@@ -18,89 +16,7 @@ const LONGEST_USUAL_LINK: Time = Time::from_millis(10);
 const LONGEST_USUAL_SYNC: Time = Time::from_millis(25);
 /// What a fetch can take beyond the time for which the leader holds it.
 const FETCH_MARGIN_MS: i32 = 50;
-
-/// The durations of one run, in simulated time.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Measurements {
-    /// Each execution of a line that waits, in order. The time is `None` if the line timed out or failed.
-    pub waits: Vec<(Span, Option<Time>)>,
-    /// The elections that were won, including the first one.
-    pub won_elections: u64,
-    /// The epochs that had a candidate, but no leader. A round of pre-votes is no election.
-    pub undecided_elections: u64,
-    /// When `writable` first held; `None` if it never did.
-    pub first_writable: Option<Time>,
-    /// For how long `writable` did not hold between [`Self::first_writable`] and the end of the run.
-    pub unwritable: Time,
-    /// The longest part of that time.
-    pub longest_outage: Time,
-    /// Whether `writable` held at the end. If not, the end of the run has cut the last outage short.
-    pub ends_writable: bool,
-}
-
-#[derive(Clone, Debug, Default)]
-pub(super) struct Availability {
-    /// The outages that have ended.
-    measured: Measurements,
-    ignores_outages: bool,
-    outage_since: Option<Time>,
-    journal_length: usize,
-    /// Whether `writable` can change without an entry in the journal.
-    needs_every_event: bool,
-    /// The epochs that have had a candidate, and no leader yet.
-    undecided: BTreeSet<i32>,
-    /// Each epoch with its leader and that node's number of starts, because epochs repeat after all disks are wiped.
-    leaderships: BTreeSet<(i32, NodeId, u32)>,
-    elected_at: Time,
-    /// When the latest leaders since the last fault or operation were elected.
-    undisturbed: Vec<Time>,
-    /// The disk errors and the processes that were down at the last of these.
-    mishaps: u64,
-    mark: Mark,
-}
-
-/// The last `mark-leader`.
-#[derive(Clone, Copy, Debug, Default)]
-struct Mark {
-    at: Time,
-    elections: usize,
-    /// The longest outage that has ended since.
-    longest_outage: Time,
-}
-
-impl Availability {
-    fn election_count(&self) -> usize {
-        self.leaderships.len() + self.undecided.len()
-    }
-
-    fn open_outage(&self, since: Time, now: Time) -> Time {
-        self.outage_since
-            .map_or(Time::ZERO, |begin| now.since(begin.max(since)))
-    }
-
-    fn set_writable(&mut self, is_writable: bool, now: Time) {
-        if is_writable {
-            let (outage, since_mark) = (
-                self.open_outage(Time::ZERO, now),
-                self.open_outage(self.mark.at, now),
-            );
-            self.measured.unwritable += outage;
-            self.measured.longest_outage = self.measured.longest_outage.max(outage);
-            self.mark.longest_outage = self.mark.longest_outage.max(since_mark);
-            self.measured.first_writable.get_or_insert(now);
-            self.outage_since = None;
-        } else if self.measured.first_writable.is_some() {
-            self.outage_since.get_or_insert(now);
-        }
-        self.measured.ends_writable = is_writable;
-    }
-
-    /// Adds what LIVE-6 and the conditions can still depend on.
-    pub(super) fn fingerprint(&self, into: &mut Fingerprint) {
-        into.add(&self.undisturbed.len());
-    }
-}
+const SHORTEST_USUAL_ELECTION_MS: i32 = 50;
 
 impl Run {
     /// Saves the time that measuring outages takes. The condition `outage` is then unknown.
@@ -192,7 +108,7 @@ impl Run {
     }
 
     fn track_elections(&mut self) {
-        let (availability, mut winner) = (&mut self.availability, None);
+        let (availability, mut winner, mut candidate) = (&mut self.availability, None, None);
         for machine in self.world.machines() {
             let Some(node) = machine.process() else {
                 continue;
@@ -200,7 +116,8 @@ impl Run {
             let (epoch, leaderships) = (node.epoch(), &mut availability.leaderships);
             match node.role() {
                 Role::Candidate if !leaderships.iter().rev().any(|(led, ..)| *led == epoch) => {
-                    availability.undecided.insert(epoch);
+                    candidate =
+                        candidate.or(availability.undecided.insert(epoch).then(|| node.id()));
                 }
                 Role::Leader if leaderships.insert((epoch, node.id(), machine.starts())) => {
                     availability.undecided.remove(&epoch);
@@ -210,19 +127,43 @@ impl Run {
             }
         }
         if let Some(winner) = winner {
-            self.on_election(winner);
+            self.availability.elected_at = self.world.now();
+            let setting = self.deposing_setting();
+            self.on_election(winner, setting.as_deref());
+        } else if let Some(candidate) = candidate
+            && let Some(setting) = self.short_election_timeout()
+            // The previous election has had no winner.
+            && self.availability.undecided.len() > 1
+        {
+            self.on_election(candidate, Some(&setting));
         }
     }
 
-    fn on_election(&mut self, winner: NodeId) {
+    /// Describes an election timeout that can expire before the votes arrive, if all controllers run and have such a one. With a usual
+    /// timeout, elections without a winner are no storm: 3.9 can split several votes in a row.
+    fn short_election_timeout(&self) -> Option<String> {
+        let controllers = self
+            .machines()
+            .filter(|machine| machine.has_role(config::ProcessRole::Controller));
+        let timeouts = controllers.map(|machine| {
+            let node = machine
+                .process()
+                .filter(|_| !machine.is_starting(self.now()))?;
+            Some(node.config().server().quorum.election_timeout_ms)
+        });
+        let longest = timeouts.collect::<Option<Vec<_>>>()?.into_iter().max()?;
+        (longest < SHORTEST_USUAL_ELECTION_MS).then(|| {
+            format!("controller.quorum.election.timeout.ms is at most {longest}, and expires before the votes arrive")
+        })
+    }
+
+    fn on_election(&mut self, node: NodeId, setting: Option<&str>) {
         let (now, has_fault) = (self.world.now(), self.has_fault_in_force());
         let mishaps = self
             .machines()
             .map(|it| it.disk().errors() + u64::from(it.process().is_none()));
         let mishaps = mishaps.sum();
-        let setting = self.deposing_setting();
         let availability = &mut self.availability;
-        availability.elected_at = now;
         if std::mem::replace(&mut availability.mishaps, mishaps) != mishaps || has_fault {
             availability.undisturbed.clear();
         }
@@ -230,10 +171,10 @@ impl Run {
         if self.spec.is_strict {
             let elections = Elections {
                 undisturbed: &availability.undisturbed,
-                setting: setting.as_deref(),
+                setting,
             };
             self.observer
-                .inspect(now, winner, &Inspection::Elected(elections));
+                .inspect(now, node, &Inspection::Elected(elections));
         }
     }
 
@@ -252,7 +193,8 @@ impl Run {
                 || machine.disk().disk_state() != DiskState::Healthy
                 || !machine.wall_clock().is_drift_free()
         };
-        let ids = || self.spec.zones.keys().copied();
+        let is_controller = |id: &NodeId| self.has_role(*id, config::ProcessRole::Controller);
+        let ids = || self.spec.zones.keys().copied().filter(is_controller);
         let mut between_zones = ids().flat_map(|from| ids().map(move |to| Direction { from, to }));
         !network.is_healthy()
             || environment.link().1 > LONGEST_USUAL_LINK

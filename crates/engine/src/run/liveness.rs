@@ -29,11 +29,23 @@ fn is_about_partitions(fact: &Fact) -> bool {
     }
 }
 
+const LONGEST_SHORT_START: Time = Time::from_secs(15);
+
 impl Run {
-    /// A time limit, plus the whole seconds that the starting processes still need.
+    /// A time limit, plus the whole seconds that the starting processes still need, and [`Self::long_start`].
     pub fn after_starts(&self, limit: Time) -> Time {
         let remaining = self.world.remaining_start_time().as_micros();
-        limit + Time::from_secs(remaining.div_ceil(1_000_000))
+        limit + Time::from_secs(remaining.div_ceil(1_000_000)) + self.long_start()
+    }
+
+    /// What a built-in limit must add for a start during its wait, as after a crash. The limits have room for a short one.
+    pub fn long_start(&self) -> Time {
+        let longest = self.world.environment().start().1;
+        if longest > LONGEST_SHORT_START {
+            longest
+        } else {
+            Time::ZERO
+        }
     }
 
     /// Waits until a condition holds, but at most for `within`. After a timeout, the inner `Err` describes the actual state, and the

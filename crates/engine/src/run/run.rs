@@ -9,9 +9,9 @@ use scenario::action::{Action, ClientAction, Declaration, ProcessAction};
 use scenario::{Problem, Span};
 use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
 
-use super::availability::Availability;
 use super::effects::{Effect, Effects};
 use super::event_stats::EventStats;
+use super::measurements::Availability;
 use super::output_log::OutputLog;
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;

@@ -29,6 +29,20 @@ impl fmt::Debug for SingleLeader {
     }
 }
 
+impl SingleLeader {
+    /// `epoch` and `voted` are what a power loss during a sync has left in `quorum-state`.
+    fn forget_unsynced_vote(&mut self, cx: &mut Context<'_>, epoch: i32, voted: Option<NodeId>) {
+        let is_undone = |vote: &(i32, NodeId)| vote.0 > epoch || vote.0 == epoch && voted.is_none();
+        if cx.excuse_if(
+            self.votes.get(&cx.node).is_some_and(is_undone),
+            Skip::InterruptedSync,
+        ) {
+            self.votes.remove(&cx.node);
+            self.stored.remove(&cx.node);
+        }
+    }
+}
+
 impl Promise for SingleLeader {
     const ID: &str = "LDR-1";
     const STATEMENT: &str = "Each epoch has at most one leader, and each replica has at most one durable vote per epoch, which \
@@ -49,17 +63,7 @@ impl Promise for SingleLeader {
             }
             Fact::SyncInterrupted {
                 election: Some((epoch, voted)),
-            } => {
-                let is_undone =
-                    |vote: &(i32, NodeId)| vote.0 > epoch || vote.0 == epoch && voted.is_none();
-                if cx.excuse_if(
-                    self.votes.get(&node).is_some_and(is_undone),
-                    Skip::InterruptedSync,
-                ) {
-                    self.votes.remove(&node);
-                    self.stored.remove(&node);
-                }
-            }
+            } => self.forget_unsynced_vote(cx, epoch, voted),
             Fact::Started => match (self.stored.get_mut(&node), self.votes.get(&node)) {
                 (Some(is_new), _) => *is_new = true,
                 (None, Some((epoch, _))) => {

@@ -251,7 +251,7 @@ impl<'a> Playthrough<'a> {
         cluster: &mut Continuation<'_, '_, '_>,
         wait: &Wait,
     ) -> Result<bool, Problem> {
-        let within = LIVENESS_BOUND + self.plan.restart_after;
+        let within = LIVENESS_BOUND + self.plan.restart_after + cluster.run().long_start();
         // Another process can be killed during the wait.
         for _ in 0..=self.faults.len() {
             let killed = cluster

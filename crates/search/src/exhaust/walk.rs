@@ -153,7 +153,7 @@ impl Walk<'_> {
     }
 
     fn deadline(&self, state: &State) -> Time {
-        state.last_deviation.max(self.window_end) + LIVENESS_BOUND
+        state.last_deviation.max(self.window_end) + LIVENESS_BOUND + state.cluster.run.long_start()
     }
 
     /// Runs the next instant. `active_nodes` are the nodes that write or send in it.
@@ -239,7 +239,7 @@ impl Walk<'_> {
 
     /// Waits until the cluster has settled again, and returns the deadline for that.
     fn settle(&self, state: &mut State) -> Time {
-        let deadline = state.cluster.run.now() + LIVENESS_BOUND;
+        let deadline = state.cluster.run.now() + LIVENESS_BOUND + state.cluster.run.long_start();
         state.advance(deadline, |run| run.holds(self.goal.settled(run)));
         // A scenario cannot stop within an instant.
         state.advance(state.cluster.run.now(), |_| false);

@@ -163,7 +163,8 @@ impl Recovery {
         restart_at: Time,
     ) -> Result<(), Problem> {
         cluster.stop_watching(|span| self.expiring_assertions.contains(span));
-        let earliest = restart_at + detection_time(cluster.run());
+        let start_time = cluster.run().world().environment().start().1;
+        let earliest = restart_at + start_time + detection_time(cluster.run());
         if cluster.run().now() <= earliest {
             cluster.execute(Timing::RunFor(earliest.since(cluster.run().now())).into())?;
         }
@@ -175,10 +176,6 @@ impl Recovery {
         &self,
         cluster: &mut Continuation<'_, '_, '_>,
     ) -> Result<bool, Problem> {
-        let starting = cluster.run().after_starts(Time::ZERO);
-        if starting > Time::ZERO {
-            cluster.execute(Timing::RunFor(starting).into())?;
-        }
         for stage in &self.stages {
             // Allow time for the exits that the fault-free run also has, so that those nodes are not awaited.
             if *stage == Stage::CaughtUp && self.compare_exits(cluster.run()).1 > 0 {
@@ -221,7 +218,8 @@ fn wait_for(stage: Stage, cluster: &mut Continuation<'_, '_, '_>) -> Result<bool
     let Some(condition) = stage.condition(cluster.run()) else {
         return Ok(true);
     };
-    let wait = Timing::RunUntil(condition.clone(), LIVENESS_BOUND, Some(stage.spanned_id()));
+    let limit = LIVENESS_BOUND + cluster.run().long_start();
+    let wait = Timing::RunUntil(condition.clone(), limit, Some(stage.spanned_id()));
     cluster.execute(wait.into())?;
     Ok(cluster.run().holds(&condition))
 }

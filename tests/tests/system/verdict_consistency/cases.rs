@@ -215,7 +215,7 @@ fn a_sweep_requires_liveness_only_if_the_fault_free_run_is_live() {
 fn a_dropped_request_has_its_own_row_in_a_sweep() {
     for prefix in ["try ", ""] {
         let file = ScenarioFile::new(&format!(
-            "version 5\nenvironment ideal\n{SOLE_VOTER}{prefix}set-credential a SCRAM-SHA-256\nrun 1s\nexpect scram-user a\n"
+            "environment ideal\n{SOLE_VOTER}{prefix}set-credential a SCRAM-SHA-256\nrun 1s\nexpect scram-user a\n"
         ));
         let (status, sweep) = file.run_json("sweep --only losses");
         let row = sweep["endings"].as_array().unwrap().last().unwrap();

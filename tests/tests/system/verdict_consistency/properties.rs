@@ -140,9 +140,10 @@ fn all_entry_points_agree_on_generated_scenarios() {
     let generated = with_mutants(case_count(80), node_lists, 2).into_iter();
     // The generator formats each disk with the release that starts on it.
     let older_server = "version 3\nseed 1\nrandom delays\ncontrollers 1\nformat all with 4.4.0 metadata-version 4.0-IV3\nstart all on 4.3.1\nrun 1s\n";
+    let restart = "version 3\nseed 1\nrandom delays\ncontrollers 1 2 3\nrelease 3.8.1\nformat all\nstart all\nrun until stable\nrestart all\nrun 9s\n";
     for (text, is_healthy) in generated
         .map(|case| (case.text, case.is_healthy))
-        .chain([(older_server.to_owned(), false)])
+        .chain([older_server, restart].map(|text| (text.to_owned(), false)))
     {
         let file = ScenarioFile::new(&text);
         let judgement = file.cross_checked_verdict();

@@ -143,7 +143,6 @@ impl<'a> Reference<'a> {
             )),
             Fact::RequestsCompleted => Some(self.run.world().pending_admin_requests() == 0),
             Fact::Response(code) => Some(self.response()? == code),
-            // These need the history of the run.
             Fact::Elections(_) | Fact::Outage(_) => unreachable!("no test draws `{fact}`"),
             Fact::Epoch(count) => Some(count_matches(
                 *count,

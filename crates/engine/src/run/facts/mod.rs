@@ -104,15 +104,8 @@ impl Run {
     fn evaluate_fact(&self, fact: &Fact, reason: &mut Reason<'_>) -> Truth {
         match fact {
             Fact::Active(node) => self.check_role(node.as_ref(), is_active, "active", reason),
-            Fact::Claimed(node) => {
-                // The method is true once the controller claims leadership, the free function only after its activation.
-                let is_activating = |node: NodeView<'_>| node.is_active() && !is_active(node);
-                self.check_role(node.as_ref(), is_activating, "claiming", reason)
-            }
-            Fact::Leader(node) => {
-                let leads = |node: NodeView<'_>| node.leader_and_epoch().leader == Some(node.id());
-                self.check_role(node.as_ref(), leads, "leading", reason)
-            }
+            Fact::Claimed(node) => self.check_role(node.as_ref(), is_claiming, "claiming", reason),
+            Fact::Leader(node) => self.check_role(node.as_ref(), is_leading, "leading", reason),
             Fact::Quantified(Quantifier::Any, fact) => self.evaluate_on_any_node(fact, reason),
             Fact::Quantified(_, fact) => self.evaluate_fact(fact, reason),
             Fact::Stable => self.is_stable(reason).into(),
@@ -240,7 +233,11 @@ impl Run {
         reason: &mut Reason<'_>,
     ) -> Truth {
         let holders = || {
-            let nodes = self.processes();
+            // A process takes its role from its files when its start begins, and acts in it only afterwards.
+            let started = self
+                .machines()
+                .filter(|machine| !machine.is_starting(self.now()));
+            let nodes = started.filter_map(world::Machine::process);
             nodes.filter(|node| has_role(*node)).map(NodeView::id)
         };
         reason.describe(|| {
@@ -443,4 +440,13 @@ fn check_registered(
     }
     reason.set("metadata.version has no registrations");
     (!node.has_controller() || node.image().cluster().controller(node.id()).is_some()).into()
+}
+
+/// The method is true once the controller claims leadership, the free function only after its activation.
+fn is_claiming(node: NodeView<'_>) -> bool {
+    node.is_active() && !is_active(node)
+}
+
+fn is_leading(node: NodeView<'_>) -> bool {
+    node.leader_and_epoch().leader == Some(node.id())
 }

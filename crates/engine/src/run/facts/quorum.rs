@@ -12,7 +12,12 @@ use crate::run::{Run, is_active};
 
 impl Run {
     pub(super) fn leads(&self, id: NodeId, epoch: i32, reason: &mut Reason<'_>) -> bool {
-        let node = self.leading_process();
+        let is_starting = |node: &node::NodeView<'_>| {
+            self.world
+                .machine(node.id())
+                .is_some_and(|it| it.is_starting(self.now()))
+        };
+        let node = self.leading_process().filter(|node| !is_starting(node));
         reason.describe(|| match node {
             Some(node) => format!("node {} leads epoch {}", node.id(), node.epoch()),
             None => NO_LEADER.to_owned(),

@@ -101,6 +101,16 @@ impl Run {
         }
     }
 
+    fn isolate_nodes(&mut self, nodes: &scenario::action::Nodes, span: &Span) {
+        let selected = self.select_or_warn(nodes, span);
+        let mut others = self.all_nodes();
+        others.retain(|id| !selected.contains(id));
+        if others.is_empty() {
+            self.warn(span, "there is no other node: nothing is cut".to_owned());
+        }
+        self.cut_between(&selected, &others, span);
+    }
+
     fn change_network(&mut self, action: &NetworkAction, span: &Span) {
         match action {
             NetworkAction::Cut(a, b) => {
@@ -112,15 +122,7 @@ impl Run {
                 self.cut(directions, span);
             }
             NetworkAction::Break(a, b) => self.break_connections(a, b, span),
-            NetworkAction::Isolate(nodes) => {
-                let selected = self.select_or_warn(nodes, span);
-                let mut others = self.all_nodes();
-                others.retain(|id| !selected.contains(id));
-                if others.is_empty() {
-                    self.warn(span, "there is no other node: nothing is cut".to_owned());
-                }
-                self.cut_between(&selected, &others, span);
-            }
+            NetworkAction::Isolate(nodes) => self.isolate_nodes(nodes, span),
             NetworkAction::Split(sides) => self.split(sides, span),
             NetworkAction::Mend(a, b) => {
                 let link = |from: &Spanned<NodeSelector>, to: &Spanned<NodeSelector>| LinkEnds {
