@@ -6,8 +6,9 @@ use records::NodeId;
 use records::feature::METADATA_VERSION;
 use scenario::action::{Format, FormatVoters};
 
+use super::Condition;
 use super::{Action, Script, Syntax, operand, quoted};
-use crate::diagnose::{UNKNOWN_CLUSTER_ID, is_blank, voter_directory};
+use crate::diagnose::{NodeFacts, UNKNOWN_CLUSTER_ID, is_blank, voter_directory};
 use crate::{Step, level_name};
 
 /// A shell expansion that fails until the operator has set the variable.
@@ -15,6 +16,12 @@ pub(super) const CLUSTER_ID_VARIABLE: &str =
     "\"${CLUSTER_ID:?set it to the cluster.id of a broker}\"";
 const NEW_CLUSTER_ID_VARIABLE: &str = "\"${CLUSTER_ID:?for a new cluster, run kafka-storage.sh random-uuid once, and use that id on all nodes}\"";
 const BROKER_VARIABLE: &str = "\"${BOOTSTRAP_SERVER:?set it to a running broker}\"";
+const CONTROLLER_VARIABLE: &str =
+    "\"${BOOTSTRAP_CONTROLLER:?set it to the host and port of a running controller}\"";
+const OWN_ADDRESS_VARIABLE: &str =
+    "\"${ADDRESS:?set it to the host and port at which the others reach this controller}\"";
+/// 3.7-IV0.
+const FIRST_LEVEL_FOR_TOOLS: i16 = 15;
 const PROPERTIES_VARIABLE: &str =
     "\"${SERVER_PROPERTIES:?set it to the file that Kafka starts with}\"";
 
@@ -51,12 +58,120 @@ impl Script<'_> {
         )
     }
 
-    fn endpoint(&self, id: NodeId) -> String {
-        let config = self.config(id);
-        let first = config.endpoints().iter().next();
-        first
-            .map(|(_, address)| address.to_string())
-            .unwrap_or_default()
+    /// The address at which the others reach a controller. A listener without a host of its own does not tell.
+    fn endpoint(&self, id: NodeId) -> Option<String> {
+        let server = self.server(id);
+        let name = server.controller_listener_names.first()?;
+        let mut listeners = server
+            .advertised_listeners
+            .iter()
+            .flatten()
+            .chain(&server.listeners);
+        let own =
+            listeners.find(|listener| listener.name == *name && !listener.binds_all_interfaces());
+        let own = own.and_then(|listener| Some(address(listener.host.as_deref()?, listener.port)));
+        let configured = server.quorum_voters.iter().find(|(voter, _)| *voter == id);
+        let configured = configured.map(|(_, address)| address.to_string());
+        own.or(configured).or_else(|| {
+            let newest = self
+                .facts
+                .iter()
+                .max_by_key(|facts| (facts.last_epoch, facts.log_end()))?;
+            let (_, voters) = newest.voters.as_ref()?;
+            let stored = voters
+                .iter()
+                .find(|voter| voter.voter_id == id.0)?
+                .endpoints
+                .first()?;
+            let is_routable = !["", "localhost", "0.0.0.0"].contains(&&*stored.host);
+            is_routable.then(|| address(&stored.host, stored.port.into()))
+        })
+    }
+
+    /// The option with which a tool reaches the quorum of these controllers.
+    fn bootstrap_option(&self, controllers: &[NodeId]) -> String {
+        let own: Option<Vec<String>> = controllers.iter().map(|id| self.endpoint(*id)).collect();
+        let servers = || {
+            let servers = self.server(controllers[0]).quorum_bootstrap_servers;
+            servers.iter().map(ToString::to_string).collect()
+        };
+        let addresses = own.unwrap_or_else(servers).join(",");
+        let addresses = if addresses.is_empty() {
+            CONTROLLER_VARIABLE.to_owned()
+        } else {
+            quoted(&addresses)
+        };
+        format!("--bootstrap-controller {addresses}")
+    }
+
+    /// `add-controller` has its own reader of properties, which knows neither `log.dir` nor spaces after a value, and takes a listener's host
+    /// as it is (`4.4:tools/…/MetadataQuorumCommand.java`). So it gets a file of its own.
+    fn add_controller(&self, id: NodeId, bootstrap: &str) -> String {
+        let server = self.server(id);
+        let name = server
+            .controller_listener_names
+            .first()
+            .cloned()
+            .unwrap_or_default();
+        let keys = ["metadata.log.dir", "log.dirs", "log.dir"];
+        let directories = keys.iter().find_map(|key| server.lines.get(*key));
+        let directory = directories.map_or(&*server.metadata_log_dir, |all| {
+            all.split(',').next().unwrap_or(all).trim()
+        });
+        let listener = match self.endpoint(id) {
+            Some(address) => quoted(&format!("listeners={name}://{address}")),
+            None => format!(
+                "{}{OWN_ADDRESS_VARIABLE}",
+                quoted(&format!("listeners={name}://"))
+            ),
+        };
+        let lines = [
+            format!("node.id={}", server.node_id),
+            "process.roles=controller".to_owned(),
+            format!("metadata.log.dir={}", escape_property(directory)),
+            format!("controller.listener.names={name}"),
+        ];
+        let lines = lines.map(|line| quoted(&line)).join(" ");
+        let (file, tool) = (
+            format!("add-{:08x}-{id}.properties", self.tag),
+            Tool::MetadataQuorum,
+        );
+        format!(
+            "printf '%s\\n' {lines} {listener} > {file} && {tool} {bootstrap} --command-config {file} add-controller"
+        )
+    }
+
+    /// Below 3.7-IV0, a controller refuses the request with which a client of `--bootstrap-controller` begins
+    /// (`handleDescribeCluster` in `4.4:core/…/ControllerApis.scala`).
+    fn needs_broker_for_tools(&self) -> bool {
+        let levels = self
+            .facts
+            .iter()
+            .filter_map(NodeFacts::finalized_metadata_version);
+        levels.map(|(_, level)| *level).max() < Some(FIRST_LEVEL_FOR_TOOLS)
+    }
+
+    fn raise_level_through_broker(&mut self, step: &Step, arguments: &str, controller: NodeId) {
+        let is_broker = |id: &NodeId| self.server(*id).has_role(config::ProcessRole::Broker);
+        let broker = self.releases.keys().copied().find(is_broker);
+        let address = broker.and_then(|id| client_address(&self.server(id)));
+        let address = address.map_or(BROKER_VARIABLE.to_owned(), |address| quoted(&address));
+        match broker {
+            Some(id) if !self.serving.contains(&id) => self.wait(Condition::Unfenced, &[id]),
+            _ => {}
+        }
+        let text = format!("{step}; below 3.7-IV0, this needs a running broker");
+        let shell = format!(
+            "{} --bootstrap-server {address} {arguments}",
+            Tool::Features
+        );
+        self.add(
+            broker.or(Some(controller)),
+            Action::Admin,
+            text,
+            Some(shell),
+        )
+        .tool = Some(Tool::Features);
     }
 
     pub(super) fn format(&mut self, id: NodeId, format: &Format) {
@@ -93,37 +208,48 @@ impl Script<'_> {
     pub(super) fn request(&mut self, step: &Step) {
         let mut controllers: Vec<NodeId> = self.releases.keys().copied().collect();
         controllers.retain(|id| self.server(*id).has_role(config::ProcessRole::Controller));
-        let addresses: Vec<String> = controllers.iter().map(|id| self.endpoint(*id)).collect();
-        let bootstrap = format!("--bootstrap-controller {}", quoted(&addresses.join(",")));
+        let bootstrap = self.bootstrap_option(&controllers);
+        let features = |arguments| {
+            (
+                Tool::Features,
+                format!("{} {bootstrap} {arguments}", Tool::Features),
+            )
+        };
+        let call = match step {
+            Step::UpdateFeature { feature, level, .. } if feature == METADATA_VERSION => {
+                let arguments = format!("upgrade --metadata {}", level_name(feature, *level));
+                if self.needs_broker_for_tools() {
+                    return self.raise_level_through_broker(step, &arguments, controllers[0]);
+                }
+                Some(features(arguments))
+            }
+            Step::UpdateFeature { feature, level, .. } => {
+                Some(features(format!("upgrade --feature {feature}={level}")))
+            }
+            Step::AddVoter(id) => {
+                Some((Tool::MetadataQuorum, self.add_controller(*id, &bootstrap)))
+            }
+            Step::RemoveVoter(id) => voter_directory(self.facts, *id).map(|directory| {
+                let voter = format!("--controller-id {id} --controller-directory-id={directory}");
+                let removal = format!(
+                    "{} {bootstrap} remove-controller {voter}",
+                    Tool::MetadataQuorum
+                );
+                // The voter stays if it could not be added again.
+                let returns = self.plan.steps.contains(&Step::AddVoter(*id))
+                    && controllers.contains(id)
+                    && !self.stopped.contains(id);
+                let trial = returns
+                    .then(|| format!("{} --dry-run && ", self.add_controller(*id, &bootstrap)));
+                (Tool::MetadataQuorum, trial.unwrap_or_default() + &removal)
+            }),
+            _ => None,
+        };
         let node = match step {
             Step::AddVoter(id) | Step::RemoveVoter(id) => *id,
             _ => controllers[0],
         };
-        let call = match step {
-            Step::UpdateFeature { feature, level, .. } if feature == METADATA_VERSION => {
-                let version = level_name(feature, *level);
-                Some((Tool::Features, format!("upgrade --metadata {version}")))
-            }
-            Step::UpdateFeature { feature, level, .. } => Some((
-                Tool::Features,
-                format!("upgrade --feature {feature}={level}"),
-            )),
-            Step::AddVoter(id) => {
-                let file = self.properties_path(*id);
-                Some((
-                    Tool::MetadataQuorum,
-                    format!("--command-config {file} add-controller"),
-                ))
-            }
-            Step::RemoveVoter(id) => voter_directory(self.facts, *id).map(|directory| {
-                let voter = format!("--controller-id {id} --controller-directory-id={directory}");
-                (Tool::MetadataQuorum, format!("remove-controller {voter}"))
-            }),
-            _ => None,
-        };
-        let (tool, shell) = call
-            .map(|(tool, arguments)| (tool, format!("{tool} {bootstrap} {arguments}")))
-            .unzip();
+        let (tool, shell) = call.unzip();
         self.add(Some(node), Action::Admin, step.to_string(), shell)
             .tool = tool;
     }
@@ -166,8 +292,27 @@ fn client_address(server: &config::ServerConfig) -> Option<String> {
     let all = all.filter(|listener| !server.controller_listener_names.contains(&listener.name));
     let listener = all.min_by_key(|listener| listener.security_protocol != "PLAINTEXT")?;
     let host = listener.host.as_deref();
-    Some(match host.filter(|_| !listener.binds_all_interfaces()) {
-        Some(host) if host.contains(':') => format!("[{host}]:{}", listener.port),
-        host => format!("{}:{}", host.unwrap_or("localhost"), listener.port),
-    })
+    let host = host.filter(|_| !listener.binds_all_interfaces());
+    Some(address(host.unwrap_or("localhost"), listener.port))
+}
+
+fn address(host: &str, port: i32) -> String {
+    if host.contains(':') {
+        format!("[{host}]:{port}")
+    } else {
+        format!("{host}:{port}")
+    }
+}
+
+/// The tool reads its file as Latin-1, with backslash escapes.
+fn escape_property(value: &str) -> String {
+    let mut escaped = String::new();
+    for c in value.chars() {
+        if c == ' ' || c.is_ascii_graphic() && c != '\\' {
+            escaped.push(c);
+        } else {
+            determinism::push_escape(&mut escaped, c);
+        }
+    }
+    escaped
 }
