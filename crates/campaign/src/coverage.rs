@@ -108,10 +108,7 @@ impl CoverageFile {
         save_file(path, &format_version::with_header(lines)).map_err(|error| {
             Diagnosis::new(format!("the coverage cannot be written: {error}"))
                 .at(path.display().to_string())
-                .advice(
-                    "--coverage needs a file in an existing folder; you \
-                     must be allowed to write to both",
-                )
+                .advice(files::new_folder::write_advice(&error))
         })
     }
 

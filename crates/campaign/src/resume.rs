@@ -157,9 +157,7 @@ impl ResumeFile {
         written.map_err(|error| {
             Diagnosis::new(format!("the seeds that ran cannot be recorded: {error}"))
                 .at(self.path.display().to_string())
-                .advice(
-                    "--resume needs this file; name a folder that you can write to with --failures",
-                )
+                .advice(files::new_folder::write_advice(&error))
         })
     }
 }

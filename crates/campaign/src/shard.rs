@@ -160,10 +160,7 @@ impl ShardFile {
         save_file(path, &text).map_err(|error| {
             Diagnosis::new(format!("the shard cannot be written: {error}"))
                 .at(path.display().to_string())
-                .advice(
-                    "--out needs a file in an existing folder; you \
-                     must be allowed to write to both",
-                )
+                .advice(files::new_folder::write_advice(&error))
         })
     }
 

@@ -38,7 +38,12 @@ pub(crate) fn check_output_file(path: Option<&Path>, option: &str) -> Result<(),
 pub(crate) fn overwrite(source: &ScenarioText, text: &str, command: &str) -> Result<(), Diagnosis> {
     let text = files::rule_files::with_file_names(text, &source.path);
     replace_file(&source.path, &text).map_err(|error| {
-        let advice = format!("{command} needs the right to write to this file and to its folder");
+        let advice = match error.kind() {
+            std::io::ErrorKind::PermissionDenied => {
+                format!("{command} needs the right to write to this file and to its folder")
+            }
+            _ => files::new_folder::write_advice(&error).to_owned(),
+        };
         Diagnosis::new(format!("the scenario cannot be written: {error}"))
             .at(&source.name)
             .advice(advice)

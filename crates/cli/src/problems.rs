@@ -1,9 +1,12 @@
 //! What every command says about a violation or a known bug: what happened, how bad it is, and what to do.
 
+mod cluster_state;
 mod failed_line;
 mod impact;
 mod lost_disks;
 mod open_fault;
+mod time_account;
+mod trial;
 
 use std::cmp::Reverse;
 
@@ -13,9 +16,10 @@ use releases::{KnownBug, Release, Severity, harm};
 use summary::{Block, Summary, Tone};
 use upgrade::Hazard;
 
-pub(crate) use self::failed_line::{ClusterState, FailedLine};
+pub(crate) use self::cluster_state::ClusterState;
 use self::impact::exit_remedy;
 pub(crate) use self::impact::impact;
+pub(crate) use self::trial::FailedLine;
 use crate::output::{join, strings};
 
 /// A violation with its consequences, or the runs of a search that have the same one.

@@ -160,11 +160,15 @@ fn check_writable(folder: &Path) -> io::Result<()> {
     temp_builder(0o600).tempfile_in(folder)?.close()
 }
 
-fn write_advice(error: &io::Error) -> &'static str {
+/// What to do about an error of a write, by its kind.
+pub fn write_advice(error: &io::Error) -> &'static str {
+    use io::ErrorKind::{FileTooLarge, NotFound, QuotaExceeded, StorageFull};
     match error.kind() {
-        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
+        StorageFull | QuotaExceeded => {
             "the disk is full: free some space, or choose a path on another disk"
         }
+        FileTooLarge => "raise the limit of a file's size (`ulimit -f`)",
+        NotFound => "create the folder, or choose a path in one that exists",
         _ => "choose a path that you can write to",
     }
 }

@@ -53,6 +53,14 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "two nodes know different leaders of one epoch, as after a disk was lost or restored, or with different lists of voters";
     ["is not routeable"] => ["unroutable-voter"]
         "controller.quorum.voters has the host 0.0.0.0; use the name under which the others reach the node";
+    ["nonroutable meta-address"] => ["configuration"]
+        "advertised.listeners has the host 0.0.0.0; on 3.9.0, a controller listener on 0.0.0.0 is enough (the known bug KAFKA-18281), so leave its host empty";
+    ["must be empty when process.roles", "must not contain KRaft controller listeners"] => ["configuration"]
+        "before 3.9, a controller listener cannot be advertised: remove it from advertised.listeners, and on a pure controller the whole property";
+    ["values must not be empty"] => ["configuration"]
+        "since 4.2, a list must not have an empty item; look for a trailing comma";
+    ["Expected to be Follower"] => ["no-voter-known", "started-too-early"]
+        "a node follows a leader that is not in its voter set: controller.quorum.voters was removed at kraft.version 0, or a new node was killed early (the known bug LEADER-WITHOUT-ADDRESS)";
     ["AccessDeniedException"] => ["damaged-file"]
         "Kafka's user cannot read or write this file or its directory; Docker creates a missing bind mount for root";
     ["Error while writing the Quorum status", "Error while reading the Quorum status"] => ["damaged-file"]
@@ -153,6 +161,10 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "the controller resigns after a write of an exact multiple of 10,000 records: see the finding ten-thousand-records";
     ["acknowledge that we are caught up"] => ["too-few-voters", "no-voter-known", "other-address", "broker-exits"]
         "the broker did not register or catch up in time; usually the controllers have no leader";
+    ["timed out before sending the request"] => ["too-few-voters", "other-address"]
+        "a controller has found no active one to register with; if it stays unregistered although the quorum has a leader, restart it (the known bug KAFKA-20247)";
+    ["are VoterSet(voters={})"] => ["no-voter-known"]
+        "the node knows no voter, which is normal only for a new node until its first fetch; if all say so, none was formatted as an initial voter";
     ["Renouncing leadership"] => []
         "the active controller failed on a write; after NotLeaderException, it had only lost its leadership meanwhile";
     ["UNKNOWN_SERVER_ERROR", "UnknownServerException"] -1 => ["authorizer-blocks-votes"]

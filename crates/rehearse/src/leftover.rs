@@ -89,9 +89,9 @@ impl PlanRunner<'_> {
                     .flatten()
                     .any(|unused| *unused == id)
             {
-                leftovers.push(leftover(id, NodeKind::Broker, &|name| {
-                    max_level(broker, name)
-                }));
+                let mut leftover = leftover(id, NodeKind::Broker, &|name| max_level(broker, name));
+                leftover.is_stopped |= lost_role;
+                leftovers.push(leftover);
             }
         }
         leftovers.retain(|leftover| leftover.blocks.is_some() || !leftover.is_absent_voter());

@@ -103,13 +103,14 @@ known_bugs! {
     }
     /// A replica that starts with a leader whose address is not in its voter set exits when this leader responds to its fetch.
     LEADER_WITHOUT_ADDRESS = "LEADER-WITHOUT-ADDRESS" {
-        harm: Low "A new controller crashes at some starts, until a later one succeeds.",
+        harm: Low "A new controller or broker crashes at some starts, until a later one succeeds.",
         sets: safeguards.responding_leader_is_followed = Safeguard::Missing,
         affects: SINCE_KIP_853,
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (maybeHandleCommonResponse); \
             docs/findings/new-controller-killed-early.md",
         scenario: Some("simulations/findings/new-controller-killed-early.scenario"),
-        workaround: "Start the new controller again, or erase it and run `kafka-storage.sh format --no-initial-controllers`.",
+        workaround: "Start the node again. If it is a new controller, you can also erase it, and run \
+            `kafka-storage.sh format --no-initial-controllers`.",
     }
     /// If the request to remove the leader times out and the removal is committed later, the leader never resigns. Brokers and
     /// controllers then do not find its address.

@@ -80,8 +80,8 @@ known_bugs! {
         source: "fixed in 4.0.0: metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java",
         precondition: "`upgrade --release-version` reaches a controller before 4.1, for example before the roll is complete. Nodes on \
             3.9 then report a kraft.version that does not come from raft.",
-        workaround: "Until every controller runs 4.1 or later, run `kafka-features.sh upgrade` with --feature, and leave out \
-            kraft.version.",
+        workaround: "Until every controller runs 4.1 or later, run `kafka-features.sh upgrade --metadata VERSION`, with \
+            --feature NAME=NUMBER for each other feature but kraft.version.",
     }
     /// The server exits at startup if an old bootstrap.checkpoint has a metadata.version that is too old, although the log is not empty
     /// and the file would never be used.

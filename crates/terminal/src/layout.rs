@@ -147,7 +147,10 @@ impl Layout {
                 lines.extend(wrap(text, self.text_width(), &start, width_of(&start)));
             }
             Block::Command(label, command) => {
-                lines.push(labelled(label) + &escape_unprintable(command));
+                // With escapes, the command would name another file.
+                let is_printable = escape_unprintable(command) == *command;
+                let omitted = "# left out, because a name in it has a control character";
+                lines.push(labelled(label) + if is_printable { command } else { omitted });
             }
             Block::Table(table) => match table::lines(table, self.width - indent, self.style) {
                 Some(rows) => lines.extend(rows.iter().map(|row| indented(row))),

@@ -95,6 +95,7 @@ mod support;
 mod terms;
 mod timing_races;
 mod tool_tables;
+mod tried_advice;
 mod typos;
 mod unannounced_bugs;
 mod unreadable_files;

@@ -38,7 +38,7 @@ numbers of faults, those with the fewest first. A path ends when a controller is
 happen within 60 s after its last fault, and again after one more record. All invariants and `never` lines are checked, and at the end of every path \
 the `expect` lines that end the scenario. Each distinct problem is listed with its faults. With --from-line, the faults begin earlier, and the later \
 lines run on every path. docs/exhaustive-search.md explains the bounds. To try single faults over a whole scenario, use `kraftsim sweep`.\n\n\
-A power loss of a sole voter is outside the fault model: it advances its high watermark before it syncs, which violates LOG-1.\n\n\
+A power loss of a sole voter can lose a confirmed write: that is the known bug COMMIT-BEFORE-SYNC.\n\n\
 Exit status: 0 every path passed, is as expected, or hit only accepted known bugs; 1 another violation, or a line fails; 2 no verdict, \
 or bad input; 130 incomplete, because of --for, --max-memory or Ctrl-C.";
 

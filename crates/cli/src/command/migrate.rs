@@ -57,7 +57,10 @@ struct Migration {
 pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let sources = scenarios::find(&args.paths)?;
     let (mut written, mut failing_count, mut current_count) = (Vec::new(), 0, 0);
-    let result = sources.iter().try_for_each(|source| {
+    // Ctrl-C takes effect between two files, so that it leaves no temporary one.
+    let interrupt = terminal::Interrupt::install();
+    let mut remaining = sources.iter().take_while(|_| !interrupt.is_received());
+    let result = remaining.try_for_each(|source| {
         match migrate(source, args) {
             Ok(Some(migration)) => {
                 overwrite(source, &migration.text, "migrate")?;
@@ -79,7 +82,14 @@ pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandErr
     for (count, state) in [
         (failing_count, "of them failing"),
         (current_count, "up to date"),
-        (skipped_count, "skipped after an error"),
+        (
+            skipped_count,
+            if interrupt.is_received() {
+                "not reached"
+            } else {
+                "skipped after an error"
+            },
+        ),
     ] {
         parts.extend((count > 0).then(|| format!("{count} {state}")));
     }
@@ -92,7 +102,10 @@ pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandErr
         let summary = Summary::new(tone, label, parts.join(", ")).with_all(written);
         console.print(&summary, Detail::Verbose)?;
     }
-    result.map(|()| Exit::bad_input_if(skipped_count as u64))
+    result.map(|()| match skipped_count {
+        1.. if interrupt.is_received() => Exit::Interrupted,
+        count => Exit::bad_input_if(count as u64),
+    })
 }
 
 /// Converts a scenario; `None` if it has the current version, and no option changes it.
@@ -171,11 +184,8 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
         text = after_version(&text, &line);
         run = run_text(&text)?;
     }
-    Ok(Some(Migration {
-        text,
-        run: Some(run),
-        changes,
-    }))
+    let run = Some(run);
+    Ok(Some(Migration { text, run, changes }))
 }
 
 fn after_version(text: &str, declaration: &str) -> String {

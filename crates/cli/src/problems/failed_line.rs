@@ -1,94 +1,57 @@
 //! Why a wait or an expectation of a scenario fails, how bad that is, and what to do.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use determinism::Time;
 use engine::describe::nodes;
-use engine::observer::{CommandKind, EventData, JournalEntry, JournalEvent};
-use engine::playback::{self, InputFiles, Options, ScenarioOutcome};
+use engine::observer::{JournalEntry, JournalEvent};
 use files::symptom::Symptom;
 use protocol::message::Errors;
 use records::NodeId;
-use scenario::action::{ClientAction, Declaration, NodeSelector};
+use scenario::action::{ClientAction, NodeSelector};
+use scenario::condition::{Clause, Fact};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition, Scenario, ScenarioLine, Span, Statement, duration};
+use scenario::{Command, Condition, Statement, duration};
 use summary::Block;
 
-use super::open_fault::open_fault;
+use super::cluster_state::ClusterState;
+use super::open_fault::open_faults;
 use super::sentence;
+use super::time_account;
+use super::trial::{FailedLine, Trial};
+use crate::output::join;
 
 /// How much longer a rerun waits, to learn whether a condition only needs time.
 const PATIENCE: Time = Time::from_secs(60);
+/// What only changes the timing of a request.
+const CONTROL: &str = "run 5s";
+const STABLE: &str = "run until stable";
 
-/// The nodes after some events of a run.
-#[derive(Default)]
-pub(crate) struct ClusterState {
-    pub(crate) active: BTreeSet<NodeId>,
-    pub(crate) up: BTreeSet<NodeId>,
-    /// The nodes that have run or tried to, each with the reason why it does not.
-    pub(crate) down: BTreeMap<NodeId, String>,
-    /// Those of them that nobody has stopped or killed.
-    exited: BTreeSet<NodeId>,
-    /// The declared voters; empty once a request may have changed them.
-    pub(crate) voters: BTreeSet<NodeId>,
+/// Why a line fails, and what to do about it.
+struct Advice {
+    cause: String,
+    fix: Option<String>,
 }
 
-impl ClusterState {
-    pub(crate) fn after(scenario: &Scenario, events: &[JournalEntry]) -> Self {
-        let mut state = ClusterState::default();
-        for statement in scenario.statements() {
-            if let Command::Declaration(Declaration::Controllers(ids)) = &statement.command.value {
-                state.voters.extend(ids.iter().map(|id| id.value));
-            }
+impl Advice {
+    fn without_fix(cause: impl Into<String>) -> Self {
+        Advice {
+            cause: cause.into(),
+            fix: None,
         }
-        for entry in events {
-            let Some(node) = entry.node else { continue };
-            match &entry.what {
-                JournalEvent::Active(..) => _ = state.active.insert(node),
-                JournalEvent::Renounced(_) => _ = state.active.remove(&node),
-                JournalEvent::Started(_) => _ = (state.up.insert(node), state.down.remove(&node)),
-                JournalEvent::Ended(reason) | JournalEvent::Refused(reason) => {
-                    _ = (state.active.remove(&node), state.up.remove(&node));
-                    state.down.insert(node, reason.clone());
-                }
-                _ => {}
-            }
-            match entry.data {
-                EventData::Exit(Some(_)) => _ = state.exited.insert(node),
-                EventData::Exit(None) | EventData::Start(_) => _ = state.exited.remove(&node),
-                EventData::Response(CommandKind::AddVoter | CommandKind::RemoveVoter, _) => {
-                    state.voters.clear();
-                }
-                _ => {}
-            }
-        }
-        state
     }
 
-    /// Says that too few voters run, if so, and which could be started.
-    fn lost_quorum(&self) -> Option<[String; 2]> {
-        let stopped: Vec<NodeId> = self.voters.difference(&self.up).copied().collect();
-        let (count, needed) = (self.voters.len(), self.voters.len() / 2 + 1);
-        let running = count - stopped.len();
-        (running < needed && count > 0).then(|| {
-            let missing = needed - running;
-            let some = (missing < stopped.len()).then(|| format!("at least {missing} of "));
-            [
-                format!("the quorum is lost: it needs {needed} of its {count} voters running, and has {running}"),
-                format!("start {}{}", some.unwrap_or_default(), nodes(&stopped)),
-            ]
-        })
+    fn steps(self) -> impl Iterator<Item = Block> {
+        let fix = self.fix.map(|fix| Block::step("to fix", sentence(&fix)));
+        std::iter::once(Block::step("cause", sentence(&self.cause))).chain(fix)
     }
 }
 
-/// A run in which the line at `span` has failed.
-pub(crate) struct FailedLine<'a> {
-    pub(crate) scenario: &'a Scenario,
-    pub(crate) options: &'a Options,
-    pub(crate) files: &'a InputFiles,
-    pub(crate) outcome: &'a ScenarioOutcome,
-    pub(crate) span: &'a Span,
+/// A possible cause that the run shows, and the commands that remove it.
+struct Remedy {
+    cause: String,
+    commands: Vec<String>,
+    /// Whether it stands in the way of every change of the metadata, so that it is a cause even if the commands are not enough.
+    is_certain: bool,
 }
 
 impl FailedLine<'_> {
@@ -104,30 +67,30 @@ impl FailedLine<'_> {
             command => return self.steps_of_command(command, index),
         };
         let state = self.state_after(index);
-        let [cause, remedy] = match self.time_needed(condition, limit + PATIENCE) {
-            Some(Some(time)) => {
-                let needed =
-                    duration::print(Time::from_millis(time.as_micros().div_ceil(1000).max(1)));
-                let limit = duration::print(Time::from_secs(time.as_millis() * 2 / 1000 + 1));
-                [
-                    format!("it is only late: with more time, it holds after {needed}"),
-                    format!(
-                        "write `run until {} within {limit}`",
-                        condition.without_secrets()
-                    ),
-                ]
-            }
-            result => self.obstacle(&state).unwrap_or_else(|| {
-                let cause = result.map_or(
-                    "unknown",
-                    |_| "more time does not help: a minute later, it still does not hold",
-                );
-                [
-                    cause,
-                    "check what the line asks for, and the commands before it",
-                ]
-                .map(str::to_owned)
+        let wait = Command::from(Timing::RunUntil(condition.clone(), limit + PATIENCE, None));
+        let trial = self.trial(index, &[], &wait);
+        let is_bound =
+            |clause: &Clause| matches!(clause.fact, Fact::Outage(_) | Fact::Elections(_));
+        let is_bound = condition.clauses.iter().any(is_bound);
+        let account = match &trial {
+            _ if is_bound => self.account(index, &self.outcome.journal, None),
+            Trial::Succeeds(_, journal) => self.account(
+                index,
+                journal,
+                self.time_of(index).map(|began| began + limit),
+            ),
+            _ => None,
+        };
+        let advice = match trial {
+            // No later event can undo what a bound has counted.
+            Trial::Fails if is_bound => None,
+            Trial::Succeeds(time, _) => Some(self.lateness(index, condition, time)),
+            Trial::Fails => self.obstacle(index, &state, &wait).or_else(|| {
+                Some(Advice::without_fix(
+                    "more time does not help: a minute later, it still does not hold",
+                ))
             }),
+            Trial::Impossible => self.obstacle(index, &state, &wait),
         };
         let activity = match state.active.first() {
             Some(node) if state.active.len() == 1 => {
@@ -141,11 +104,94 @@ impl FailedLine<'_> {
         } else {
             ""
         };
-        vec![
-            Block::step("cause", sentence(&cause)),
-            Block::step("to fix", sentence(&remedy)),
-            Block::step("cluster", format!("{activity}{safety}.")),
-        ]
+        let cluster = Block::step("cluster", format!("{activity}{safety}."));
+        advice
+            .into_iter()
+            .flat_map(Advice::steps)
+            .chain(account.map(|text| Block::step("time", text)))
+            .chain([cluster])
+            .collect()
+    }
+
+    /// Where the time went between the last command that did something and the statement at `index`.
+    fn account(
+        &self,
+        index: usize,
+        journal: &[JournalEntry],
+        deadline: Option<Time>,
+    ) -> Option<String> {
+        let earlier = self.scenario.statements().take(index).enumerate();
+        let (last, statement) = earlier
+            .filter(|(_, line)| !is_passive(&line.command.value))
+            .last()?;
+        // A command that takes time has elections of its own.
+        let is_instant = !matches!(statement.command.value, Command::Timing(_));
+        let origin = self.time_of(if is_instant { last } else { last + 1 })?;
+        time_account::account(journal, origin, deadline)
+    }
+
+    /// The advice for a condition that holds after `time`, once the scenario has stopped.
+    fn lateness(&self, index: usize, condition: &Condition, time: Time) -> Advice {
+        let needed = duration::print(Time::from_millis(time.as_micros().div_ceil(1000).max(1)));
+        if let Some(cause) = self.repeated_hindrance(index, condition) {
+            return Advice::without_fix(format!(
+                "it holds only once the faults have stopped, {needed} later. {cause}"
+            ));
+        }
+        let limit = duration::print(Time::from_secs(time.as_millis() * 2 / 1000 + 1));
+        Advice {
+            cause: format!("it is only late: with more time, it holds after {needed}"),
+            fix: Some(format!(
+                "write `run until {} within {limit}`",
+                condition.without_secrets()
+            )),
+        }
+    }
+
+    /// Describes the repeated command before the line, if the condition would have come to hold long before without it.
+    /// A longer wait would hide that.
+    fn repeated_hindrance(&self, index: usize, condition: &Condition) -> Option<String> {
+        let earlier: Vec<&Command> = self
+            .scenario
+            .statements()
+            .take(index)
+            .map(|line| &line.command.value)
+            .collect();
+        let last = earlier.iter().rposition(|command| !is_passive(command))?;
+        let (first, what) = match earlier[last] {
+            Command::Timing(Timing::Repeat(..)) => (last, "The loop before it".to_owned()),
+            command => {
+                let text = command.to_string();
+                let first = earlier[..last]
+                    .iter()
+                    .position(|other| other.to_string() == text)?;
+                (first, "The repeated command before it".to_owned())
+            }
+        };
+        let events = &self.outcome.journal
+            [*self.outcome.began.get(first)?..*self.outcome.began.get(index)?];
+        let length = events.last()?.at.since(events.first()?.at);
+        let wait = Timing::RunUntil(condition.clone(), length, None).into();
+        let Trial::Succeeds(time, _) = self.trial(first, &[], &wait) else {
+            return None;
+        };
+        let is_about_fencing = condition
+            .clauses
+            .iter()
+            .any(|clause| matches!(clause.fact, Fact::Fenced(_)));
+        let activations = events
+            .iter()
+            .filter(|entry| matches!(entry.what, JournalEvent::Active(..)))
+            .count();
+        let sessions = (is_about_fencing && activations > 1).then(|| {
+            format!(". Each of its {activations} activations of a controller starts every broker's session again")
+        });
+        (time > Time::ZERO).then(|| {
+            format!(
+                "{what} keeps it from holding: without that, it holds after {time}{}",
+                sessions.unwrap_or_default()
+            )
+        })
     }
 
     fn state_after(&self, index: usize) -> ClusterState {
@@ -156,11 +202,6 @@ impl FailedLine<'_> {
 
     /// For a request, its response, and the obstacle if it has got none or a timeout.
     fn steps_of_command(&self, command: &Command, index: usize) -> Vec<Block> {
-        if let Command::Judging(Assertion::Never(_)) = command {
-            let text =
-                "`--transcript` shows the commands before that time. Change them, or this line.";
-            return vec![Block::step("to fix", text)];
-        }
         let Some(action) = command.client_action() else {
             return Vec::new();
         };
@@ -168,22 +209,32 @@ impl FailedLine<'_> {
         let is_refused =
             ineffective.any(|line| line.problem.span == *self.span && line.is_definite_refusal());
         let state = self.state_after(index);
-        let obstacle = match action {
+        let absent_voter = match action {
             ClientAction::AddVoter(node) | ClientAction::AddVoterWithDirectory { node, .. } => {
                 match node.value {
-                    NodeSelector::Number(id) if !state.up.contains(&id) => Some([
-                        format!("node {id} is not running, so it cannot catch up"),
-                        format!("start node {id} before this line"),
-                    ]),
+                    NodeSelector::Number(id) if !state.up.contains(&id) => Some(Remedy {
+                        cause: format!("node {id} is not running, so it cannot catch up"),
+                        commands: vec![format!("start {id}"), STABLE.to_owned()],
+                        is_certain: true,
+                    }),
                     _ => None,
                 }
             }
             _ => None,
         };
-        let obstacle = obstacle.or_else(|| self.obstacle(&state).filter(|_| !is_refused));
-        let steps = obstacle
-            .into_iter()
-            .flat_map(|texts| ["cause", "to fix"].into_iter().zip(texts));
+        let advice = match absent_voter {
+            Some(remedy) => self.first_that_helps(index, vec![remedy], command),
+            // A refusal has its own reason. A line that only needs another moment has no obstacle.
+            None if is_refused
+                || matches!(
+                    self.trial(index, &[CONTROL.to_owned()], command),
+                    Trial::Succeeds(..)
+                ) =>
+            {
+                None
+            }
+            None => self.obstacle(index, &state, command),
+        };
         let request = action.to_string();
         let start = self.outcome.began.get(index).copied().unwrap_or(0);
         let response = self.outcome.journal[start..]
@@ -196,88 +247,111 @@ impl FailedLine<'_> {
                 }
                 _ => None,
             });
-        let steps = steps.map(|(label, text)| Block::step(label, sentence(&text)));
-        steps.chain(response).collect()
+        advice
+            .into_iter()
+            .flat_map(Advice::steps)
+            .chain(response)
+            .collect()
     }
 
     fn is_failed(&self, statement: &Statement) -> bool {
         statement.command.span.contains(&self.span.start)
     }
 
-    /// Reruns the scenario with a longer wait in place of the line. The outer `None` means that it cannot be rerun, and the inner one
-    /// that the condition does not hold within `limit` either.
-    #[expect(clippy::option_option, reason = "the comment explains both")]
-    fn time_needed(&self, condition: &Condition, limit: Time) -> Option<Option<Time>> {
-        if self.scenario.has_jars()
-            || self
-                .options
-                .release
-                .is_some_and(releases::Release::runs_on_jars)
-        {
-            return None;
-        }
-        let is_before = |line: &&ScenarioLine| !matches!(line, ScenarioLine::Statement(statement) if self.is_failed(statement));
-        let mut scenario = Scenario {
-            lines: self
-                .scenario
-                .lines
-                .iter()
-                .take_while(is_before)
-                .cloned()
-                .collect(),
-        };
-        let run = |scenario: &Scenario| {
-            let mut load = search::file_loader(self.files);
-            playback::run(scenario, self.options, &mut load).ok()
-        };
-        let start = run(&scenario)?.simulated;
-        let mut wait = Statement::new(Command::Timing(Timing::RunUntil(
-            condition.clone(),
-            limit,
-            None,
-        )));
-        wait.command.span = self.span.clone();
-        scenario.lines.push(ScenarioLine::Statement(wait));
-        let outcome = run(&scenario)?;
-        let fails = outcome
-            .failures
-            .iter()
-            .any(|line| line.span.start == self.span.start);
-        Some((!fails).then(|| outcome.simulated.since(start)))
-    }
-
-    /// What keeps the cluster from doing what the line asks for, and how to remove that.
-    fn obstacle(&self, state: &ClusterState) -> Option<[String; 2]> {
+    /// What keeps the cluster from doing what `goal` asks for. Without a remedy, `goal` fails in the place of the statement at `index`.
+    fn obstacle(&self, index: usize, state: &ClusterState, goal: &Command) -> Option<Advice> {
+        let start = |ids: &[NodeId]| format!("start {}", join(ids, " "));
+        let mut remedies = Vec::new();
         let exited: Vec<_> = state.exited.iter().copied().collect();
-        if let Some(first) = exited.first() {
-            let (exited, reason) = (nodes(&exited), &state.down[first]);
-            return Some([
-                format!("{exited} exited without being stopped; node {first}: {reason}"),
-                format!("remove the reason for that exit, and start {exited} again"),
-            ]);
-        }
-        let lost_quorum = state.lost_quorum().filter(|_| state.active.is_empty());
-        lost_quorum.or_else(|| self.refusal()).or_else(|| {
-            let statements = self.scenario.all_statements().into_iter();
-            let earlier = statements.take_while(|statement| !self.is_failed(statement));
-            let all = state.up.iter().chain(state.down.keys()).copied().collect();
-            open_fault(earlier.map(|statement| &statement.command.value), &all)
-        })
+        remedies.extend(exited.first().map(|first| Remedy {
+            cause: format!(
+                "{} exited without being stopped; node {first}: {}",
+                nodes(&exited),
+                state.down[first]
+            ),
+            commands: vec![start(&exited)],
+            is_certain: true,
+        }));
+        let voters: Vec<NodeId> = state.voters.difference(&state.up).copied().collect();
+        remedies.extend(state.lost_quorum().map(|cause| Remedy {
+            cause,
+            commands: vec![start(&voters)],
+            is_certain: true,
+        }));
+        let all = state.up.iter().chain(state.down.keys()).copied().collect();
+        let statements = self.scenario.all_statements().into_iter();
+        let earlier = statements.take_while(|statement| !self.is_failed(statement));
+        let faults = open_faults(earlier.map(|statement| &statement.command.value), &all);
+        remedies.extend(faults.iter().map(|(fault, end)| Remedy {
+            cause: format!("`{fault}` is still in effect"),
+            commands: vec![(*end).to_owned()],
+            is_certain: false,
+        }));
+        let down: Vec<NodeId> = state.down.keys().copied().collect();
+        remedies.extend((!down.is_empty() && exited.is_empty()).then(|| Remedy {
+            cause: format!(
+                "{} {} down",
+                nodes(&down),
+                if down.len() == 1 { "is" } else { "are" }
+            ),
+            commands: vec![start(&down)],
+            is_certain: false,
+        }));
+        self.first_that_helps(index, remedies, goal)
+            .or_else(|| self.refusal())
     }
 
-    fn refusal(&self) -> Option<[String; 2]> {
+    /// The first remedy after which `goal` succeeds in a rerun, or else the first certain cause.
+    fn first_that_helps(
+        &self,
+        index: usize,
+        remedies: Vec<Remedy>,
+        goal: &Command,
+    ) -> Option<Advice> {
+        let helps = |remedy: &&Remedy| {
+            matches!(
+                self.trial(index, &remedy.commands, goal),
+                Trial::Succeeds(..)
+            )
+        };
+        if let Some(remedy) = remedies.iter().find(helps) {
+            let lines = join(
+                remedy.commands.iter().map(|command| format!("`{command}`")),
+                " and ",
+            );
+            let wait = if goal.client_action().is_some() {
+                ""
+            } else {
+                ", and wait for the condition"
+            };
+            return Some(Advice {
+                cause: remedy.cause.clone(),
+                fix: Some(format!(
+                    "add {lines} before this line{wait}. That was tried, and works"
+                )),
+            });
+        }
+        remedies
+            .into_iter()
+            .find(|remedy| remedy.is_certain)
+            .map(|remedy| Advice::without_fix(remedy.cause))
+    }
+
+    fn refusal(&self) -> Option<Advice> {
         let mut stalled = self.outcome.stalled_nodes.iter();
         let (_, stalled) = stalled.find(|(span, _)| span.start == self.span.start)?;
         let (node, error) = (stalled.node, stalled.last_error.error);
         if error == Errors::INCONSISTENT_CLUSTER_ID {
-            return Some([
-                format!(
+            return Some(Advice {
+                cause: format!(
                     "node {node} has another cluster id than node {}",
                     stalled.last_error.from
                 ),
-                "wipe the node that has the wrong id, and format it with that of the cluster"
-                    .to_owned(),
-            ]);
+                fix: Some(
+                    "wipe the node that has the wrong id, and format it with that of the cluster"
+                        .to_owned(),
+                ),
+            });
         }
         // These errors only show that a node looks for the leader.
         let is_routine = [
@@ -290,9 +364,18 @@ impl FailedLine<'_> {
             .iter()
             .find(|symptom| symptom.code == Some(error.0));
         let meaning = symptom.filter(|_| !is_routine)?.meaning;
-        Some([
-            meaning.to_owned(),
-            format!("see `kraftsim explain {}`", error.name()),
-        ])
+        Some(Advice::without_fix(format!(
+            "{meaning}; see `kraftsim explain {}`",
+            error.name()
+        )))
     }
+}
+
+/// Whether a command only waits or looks.
+fn is_passive(command: &Command) -> bool {
+    let waits = matches!(
+        command,
+        Command::Timing(Timing::RunFor(_) | Timing::RunUntil(..) | Timing::MarkLeader)
+    );
+    waits || command.as_assertion().is_some() || command.as_inspection().is_some()
 }

@@ -75,7 +75,9 @@ pub(super) fn exit_remedy(breach: &Breach) -> Option<&'static str> {
         (Some(OtherCluster), _) | (None, ExitReason::Directories) => {
             "Give the node a directory that is formatted with its node id and the cluster's id."
         }
-        (None, ExitReason::LevelTooOld) => "Raise the level on the old release, and then upgrade.",
+        (None, ExitReason::LevelTooOld) => {
+            "Raise the level on the old release, wait until every node has written a snapshot, and then upgrade."
+        }
         (None, ExitReason::Configuration | ExitReason::TopicConfig) => {
             "Correct the config that the message names, and start the node again."
         }

@@ -11,19 +11,19 @@ use scenario::{Action, Command, Spanned};
 /// The kinds of faults, each named by the command that ends it, in the order in which they are suspected.
 const ENDS: [&str; 3] = [HEAL, RESUME, WORKS];
 const HEAL: &str = "heal";
-const RESUME: &str = "resume";
-const WORKS: &str = "disk NODES works";
+const RESUME: &str = "resume all";
+const WORKS: &str = "disk all works";
 
 /// Directed links, or nodes as links to themselves. `None` if a role such as `leader` selects them.
 type Targets = Option<BTreeSet<(NodeId, NodeId)>>;
 type Side<'a> = &'a [Spanned<NodeSelector>];
 
-/// The last fault among `commands` that no later one may have ended, and how to end it. `all` has the nodes of the cluster.
-pub(super) fn open_fault<'a>(
+/// Of each kind, the last fault among `commands` that no later one may have ended, and the command that ends it. `all` has the nodes.
+pub(super) fn open_faults<'a>(
     commands: impl Iterator<Item = &'a Command>,
     all: &BTreeSet<NodeId>,
-) -> Option<[String; 2]> {
-    let mut open: Vec<(&str, &Command, Targets)> = Vec::new();
+) -> Vec<(&'a Command, &'static str)> {
+    let mut open: Vec<(&'static str, &Command, Targets)> = Vec::new();
     for command in commands {
         match effect(command.deferred().unwrap_or(command), all) {
             // A deferred fault may not have begun.
@@ -43,13 +43,10 @@ pub(super) fn open_fault<'a>(
             _ => {}
         }
     }
-    let (end, fault, _) = ENDS
+    let last = ENDS
         .iter()
-        .find_map(|end| open.iter().rfind(|(kind, ..)| kind == end))?;
-    Some([
-        format!("probably `{fault}`, which is still in effect"),
-        format!("end it with `{end}`, or ask only for what the cluster can do despite it"),
-    ])
+        .filter_map(|end| open.iter().rfind(|(kind, ..)| kind == end));
+    last.map(|(end, fault, _)| (*fault, *end)).collect()
 }
 
 /// The kind of fault that a command concerns, whether it begins or ends it, and where.
@@ -83,7 +80,11 @@ fn network_effect(action: &NetworkAction, all: &BTreeSet<NodeId>) -> Option<(boo
         CutOneWay(link) | MendOneWay(link) => [&link.from, &link.to].into_iter().map(one).collect(),
         Isolate(nodes) => ids(&nodes.0, all).map(|inside| vec![all - &inside, inside]),
         Split(sides) => sides.iter().map(|side| ids(&side.0, all)).collect(),
-        Heal => None,
+        Heal
+        | NetworkAction::Loss {
+            parts_per_million: 1..,
+            ..
+        } => None,
         _ => return None,
     };
     let is_one_way = matches!(action, CutOneWay(_) | MendOneWay(_));

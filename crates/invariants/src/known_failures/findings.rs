@@ -31,8 +31,8 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    upgraded to 4.x until a snapshot replaces the record of its first level.")
         .exits(&[Exit::LevelTooOld]).needs(&[OldFirstLevel, ReplayedOldLevel]).with_page()
         .of_upgrade(BeforeRoll)
-        .workaround("If the cluster was created below 3.3-IV3, let every node write a snapshot on the old release: wait an hour, or \
-            lower metadata.log.max.snapshot.interval.ms."),
+        .workaround("If metadata.version is below 3.3-IV3, raise it on the old release. If it ever was, then let every node write a \
+            snapshot there: wait an hour, or lower metadata.log.max.snapshot.interval.ms."),
     finding("lowered-level-in-the-log", "After metadata.version was lowered, an older release does not start until a snapshot \
                    replaces the record of the higher level.")
         .exits(&[Exit::LevelTooNew]).needs(&[Downgrade, ReplayedNewLevel]).with_page()
@@ -86,8 +86,8 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .in_upgrades("`upgrade --release-version` reaches a controller before 4.1, which records kraft.version 1 without using it. 3.9 \
             then reads other metadata than 4.x, and an older release does not start.")
         .of_upgrade(BeforeFinalizing)
-        .workaround("Until every controller runs 4.1 or later, run `kafka-features.sh upgrade` with --feature, and leave out \
-            kraft.version."),
+        .workaround("Until every controller runs 4.1 or later, run `kafka-features.sh upgrade --metadata VERSION`, with \
+            --feature NAME=NUMBER for each other feature but kraft.version."),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
         .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters, NoLeaderAddress])
         .workaround(RESTART),
@@ -103,7 +103,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    the partition stays without a leader.")
         .symptoms(&[&[NoProgress]]).needs(&[ClearedElr]).with_page()
         .workaround("Do not set min.insync.replicas while a partition is offline. To repair one, start its last leader, stop its other replicas, and run \
-            `kafka-leader-election.sh --election-type unclean`."),
+            `kafka-leader-election.sh --election-type unclean --topic TOPIC --partition N`."),
     finding("removed-candidate-raises-epochs", "Before 4.0, a removed voter that knows none of the current voters keeps raising the \
                    epoch of other removed controllers, which then cannot follow the leader.")
         .symptoms(&[&[NodeBehind]]).needs(&[RemovedCandidate])
@@ -151,7 +151,8 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
             leader if its last leader returns from an unclean shutdown.")
         .of_upgrade(BeforeFinalizing)
         .workaround("Run `kafka-features.sh upgrade` only while `kafka-topics.sh --describe --unavailable-partitions` prints nothing. To \
-            repair a partition, start its last leader, stop its other replicas, and run `kafka-leader-election.sh --election-type unclean`."),
+            repair a partition, start its last leader, stop its other replicas, and run \
+            `kafka-leader-election.sh --election-type unclean --topic TOPIC --partition N`."),
     finding("unregistered-voter-of-a-dynamic-quorum", "A dynamic quorum finalizes a feature level without asking a voter that has not \
                    registered. If that voter's release lacks the level, it exits (apache/kafka#23038).")
         .symptoms(&[&[LevelNotOfVoter]]).exits(&[Exit::LevelTooNew]).needs(&[UnregisteredVoter])

@@ -243,3 +243,19 @@ fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
     });
     findings.collect()
 }
+
+impl Plan {
+    /// The nodes that have partition folders, and whose new configuration in this phase lacks the broker role.
+    pub fn loses_replicas_with_role(&self, phase: usize, inventory: &Inventory) -> Vec<NodeId> {
+        let step = phase.checked_sub(1).and_then(|index| self.steps.get(index));
+        let configs = step
+            .and_then(Step::node_changes)
+            .into_iter()
+            .flat_map(|it| &it.configs);
+        let former = configs.filter(|(id, config)| {
+            !config.server().has_role(ProcessRole::Broker)
+                && !inventory.partition_dirs(**id).is_empty()
+        });
+        former.map(|(id, _)| *id).collect()
+    }
+}

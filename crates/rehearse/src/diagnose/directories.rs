@@ -287,7 +287,10 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
             format.voters = Some(FormatVoters::Standalone);
         } else if format.voters.is_some() {
             edits.push(Edit::StartLast(id));
-            steps.push(Step::AddVoter(id));
+            // Kafka refuses to add a controller that has joined by itself.
+            let joins = server.quorum.auto_join == config::AutoJoin::Enabled
+                && machine.rules().raft.auto_join == releases::raft::AutoJoin::Configurable;
+            steps.extend((!joins).then_some(Step::AddVoter(id)));
         }
         edits.extend(
             [LOG, legacy::FILE_NAME, META].map(|name| move_aside(id, machine.metadata_dir(), name)),

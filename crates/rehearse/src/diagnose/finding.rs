@@ -179,7 +179,8 @@ impl Finding {
         self
     }
 
-    pub(crate) fn known_bug(&self) -> Option<&'static str> {
+    /// The known bug that the files show.
+    pub fn known_bug(&self) -> Option<&'static str> {
         self.known_bug
     }
 

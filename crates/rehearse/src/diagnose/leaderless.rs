@@ -111,6 +111,16 @@ fn rewrite_cluster_id(machine: &Machine, cluster: Option<&str>) -> Option<Recove
 fn no_known_voter_finding(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
     let id = node.id();
     let log = quorum.facts[&id].log_location();
+    let has_no_initial_voter = quorum.facts.values().all(|facts| {
+        facts.log_end() == 0 && facts.voters.is_none() && facts.configured_voters.is_empty()
+    });
+    if has_no_initial_voter
+        && node.config().server().quorum_bootstrap_servers.len() <= quorum.controllers().len()
+    {
+        let description = "no controller was formatted as an initial voter, with --standalone or --initial-controllers, so none can lead; \
+            all logs are empty";
+        return Finding::new(Cause::NoVoterKnown, description).with_procedures(reformat(quorum));
+    }
     if node.log_end_offset() == 0 {
         let state = if quorum.facts[&id].log_end() == 0 {
             "its log is empty"

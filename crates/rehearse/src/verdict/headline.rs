@@ -104,6 +104,24 @@ fn nodes_down_headline(ids: &[NodeId]) -> String {
 }
 
 impl Problem {
+    /// The nodes at which a roll has stopped in the step of this problem.
+    pub(super) fn stopped_roll_at(
+        &self,
+        results: &RunResults,
+    ) -> std::collections::BTreeSet<NodeId> {
+        let phases = results
+            .groups()
+            .iter()
+            .filter_map(|group| group.example.phases.get(self.step?));
+        phases.filter_map(|phase| phase.stopped_after).collect()
+    }
+
+    fn stopped_roll_headline(&self, results: &RunResults) -> String {
+        let ids = self.stopped_roll_at(results);
+        let ids: Vec<String> = ids.iter().map(NodeId::to_string).collect();
+        format!("a rolling restart stops at node {}", ids.join(" or "))
+    }
+
     /// The problem in a few words.
     pub fn headline(&self, results: &RunResults) -> String {
         use ProblemKind as Kind;
@@ -143,7 +161,7 @@ impl Problem {
                 format!("the leader knows no metadata.version {when}{in_runs}")
             }
             Kind::MajorityBehind(ids) => majority_behind_headline(ids),
-            Kind::RollStopped => format!("a rolling restart stops halfway{in_runs}"),
+            Kind::RollStopped => self.stopped_roll_headline(results) + &in_runs,
             Kind::NodesDown(ids) => format!("{} {when}{in_runs}", nodes_down_headline(ids)),
             Kind::NotCompared => {
                 format!("the active controller has not loaded its metadata {when}{in_runs}")

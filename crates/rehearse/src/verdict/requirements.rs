@@ -95,6 +95,21 @@ impl Kind {
 }
 
 impl Verdict<'_> {
+    fn stops_roll_at_a_broker(&self, problem: &Problem) -> bool {
+        let is_controller = |id: &records::NodeId| {
+            let mut configs = self
+                .plan
+                .all_configs()
+                .filter(|config| config.node_id() == *id);
+            configs.any(|config| config.server().has_role(config::ProcessRole::Controller))
+        };
+        problem.kind == Kind::RollStopped
+            && !problem
+                .stopped_roll_at(self.results())
+                .iter()
+                .any(is_controller)
+    }
+
     /// Adds a problem if the requirement is not met. Only [`Requirement::Passed`] overlooks accepted problems.
     pub fn require(&mut self, requirement: Requirement) {
         if [Requirement::Healthy, Requirement::NoLoss].contains(&requirement)
@@ -112,7 +127,11 @@ impl Verdict<'_> {
         // A problem about data only supplies the message.
         let is_reason = |problem: &&Problem| {
             let kind = &problem.kind;
-            kind.breaks(requirement) && !(problem.is_accepted && requirement == Requirement::Passed)
+            let spares_quorum =
+                requirement == Requirement::Quorum && self.stops_roll_at_a_broker(problem);
+            kind.breaks(requirement)
+                && !spares_quorum
+                && !(problem.is_accepted && requirement == Requirement::Passed)
                 || claim_failure.is_some()
                     && (kind.is_loss() || kind.endangers_messages() || self.may_hide_loss(problem))
         };

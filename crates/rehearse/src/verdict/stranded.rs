@@ -92,7 +92,7 @@ impl StrandedPartitions {
                 format!("before step {step}, wait until kafka-topics.sh --describe --unavailable-partitions lists nothing")
             }
             None => "run only the replica with the most messages, normally the last leader, and stop the others; if it is not elected, \
-                run kafka-leader-election.sh --election-type unclean, which takes any running replica"
+                run kafka-leader-election.sh --election-type unclean --topic TOPIC --partition N, which takes any running replica"
                 .to_owned(),
         }
     }

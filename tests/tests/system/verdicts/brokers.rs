@@ -210,7 +210,7 @@ fn a_broker_cannot_roll_back_below_a_finalized_level() {
     let line =
         line.replace("--upgrade", "--roll-brokers 4.4.0 --upgrade") + " --roll-brokers 4.0.2";
     let phrases = [
-        "stops halfway",
+        "stops at node",
         "broker 11: fenced",
         "metadata.version 4.4-IV2",
         "wrong metadata",

@@ -28,10 +28,16 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
         return summary;
     }
     let (mut findings, mut risks) = (Vec::from_iter(&diagnosis.findings), risks(diagnosis));
-    let mut summary = match acceptance::open_question(verdict) {
-        Some(question) => question
-            .with(Block::step("prediction", diagnosis.first_line()))
-            .with(cluster::running_nodes(cluster)),
+    let (mut summary, other_bugs) = match acceptance::open_question(verdict) {
+        Some(question) => {
+            let prediction = Block::step("prediction", diagnosis.first_line());
+            (
+                question
+                    .with(prediction)
+                    .with(cluster::running_nodes(cluster)),
+                None,
+            )
+        }
         None => opening(cluster, diagnosis, &mut findings, &mut risks),
     };
     summary.extend(acceptance::accept_option(std::slice::from_ref(verdict)));
@@ -39,6 +45,7 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
     summary.extend(losses.into_iter().map(Issue::summary));
     summary.extend(other_findings(diagnosis, findings));
     summary.extend(others.into_iter().map(Issue::summary));
+    summary.extend(other_bugs);
     summary.extend(acceptance::accepted_bugs(verdict));
     summary.push(other_procedures(diagnosis));
     summary.push(rejected_procedures(diagnosis));
@@ -48,12 +55,13 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
 }
 
 /// The cause and what to do about it. That cause is taken out of `findings` or `risks`.
+/// The second part lists the known bugs that have not caused it.
 fn opening(
     cluster: &LoadedCluster,
     diagnosis: &Diagnosis,
     findings: &mut Vec<&Finding>,
     risks: &mut Vec<Issue>,
-) -> Summary {
+) -> (Summary, Option<Summary>) {
     let verdict = &diagnosis.verdict;
     let (status, stopped) = (verdict.status(), cluster::stopped_nodes(cluster));
     // Neither a mere warning nor a remark on the replicas of fenced brokers explains a cluster that does not work.
@@ -83,11 +91,7 @@ fn opening(
         }
         (_, Some(issue)) => issue.title.clone(),
         _ if status > Status::Passed => diagnosis.headline(),
-        _ if stopped.is_empty() => "no fault was found in the given files".to_owned(),
-        _ => format!(
-            "no fault was found in the files, but Kafka was not running on {}",
-            describe::nodes(&stopped)
-        ),
+        _ => no_fault_title(&stopped),
     };
     let [facts, actions] = lead.as_ref().map(Issue::blocks).unwrap_or_default();
     let prediction = diagnosis
@@ -120,7 +124,23 @@ fn opening(
             .map(|it| Block::step("damage", it.description())),
     );
     let nodes = vec![cluster::running_nodes(cluster)];
-    summary.with_all([nodes, facts, issues::known_causes(verdict)].concat())
+    let lead = lead.map_or(issues::Lead::None, |issue| {
+        issues::Lead::Problem(issue.kind())
+    });
+    let (causes, other_bugs) =
+        issues::known_causes(verdict, cause.map_or(lead, issues::Lead::Finding));
+    (
+        summary.with_all([nodes, facts, causes].concat()),
+        Some(other_bugs),
+    )
+}
+
+fn no_fault_title(stopped: &[records::NodeId]) -> String {
+    if stopped.is_empty() {
+        return "no fault was found in the given files".to_owned();
+    }
+    let nodes = describe::nodes(stopped);
+    format!("no fault was found in the files, but Kafka was not running on {nodes}")
 }
 
 /// The problems from which the first words follow: the failures, or else what is accepted.

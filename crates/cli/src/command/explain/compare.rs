@@ -109,7 +109,8 @@ impl Comparison {
             .filter(|(_, values, _)| differ(values))
             .collect();
         let side_effects = match *releases {
-            [from, to] if from != to => Hazard::side_effects(&[(from, to)]),
+            // Two variants of one release are no upgrade.
+            [from, to] if from.published() != to.published() => Hazard::side_effects(&[(from, to)]),
             _ => Vec::new(),
         };
         Comparison {

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use engine::describe::counted;
 use releases::{KnownBug, Release, Severity, harm};
 use summary::{Block, Summary, Table};
-use upgrade::Occasion;
+use upgrade::{Hazard, Occasion};
 
 use super::precaution::Action;
 use super::stored_configs;
@@ -16,9 +16,9 @@ use crate::output::join;
 /// The harm of the only side effect, which is no bug and so has no recorded one.
 const MIN_ISR_RISK: &str =
     "Enabling ELR can lower the brokers' min.insync.replicas to 1, so messages can be lost.";
+const DYNAMIC_TICKET: &str = "KAFKA-21426";
 const DYNAMIC_RISK: &str = "--release-version makes it dynamic for good.";
-const DYNAMIC_STEP: &str =
-    "To keep a static quorum, run `kafka-features.sh upgrade` with --feature.";
+const DYNAMIC_STEP: &str = "To keep a static quorum, run `kafka-features.sh upgrade --metadata VERSION`, with --feature NAME=NUMBER for each other feature.";
 
 impl Action {
     fn of(row: &HazardRow) -> Self {
@@ -40,10 +40,35 @@ impl Action {
         }
     }
 
-    fn block(&self, number: u32) -> Block {
-        let names = (!self.names.is_empty()).then(|| format!(" ({})", self.names.join(", ")));
-        let (risk, names) = (self.risk.trim_end_matches('.'), names.unwrap_or_default());
-        let text = format!("{} Risk: {risk}{names}.", self.step);
+    /// In how many paths the item's bugs occurred; `None` if no path can show its risk.
+    fn paths(&self, table: &UpgradeTable) -> Option<u64> {
+        let rows = table
+            .hazards
+            .iter()
+            .filter(|row| self.names.contains(&row.name));
+        match self.names[..] {
+            [DYNAMIC_TICKET] => Some(table.made_dynamic),
+            [] => None,
+            [name] if name == Hazard::MIN_ISR_OVERRIDDEN.name => None,
+            _ => Some(rows.map(|row| row.paths).max().unwrap_or(0)),
+        }
+    }
+
+    fn block(&self, number: u32, table: &UpgradeTable) -> Block {
+        let evidence = match self.paths(table) {
+            None => "no path can test this".to_owned(),
+            Some(0) => "in none of these paths".to_owned(),
+            Some(count) if self.names.len() > 1 => {
+                format!("in at least {}", counted(count, "path"))
+            }
+            Some(count) => format!("in {}", counted(count, "path")),
+        };
+        let (risk, names) = (self.risk.trim_end_matches('.'), self.names.iter().copied());
+        let text = format!(
+            "{} Risk: {risk} ({}).",
+            self.step,
+            join(names.chain([&*evidence]), ", ")
+        );
         Block::step(format!("{number}."), text)
     }
 }
@@ -54,6 +79,7 @@ pub(super) struct Checklist<'a> {
     /// The hazards, the most severe first.
     rows: Vec<&'a HazardRow>,
     actions: Vec<Action>,
+    table: &'a UpgradeTable,
 }
 
 /// Describes a hazard with its example.
@@ -84,10 +110,14 @@ impl<'a> Checklist<'a> {
             severity: Severity::Medium,
             risk: DYNAMIC_RISK.to_owned(),
             step: DYNAMIC_STEP,
-            names: vec!["KAFKA-21426"],
+            names: vec![DYNAMIC_TICKET],
         }));
         actions.sort_by_key(|action| Reverse(action.severity));
-        Checklist { rows, actions }
+        Checklist {
+            rows,
+            actions,
+            table,
+        }
     }
 
     pub(super) fn has_actions(&self) -> bool {
@@ -116,7 +146,9 @@ impl<'a> Checklist<'a> {
         let mut numbers = 1..;
         let mut blocks = Vec::from(HEADINGS.map(|heading| {
             let items = self.actions.iter().filter(|item| item.heading() == heading);
-            let items = items.zip(&mut numbers).map(|(item, at)| item.block(at));
+            let items = items
+                .zip(&mut numbers)
+                .map(|(item, at)| item.block(at, self.table));
             Block::from(Summary::section(heading).with_all(items))
         }));
         blocks.extend(self.other_bugs(pairs, entry));

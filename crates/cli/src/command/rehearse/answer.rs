@@ -50,10 +50,12 @@ fn of_first(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]) -> Summa
     let is_broken = question.is_none() && all.first().is_some_and(|it| it.problems[0].is_failure());
     let mut summary = question
         .unwrap_or_else(|| acceptance::headline(verdict, headline(verdict, &all, is_broken)));
-    let (nodes, causes) = (
-        cluster::running_nodes(cluster),
-        issues::known_causes(verdict),
-    );
+    let lead = all.first().filter(|_| is_broken);
+    let lead = lead.map_or(issues::Lead::None, |issue| {
+        issues::Lead::Problem(issue.kind())
+    });
+    let (causes, other_bugs) = issues::known_causes(verdict, lead);
+    let nodes = cluster::running_nodes(cluster);
     if is_broken {
         let mut lead = all.remove(0);
         let mut room = OPENING_CHARS;
@@ -86,6 +88,7 @@ fn of_first(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]) -> Summa
     summary.extend(acceptance::accept_option(verdicts));
     let (downtimes, others): (Vec<_>, Vec<_>) = all.iter().partition(|issue| issue.is_downtime());
     summary.extend(others.into_iter().map(Issue::summary));
+    summary.push(other_bugs);
     summary.extend(acceptance::accepted_bugs(verdict));
     summary.push(phases::table(verdict, runs));
     let downtimes = downtimes.iter().flat_map(|issue| &issue.facts);
@@ -170,7 +173,9 @@ pub(super) fn issues<'a>(cluster: &LoadedCluster, verdict: &'a Verdict) -> Vec<I
                 }
             }
         }
-        if let Some((title, action)) = barred_rollback(verdict, issue) {
+        if let Some((title, action)) =
+            barred_rollback(verdict, issue).or_else(|| dropped_role(cluster, verdict, issue))
+        {
             let effect = std::mem::replace(&mut issue.title, title);
             issue.facts.insert(0, ("effect", effect));
             issue.actions.insert(0, action);
@@ -181,8 +186,8 @@ pub(super) fn issues<'a>(cluster: &LoadedCluster, verdict: &'a Verdict) -> Vec<I
             let differences = differences(cluster, verdict).into_iter();
             issue.facts.extend(differences.map(|text| ("why", text)));
         }
-        let advice =
-            advice(verdict, issue).filter(|_| issue.actions.is_empty() || issue.kind().is_loss());
+        let advice = advice(cluster, verdict, issue)
+            .filter(|_| issue.actions.is_empty() || issue.kind().is_loss());
         issue
             .actions
             .extend(advice.filter(|text| given_advice.insert(text.clone())));
@@ -219,7 +224,7 @@ fn has_unsupported_level(verdict: &Verdict, index: usize) -> bool {
     findings.any(|finding| finding.cause == Cause::UnsupportedMetadataVersion)
 }
 
-fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
+fn advice(cluster: &LoadedCluster, verdict: &Verdict, issue: &Issue) -> Option<String> {
     let diagnose = "`kraftsim diagnose` looks for a recovery procedure";
     let steps = issue.problems.iter().filter_map(|problem| problem.step);
     let (kind, step) = (issue.kind(), steps.min().unwrap_or(0) + 1);
@@ -231,6 +236,16 @@ fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
         Kind::FailedLine(_) => "correct the path or the cluster, and rehearse again".to_owned(),
         Kind::Fault(finding) if finding.cause == Cause::UnsafeRestart => {
             "do not restart any node before you have done that".to_owned()
+        }
+        // A new cluster has nothing to copy or to recover.
+        _ if step == 1 && cluster.inputs.inventory().is_new_cluster() => {
+            let procedure = match kind {
+                Kind::Fault(finding) => finding.procedures().first(),
+                _ => None,
+            };
+            let correction =
+                procedure.map_or("correct the configuration or the format", |it| it.title());
+            format!("{correction}, and rehearse again")
         }
         Kind::Violation(_) => format!("{BACKUP} before any change; `--report FILE` shows the run"),
         _ if step > 1 && kind.is_loss() => format!(
@@ -244,6 +259,26 @@ fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
             format!("do not take {named} yet: remove the cause, and rehearse again")
         }
         _ => format!("{BACKUP} before any start; {diagnose}"),
+    })
+}
+
+/// The title and the action, if the step of a loss takes the broker role from nodes that have replicas.
+fn dropped_role(
+    cluster: &LoadedCluster,
+    verdict: &Verdict,
+    issue: &Issue,
+) -> Option<(String, String)> {
+    let is_effect = issue.kind().is_loss();
+    let index = issue.problems[0].step.filter(|_| is_effect)?;
+    let ids = verdict
+        .plan
+        .loses_replicas_with_role(index, cluster.inputs.inventory());
+    let (step, named) = (index + 1, engine::describe::nodes(&ids));
+    (!ids.is_empty()).then(|| {
+        (
+            format!("step {step} takes the broker role (process.roles) from {named}, whose replicas are then not loaded"),
+            format!("first reassign the partitions of {named} to other brokers (kafka-reassign-partitions.sh)"),
+        )
     })
 }
 

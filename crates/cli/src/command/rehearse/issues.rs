@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 
 use engine::describe::nodes;
 use invariants::known_failures::KnownFailure;
-use rehearse::diagnose::Cause;
+use rehearse::diagnose::{Cause, Finding};
 use rehearse::entity_list;
 use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Unavailable, Verdict};
+use releases::{Severity, harm};
 use summary::{Block, Summary, Tone};
 
 use crate::output::join;
@@ -303,7 +304,7 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
         }
         _ if is_empty_leader(problem) => {
             "copy the folders of these partitions from the other brokers first; keep the empty broker stopped until another replica leads, \
-             which can need an unclean election (kafka-leader-election.sh)"
+             which can need an unclean election (kafka-leader-election.sh --election-type unclean --topic TOPIC --partition N)"
         }
         Kind::Outage(_) if voter_count() > Some(2) => {
             "start the voters that are down before this step; one whose files are not given counts as down"
@@ -328,8 +329,56 @@ pub(in crate::command) fn tone(status: Status) -> Tone {
     }
 }
 
-/// The known bugs behind the violations and the exits that are not accepted, each with its sentence and its workaround.
-pub(in crate::command) fn known_causes(verdict: &Verdict) -> Vec<Block> {
+/// What the headline of an answer reports.
+#[derive(Clone, Copy)]
+pub(in crate::command) enum Lead<'a> {
+    Finding(&'a Finding),
+    Problem(&'a Kind),
+    None,
+}
+
+impl Lead<'_> {
+    /// Whether a known bug that the runs have hit can be the cause. A fault of the files or of the plan has its own.
+    fn can_follow_from(self, bug: &str) -> bool {
+        match self {
+            Lead::Problem(Kind::Fault(finding) | Kind::Irregularity(finding)) => {
+                Lead::Finding(finding).can_follow_from(bug)
+            }
+            Lead::Finding(finding) => {
+                use Cause::{NoMetadataVersion, UnsafeRestart, UnsupportedMetadataVersion};
+                finding.known_bug() == Some(bug)
+                    || matches!(
+                        finding.cause,
+                        UnsafeRestart | UnsupportedMetadataVersion | NoMetadataVersion
+                    )
+            }
+            Lead::Problem(kind) if kind.is_loss() => {
+                harm(bug).is_some_and(|harm| harm.severity >= Severity::High)
+            }
+            Lead::Problem(_) | Lead::None => true,
+        }
+    }
+}
+
+/// The known bugs that can have caused `lead`, each with its workaround, and a section about those that the runs have only met.
+pub(in crate::command) fn known_causes(verdict: &Verdict, lead: Lead<'_>) -> (Vec<Block>, Summary) {
+    let names = failing_bugs(verdict).into_iter();
+    let (causes, others): (Vec<_>, Vec<_>) = names.partition(|name| lead.can_follow_from(name));
+    let others = others.iter().map(|name| {
+        let sentence = harm(name).map_or("", |harm| harm.sentence);
+        Block::step(name, format!("{sentence} See `kraftsim explain {name}`."))
+    });
+    (
+        causes
+            .iter()
+            .flat_map(|name| known_bug_steps(name))
+            .collect(),
+        Summary::section("Known bugs that the runs have also met").with_all(others),
+    )
+}
+
+/// The known bugs behind the violations and the exits that are not accepted.
+fn failing_bugs(verdict: &Verdict) -> Vec<String> {
     let bugs = verdict.known_bugs();
     let failing = bugs.iter().filter(|(_, state)| !state.is_accepted());
     let mut names: BTreeSet<&str> = failing.map(|(name, _)| name).collect();
@@ -352,7 +401,7 @@ pub(in crate::command) fn known_causes(verdict: &Verdict) -> Vec<Block> {
             names.extend(row.and_then(|row| Some(row.finding?.0)));
         }
     }
-    names.into_iter().flat_map(known_bug_steps).collect()
+    names.into_iter().map(str::to_owned).collect()
 }
 
 /// What the files record, how they were read, and what was not checked.

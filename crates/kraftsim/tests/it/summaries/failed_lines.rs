@@ -46,22 +46,21 @@ fn a_fault_is_blamed_until_all_of_it_has_ended() {
         ("cut 1 2; cut 1 3; repair 1 3", Some("cut 1 2")),
         ("cut 1 2; repair 1 to 2", Some("cut 1 2")),
         ("isolate 1; repair 1 2", Some("isolate 1")),
-        ("pause 1; pause 2; resume 2", Some("pause 1")),
-        (
-            "disk 1 full; disk 2 full; disk 2 works",
-            Some("disk 1 full"),
-        ),
-        ("isolate 1; repair 1 2; repair 3 1", None),
-        ("isolate leader; heal", None),
-        ("cut 1 2; at 5s heal; run 2s", None),
-        ("pause 1; crash 1; start 1", None),
-        ("break 1 2", None),
+        ("pause 3; pause 2; resume 2", Some("pause 3")),
+        ("crash 3; isolate 1; repair 1 2; repair 3 1", None),
+        ("crash 3; cut 1 2; repair 1 2", None),
     ] {
-        let lines = lines.replace("; ", "; try ").replace("try run", "run");
-        let text = output("run", &format!("try {lines}; expect scram-user alice"), &[]);
+        let lines = lines.replace("; ", "; try ");
+        let text = output(
+            "run",
+            &format!(
+                "make-leader 1; run until stable; try {lines}; admin set-credential alice SCRAM-SHA-256; run 1s; expect scram-user alice on 2 and scram-user alice on 3"
+            ),
+            &[],
+        );
         match fault {
-            Some(fault) => assert_contains(&text, &format!("Probably `{fault}`")),
-            None => assert_contains(&text, "More time does not help"),
+            Some(fault) => assert_contains(&text, &format!("`{fault}` is still in effect")),
+            None => assert_contains(&text, "Node 3 is down"),
         }
     }
 }
