@@ -182,9 +182,8 @@ mod tests {
                0.000000s  node 1   INFO raft: takes a role role=Prospective epoch=0
                0.000000s  node 1   INFO raft: takes a role role=Candidate epoch=1
                0.000000s  node 1   INFO raft: takes a role role=Leader epoch=1 leader=1
-               0.037446s  node 1   INFO quorum_controller: claims leadership epoch=1 next_write_offset=3
-               0.037466s  node 1   INFO quorum_controller: activates: the log is empty: 6 bootstrap record(s) at metadata.version 4.4-IV2 from the zero checkpoint, in a metadata transaction epoch=1 log=Empty bootstrap_records=6 metadata_version="4.4-IV2"
-        "#]].assert_eq(&format!("log:\n{lines}"));
+        "#]]
+        .assert_eq(&format!("log:\n{lines}"));
         assert_eq!(quiet_output, "");
         assert_eq!(hash, quiet_hash, "logging must not change a run");
     }

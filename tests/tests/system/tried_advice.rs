@@ -58,7 +58,7 @@ fn a_remedy_is_printed_only_if_it_helps_in_a_rerun() {
         &[],
     );
     assert_says(
-        &run(&format!("isolate all\nsplit 1 | 2 | 3\n{fails}")),
+        &run(&format!("split 1 | 2 | 3\n{fails}")),
         &["`heal`", "tried"],
         &[],
     );

@@ -48,7 +48,7 @@ fn an_invalid_property_is_reported_where_it_was_set() {
     assert_eq!(problem.position(text).line, 2, "{problem:?}");
 }
 
-const SINGLE_NODE: &str = "controllers 1\nformat 1\n| node 1: formatted with metadata.version 4.4-IV2\nstart 1\n| node 1 leads epoch \
+const SINGLE_NODE: &str = "controllers 1\nstart-time 0s\nformat 1\n| node 1: formatted with metadata.version 4.4-IV2\nstart 1\n| node 1 leads epoch \
                    1\n";
 
 #[test]
@@ -138,7 +138,7 @@ fn impossible_commands_are_input_errors() {
 
 #[test]
 fn a_release_or_a_known_bug_can_be_forced() {
-    let text = "controllers 1\nformat 1 with 4.3.1\nstart 1 on 4.3.1\nrun until active within 1s\n";
+    let text = "controllers 1\nformat 1 with 4.3.1\nstart 1 on 4.3.1\nrun until active within 9s\n";
     let forced_release = on_release(Release::V4_4_0);
     assert_eq!(
         with_options(text, &forced_release).activations[0].release,

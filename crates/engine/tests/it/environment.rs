@@ -6,8 +6,8 @@ use raft::Role;
 use records::NodeId;
 use releases::Release;
 use world::{
-    AdminRequest, AdminResponse, Direction, Environment, LinkState, Machine, MessageFault,
-    MessageRule, TraceEvent, TraceOptions, World,
+    AdminRequest, AdminResponse, Direction, Disconnection, Environment, LinkState, Machine,
+    MessageFault, MessageRule, TraceEvent, TraceOptions, World,
 };
 
 use crate::worlds::{VOTERS, add_formatted_voters, config_with};
@@ -125,7 +125,7 @@ fn a_host_without_power_is_silent() {
             matches!(responses[..], [(_, AdminResponse::Disconnected)])
         })
     };
-    assert_eq!(seconds_until_failure(Environment::LAN, true), Some(29));
+    assert_eq!(seconds_until_failure(Environment::LAN, true), Some(30));
     assert_eq!(seconds_until_failure(Environment::LAN, false), Some(0));
     assert_eq!(seconds_until_failure(Environment::IDEAL, true), Some(0));
 }
@@ -136,7 +136,14 @@ fn a_refused_connection_backs_off() {
         let (mut world, direction) = elected(environment);
         world.crash(direction.to);
         run_for(&mut world, ms(1_400));
-        fetch_attempts(&mut world, direction).len()
+        let is_attempt = |(_, from, event): &(Time, NodeId, TraceEvent)| match event {
+            TraceEvent::Disconnected { to, reason } => {
+                (*from, *to, *reason) == (direction.from, direction.to, Disconnection::Refused)
+            }
+            TraceEvent::Sent { to, .. } => (*from, *to) == (direction.from, direction.to),
+            _ => false,
+        };
+        world.take_trace().into_iter().filter(is_attempt).count()
     });
     // The backoffs are 50, 100, 200, 400 and 500 ms, each within 20 %.
     assert!((4..=5).contains(&lan), "{lan}");

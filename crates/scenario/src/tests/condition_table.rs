@@ -17,6 +17,7 @@ fn example_value(placeholder: &str) -> &str {
         "BINDING" => "allow User:a read topic t prefixed host h",
         "MECHANISM" => "SCRAM-SHA-512",
         "CODE" => "NONE",
+        "TIME" => "5s",
         "VERSION" => "4.0-IV3",
         "FEATURE=N" => "group.version=1",
         "SOURCE" => "none",
