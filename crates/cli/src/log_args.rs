@@ -176,13 +176,13 @@ mod tests {
     fn lines_have_the_simulated_time_the_node_and_the_crate() {
         let (lines, hash) = run_with_log("raft=info,quorum_controller=info");
         let (quiet_output, quiet_hash) = run_with_log("image=error");
-        expect_test::expect![[r#"
+        expect_test::expect![[r"
             log:
                0.000000s  node 1   INFO raft: takes a role role=Unattached epoch=0
                0.000000s  node 1   INFO raft: takes a role role=Prospective epoch=0
                0.000000s  node 1   INFO raft: takes a role role=Candidate epoch=1
                0.000000s  node 1   INFO raft: takes a role role=Leader epoch=1 leader=1
-        "#]]
+        "]]
         .assert_eq(&format!("log:\n{lines}"));
         assert_eq!(quiet_output, "");
         assert_eq!(hash, quiet_hash, "logging must not change a run");

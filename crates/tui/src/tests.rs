@@ -95,7 +95,7 @@ fn the_screenshot_in_the_documentation_is_current() {
 fn the_scenario_view_marks_the_current_and_the_selected_line() {
     let mut stepper = stepper(SCENARIO);
     press(&mut stepper, KeyCode::Char('t'));
-    expect![[r#"
+    expect![[r"
          three.scenario:4  format all                 event 1 of 49
         ── The scenario ────────────────────────────────────────────
             1  # Three controllers become a cluster.
@@ -112,7 +112,7 @@ fn the_scenario_view_marks_the_current_and_the_selected_line() {
 
 
          Enter goes to this line  e edits it  Esc back
-    "#]]
+    "]]
     .assert_eq(&screen(&stepper, 60, 16));
 }
 
