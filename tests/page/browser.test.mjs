@@ -121,10 +121,11 @@ test("a single run has its own heading, and a change of a disk is among its caus
   assert.match(await page.innerText(".why"), /crash 2[\s\S]*node 2's disk is changed from outside[\s\S]*node 2 is formatted[\s\S]*crash 1/);
 });
 
-test("a run opens where its line failed", async (t) => {
+test("a run opens at the fault before its failed line, and marks that line", async (t) => {
   for (const line of ["run until writable within 100ms", "expect writable"]) {
     const page = await opened(t, reportOf(`${START}crash leader\n${line}\n`));
-    assert.match(await page.innerText("#now"), /node 1 exits: killed/, line);
+    assert.match(await page.innerText("#now"), /command: crash leader/, line);
+    assert.match(await page.evaluate(() => timeline.picture(selected)), /line \d+ fails/);
     assert.match(await page.innerText(".why"), /command: crash leader/);
     await page.evaluate(() => go(0));
     await page.click("text=Show the state at this line");

@@ -1,5 +1,5 @@
 // A scenario that the page saves repeats its run in an empty folder. Where no file can, the page says what to do instead.
-/* global by, goOn, render, run, RUNS, Simulator */
+/* global ABOUT, by, commandOf, goOn, render, run, RUNS, Simulator */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync } from "node:fs";
@@ -90,4 +90,20 @@ test("a run that was changed in the page is saved with its changes", async (t) =
   await page.waitForFunction(() => run.choices.release && !document.body.dataset.busy);
   // A simulator module from an older build cannot write the release into the file.
   if (await page.evaluate(() => "saved" in run)) await checkSaved(page); else await checkRefused(page, /depends on options/);
+});
+
+test("every command that a report prints is accepted", async (t) => {
+  const commands = new Set();
+  for (const name of ["museum.html", "hazards.html", "planted.html"]) {
+    const page = await opened(t, name);
+    const printed = await page.evaluate(() => [...document.querySelectorAll("#result code, #verdict code")].map((code) => code.textContent));
+    const repeated = await page.evaluate(() => (ABOUT.made_by ? [] : RUNS.map((entry) => commandOf(entry))));
+    for (const command of [...printed, ...repeated]) if (/^kraftsim /.test(command) && !/ (NAME|DIR|BUG)\b/.test(command)) commands.add(command);
+  }
+  assert.ok(commands.size > 60, `${commands.size} commands`);
+  for (const command of commands) {
+    const quick = command.replace(/^kraftsim explore /, "$&--no-failures ").replace(/^kraftsim/, '"$0"');
+    const { status, stderr } = spawnSync("bash", ["-c", quick, KRAFTSIM], { encoding: "utf8", stdio: ["ignore", "ignore", "pipe"] });
+    assert.ok(status === 0 || status === 1, `${command}: ${stderr}`);
+  }
 });

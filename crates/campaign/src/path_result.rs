@@ -48,6 +48,12 @@ pub enum PathEvent {
     NewerFormat,
     /// The upgrade came before or during the first activation.
     EarlyUpgrade,
+    /// The path has hit this hazard, and was run again with all precautions.
+    Retried(String),
+    /// That run has hit this hazard, although a precaution should avoid it.
+    Remains(String),
+    /// That run has failed for no known cause.
+    RetryFails,
 }
 
 impl PathEvent {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use engine::judge::{AcceptedBugs, RunResult};
 use engine::run::BugOverrides;
 use releases::Release;
-use upgrade::{Checker, Generator, Outcome, Verdict};
+use upgrade::{Checker, Generator, Outcome, Precaution, Verdict};
 
 use crate::path_result::{PathEvent, PathFailure, PathOutcome, PathResult};
 use crate::replay::Replay;
@@ -160,6 +160,43 @@ impl GeneratedPaths {
                 .map(|_| PathEvent::EarlyUpgrade),
         );
         events.extend(once_per_path);
+        events.extend(self.retry_with_precautions(verdict));
         events
     }
+
+    /// Tests the checklist on a path that has hit one of its hazards.
+    fn retry_with_precautions(&self, verdict: &Verdict) -> Vec<PathEvent> {
+        let has_jars = verdict
+            .path
+            .releases()
+            .into_iter()
+            .any(Release::runs_on_jars);
+        let mut events: Vec<_> = avoidable_hazards(verdict).map(PathEvent::Retried).collect();
+        if has_jars || events.is_empty() {
+            return Vec::new();
+        }
+        let path = verdict
+            .path
+            .with_precautions(Precaution::ALL.map(|(precaution, _)| precaution));
+        let retry = self.checker(&AcceptedBugs::All).verdict(&path);
+        let retry = retry.expect("the campaign has validated its arguments");
+        events.extend(avoidable_hazards(&retry).map(PathEvent::Remains));
+        events.extend(
+            (retry.result() == RunResult::Failed && verdict.result() != RunResult::Failed)
+                .then_some(PathEvent::RetryFails),
+        );
+        events
+    }
+}
+
+/// The names of the hazards of a run against which there is a precaution.
+fn avoidable_hazards(verdict: &Verdict) -> impl Iterator<Item = String> {
+    let mut steps = verdict.steps.iter();
+    let made_dynamic =
+        steps.any(|step| step.makes_quorum_dynamic && step.outcome == Outcome::Passed);
+    let names = verdict.hazards().into_iter().map(|hazard| hazard.name);
+    let names = names.chain(made_dynamic.then_some(Precaution::MADE_DYNAMIC));
+    names
+        .filter(|name| Precaution::against(name).is_some())
+        .map(str::to_owned)
 }

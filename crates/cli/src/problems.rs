@@ -3,24 +3,27 @@
 mod cluster_state;
 mod failed_line;
 mod impact;
-mod lost_disks;
 mod open_fault;
 mod time_account;
 mod trial;
+mod workaround;
 
 use std::cmp::Reverse;
 
 use engine::judge::{Acceptance, JudgedViolation, Judgement, KnownBugsHit, Status, explain_exit};
 use invariants::Breach;
-use releases::{KnownBug, Release, Severity, harm};
+use releases::{Severity, harm};
 use summary::{Block, Summary, Tone};
-use upgrade::Hazard;
 
 pub(crate) use self::cluster_state::ClusterState;
 use self::impact::exit_remedy;
 pub(crate) use self::impact::impact;
 pub(crate) use self::trial::FailedLine;
+pub(crate) use self::workaround::known_bug_steps;
+use self::workaround::tried_steps;
 use crate::output::{join, strings};
+use search::RemedyEffect;
+use std::collections::BTreeMap;
 
 /// A violation with its consequences, or the runs of a search that have the same one.
 #[derive(Clone, Debug, Default)]
@@ -31,6 +34,8 @@ pub(crate) struct Problem {
     pub(crate) invariants: Vec<String>,
     /// The known bugs behind it.
     pub(crate) causes: Vec<String>,
+    /// What their remedies have done in a rerun.
+    pub(crate) effects: BTreeMap<String, RemedyEffect>,
     /// The cause, if it is not a known bug.
     pub(crate) explanation: Option<String>,
     /// What removes that cause.
@@ -62,7 +67,13 @@ impl Problem {
                 None => problems.push(new),
             }
         }
-        problems.sort_by_key(Problem::rank);
+        // Of equally severe ones, a mistake in the scenario comes last, because it may be what exposes a bug.
+        problems.sort_by_key(|problem| {
+            (
+                problem.rank(),
+                problem.causes.is_empty() && problem.explanation.is_some() && !problem.is_by_design,
+            )
+        });
         problems
     }
 
@@ -71,6 +82,9 @@ impl Problem {
         let by_design = explain_exit(violation);
         let explanation = match &violation.breach {
             Breach::SettingDeposes { setting, .. } => Some(setting.as_str()),
+            Breach::FormattedUserLost { .. } => {
+                Some("the controllers were formatted with different users")
+            }
             _ => by_design,
         };
         let node = violation.node.map(|node| format!(" on node {node}"));
@@ -90,6 +104,7 @@ impl Problem {
             ),
             invariants: vec![violation.id.to_owned()],
             causes: strings(judgement.causes_of(entry)),
+            effects: BTreeMap::new(),
             explanation: explanation.map(str::to_owned),
             remedy: exit_remedy(&violation.breach),
             is_by_design: by_design.is_some(),
@@ -130,7 +145,12 @@ impl Problem {
         };
         // A cause and its remedy say more than the event, so they come first.
         let mut summary = Summary::new(tone, label, self.meaning());
-        summary.extend(self.causes.iter().flat_map(|name| known_bug_steps(name)));
+        let effect = |name| self.effects.get(name).copied().unwrap_or_default();
+        summary.extend(
+            self.causes
+                .iter()
+                .flat_map(|name| tried_steps(name, effect(name))),
+        );
         if let ([], Some(explanation)) = (&self.causes[..], &self.explanation) {
             summary.push(Block::step("cause", sentence(explanation)));
             summary.extend(self.remedy.map(|remedy| Block::step("to fix", remedy)));
@@ -153,31 +173,6 @@ impl Problem {
             Block::command("more", format!("kraftsim explain {name}{checks}"))
         }))
     }
-}
-
-/// The sentence of a known bug, and its workaround.
-pub(crate) fn known_bug_steps(name: &str) -> impl Iterator<Item = Block> + use<> {
-    let harm = harm(name).map_or(String::new(), |harm| format!(". {}", harm.sentence));
-    let workaround = Hazard::named(name).and_then(|hazard| hazard.workaround);
-    let remedy = match (workaround, first_fixed_release(name)) {
-        (Some(text), _) => Block::step("workaround", text),
-        (None, Some(release)) => Block::step("fix", format!("Upgrade to {release} or later.")),
-        (None, None) => Block::step("workaround", "None is known."),
-    };
-    [Block::step("cause", format!("{name}{harm}")), remedy].into_iter()
-}
-
-/// The published release from which on none has the bug.
-fn first_fixed_release(name: &str) -> Option<Release> {
-    let bug = KnownBug::named(name).ok()?;
-    let releases = Release::ALL
-        .into_iter()
-        .filter(|release| release.published() == *release);
-    releases
-        .rev()
-        .take_while(|release| !bug.is_in(*release))
-        .last()
-        .filter(|_| !bug.affects.is_empty())
 }
 
 /// How to accept the bugs that fail the command.

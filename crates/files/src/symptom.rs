@@ -42,7 +42,7 @@ const SYMPTOMS: &[Symptom] = symptoms! {
     ["INCONSISTENT_VOTER_SET", "InconsistentVoterSetException"] 94 => ["voter-sets-differ", "other-voters"]
         "the nodes have different ids in controller.quorum.voters; only releases up to 3.7 send this error";
     ["must be included in the set of voters", "must not be included in the set of voters"] => ["other-voters", "configuration"]
-        "controller.quorum.voters lacks the node.id of this controller, or has that of this broker";
+        "controller.quorum.voters lacks the node.id of this controller, or has that of this broker; a removed voter that had voted for itself has hit the known bug OWN-VOTE-OF-NO-VOTER";
     ["is different from the voter set read from the state file"] => ["other-voters"]
         "controller.quorum.voters was changed, which releases up to 3.7 refuse";
     ["since it is not one of the voters"] => ["voter-sets-differ", "other-voters"]
@@ -50,7 +50,7 @@ const SYMPTOMS: &[Symptom] = symptoms! {
     ["You cannot specify controller.quorum.voters"] => ["configuration"]
         "static voters and the format of a dynamic quorum exclude each other";
     ["which is inconsistent with current leader"] => ["logs-apart", "other-voters", "empty-log"]
-        "two nodes know different leaders of one epoch, as after a disk was lost or restored, or with different lists of voters";
+        "two nodes know different leaders of one epoch, as after a disk was lost or restored, or with different lists of voters; a leader that returns at once without its disk has hit the known bug leader-with-an-empty-disk";
     ["is not routeable"] => ["unroutable-voter"]
         "controller.quorum.voters has the host 0.0.0.0; use the name under which the others reach the node";
     ["nonroutable meta-address"] => ["configuration"]
@@ -71,6 +71,30 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "another process uses this directory, such as a server that has not stopped yet, or a container with the same volume";
     ["Full log truncation expected but didn't happen"] => []
         "a follower has downloaded a snapshot of an earlier epoch than its last record, and exits: the known bug snapshot-of-an-older-epoch; after a restart, it catches up with the leader's next snapshot";
+    ["because there is no open transaction"] => []
+        "a controller that has lost the leadership within a transaction exits when the next one aborts it: the known bug FORGOTTEN-TRANSACTION";
+    ["Detected in-progress transaction"] => ["no-metadata-version"]
+        "the log ends inside a transaction that its metadata.version does not allow, as after the known bug PARTIAL-BOOTSTRAP";
+    ["acknowledgement from non-voter"] => []
+        "a voter that was just removed has responded to the leader, which exits: the known bug removed-voter-answers";
+    ["Cannot transition to Candidate"] => []
+        "on 3.9, the only voter was killed while it voted for itself, and its next start fails: the known bug sole-voter-killed-while-voting";
+    ["unexpected invalid request error"] => []
+        "a controller has rejected this node's request, as after a vote for itself that 4.x has stored: the known bug vote-left-by-4.x";
+    ["existed in isrMembers"] => []
+        "an index of the controller still has a deleted topic, and the controller resigns: the known bug STALE-ELR-INDEX or STALE-DIRECTORY-INDEX";
+    ["TopicImage.partitions()\" because"] => []
+        "the node replays the creation and deletion of a topic together with a change of min.insync.replicas: the known bug KAFKA-19497";
+    ["there is no voter set in the log or checkpoint"] => ["no-voter-known"]
+        "the node has kraft.version 1 and knows no voters, as after the known bug VOTERS-AFTER-CHECKPOINT";
+    ["Next Producer ID from replayed record"] => ["logs-apart"]
+        "a controller has given out producer ids twice, as after the known bug RECORD-AFTER-CHECKPOINT";
+    ["Unexpected offset in append"] => ["logs-apart"]
+        "a follower's log ends inside a batch of the leader, as after the known bug MISSING-EPOCHS; on 3.9 and 4.0, DUPLICATE-FETCH can append a batch twice";
+    ["treating the log as version"] => ["no-metadata-version"]
+        "the log has records and no metadata.version, as after the known bug KAFKA-20839";
+    ["support adding voter"] => []
+        "the quorum is static; if an upgrade of kraft.version on 4.0 has reported success, that is the known bug kraft-version-only-pretends";
     ["Attempted to atomically commit"] => []
         "one operation needs more than 10,000 records, and the controller resigns";
     ["JAAS config entry not terminated"] => ["unterminated-jaas-config"]
@@ -98,9 +122,9 @@ const SYMPTOMS: &[Symptom] = symptoms! {
     ["unexpected metadata location"] => ["log-elsewhere"]
         "a directory other than metadata.log.dir has a __cluster_metadata-0";
     ["No MetadataVersion with", "Tried to apply FeatureLevelRecord"] => ["unsupported-metadata-version"]
-        "the log or bootstrap.checkpoint has a feature level that this release does not support";
+        "the log or bootstrap.checkpoint has a feature level that this release does not support; if the level was changed since, see the known bugs first-level-too-old, lowered-level-in-the-log and KAFKA-19192";
     ["Unknown metadata version"] => ["no-metadata-version"]
-        "the controller needs metadata.version, and the log has not set it";
+        "the controller needs metadata.version, and the log has not set it, as after the known bug KAFKA-20839 or formatted-by-4.4-for-an-older-server";
     ["UNSUPPORTED_VERSION", "UnsupportedVersionException"] 35 => ["unsupported-metadata-version", "broker-exits"]
         "a node does not support a finalized feature level, or the version of a request";
     ["INVALID_UPDATE_VERSION", "InvalidUpdateVersionException"] 95 => []
@@ -158,7 +182,7 @@ const SYMPTOMS: &[Symptom] = symptoms! {
     ["Direct-to-controller communication"] => ["too-few-voters", "no-voter-known", "other-address", "no-metadata-version"]
         "the controller knows no metadata.version yet, usually because the quorum has no leader; or the level is below 3.7-IV0, too old for controller registrations";
     ["because there are no records"] => []
-        "the controller resigns after a write of an exact multiple of 10,000 records: see the finding ten-thousand-records";
+        "the controller resigns after a write of an exact multiple of 10,000 records: the known bug KAFKA-21129";
     ["acknowledge that we are caught up"] => ["too-few-voters", "no-voter-known", "other-address", "broker-exits"]
         "the broker did not register or catch up in time; usually the controllers have no leader";
     ["timed out before sending the request"] => ["too-few-voters", "other-address"]

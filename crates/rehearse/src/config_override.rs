@@ -173,9 +173,8 @@ pub(crate) fn remedy(overrides: &[ConfigOverride], is_new: bool) -> Option<Strin
 }
 
 fn set_for_cluster(setting: &str) -> String {
-    format!(
-        "kafka-configs.sh --bootstrap-server BROKER --alter --entity-type brokers --entity-default --add-config {setting}"
-    )
+    let (key, value) = setting.split_once('=').unwrap_or((setting, "VALUE"));
+    releases::KafkaCommand::SetClusterConfig.with(&[("KEY", key), ("VALUE", value)])
 }
 
 /// Describes what is unknown if the controller writes one of `values` for brokers whose files are not given; `None` if there is none.

@@ -32,7 +32,7 @@ macro_rules! known_bugs {
             $(scenario: $scenario:expr,)?
             $(properties: [$($property:ident),+],)?
             $(precondition: $precondition:literal,)?
-            $(workaround: $workaround:literal,)?
+            $(workaround: $workaround:expr,)?
         }
     )+) => {
         #[allow(clippy::doc_markdown, reason = "the summaries are printed as plain text")]

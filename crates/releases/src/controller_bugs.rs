@@ -10,6 +10,7 @@ use crate::replication::{
     IsrShrinkEpoch, LastKnownLeader, NewIncarnation, ReassignmentEnd, SessionsAtActivation,
 };
 use crate::storage::{FormatKRaftVersion, UnreadableDirectory};
+use crate::with_commands;
 use crate::{Release, Safeguard};
 
 known_bugs! {
@@ -35,7 +36,7 @@ known_bugs! {
         affects: &[Release::V3_7_2],
         source: "fixed in 3.8.0: metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentReplicas.java",
         properties: [ComesWithRule],
-        workaround: "Lower a replication factor only while `kafka-topics.sh --describe` lists the remaining replicas in the Isr.",
+        workaround: with_commands!("Lower a replication factor only while `{}` lists the remaining replicas in the Isr.", DescribeTopics),
     }
     /// The storage tool formats no directory if the meta.properties of one of them is unreadable.
     KAFKA_16363 = "KAFKA-16363" {
@@ -99,7 +100,7 @@ known_bugs! {
         affects: &[Release::V3_9_0],
         source: "fixed in 3.9.1: metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java",
         properties: [ComesWithRule],
-        workaround: "Run `kafka-storage.sh format` without --feature kraft.version=1.",
+        workaround: "Format without --feature kraft.version=1.",
     }
     /// The controller stores an ACL whose principal does not have the form TYPE:NAME, which an authorizer cannot parse.
     KAFKA_18051 = "KAFKA-18051" {
@@ -138,7 +139,7 @@ known_bugs! {
         affects: between(Release::V3_9_0, Release::V4_2_2),
         source: "fixed in 4.3.0: metadata/src/main/java/org/apache/kafka/controller/QuorumController.java",
         properties: [ComesWithRule],
-        workaround: "Set the config in server.properties, or for the whole cluster with `kafka-configs.sh --alter --broker-defaults`.",
+        workaround: with_commands!("Set the config in server.properties, or for the whole cluster with `{}`.", SetClusterConfig),
     }
     /// A new active controller gives a session to brokers that are already fenced. A combined node that was stopped cleanly cannot
     /// register again until that session has expired.
@@ -166,7 +167,7 @@ known_bugs! {
         source: "fixed in 3.9.2, 4.0.1: metadata/src/main/java/org/apache/kafka/controller/AclControlManager.java",
         scenario: None,
         properties: [ComesWithRule],
-        workaround: "Run `kafka-acls.sh --remove` with several narrower filters.",
+        workaround: "Remove the ACLs with several narrower filters.",
     }
     /// If a partition has neither in-sync nor eligible replicas, the controller elects its last known leader even while that is fenced.
     KAFKA_19522 = "KAFKA-19522" {
@@ -184,7 +185,7 @@ known_bugs! {
         affects: between(Release::V3_7_2, Release::V4_3_1),
         source: "fixed in 4.3.2: metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
         properties: [ComesWithRule],
-        workaround: "Add at most 10,000 partitions with one `kafka-topics.sh --alter`.",
+        workaround: "Add at most 10,000 partitions with one request.",
     }
     /// If a topic still has a config that 4.0 has removed, such as message.format.version, every change of its other configs is refused.
     KAFKA_19851 = "KAFKA-19851" {
@@ -193,8 +194,7 @@ known_bugs! {
         affects: between(Release::V4_0_0, Release::V4_2_0),
         source: "fixed in 4.2.1: metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java",
         properties: [ComesWithRule],
-        workaround: "Before the upgrade to 4.x, remove such configs with `kafka-configs.sh --alter --delete-config`, or upgrade to 4.2.1 \
-            or later.",
+        workaround: with_commands!("Before the upgrade to 4.x, remove such configs with `{}`, or upgrade to 4.2.1 or later.", DeleteTopicConfig),
     }
     /// A reassignment does not complete while a replica that it neither adds nor removes is out of sync.
     KAFKA_19975 = "KAFKA-19975" {

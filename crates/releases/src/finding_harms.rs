@@ -18,7 +18,7 @@ const FINDING_HARMS: &[(&str, Harm)] = &[
     ("removed-voter-answers", Harm::new(Low, "The active controller exits, and the other voters elect a new one.")),
     ("vote-left-by-4.x", Harm::new(Low, "One start of one controller fails.")),
     ("formatted-by-4.4-for-an-older-server",
-        Harm::new(Medium, "Formatted feature levels and SCRAM users are never committed, yet a node can have them.")),
+        Harm::new(High, "A node can have SCRAM users and feature levels of its format that are never committed.")),
     ("kraft-version-only-pretends",
         Harm::new(Low, "The quorum stays static although the upgrade reports success, and a rollback can fail.")),
     ("leader-outside-the-voter-set", Harm::new(Low, "One node exits, and works again after a restart.")),

@@ -5,6 +5,7 @@ use crate::controller::{CheckpointState, OpenTransactionRecords, TransactionAfte
 use crate::loader::AbortedRecords;
 use crate::raft::{OwnVoteAtStart, VotersAfterCheckpoint, VotersAfterTruncation};
 use crate::release::between;
+use crate::with_commands;
 use crate::{Release, Safeguard};
 
 const SINCE_AUTO_JOIN: &[Release] = between(Release::V4_2_0, Release::Kip1170);
@@ -109,8 +110,8 @@ known_bugs! {
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (maybeHandleCommonResponse); \
             docs/findings/new-controller-killed-early.md",
         scenario: Some("simulations/findings/new-controller-killed-early.scenario"),
-        workaround: "Start the node again. If it is a new controller, you can also erase it, and run \
-            `kafka-storage.sh format --no-initial-controllers`.",
+        workaround: "Start the node again, until a start succeeds. A new controller can also be erased, and formatted with \
+            --no-initial-controllers.",
     }
     /// If the request to remove the leader times out and the removal is committed later, the leader never resigns. Brokers and
     /// controllers then do not find its address.
@@ -121,8 +122,7 @@ known_bugs! {
         source: "raft/src/main/java/org/apache/kafka/raft/internals/RemoveVoterHandler.java (highWatermarkUpdated); \
             docs/findings/removed-leader-stays.md",
         scenario: Some("simulations/findings/removed-leader-stays.scenario"),
-        workaround: "Restart the removed leader, but only when `kafka-metadata-quorum.sh describe --replication` shows no lag for the \
-            other voters.",
+        workaround: with_commands!("Restart the removed leader, but only when `{}` shows no lag for the other voters.", DescribeReplication),
     }
     /// A replica that knows the leader of its epoch at an old address ignores the new address, and fetches nothing until the next
     /// election.
@@ -133,7 +133,7 @@ known_bugs! {
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (maybeTransition); \
             docs/findings/old-address-of-a-leader.md",
         scenario: Some("simulations/findings/old-address-of-a-leader.scenario"),
-        workaround: "Restart the leader, which `kafka-metadata-quorum.sh describe --status` names.",
+        workaround: with_commands!("Restart the leader, which `{}` names.", DescribeQuorum),
     }
     /// An update of several features that is refused can still upgrade kraft.version, which cannot be downgraded.
     REFUSED_UPGRADE = "REFUSED-UPGRADE" {
@@ -143,7 +143,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java (updateFeatures); \
             docs/findings/refused-upgrade.md",
         scenario: Some("simulations/findings/refused-upgrade.scenario"),
-        workaround: "Run `kafka-features.sh upgrade` with --dry-run first.",
+        workaround: "Give kafka-features.sh the option --dry-run first, and upgrade only if that succeeds.",
     }
     /// If a topic is deleted after its ELRs were cleared, the controller resigns whenever a broker of these ELRs registers after an
     /// unclean shutdown. The broker cannot start.
@@ -177,8 +177,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/metadata/PartitionRegistration.java (toRecord); \
             docs/findings/elr-not-in-snapshot.md",
         scenario: Some("simulations/findings/elr-not-in-snapshot.scenario"),
-        workaround: "Disable ELR with kafka-features.sh only while `kafka-topics.sh --describe` shows a leader and an empty Elr for \
-            every partition.",
+        workaround: with_commands!("Disable ELR only while `{}` shows a leader and an empty Elr for every partition.", DescribeTopics),
     }
     /// If the registration of a killed broker process arrives just after that of its successor, the running broker stays fenced until it
     /// is restarted.
@@ -265,7 +264,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentRevert.java; docs/findings/unmarked-unclean-cancel.md",
         scenario: Some("simulations/findings/unmarked-unclean-cancel.scenario"),
         properties: [ComesWithRule],
-        workaround: "Before `kafka-reassign-partitions.sh --cancel`, set unclean.leader.election.enable=false for the topic.",
+        workaround: "Before you cancel a reassignment, set unclean.leader.election.enable=false for the topic.",
     }
     /// If one of the new partitions of a topic is placed only on brokers that cannot lead, the request is refused, and the partitions
     /// before it are created all the same.
@@ -277,7 +276,7 @@ known_bugs! {
             docs/findings/partial-new-partitions.md",
         scenario: Some("simulations/findings/partial-new-partitions.scenario"),
         properties: [ComesWithRule],
-        workaround: "After a refused request for more partitions, check their number with `kafka-topics.sh --describe`.",
+        workaround: with_commands!("After a refused request for more partitions, check their number with `{}`.", DescribeTopics),
     }
     /// A request that assigns a replica to an offline directory, or reports its directory as offline, can also elect it. The election
     /// looks at the state before the request.
@@ -300,7 +299,6 @@ known_bugs! {
             docs/findings/removed-replica-in-elr.md",
         scenario: Some("simulations/findings/removed-replica-in-elr.scenario"),
         properties: [ComesWithRule],
-        workaround: "Do not reassign a partition to a broker that `kafka-topics.sh --describe` lists in its Elr. Start a replica that \
-            has the messages first.",
+        workaround: with_commands!("Do not reassign a partition to a broker that `{}` lists in its Elr. Start a replica that has the messages first.", DescribeTopics),
     }
 }

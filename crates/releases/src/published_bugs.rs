@@ -11,6 +11,7 @@ use crate::raft::{
 };
 use crate::release::between;
 use crate::storage::{FormatKRaftVersion, StaticVotersWithDynamicFlag};
+use crate::with_commands;
 use crate::{Release, Safeguard};
 
 known_bugs! {
@@ -80,8 +81,7 @@ known_bugs! {
         source: "fixed in 4.0.0: metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java",
         precondition: "`upgrade --release-version` reaches a controller before 4.1, for example before the roll is complete. Nodes on \
             3.9 then report a kraft.version that does not come from raft.",
-        workaround: "Until every controller runs 4.1 or later, run `kafka-features.sh upgrade --metadata VERSION`, with \
-            --feature NAME=NUMBER for each other feature but kraft.version.",
+        workaround: with_commands!("Until every controller runs 4.1 or later, run `{}`, with one --feature for each other feature but kraft.version.", RaiseFeaturesByName),
     }
     /// The server exits at startup if an old bootstrap.checkpoint has a metadata.version that is too old, although the log is not empty
     /// and the file would never be used.
@@ -240,11 +240,11 @@ known_bugs! {
     /// The storage tool does not sync bootstrap.checkpoint. A power loss before the kernel writes the file back can leave it empty, and the
     /// node then exits at every start, even if its log has all metadata.
     UNSYNCED_BOOTSTRAP = "UNSYNCED-BOOTSTRAP" {
-        harm: Medium "After a power loss soon after `kafka-storage.sh format`, the node does not start.",
+        harm: Medium "After a power loss soon after its format, the node does not start.",
         sets: safeguards.legacy_file_synced = Safeguard::Missing,
         affects: between(Release::V3_7_2, Release::V4_3_2),
         source: "4.3:metadata/src/main/java/org/apache/kafka/metadata/bootstrap/BootstrapDirectory.java (writeBinaryFile); the \
             determinismo project reports it for 3.8.0: https://github.com/pfeodrippe/determinismo, examples/kafka",
-        workaround: "Run `sync` after `kafka-storage.sh format`. To repair a node, copy bootstrap.checkpoint from another one.",
+        workaround: "Run `sync` after formatting. To repair a node, copy bootstrap.checkpoint from another one.",
     }
 }

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use determinism::Time;
 use engine::observer::{EventData, Importance, JournalEntry, JournalEvent};
 use records::NodeId;
-use scenario::{Command, parse_command};
 use world::TraceEvent;
 
 use super::removable::{ends_fault, is_fault};
@@ -77,13 +76,10 @@ fn fault_positions(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usiz
                 lossy_links.remove(&(from, *to));
                 false
             }
-            _ => match entry.what.as_command().map(parse_command) {
-                Some(Ok(Command::Action(action))) => is_fault(&action) || ends_fault(&action),
-                Some(_) => false,
-                None => {
-                    matches!(entry.what, JournalEvent::BrokerExited(..))
-                        || matches!(entry.data, EventData::Exit(_))
-                }
+            _ => match &entry.what {
+                JournalEvent::Acted { action, .. } => is_fault(action) || ends_fault(action),
+                JournalEvent::BrokerExited(..) => true,
+                _ => matches!(entry.data, EventData::Exit(_)),
             },
         };
     let positions = 0..journal.len();
@@ -196,6 +192,18 @@ mod tests {
         }
     }
 
+    fn violation() -> JournalEvent {
+        JournalEvent::Violation(Box::new(invariants::Violation {
+            id: "X-1",
+            at: Time::ZERO,
+            node: None,
+            breach: invariants::Breach::ImageDiffers { offset: 1 },
+            difference: None,
+            source: "",
+            sentence: "",
+        }))
+    }
+
     fn sent(millis: u64, from: i32, to: i32) -> JournalEntry {
         let (to, kind, arrives) = (NodeId(to), "vote-request", Time::from_millis(millis + 5));
         let event = TraceEvent::Sent { to, kind, arrives };
@@ -222,7 +230,7 @@ mod tests {
             sent(14, 1, 2),
             arrived(15, 1, 2), // advances no clock
             arrived(19, 1, 2), // advances no clock, but is the trigger
-            entry(20, 2, JournalEvent::Violation("of X-1".to_owned())),
+            entry(20, 2, violation()),
             entry(21, 2, JournalEvent::Leads(3)),
         ];
         assert_eq!(cause_of_violation(&journal), [0, 3, 4, 6, 7, 10, 11]);
@@ -237,7 +245,7 @@ mod tests {
         ];
         journal.push(JournalEntry {
             node: None,
-            ..entry(2, 1, JournalEvent::Violation("of LIVE-1".to_owned()))
+            ..entry(2, 1, violation())
         });
         assert_eq!(cause_of_violation(&journal), [0, 1, 2]);
     }

@@ -23,6 +23,16 @@ impl<'a> ScenarioInputs<'a> {
         }
     }
 
+    /// The options that decide the run, without those that record it.
+    pub(crate) fn plain_options(self) -> Options {
+        Options {
+            release: self.options.release,
+            variation: self.options.variation.clone(),
+            wire: self.options.wire,
+            ..Options::default().with_bug_overrides(self.options.bug_overrides().clone())
+        }
+    }
+
     /// The ids of the bugs and the changes of rules that the scenario or the options add.
     pub(crate) fn injected_bugs(self) -> Vec<String> {
         let statements = self.scenario.all_statements().into_iter();

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::{Options, attempt};
+use engine::playback::attempt;
 use engine::run::BugOverrides;
 use invariants::known_failures::KNOWN_FAILURES;
 use invariants::{CheckSummary, Violation};
@@ -80,12 +80,7 @@ fn rerun(
     earliest_end: Time,
     justified_exits: &[Failure],
 ) -> Option<Rerun> {
-    let mut options = Options {
-        release: inputs.options.release,
-        variation: inputs.options.variation.clone(),
-        wire: inputs.options.wire,
-        ..Options::default().with_bug_overrides(inputs.options.bug_overrides().clone())
-    };
+    let mut options = inputs.plain_options();
     let fixed = &mut options.bug_overrides_mut().without;
     fixed.extend(without.iter().map(|id| (*id).to_owned()));
     let rescheduled = schedule.map(|seed| inputs.scenario.with_schedule(seed));

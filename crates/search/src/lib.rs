@@ -37,6 +37,7 @@ mod judge;
 mod known_bugs;
 mod model_run;
 mod real_nodes;
+mod remedy;
 mod removable;
 mod rerunnable;
 mod script;
@@ -54,6 +55,7 @@ pub use failure::Failure;
 pub use inputs::ScenarioInputs;
 pub use judge::{generated_verdict, observed_verdict};
 pub use model_run::ModelRun;
+pub use remedy::{Remedy, RemedyEffect};
 pub use rerunnable::Rerun;
 pub use shrink::{
     DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, file_loader, find_sequentially, shrink,

@@ -28,6 +28,12 @@ pub(super) struct Script {
     commands: Vec<Command>,
 }
 
+impl From<Vec<Command>> for Script {
+    fn from(commands: Vec<Command>) -> Self {
+        Script { commands }
+    }
+}
+
 impl Script {
     /// Drops titles and commands that only print or check, and unrolls each `repeat`.
     pub(super) fn of(scenario: &Scenario) -> Self {

@@ -85,7 +85,7 @@ fn apply_event(state: LaneState, event: &JournalEvent) -> LaneState {
     };
     match event {
         JournalEvent::Ended(_) | JournalEvent::Refused(_) => DOWN, // The process exited, or refused to start.
-        JournalEvent::Role(name, epoch) => role(name, *epoch),
+        JournalEvent::Role(new, epoch) => role(new.name(), *epoch),
         JournalEvent::Leads(epoch) => role(raft::Role::Leader.name(), *epoch),
         JournalEvent::Active(..) => LaneState {
             is_active: true,

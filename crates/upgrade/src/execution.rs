@@ -65,6 +65,7 @@ impl<'a> Execution<'a> {
             let is_without_fault = path.steps[number].fault.is_none();
             let mut operator = Operator {
                 cluster,
+                path,
                 goal,
                 rng,
                 is_without_fault,

@@ -433,7 +433,7 @@ impl ExpectedState {
         require(!is_lossy, Unsupported::LossyDowngrade)
     }
 
-    fn has_fixed_kraft_version(&self) -> bool {
+    pub(crate) fn has_fixed_kraft_version(&self) -> bool {
         self.release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent
     }
 

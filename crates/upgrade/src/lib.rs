@@ -21,6 +21,7 @@ mod operator;
 mod path;
 mod path_text;
 mod preamble;
+mod precaution;
 mod shrink;
 mod stage;
 mod step;
@@ -41,6 +42,8 @@ pub use generator::Generator;
 pub use hazard::Hazard;
 pub use invariants::known_failures::Occasion;
 pub use path::{Brokers, History, Setup, UpgradePath};
+#[doc(hidden)]
+pub use precaution::Precaution;
 pub use stage::Stage;
 pub use step::{FeatureLevel, Mistake, NodeList, RollOrder, Step, UnsupportedStep};
 pub use stored_config::{ConfigFate, endangered_configs};

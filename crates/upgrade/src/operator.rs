@@ -4,6 +4,7 @@ mod early_upgrade;
 mod long_pause;
 mod maintenance;
 mod mistakes;
+mod precautions;
 mod touches;
 mod unsupported;
 
@@ -22,7 +23,8 @@ use scenario::{Action, Condition, Spanned};
 
 use crate::expected::ExpectedState;
 use crate::fault::InjectedFault;
-use crate::path::History;
+use crate::path::{History, UpgradePath};
+use crate::precaution::Precaution;
 use crate::step::{FeatureLevel, NodeList, RollOrder, Step, UnsupportedStep};
 use crate::stored_config::StoredConfig;
 use crate::unsupported_step::Aftermath;
@@ -39,6 +41,7 @@ const MAX_ISOLATION_TIME: Time = Time::from_secs(20);
 #[derive(Clone, Debug)]
 pub(crate) struct Operator<'a> {
     pub(crate) cluster: Cluster,
+    pub(crate) path: &'a UpgradePath,
     /// The state that the current step must reach.
     pub(crate) goal: &'a ExpectedState,
     pub(crate) rng: Rng,
@@ -63,6 +66,7 @@ impl Operator<'_> {
             self.cluster.run_for(Time::from_millis(1));
             return Some(());
         }
+        self.take_precautions(step)?;
         self.draw_leader(step)?;
         match step {
             Step::Unsupported(UnsupportedStep::FirstStart) => {}
@@ -334,10 +338,20 @@ impl Operator<'_> {
 
     fn update(&mut self, update: FeatureLevel, change: UpgradeType, expected: &str) -> Option<()> {
         let level = update.level_name();
-        let request = update_feature(update.feature, &level, change, Execution::Apply);
+        let is_early = change == UpgradeType::Upgrade && expected != "NONE";
+        if is_early && self.holds_back(update) {
+            return Some(());
+        }
+        let execution = if is_early && self.takes(Precaution::DryRunFirst) {
+            Execution::ValidateOnly
+        } else {
+            Execution::Apply
+        };
+        let request = update_feature(update.feature, &level, change, execution);
         let mut pending_levels: Vec<_> = self.goal.level_facts().collect();
         pending_levels.retain(|level| !self.cluster.run.holds(&level.clone().into()));
         self.send_client_request();
+        self.await_healthy_partitions()?;
         self.operator()
             .update_feature(&request, expected, pending_levels)
             .ok()?;

@@ -11,6 +11,7 @@ use releases::Release;
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
 use crate::format::{EarlyUpgrade, FormatOptions};
+use crate::precaution::Precaution;
 use crate::step::{Step, UnsupportedStep};
 use crate::stored_config::StoredConfig;
 use workload::{FIRST_BROKER, Fault};
@@ -25,6 +26,7 @@ pub struct UpgradePath {
     /// The first element is always the first start.
     pub(crate) steps: Vec<PlannedStep>,
     pub(crate) configs: Vec<StoredConfig>,
+    pub(crate) precautions: Vec<Precaution>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -187,6 +189,7 @@ impl UpgradePath {
             setup,
             steps: Vec::new(),
             configs: Vec::new(),
+            precautions: Vec::new(),
         };
         path.push(Step::Start);
         path

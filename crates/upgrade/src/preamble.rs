@@ -14,6 +14,7 @@ use scenario::{Action, Command, Spanned};
 use crate::expected::ExpectedState;
 use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
+use crate::precaution::Precaution;
 use crate::step::Step;
 use crate::stored_config::Scope;
 use workload::{
@@ -68,6 +69,18 @@ pub(crate) fn later_format(state: &ExpectedState, id: NodeId) -> Format {
         state.setup.later_format,
         voters,
     )
+}
+
+/// Gives a retired controller a new disk, with which it can run as an observer.
+pub(crate) fn observer_format(state: &ExpectedState, id: NodeId) -> DiskAction {
+    DiskAction::Format(Format {
+        formatted: Some(ReformatPolicy::Again),
+        ..Format::new(
+            vec![id],
+            Some(state.release),
+            Some(FormatVoters::NoInitialControllers),
+        )
+    })
 }
 
 /// The actions that format the initial nodes, and those that then put a leftover back.
@@ -136,6 +149,9 @@ fn log_settings(path: &UpgradePath) -> Vec<Declaration> {
     if history >= History::Snapshots || needs_fetch {
         let key = "metadata.log.max.record.bytes.between.snapshots";
         settings.push(set(key, snapshot_interval(path)));
+    }
+    if path.precautions.contains(&Precaution::SnapshotBeforeRoll) {
+        settings.push(set("metadata.log.max.snapshot.interval.ms", "5000"));
     }
     // Roll a segment for each no-op batch, so that the first remaining segment begins at the log start offset.
     if history >= History::DeletedLogStart || needs_fetch {

@@ -124,7 +124,17 @@ class Timeline {
     this.hiddenCount = this.paintMessages(painter, selected);
     this.paintReleases(painter);
     this.paintMarks(painter, selected);
+    this.paintDeadline(painter);
     this.paintNames(painter, selected);
+  }
+
+  // A line through all lanes, where the first failed line of the scenario gave up.
+  paintDeadline(painter) {
+    const [line] = this.run.failures[0] ?? [], last = line === undefined ? -1 : endOfLine(this.run, line) - 1;
+    const x = last < 0 ? 0 : this.x(last);
+    if (x <= LABEL || x > this.width) return;
+    painter.lines([x, this.top - 7, x, this.height()], ink("bad"));
+    painter.text(`line ${line} fails`, Math.max(x - 80, LABEL), this.height() - 3, ink("bad"));
   }
 
   // The current step of the story has another ground.

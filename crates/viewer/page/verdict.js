@@ -12,15 +12,24 @@ function placeOfViolation(run, { id, at, node, what }) {
 
 // The index of the last event that changed a node before a line of the scenario failed. The nodes are then as that line found them.
 function placeOfFailure(run, line) {
-  const failed = run.commands.findLastIndex(([, one]) => one <= line), end = (failed < 0 ? undefined : run.commands[failed + 1]?.[0]) ?? run.events.length;
-  return Math.max(levelsOf(run).subarray(0, end).findLastIndex((level) => level >= 2), 0);
+  return Math.max(levelsOf(run).subarray(0, endOfLine(run, line)).findLastIndex((level) => level >= 2), 0);
+}
+
+// The number of events before a line of the scenario ended.
+function endOfLine(run, line) {
+  const at = run.commands.findLastIndex(([, one]) => one <= line);
+  return (at < 0 ? undefined : run.commands[at + 1]?.[0]) ?? run.events.length;
 }
 
 // The event that most readers want to see first: what went wrong, else the bug that the scenario shows, else the first activation.
 function placeOfResult(run) {
   const violation = run.violations.find(({ expected }) => !expected) ?? (run.failures.length ? undefined : run.violations[0]);
   if (violation) return placeOfViolation(run, violation);
-  if (run.failures.length) return placeOfFailure(run, run.failures[0][0]);
+  if (run.failures.length) {
+    const end = placeOfFailure(run, run.failures[0][0]), [firstStart = end] = placesOf(run, "start");
+    // The fault before a failed line explains more than the state in which the line gave up.
+    return placesOf(run, "act").findLast((place) => firstStart < place && place <= end && factsOf(run.events[place]).action !== "start") ?? end;
+  }
   // The scenario of a failed rehearsal expects nothing, so only its events show that a node gave up.
   const exit = run.held ? undefined : placesOf(run, "refuse", "end").find((place) => factsOf(run.events[place]).exit);
   return exit ?? placesOf(run, "active")[0] ?? 0;
@@ -68,7 +77,7 @@ function adviceOf(run) {
   if (run.saved.obstacle === "no-scenario") return ["This run has no scenario that could be saved or changed."];
   const why = `This scenario cannot be saved from the page: ${OBSTACLES[run.saved.obstacle]}. `, code = (text) => element("code", text);
   if (run.request) return [why, "Copy link keeps this run. For the command line, make the same changes to the original scenario, and run it with ", code("--bless"), " once."];
-  if (by("result") && ABOUT.made_by) return [why, "To get it with its files, run ", code(`${ABOUT.made_by} --write DIR`), ", then ", code(`kraftsim run ${shellWord(`DIR/${run.file}`)}`), "."];
+  if (ABOUT.made_by?.startsWith("kraftsim rehearse ")) return [why, "To get it with its files, run ", code(`${ABOUT.made_by} --write DIR`), ", then ", code(`kraftsim run ${shellWord(`DIR/${run.file}`)}`), "."];
   return [why, "Run the original again: ", code(ABOUT.made_by ?? commandOf(run))];
 }
 

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use engine::observer::{Callback, CommandKind, EventData, EventDetail, JournalEntry, JournalEvent};
+use scenario::Action;
 use scenario::action::{ClientAction, NodeSelector, Nodes, PowerLoss, ProcessAction};
-use scenario::{Action, Command, parse_command};
 use serde::Serialize;
 use world::{MessageSummary, STOP_TIMEOUT, TraceEvent};
 
@@ -175,8 +175,8 @@ fn attributes(entry: &JournalEntry) -> Option<EventAttributes> {
             in_transaction: decision.in_transaction,
             writes: decision.describe_writes(),
         },
-        (event, EventData::Command(CommandKind::Other)) if event.as_command().is_some() => {
-            EventAttributes::Action(parse_action(event.as_command()?)?)
+        (JournalEvent::Acted { action, .. }, EventData::Command(CommandKind::Other)) => {
+            EventAttributes::Action(action_attributes(action)?)
         }
         (_, EventData::Exit(Some(reason))) => EventAttributes::Exit(reason.name()),
         (_, EventData::Command(kind) | EventData::Response(kind, _)) => {
@@ -194,25 +194,22 @@ fn attributes(entry: &JournalEntry) -> Option<EventAttributes> {
     })
 }
 
-/// Parses a scenario command into the attributes from which the report derives clean shutdowns and phases; `None` for other commands.
-fn parse_action(command: &str) -> Option<ActionAttributes> {
-    let Ok(Command::Action(action)) = parse_command(command) else {
-        return None;
-    };
+/// The attributes from which the report derives clean shutdowns and phases; `None` for other commands.
+fn action_attributes(action: &Action) -> Option<ActionAttributes> {
     Some(match action {
         Action::Process(ProcessAction::Start(nodes, release)) => ActionAttributes::Start {
-            nodes: node_ids(&nodes),
+            nodes: node_ids(nodes),
             release: release.map(releases::Release::name),
         },
         Action::Process(ProcessAction::Stop(nodes, timeout)) => ActionAttributes::Stop {
-            nodes: node_ids(&nodes),
+            nodes: node_ids(nodes),
             timeout_micros: timeout.unwrap_or(STOP_TIMEOUT).as_micros(),
         },
         Action::Process(
             ProcessAction::Crash(nodes)
             | ProcessAction::LoseUnsynced(nodes, PowerLoss { at: None, .. }),
         ) => ActionAttributes::Kill {
-            nodes: node_ids(&nodes),
+            nodes: node_ids(nodes),
         },
         Action::Client(
             ClientAction::UpdateFeature { .. }
@@ -247,15 +244,17 @@ type Details<'a> = (&'static str, Vec<EventField<'a>>);
 fn details<'a>(event: &'a JournalEvent, batches: &mut Batches) -> Details<'a> {
     use JournalEvent as Event;
     match event {
-        Event::Started(release) => ("start", vec![text(release)]),
-        Event::Refused(reason) => ("refuse", vec![text(reason)]),
-        Event::Ended(reason) => ("end", vec![text(reason)]),
+        Event::Started(release) => ("start", vec![text(release.to_string())]),
+        Event::Refused(reason) => ("refuse", vec![text(reason.to_string())]),
+        Event::Ended(reason) => ("end", vec![text(reason.to_string())]),
         Event::DiskChanged => ("disk-changed", vec![]),
-        Event::Acted(command) => ("act", vec![text(command)]), // A scenario command ran.
-        Event::Role(role, epoch) => ("role", vec![text(role), number(*epoch)]),
+        Event::Acted { text: command, .. } => ("act", vec![text(command)]),
+        Event::Role(role, epoch) => ("role", vec![text(role.name()), number(*epoch)]),
         Event::Leads(epoch) => ("role", vec![text("Leader"), number(*epoch)]),
         Event::Claimed(epoch) => ("claim", vec![number(*epoch)]),
-        Event::Active(epoch, message) => ("active", vec![number(*epoch), text(message)]),
+        Event::Active(epoch, decision) => {
+            ("active", vec![number(*epoch), text(decision.to_string())])
+        }
         Event::Warned(message) => ("warn", vec![text(message)]),
         Event::Broker(id, state) => ("broker", vec![number(id.0), text(state.description())]),
         Event::BrokerExited(id, reason) => {
@@ -275,7 +274,10 @@ fn details<'a>(event: &'a JournalEvent, batches: &mut Batches) -> Details<'a> {
         }
         Event::Answered { command, outcome } => ("answer", vec![text(command), text(outcome)]),
         Event::Saw(message_or_io) => trace_details(message_or_io),
-        Event::Violation(message) => ("violation", vec![text(message)]),
+        Event::Violation(found) => (
+            "violation",
+            vec![text(format!("of {}: {}", found.id, found.message()))],
+        ),
     }
 }
 

@@ -39,9 +39,11 @@ pub struct Recording<'a> {
 impl<'a> Recording<'a> {
     /// Attaches the report's settings and size limits. The limits are divided among the `run_count` runs that load files.
     pub(crate) fn to_report_run(self, report: &Report<'_>, run_count: usize) -> ReportRun<'a> {
-        let command_failed = report
-            .verdict
-            .is_some_and(|verdict| verdict.summary.tone == summary::Tone::Bad);
+        // The scenario of a rehearsal expects nothing, so only its command can say that it failed.
+        let command_failed = report.verdict.is_some_and(|verdict| {
+            verdict.summary.tone == summary::Tone::Bad
+                && (verdict.is_of_only_run || !self.loaded.is_empty())
+        });
         let judgement = self.judgement();
         let output_matches = self.outcome.mismatches.is_empty() || !self.scenario.has_transcript();
         ReportRun {

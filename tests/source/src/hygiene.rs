@@ -304,3 +304,36 @@ fn public_types_and_functions_with_arguments_are_documented() {
     }
     assert!(undocumented.is_empty(), "{undocumented:#?}");
 }
+
+/// A command line of Kafka's tools that is written by hand is not run by the test with the real tools.
+#[test]
+fn kafka_commands_come_from_one_table() {
+    let has_arguments = |line: &str| {
+        let mut scripts = line
+            .split("kafka-")
+            .skip(1)
+            .filter_map(|rest| rest.split_once(".sh "));
+        scripts.any(|(name, rest)| {
+            !name.contains(' ')
+                && ["--", "format", "upgrade", "describe", "unregister"]
+                    .iter()
+                    .any(|word| rest.starts_with(word))
+        })
+    };
+    assert!(
+        has_arguments("run `kafka-topics.sh --describe`")
+            && !has_arguments("with kafka-acls.sh, allow")
+    );
+    for (path, text) in sources() {
+        if path.starts_with("crates/")
+            && !is_test_file(&path)
+            && !path.ends_with("/kafka_command.rs")
+        {
+            let mut code = text
+                .lines()
+                .take_while(|line| *line != "#[cfg(test)]")
+                .filter(|line| !line.trim_start().starts_with("//"));
+            assert_eq!(code.find(|line| has_arguments(line)), None, "{path}");
+        }
+    }
+}

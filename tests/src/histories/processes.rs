@@ -54,17 +54,25 @@ pub(super) fn simulated_processes(journal: &[JournalEntry]) -> Processes {
         match &entry.what {
             JournalEvent::Started(_) => node_processes.push(Process::default()),
             JournalEvent::Refused(startup_error) => node_processes.push(Process {
-                exit_reason: Some(startup_error.clone()),
+                exit_reason: Some(startup_error.to_string()),
                 ..Process::default()
             }),
-            JournalEvent::Ended(reason) if reason != "killed" && reason != "stopped" => {
+            JournalEvent::Ended(reason)
+                if !matches!(
+                    reason,
+                    world::DownReason::Killed
+                        | world::DownReason::Ended(node::Termination::Stopped)
+                ) =>
+            {
                 if let Some(process) = node_processes.last_mut() {
-                    process.exit_reason = Some(reason.clone());
+                    process.exit_reason = Some(reason.to_string());
                 }
             }
             JournalEvent::Active(_, activation) => {
                 if let Some(process) = node_processes.last_mut() {
-                    process.bootstraps.extend(parse_bootstrap(activation));
+                    process
+                        .bootstraps
+                        .extend(parse_bootstrap(&activation.to_string()));
                 }
             }
             _ => {}

@@ -48,6 +48,7 @@ mod history_directories;
 mod hostile_configurations;
 mod html_reports;
 mod inspect;
+mod kafka_commands;
 mod known_bugs;
 #[cfg(feature = "full-tests")]
 mod lan_answers;
@@ -77,6 +78,7 @@ mod recoveries;
 mod rehearsal_invariants;
 mod rehearsal_reports;
 mod releases_page;
+mod remedies;
 mod request_checks;
 mod rewind;
 mod rpcs_page;

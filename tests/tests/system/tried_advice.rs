@@ -292,3 +292,77 @@ fn a_command_with_a_control_character_is_left_out() {
         &["kraftsim run --seed"],
     );
 }
+
+const USERS: &str = "admin set-credential a SCRAM-SHA-256\nadmin set-credential b SCRAM-SHA-256\n";
+
+#[test]
+fn a_workaround_is_printed_as_tried_only_if_it_helps() {
+    let deletion = "admin delete-credential a SCRAM-SHA-256";
+    let restarted = run(&format!("{USERS}{deletion}\nrestart 3\nrun until stable"));
+    assert_says(
+        &restarted,
+        &[
+            "LOST-SCRAM-USERS",
+            "wait for a new .checkpoint",
+            "tried on this run",
+        ],
+        &[],
+    );
+    // A node that is down writes no snapshot, however long the operator waits.
+    let absent = run(&format!(
+        "stop 3\n{USERS}{deletion}\nstart 3\nrun until stable"
+    ));
+    assert_says(
+        &absent,
+        &["LOST-SCRAM-USERS", "is not enough"],
+        &["wait for a new .checkpoint"],
+    );
+}
+
+#[test]
+fn a_user_that_was_never_committed_is_not_reported_as_lost() {
+    let text = "version 5\ncontrollers 1 2 3\nformat 1 2 release-version 4.1 scram admin\nformat 3 release-version 4.1 scram ghost\n\
+        start 1 2\nrun until stable\nstart 3 on 4.2.1\nrun until stable\nexpect no scram-user ghost on 3\n";
+    let output = run_scenario(text, &[]);
+    let (headline, _) = output.out.split_once("cause").unwrap();
+    assert!(
+        headline.contains("can have SCRAM users") && !headline.contains("lost"),
+        "{output:?}"
+    );
+}
+
+#[test]
+fn a_failed_wait_is_compared_with_a_passing_seed() {
+    let old = START.replace("version 5", "version 5\nrelease 3.9.2");
+    let output = run_scenario(
+        &format!("{old}pause leader\nrun until writable within 2800ms\n"),
+        &["--seeds", "12"],
+    );
+    assert_says(
+        &output,
+        &["gave up after 2.80 s", "compare It holds with"],
+        &[],
+    );
+}
+
+#[cfg(feature = "full-tests")]
+#[test]
+fn the_checklist_says_what_remains_with_its_precautions() {
+    let output = run_cli(&[
+        "explore",
+        "--from",
+        "3.9.2",
+        "--to",
+        "4.4.0",
+        "--seed",
+        "10",
+        "--no-failures",
+        "--accept",
+        "all",
+    ]);
+    assert_says(
+        &output,
+        &["first-level-too-old, in 1 path, and in none with the precautions"],
+        &[],
+    );
+}

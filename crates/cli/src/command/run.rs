@@ -220,7 +220,15 @@ fn save_html(
         || !options.bug_overrides().is_empty();
     // `typed` is the command line as the user entered it.
     let command_line = needs_command_line.then(|| console.typed.clone());
-    let mut verdict = viewer::Verdict::from(summary.clone());
+    // The report has its own table of the times, with histograms.
+    let times: Vec<_> = answer
+        .reports
+        .iter()
+        .flat_map(measurements::blocks)
+        .collect();
+    let mut summary = summary.clone();
+    summary.blocks.retain(|block| !times.contains(block));
+    let mut verdict = viewer::Verdict::from(summary);
     if answer.reports.len() == 1 && args.seeds.is_none() {
         verdict = verdict.of_only_run();
     }

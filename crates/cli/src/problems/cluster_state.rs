@@ -35,7 +35,7 @@ impl ClusterState {
                 JournalEvent::Started(_) => _ = (state.up.insert(node), state.down.remove(&node)),
                 JournalEvent::Ended(reason) | JournalEvent::Refused(reason) => {
                     _ = (state.active.remove(&node), state.up.remove(&node));
-                    state.down.insert(node, reason.clone());
+                    state.down.insert(node, reason.to_string());
                 }
                 _ => {}
             }

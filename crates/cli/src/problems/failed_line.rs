@@ -113,6 +113,15 @@ impl FailedLine<'_> {
             .collect()
     }
 
+    /// Where the time went, for a run in which the line holds.
+    pub(crate) fn time_of_passing_line(&self) -> Option<String> {
+        let index = self
+            .scenario
+            .statements()
+            .position(|line| self.is_failed(line))?;
+        self.account(index, &self.outcome.journal, None)
+    }
+
     /// Where the time went between the last command that did something and the statement at `index`.
     fn account(
         &self,

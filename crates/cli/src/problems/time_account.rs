@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use engine::observer::{EventData, JournalEntry, JournalEvent};
+use engine::observer::{JournalEntry, JournalEvent};
 use raft::Role;
 use records::NodeId;
 
@@ -28,9 +28,9 @@ fn milestones(journal: &[JournalEntry], origin: Time) -> Vec<(Time, Milestone)> 
     let (mut has_resigned, mut is_elected) = (false, false);
     for entry in journal {
         let Some(node) = entry.node else { continue };
-        match (&entry.what, &entry.data) {
-            (JournalEvent::Started(_), _) => _ = roles.remove(&node),
-            (JournalEvent::Role(_, epoch), EventData::Role(role)) => {
+        match &entry.what {
+            JournalEvent::Started(_) => _ = roles.remove(&node),
+            JournalEvent::Role(role, epoch) => {
                 let previous = roles.insert(node, *role);
                 has_resigned |= entry.at >= origin && *role == Role::Resigned;
                 if entry.at < origin
@@ -52,7 +52,7 @@ fn milestones(journal: &[JournalEntry], origin: Time) -> Vec<(Time, Milestone)> 
                         .insert(node);
                 }
             }
-            (JournalEvent::Leads(epoch), _) if !all.is_empty() && !is_elected => {
+            JournalEvent::Leads(epoch) if !all.is_empty() && !is_elected => {
                 is_elected = true;
                 let lost: Vec<_> = candidates
                     .range(..epoch)
@@ -62,7 +62,7 @@ fn milestones(journal: &[JournalEntry], origin: Time) -> Vec<(Time, Milestone)> 
                 all.extend(began.map(|(at, _)| (*at, Milestone::Retry(lost))));
                 all.push((entry.at, Milestone::Elected(node, *epoch)));
             }
-            (JournalEvent::Active(..), _) if is_elected => {
+            JournalEvent::Active(..) if is_elected => {
                 all.push((entry.at, Milestone::Active));
                 break;
             }

@@ -1,4 +1,4 @@
-//! Structured data of journal entries, for programs. [`JournalEvent`](super::JournalEvent) has the same information as text.
+//! The data of journal entries that the library offers to programs.
 
 use std::fmt;
 

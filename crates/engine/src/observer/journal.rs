@@ -1,13 +1,16 @@
 //! The journal: all events of a run in order.
 
 use determinism::Time;
+use invariants::Violation;
 use node::{BrokerState, Callback, Listener};
 use raft_log::batch::Batch;
 use records::NodeId;
-use world::TraceEvent;
+use releases::Release;
+use scenario::Action;
+use world::{DownReason, TraceEvent};
 
 use super::detail::EventDetail;
-use super::event_data::EventData;
+use super::event_data::{ActivationDecision, EventData};
 
 /// An event with its time and its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,23 +30,27 @@ pub struct JournalEntry {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JournalEvent {
     /// A process started with this release.
-    Started(String),
+    Started(Release),
     /// A process refused to start, for this reason.
-    Refused(String),
+    Refused(DownReason),
     /// The process exited, for this reason.
-    Ended(String),
+    Ended(DownReason),
     /// The disk was changed while no process ran: formatted, wiped, loaded, or its files were edited.
     DiskChanged,
     /// A scenario command changed the world. This is recorded only for HTML reports.
-    Acted(String),
-    /// A role change: the name of the replica's new role, and its epoch.
-    Role(String, i32),
+    Acted {
+        action: Box<Action>,
+        /// The command as the scenario shows it, which may be without its secrets.
+        text: String,
+    },
+    /// A role change: the replica's new role, and its epoch.
+    Role(raft::Role, i32),
     /// The replica became the leader of an epoch.
     Leads(i32),
     /// The controller claimed leadership of this epoch.
     Claimed(i32),
-    /// The controller completed its activation in this epoch. The text describes what it wrote.
-    Active(i32, String),
+    /// The controller completed its activation in this epoch.
+    Active(i32, Box<ActivationDecision>),
     /// The controller or the broker logged a warning.
     Warned(String),
     /// The controller renounced leadership of this epoch.
@@ -73,7 +80,7 @@ pub enum JournalEvent {
     },
     /// A trace event: a message or a disk operation. Present only if tracing is enabled.
     Saw(TraceEvent),
-    Violation(String),
+    Violation(Box<Violation>),
     /// The replica has replaced its log with a snapshot that it has fetched.
     SnapshotLoaded(records::OffsetAndEpoch),
     /// The process has deleted `bootstrap.checkpoint`, which only some proposed rule changes do.
@@ -93,7 +100,7 @@ impl JournalEvent {
     /// The text of the scenario command, if this event records one.
     pub fn as_command(&self) -> Option<&str> {
         match self {
-            JournalEvent::Acted(command) => Some(command),
+            JournalEvent::Acted { text, .. } => Some(text),
             _ => None,
         }
     }
@@ -106,13 +113,26 @@ impl JournalEvent {
         }
     }
 
+    /// What the event says for programs, unless it needs more than the event has.
+    pub(super) fn data(&self) -> EventData {
+        match self {
+            JournalEvent::Started(release) => EventData::Start(*release),
+            JournalEvent::Role(role, _) => EventData::Role(*role),
+            JournalEvent::Active(_, decision) => EventData::Activation(decision.clone()),
+            JournalEvent::Violation(violation) => {
+                EventData::Violation(violation.id, violation.breach.symptom())
+            }
+            _ => EventData::None,
+        }
+    }
+
     /// The name of the variant in JSON.
     pub fn kind(&self) -> &'static str {
         match self {
             JournalEvent::Started(_) => "start",
             JournalEvent::Refused(_) | JournalEvent::Ended(_) => "exit",
             JournalEvent::DiskChanged => "disk-changed",
-            JournalEvent::Acted(_) => "command",
+            JournalEvent::Acted { .. } => "command",
             JournalEvent::Role(..) | JournalEvent::Leads(_) => "role",
             JournalEvent::Claimed(_) => "claim",
             JournalEvent::Active(..) => "activation",
@@ -151,7 +171,7 @@ impl JournalEvent {
             | JournalEvent::Violation(_) => Importance::Headline,
             JournalEvent::Started(_)
             | JournalEvent::DiskChanged
-            | JournalEvent::Acted(_)
+            | JournalEvent::Acted { .. }
             | JournalEvent::Role(..)
             | JournalEvent::Claimed(_)
             | JournalEvent::Appended(..)

@@ -41,11 +41,6 @@ impl MachineObserver<'_> {
         self.results.record(self.now, Some(self.id), event);
     }
 
-    fn record_with_data(&mut self, event: JournalEvent, data: EventData) {
-        self.results
-            .record_with_data(self.now, Some(self.id), event, data);
-    }
-
     fn record_exit(&mut self, event: JournalEvent) {
         let down = self.machine.down_reason();
         if down.is_some_and(world::DownReason::is_error_exit) {
@@ -53,7 +48,9 @@ impl MachineObserver<'_> {
         }
         let disk_crash = world::DownReason::Ended(node::Termination::CrashedAtDisk);
         self.results.crashes_at_disk += u64::from(down == Some(&disk_crash));
-        self.record_with_data(event, EventData::Exit(self.machine.exit_reason()));
+        let data = EventData::Exit(self.machine.exit_reason());
+        self.results
+            .record_with_data(self.now, Some(self.id), event, data);
         if let Some(entry) = self.results.journal.last_mut() {
             entry.exception = self.machine.exit_exception();
         }
@@ -105,12 +102,9 @@ impl MachineObserver<'_> {
                 self.results.disks.on_start(self.id);
                 self.report_controller_process();
                 let release = self.machine.rules().release;
-                self.record_with_data(
-                    JournalEvent::Started(release.to_string()),
-                    EventData::Start(release),
-                );
+                self.record(JournalEvent::Started(release));
             } else if let Some(down) = self.machine.down_reason() {
-                self.record_exit(JournalEvent::Refused(down.to_string()));
+                self.record_exit(JournalEvent::Refused(down.clone()));
                 self.observe_log(state);
                 self.on_exit(state);
             }
@@ -130,7 +124,7 @@ impl MachineObserver<'_> {
             && !up
             && let Some(down) = self.machine.down_reason()
         {
-            self.record_exit(JournalEvent::Ended(down.to_string()));
+            self.record_exit(JournalEvent::Ended(down.clone()));
             state.claim_epoch = None;
             self.observe_unsynced_drop_of_vote(state);
             self.report_controller_process();
@@ -383,10 +377,7 @@ impl MachineObserver<'_> {
                 self.results.leaders.push(self.id);
             }
         } else if role_or_epoch_changed {
-            self.record_with_data(
-                JournalEvent::Role(role.name().to_owned(), epoch),
-                EventData::Role(role),
-            );
+            self.record(JournalEvent::Role(role, epoch));
         }
         (state.epoch, state.role) = (Some(epoch), Some(role));
     }
@@ -409,10 +400,7 @@ impl MachineObserver<'_> {
             let end_offset = end_offset.unwrap_or(i64::MAX);
             let decision = activation::decision(activation);
             let (text, source) = (decision.to_string(), decision.source);
-            self.record_with_data(
-                JournalEvent::Active(activation.epoch, text.clone()),
-                EventData::Activation(Box::new(decision)),
-            );
+            self.record(JournalEvent::Active(activation.epoch, Box::new(decision)));
             let log_rule = node.rules().controller.empty_log_test.behaviour();
             self.results.activations.push(ActivationRow {
                 node: self.id,

@@ -368,8 +368,18 @@ impl Observer {
         self.results.record(at, None, event);
     }
 
-    pub(crate) fn record_action(&mut self, at: Time, command: String, kind: CommandKind) {
-        let (event, data) = (JournalEvent::Acted(command), EventData::Command(kind));
+    pub(crate) fn record_action(
+        &mut self,
+        at: Time,
+        action: &scenario::Action,
+        text: String,
+        kind: CommandKind,
+    ) {
+        let action = Box::new(action.clone());
+        let (event, data) = (
+            JournalEvent::Acted { action, text },
+            EventData::Command(kind),
+        );
         self.results.record_with_data(at, None, event, data);
     }
 

@@ -68,7 +68,8 @@ impl Results {
     }
 
     pub(super) fn record(&mut self, at: Time, node: Option<NodeId>, event: JournalEvent) {
-        self.record_with_data(at, node, event, EventData::None);
+        let data = event.data();
+        self.record_with_data(at, node, event, data);
     }
 
     pub(super) fn record_with_data(
@@ -151,10 +152,8 @@ impl Results {
     }
 
     pub(super) fn record_violation(&mut self, violation: &Violation) {
-        let event =
-            JournalEvent::Violation(format!("of {}: {}", violation.id, violation.message()));
-        let data = EventData::Violation(violation.id, violation.breach.symptom());
-        self.record_with_data(violation.at, violation.node, event, data);
+        let event = JournalEvent::Violation(Box::new(violation.clone()));
+        self.record(violation.at, violation.node, event);
         self.journaled_violations += 1;
     }
 }

@@ -79,8 +79,10 @@ impl fmt::Display for JournalEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Some(node) = self.node_id() else {
             return match &self.what {
-                JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
-                JournalEvent::Acted(command) => write!(f, "command: {command}"),
+                JournalEvent::Violation(found) => {
+                    write!(f, "VIOLATION of {}: {}", found.id, found.message())
+                }
+                JournalEvent::Acted { text, .. } => write!(f, "command: {text}"),
                 other => write!(f, "{other:?}"),
             };
         };
@@ -95,14 +97,16 @@ impl fmt::Display for JournalEntry {
                 write!(f, "node {node} exits{}: {reason}", self.exception_suffix())
             }
             JournalEvent::DiskChanged => write!(f, "node {node}'s disk is changed from outside"),
-            JournalEvent::Acted(command) => write!(f, "command for node {node}: {command}"),
-            JournalEvent::Role(role, epoch) => write!(f, "node {node} is {role} in epoch {epoch}"),
+            JournalEvent::Acted { text, .. } => write!(f, "command for node {node}: {text}"),
+            JournalEvent::Role(role, epoch) => {
+                write!(f, "node {node} is {} in epoch {epoch}", role.name())
+            }
             JournalEvent::Leads(epoch) => write!(f, "node {node} leads epoch {epoch}"),
             JournalEvent::Broker(_, state) => write!(f, "broker {node} {}", state.description()),
             JournalEvent::BrokerExited(_, reason) => write!(f, "broker {node} exits: {reason}"),
             JournalEvent::Claimed(epoch) => write!(f, "node {node} claims epoch {epoch}"),
-            JournalEvent::Active(epoch, text) => {
-                write!(f, "node {node} is active in epoch {epoch}: {text}")
+            JournalEvent::Active(epoch, decision) => {
+                write!(f, "node {node} is active in epoch {epoch}: {decision}")
             }
             JournalEvent::Warned(text) => write!(f, "node {node} warns: {text}"),
             JournalEvent::Renounced(epoch) => {
@@ -149,7 +153,9 @@ impl fmt::Display for JournalEntry {
                 write!(f, "node {node} deletes bootstrap.checkpoint")
             }
             JournalEvent::Saw(event) => write_trace_event(f, node, event),
-            JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
+            JournalEvent::Violation(found) => {
+                write!(f, "VIOLATION of {}: {}", found.id, found.message())
+            }
         }
     }
 }

@@ -94,7 +94,9 @@ impl ExternalRun {
         events: u64,
     ) -> ScenarioOutcome {
         if let Some(termination) = termination {
-            self.record(JournalEvent::Ended(termination.to_string()));
+            self.record(JournalEvent::Ended(world::DownReason::Ended(
+                termination.clone(),
+            )));
         }
         self.peers.insert(self.id);
         self.peers.remove(&world::ADMINISTRATOR);

@@ -234,7 +234,7 @@ impl ScenarioAgent {
             let now = run.now();
             let command = run.spec().echo(action);
             run.observer_mut()
-                .record_action(now, command, kind_of(action));
+                .record_action(now, action, command, kind_of(action));
         }
         if let Action::Client(ClientAction::UpdateFeature { feature, .. }) = action
             && feature.value != RELEASE_VERSION

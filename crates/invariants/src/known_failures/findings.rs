@@ -3,6 +3,7 @@
 use node::ExitReason as Exit;
 use raft::Assertion;
 use releases::KnownBug as Bug;
+use releases::with_commands;
 #[allow(clippy::enum_glob_use, reason = "the table names many of them")]
 use {super::row::Precondition::*, crate::breach::Symptom::*};
 
@@ -20,8 +21,7 @@ pub const MIN_ISR_OVERRIDDEN: KnownFailure =
                    or at bootstrap. Unless the cluster has a dynamic min.insync.replicas, the value in the active controller's file, by \
                    default 1, then overrides the brokers' files. Dynamic values of single brokers are removed.")
         .occasion(BeforeFinalizing)
-        .workaround("Set min.insync.replicas in the server.properties of all controllers, or run \
-            `kafka-configs.sh --alter --broker-defaults --add-config min.insync.replicas=N`.");
+        .workaround(with_commands!("Set min.insync.replicas in the server.properties of all controllers, or with `{}`.", SetClusterConfig));
 
 const RESTART: &str = "Start the process again.";
 
@@ -37,7 +37,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    replaces the record of the higher level.")
         .exits(&[Exit::LevelTooNew]).needs(&[Downgrade, ReplayedNewLevel]).with_page()
         .of_upgrade(BeforeDowngrade)
-        .workaround("Between `kafka-features.sh downgrade` and a rollback, let every node write a snapshot: wait an hour, or lower \
+        .workaround("Between a downgrade of metadata.version and a rollback, let every node write a snapshot: wait an hour, or lower \
             metadata.log.max.snapshot.interval.ms."),
     finding("new-controller-killed-early", "A new controller that is killed after it learns of the leader, and before it has \
                    the voter set, exits at its next start if it contacts the leader first.")
@@ -58,11 +58,11 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    directory id. The quorum then has one voter fewer than its voter set lists.")
         .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[KRaftVersionUpgrade, LostVoterBlocks]).with_page()
         .of_upgrade(BeforeFinalizing)
-        .workaround("After the start of a reformatted controller, wait a minute before `kafka-features.sh upgrade` raises kraft.version."),
+        .workaround("After the start of a reformatted controller, wait a minute before you raise kraft.version."),
     finding("leader-of-two-removes-itself", "If one of two voters is removed, and the leader fails when only the removed voter has that \
                    record, no node leads again. The removed voter does not stand for election, and refuses the other one its vote.")
         .symptoms(&[&[NoActiveController]]).exits(&[Exit::BrokerRegistration]).needs(&[RemovedVoterWithholdsVote]).with_page()
-        .workaround("Of two voters, run `kafka-metadata-quorum.sh remove-controller` only while the one that stays is the leader."),
+        .workaround("Of two voters, remove one only while the other is the leader."),
     finding("removed-voter-answers", "A leader exits when a voter that was just removed responds to its BeginQuorumEpoch request.")
         .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).with_page()
         .workaround(RESTART),
@@ -78,7 +78,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
             FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController, LevelNotSupported]])
         .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool, MisreadZeroCheckpoint]).with_page()
         .of_upgrade(BeforeRoll)
-        .workaround("Run `kafka-storage.sh format` of the release that will start the node first."),
+        .workaround("Format a node with the release that will start it first."),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
                    differently.")
         .symptoms(&[&[ImageDiffers, BrokerImageDiffers]]).exits(&[Exit::LevelTooNew])
@@ -86,8 +86,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .in_upgrades("`upgrade --release-version` reaches a controller before 4.1, which records kraft.version 1 without using it. 3.9 \
             then reads other metadata than 4.x, and an older release does not start.")
         .of_upgrade(BeforeFinalizing)
-        .workaround("Until every controller runs 4.1 or later, run `kafka-features.sh upgrade --metadata VERSION`, with \
-            --feature NAME=NUMBER for each other feature but kraft.version."),
+        .workaround(with_commands!("Until every controller runs 4.1 or later, run `{}`, with one --feature for each other feature but kraft.version.", RaiseFeaturesByName)),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
         .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters, NoLeaderAddress])
         .workaround(RESTART),
@@ -97,17 +96,17 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    that it did not support is refused (KAFKA-20295).")
         .symptoms(&[&[FeatureChangePending]]).needs(&[RetiredController])
         .of_upgrade(BeforeFinalizing)
-        .workaround("If a controller was retired, run an observer with its node.id on the new release during `kafka-features.sh \
-            upgrade`. From 4.4-IV2 on, unregister it."),
+        .workaround("If a controller was retired, start an observer with its node.id once on the new release before you finalize. \
+            From 4.4-IV2 on, unregister it."),
     finding("cleared-elr", "If min.insync.replicas is set while a partition is offline, as during the restart of its only replica, \
                    the partition stays without a leader.")
         .symptoms(&[&[NoProgress]]).needs(&[ClearedElr]).with_page()
-        .workaround("Do not set min.insync.replicas while a partition is offline. To repair one, start its last leader, stop its other replicas, and run \
-            `kafka-leader-election.sh --election-type unclean --topic TOPIC --partition N`."),
+        .workaround(with_commands!("Do not set min.insync.replicas while a partition is offline. To repair one, start its last leader, stop its \
+            other replicas, and run `{}`.", ElectUncleanLeader)),
     finding("removed-candidate-raises-epochs", "Before 4.0, a removed voter that knows none of the current voters keeps raising the \
                    epoch of other removed controllers, which then cannot follow the leader.")
         .symptoms(&[&[NodeBehind]]).needs(&[RemovedCandidate])
-        .workaround("Stop a controller after `kafka-metadata-quorum.sh remove-controller`."),
+        .workaround("Stop a controller after you have removed it from the voters."),
     finding("long-split-vote", "Before 4.0, two candidates can split the vote for minutes, because their longest backoff varies by \
                    only 50 ms.")
         .symptoms(&[&[NoActiveController]]).needs(&[PassingSplitVote])
@@ -116,21 +115,18 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    that has lost messages can then be elected, and an offline partition can stay without a leader.")
         .symptoms(&[&[StaleElrWhileDisabled, CandidatesLostWhileDisabled, IneligibleReplicaInElr]]).needs(&[DisabledElr, StaleElr])
         .of_upgrade(BeforeDowngrade)
-        .workaround("Disable ELR with kafka-features.sh only while `kafka-topics.sh --describe` shows a leader and an empty Elr for \
-            every partition."),
+        .workaround(with_commands!("Disable ELR only while `{}` shows a leader and an empty Elr for every partition.", DescribeTopics)),
     finding("stored-config-rejected", "A topic has a config value that the old release accepted and the new one does not. No broker \
                    starts on the new release.")
         .exits(&[Exit::TopicConfig]).needs(&[MixedReleases, ConfigOfOtherRelease])
         .of_upgrade(BeforeRoll)
-        .workaround("Before the roll, delete the config with `kafka-configs.sh --alter --delete-config`, or give it a value that the new \
-            release accepts."),
+        .workaround(with_commands!("Before the roll, delete the config with `{}`, or give it a value that the new release accepts.", DeleteTopicConfig)),
     finding("acl-operation-unknown", "No metadata.version guards an ACL for TWO_PHASE_COMMIT. A release before 4.1 replaces the \
                    operation with UNKNOWN, also in its snapshots, and reports an error when it deletes the ACL.")
         .symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers, OtherResponse, RefusedWithEffect]])
         .needs(&[TwoPhaseCommitAcl, NoTwoPhaseCommit, MisreadAcl])
         .occasion(BeforeRoll)
-        .workaround("Create an ACL for TWO_PHASE_COMMIT only after finalizing, and run `kafka-acls.sh --remove` for it before a \
-            rollback."),
+        .workaround("Create an ACL for TWO_PHASE_COMMIT only after finalizing, and remove it before a rollback."),
     finding("repeated-quota-entity", "A quota request that names an entity twice is refused for that entity, but its first entry is \
                    written.")
         .symptoms(&[&[RepeatedEntityWritten]]).needs(&[RepeatedQuotaEntity])
@@ -150,15 +146,14 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .in_upgrades("`upgrade --release-version` enables ELR from 4.1 on. A partition that is offline at that moment stays without a \
             leader if its last leader returns from an unclean shutdown.")
         .of_upgrade(BeforeFinalizing)
-        .workaround("Run `kafka-features.sh upgrade` only while `kafka-topics.sh --describe --unavailable-partitions` prints nothing. To \
-            repair a partition, start its last leader, stop its other replicas, and run \
-            `kafka-leader-election.sh --election-type unclean --topic TOPIC --partition N`."),
+        .workaround(with_commands!("Finalize only while `{}` prints nothing. To repair a partition, start its last leader, stop its other replicas, \
+            and run `{}`.", ListOfflinePartitions, ElectUncleanLeader)),
     finding("unregistered-voter-of-a-dynamic-quorum", "A dynamic quorum finalizes a feature level without asking a voter that has not \
                    registered. If that voter's release lacks the level, it exits (apache/kafka#23038).")
         .symptoms(&[&[LevelNotOfVoter]]).exits(&[Exit::LevelTooNew]).needs(&[UnregisteredVoter])
         .of_upgrade(BeforeFinalizing)
-        .workaround("Before `kafka-features.sh upgrade`, check that every voter of `kafka-metadata-quorum.sh describe --status` runs \
-            the new release. Start a voter that has exited on that release."),
+        .workaround(with_commands!("Before you finalize, check that every voter of `{}` runs the new release. Start a voter that has exited on that \
+            release.", DescribeQuorum)),
     finding("snapshot-of-an-older-epoch", "A follower exits after it downloads a snapshot whose epoch is below that of its last, \
                    uncommitted record. After a restart, it stays behind until the leader's next snapshot.")
         .exits(&[Exit::Raft]).needs(&[SnapshotOfOlderEpoch]).with_page()
@@ -170,8 +165,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("formatted-during-an-outage", "The disk of a voter was erased while the other voters could not replace its content.")
         .symptoms(&[LOST_RECORDS, MISSING_VERSION, DIVERGED_METADATA, &[TwoLeaders, LogsDiffer, TransactionVisible]])
         .needs(&[ErasedMajority])
-        .workaround("Erase one disk at a time, and only while `kafka-metadata-quorum.sh describe --replication` shows that the other \
-            voters have caught up."),
+        .workaround(with_commands!("Erase one disk at a time, and only while `{}` shows that the other voters have caught up.", DescribeReplication)),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")
         .symptoms(&[&[EpochsIncomplete]]).needs(&[ForgottenAfterCleanStops]).case_of(Bug::MISSING_EPOCHS)

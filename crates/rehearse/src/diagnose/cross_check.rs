@@ -217,7 +217,8 @@ fn role_advice(quorum: &Quorum<'_>, id: NodeId) -> String {
     match port() {
         Some(port) => format!(
             "give it that role and a controller listener on port {port}; if it should be only a broker, then remove the voter \
-             (kafka-metadata-quorum.sh remove-controller), and restore its configuration"
+            (`{}`), and restore its configuration",
+            releases::KafkaCommand::RemoveController
         ),
         None => "add that role and its listener again".to_owned(),
     }

@@ -1,5 +1,6 @@
 //! Recovery procedures for log directories that do not fit the configuration. None of them changes a topic's partition folder.
 
+use releases::with_commands;
 use std::collections::BTreeMap;
 
 use config::ProcessRole;
@@ -24,8 +25,10 @@ use crate::inventory::meta_property_in;
 use crate::plan::{Edit, Step};
 
 pub(super) const METADATA_LOG_DIR: &str = "metadata.log.dir";
-const NEVER_FORMATTED: &str =
-    "no given node was ever formatted: kafka-storage.sh random-uuid makes a cluster id";
+const NEVER_FORMATTED: &str = with_commands!(
+    "no given node was ever formatted: `{}` makes a cluster id",
+    RandomUuid
+);
 pub(super) const VOTERS: &str = "controller.quorum.voters";
 pub(super) const LOG_DIRS: &str = "log.dirs";
 
@@ -127,7 +130,7 @@ pub(super) fn misplaced_log_procedures(
         .flatten();
     let to = machine.metadata_dir();
     let title = format!(
-        "move {} of node {node} from {dir} into {to}, and run kafka-storage format --ignore-formatted",
+        "move {} of node {node} from {dir} into {to}, and format the emptied directory",
         names.clone().collect::<Vec<_>>().join(" and ")
     );
     let moves = names.map(|name| Edit::Move {
@@ -204,8 +207,7 @@ pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<R
     let removal =
         remove_log_dirs(machine, &unformatted).filter(|_| unformatted.iter().all(is_empty));
     let mut procedures = Vec::from_iter(removal);
-    let mut title =
-        format!("format {names} of node {id} with kafka-storage format --ignore-formatted");
+    let mut title = format!("format {names} of node {id} with --ignore-formatted");
     // The titles of several nodes' procedures are concatenated, so only the first title gets the hint.
     if is_new_cluster(quorum) && quorum.ids().first() == Some(&id) {
         title = format!("{title} ({NEVER_FORMATTED})");

@@ -44,7 +44,7 @@ pub(super) fn replaced_voters(world: &World) -> Vec<Finding> {
     };
     let findings = voters.filter(is_replaced).map(|voter| {
         let id = voter.voter_key.id;
-        let fact = "is no longer a voter: the voters contain its old directory id. Remove that voter (kafka-metadata-quorum remove-controller), and add the node (add-controller)";
+        let fact = "is no longer a voter: the voters contain its old directory id. Remove that voter, and add the node";
         Finding::for_node(Cause::OtherDirectoryId, id, fact).with_procedures([replace_voter(id)])
     });
     findings.collect()
@@ -172,7 +172,7 @@ fn upgrade_to_dynamic_quorum(
         format!(" and start all nodes on {release}")
     });
     let title = format!(
-        "{}{start}, raise kraft.version with `kafka-features upgrade --feature {KRAFT_VERSION}=1`, and restart the nodes without \
+        "{}{start}, raise {KRAFT_VERSION} to 1, and restart the nodes without \
          the list: from then on controller.quorum.bootstrap.servers is enough",
         restore_voters.title()
     );

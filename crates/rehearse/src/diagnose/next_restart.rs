@@ -208,8 +208,9 @@ impl NextRestart {
                 CONFIG_BUG,
                 headline,
                 format!(
-                    "can get {configs} back from a deleted topic at a restart, if it has not yet ({CONFIG_BUG}): \
-                     first set each such key to its intended value with kafka-configs.sh --add-config"
+                    "can get {configs} back from a deleted topic at a restart, if it has not yet ({CONFIG_BUG}): first set each such \
+            key to its intended value with `{}`",
+releases::KafkaCommand::SetTopicConfig
                 ),
             ));
         }

@@ -98,8 +98,8 @@ fn raise_level_on_release(quorum: &Quorum<'_>, older: Release) -> Option<Recover
     let snapshot_at_once = |node| Edit::set(node, SNAPSHOT_BYTES, Some("1".to_owned()));
     edits.extend(quorum.ids().into_iter().map(snapshot_at_once));
     let title = format!(
-        "{title_prefix}start all nodes on {older} with {SNAPSHOT_BYTES}=1, raise metadata.version with `kafka-features upgrade --metadata \
-         {}`, wait for a new snapshot in __cluster_metadata-0, then start them on {} without that setting",
+        "{title_prefix}start all nodes on {older} with {SNAPSHOT_BYTES}=1, raise metadata.version to {}, \
+         wait for a new snapshot in __cluster_metadata-0, then start them on {} without that setting",
         level_name(METADATA_VERSION, max_level),
         releases.values().next()?
     );

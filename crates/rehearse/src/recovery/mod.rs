@@ -29,7 +29,7 @@ use self::known_ids::KnownIds;
 pub use self::rejection::{RejectedProcedure, Rejection};
 pub use self::replay::replay;
 pub use self::runner::{Runner, Sequential};
-pub use self::script::{Action, Deployment, Instruction, Setting, Syntax, Tool};
+pub use self::script::{Action, Deployment, Instruction, Setting, Syntax};
 use self::search::{Search, VerifiedProcedure, is_healthy};
 pub use self::step::{BackupScope, Condition, ProcedureStep};
 use crate::config_override::{self, Overrides};

@@ -1,5 +1,6 @@
 //! Finds the problems of an input and of its runs.
 
+use releases::with_commands;
 use std::collections::BTreeSet;
 
 use config::preflight::{RemovedProperty, removed_properties};
@@ -427,8 +428,11 @@ fn phase_problems(
 }
 
 fn late_voter_warning() -> Finding {
-    let description = "before Kafka 4.1, a voter reports its new endpoints only by chance, which can take many minutes; the rehearsal \
-        has waited for that: before each further restart, check that `kafka-metadata-quorum describe --status` shows them";
+    let description = with_commands!(
+        "before Kafka 4.1, a voter reports its new endpoints only by chance, which can take many minutes; the rehearsal \
+        has waited for that: before each further restart, check that `{}` shows them",
+        DescribeQuorum
+    );
     Finding::new(Cause::OtherAddress, description)
         .with_headline("voters can be slow to report their new endpoints".to_owned())
 }

@@ -27,8 +27,9 @@ pub(crate) fn finding(plan: &Plan, results: &RunResults) -> Option<Finding> {
         _ => summary.clone(),
     };
     let description = format!(
-        "{summary}, and only {} can lead: run kafka-metadata-quorum.sh add-controller; if observers are intended, add --assume {ASSUMPTION}",
-        nodes(voters)
+        "{summary}, and only {} can lead: run `{}` for each; if observers are intended, add --assume {ASSUMPTION}",
+        nodes(voters),
+        releases::KafkaCommand::AddController
     );
     let title = format!("add {} to the voters", nodes(&observers));
     let mut procedure = RecoveryProcedure::new(title, Vec::new());

@@ -1,5 +1,6 @@
 //! The problems that a rehearsal can find.
 
+use releases::with_commands;
 use std::collections::BTreeSet;
 
 use config::preflight::RemovedProperty;
@@ -24,8 +25,11 @@ use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, entity_list}
 
 const DYNAMIC_QUORUM_WARNING: &str = "the static quorum becomes dynamic, and this cannot be undone: controller.quorum.voters no longer \
     decides who votes, and a voter with a new disk must be removed and added again";
-const STATIC_QUORUM_ADVICE: &str = "--release-version also raises kraft.version (KAFKA-21426); to keep a static quorum, raise the other \
-    features by name, with kafka-features.sh upgrade --metadata VERSION --feature NAME=NUMBER";
+const STATIC_QUORUM_ADVICE: &str = with_commands!(
+    "--release-version also raises kraft.version (KAFKA-21426); to keep a static quorum, raise the other features by \
+    name, with `{}`",
+    RaiseFeaturesByName
+);
 
 /// Something that is wrong in the input, or in some of the runs.
 #[derive(Clone, Debug)]

@@ -2,6 +2,7 @@
 
 use crate::leftover::{LeftoverRegistration, NodeKind};
 use crate::level_name;
+use releases::KafkaCommand;
 
 impl LeftoverRegistration {
     fn name(&self) -> String {
@@ -46,8 +47,11 @@ impl LeftoverRegistration {
 
     pub(super) fn remedy(&self) -> String {
         let (id, name) = (self.id, self.name());
-        let unregister =
-            format!("unregister it (kafka-cluster.sh unregister-controller --id {id})");
+        let command = |form: KafkaCommand| form.with(&[("ID", &id.to_string())]);
+        let unregister = format!(
+            "unregister it (`{}`)",
+            command(KafkaCommand::UnregisterController)
+        );
         let removal = match self.owner {
             NodeKind::Voter if self.is_stopped => {
                 return format!(
@@ -56,7 +60,8 @@ impl LeftoverRegistration {
             }
             NodeKind::Voter => return format!("give {name} with -c, and rehearse again"),
             NodeKind::Broker => format!(
-                "reassign any replicas, and unregister it (kafka-cluster.sh unregister --id {id})"
+                "reassign any replicas, and unregister it (`{}`)",
+                command(KafkaCommand::UnregisterBroker)
             ),
             NodeKind::Controller {
                 can_unregister: true,

@@ -1,5 +1,6 @@
 //! Describes the partitions that need an unclean election.
 
+use releases::with_commands;
 use std::collections::BTreeMap;
 
 use crate::stranded::Outlook;
@@ -89,10 +90,11 @@ impl StrandedPartitions {
     pub(super) fn remedy(&self) -> String {
         match self.enabling_step {
             Some(step) => {
-                format!("before step {step}, wait until kafka-topics.sh --describe --unavailable-partitions lists nothing")
+                format!("before step {step}, wait until `{}` lists nothing",
+releases::KafkaCommand::ListOfflinePartitions)
             }
-            None => "run only the replica with the most messages, normally the last leader, and stop the others; if it is not elected, \
-                run kafka-leader-election.sh --election-type unclean --topic TOPIC --partition N, which takes any running replica"
+            None => with_commands!("run only the replica with the most messages, normally the last leader, and stop the others; if it is not \
+            elected, run `{}`, which takes any running replica", ElectUncleanLeader)
                 .to_owned(),
         }
     }

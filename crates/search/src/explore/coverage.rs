@@ -92,7 +92,7 @@ pub(super) fn reached_points(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
         let Some(node) = entry.node else { continue };
         let mut enter_role = |new| roles.insert(node, new).map(|old| transition(old, new));
         points.extend(match &entry.what {
-            JournalEvent::Role(name, _) => enter_role(name.as_str()),
+            JournalEvent::Role(role, _) => enter_role(role.name()),
             JournalEvent::Leads(_) => enter_role(Leader.name()),
             JournalEvent::Started(_) => {
                 roles.remove(&node);
@@ -130,10 +130,16 @@ pub(super) fn reached_points(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
 
 fn event_point(entry: &JournalEntry) -> Option<CoverageEvent> {
     Some(match (&entry.what, &entry.data) {
-        (JournalEvent::Active(_, message), _) => point("activation", without_numbers(message)),
+        (JournalEvent::Active(_, decision), _) => {
+            point("activation", without_numbers(&decision.to_string()))
+        }
         (JournalEvent::LegacyFileDeleted, _) => point("legacy file", "deleted by the node"),
-        (JournalEvent::Refused(reason), _) => point("refused start", without_numbers(reason)),
-        (JournalEvent::Ended(reason), _) => point("end of a process", without_numbers(reason)),
+        (JournalEvent::Refused(reason), _) => {
+            point("refused start", without_numbers(&reason.to_string()))
+        }
+        (JournalEvent::Ended(reason), _) => {
+            point("end of a process", without_numbers(&reason.to_string()))
+        }
         (JournalEvent::Answered { command, .. }, EventData::Response(_, code)) => {
             let request = without_numbers(command);
             point("answer", format!("{request}: {}", code.name))

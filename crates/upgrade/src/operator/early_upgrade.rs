@@ -11,6 +11,7 @@ use workload::{parse_action, supports, update_feature};
 
 use super::Operator;
 use crate::format::EarlyUpgrade;
+use crate::precaution::Precaution;
 
 /// The longest time from the first election until the kill. It is about as long as the bootstrap records take to commit.
 const MAX_KILL_DELAY_US: u64 = 40_000;
@@ -41,6 +42,7 @@ impl Operator<'_> {
     /// Whether only its registration can keep the quorum from finalizing a level that an old voter lacks.
     fn is_finalization_unguarded(&self, old: Release, new: Release) -> bool {
         self.goal.has_bootstrap_servers
+            && !self.takes(Precaution::CheckVoters)
             && !self.isolates_leaders
             && self.goal.voters.len() >= 3
             && self.goal.nodes().len() == self.goal.voters.len()

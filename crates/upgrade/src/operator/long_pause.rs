@@ -54,6 +54,7 @@ impl Operator<'_> {
             .perform(ProcessAction::Pause(Nodes::single(id), None));
         self.cluster.run_for(LAST_FETCH_TIME);
         if let Some(update) = upgrade {
+            self.await_healthy_partitions()?;
             let (level, change) = (update.level_name(), UpgradeType::Upgrade);
             let request = update_feature(update.feature, &level, change, Execution::Apply);
             self.cluster.perform(request);

@@ -76,7 +76,8 @@ impl Operator<'_> {
 
     /// Changes a neighbour of each config, sets the config again, or deletes it.
     pub(crate) fn touch_configs(&mut self, configs: &[StoredConfig]) -> Option<()> {
-        for config in configs {
+        let path = self.path;
+        for config in configs.iter().filter(|config| !path.gives_up(config)) {
             let neighbour = if config.scope == Scope::Cluster {
                 "log.retention.ms"
             } else {
@@ -93,7 +94,12 @@ impl Operator<'_> {
     }
 
     /// Sets or deletes `key` in the resource of `config`.
-    fn alter(&mut self, config: &StoredConfig, key: &str, value: Option<&str>) -> Option<()> {
+    pub(super) fn alter(
+        &mut self,
+        config: &StoredConfig,
+        key: &str,
+        value: Option<&str>,
+    ) -> Option<()> {
         if config.scope == Scope::Server {
             return Some(());
         }

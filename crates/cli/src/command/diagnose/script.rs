@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use engine::describe;
-use rehearse::recovery::{Action, Diagnosis, Instruction, Procedure, Tool};
+use rehearse::recovery::{Action, Diagnosis, Instruction, Procedure};
 use summary::{Block, Tone};
 
 type Line = (Option<Tone>, String);
@@ -46,7 +46,7 @@ pub(super) fn of_backup(diagnosis: &Diagnosis) -> Block {
 }
 
 /// Kafka's tools that the instructions call.
-fn tools(steps: &[Instruction]) -> BTreeSet<Tool> {
+fn tools(steps: &[Instruction]) -> BTreeSet<&'static str> {
     steps.iter().filter_map(|step| step.tool).collect()
 }
 

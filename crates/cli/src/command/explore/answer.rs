@@ -2,10 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use campaign::{Ledger, Replay, Seeds, StopReason, Summary};
+use campaign::{Campaign, Ledger, Replay, Seeds, StopReason, Summary};
 use engine::describe::counted;
 use engine::judge::Batch;
+use engine::playback::Options;
+use invariants::Violation;
+use search::{InputFiles, ScenarioInputs};
 use summary::Block;
+use terminal::catch_interrupt;
 
 use super::arguments::ExploreArgs;
 use super::checklist::{Checklist, loses_data};
@@ -27,6 +31,7 @@ const SAFETY_NOTE: &str =
 /// Everything that a campaign has found.
 pub(super) struct Findings<'a> {
     pub(super) args: &'a ExploreArgs,
+    pub(super) campaign: &'a Campaign,
     pub(super) summary: &'a Summary,
     /// The verdicts of these seeds, and of those that earlier `--resume` runs have completed.
     pub(super) batch: &'a Batch,
@@ -50,7 +55,14 @@ impl Findings<'_> {
         let failures = self.failures();
         let evidence = failures.iter().map(|failure| &failure.problem.blocks[..]);
         let compared = comparison::blocks(args, summary, &evidence.collect::<Vec<_>>().concat());
-        let (problems, named) = failure_blocks(failures, is_hazard);
+        let shows_all = args.output.detail() == terminal::Detail::Verbose || args.report.is_some();
+        let (problems, named) = failure_blocks(
+            failures,
+            is_hazard,
+            (shows_all, |failure: &mut Failure| {
+                self.try_remedies(failure);
+            }),
+        );
         let checklist = table.as_ref().map(|table| Checklist::new(table, &named));
 
         let mut answer = self.headline(checklist.as_ref().is_some_and(Checklist::has_actions));
@@ -228,6 +240,35 @@ impl Findings<'_> {
             failure.run = args.campaign_report().map(|_| at);
         }
         failures
+    }
+
+    fn try_remedies(&self, failure: &mut Failure) {
+        let (seed, at) = failure.example;
+        let is_example = |violation: &&Violation| {
+            violation.at == at
+                && failure
+                    .problem
+                    .invariants
+                    .iter()
+                    .any(|id| id == violation.id)
+        };
+        let shrunk = self.paths.iter().map(|path| &path.replay).find(|replay| {
+            replay.seed == seed && replay.violations.iter().any(|found| found.at == at)
+        });
+        let replay = match shrunk {
+            Some(replay) => Some(replay.clone()),
+            None if self.args.has_jars() => None,
+            None => catch_interrupt(|| self.campaign.replay(seed)),
+        };
+        if let Some(replay) = replay
+            && let Some(violation) = replay.violations.iter().find(is_example)
+        {
+            let (options, files) = (Options::default(), InputFiles::new());
+            failure.problem.try_remedies(
+                ScenarioInputs::new(&replay.scenario, &options, &files),
+                violation,
+            );
+        }
     }
 
     fn bug(&self, status: &str, name: &str, seeds: u64, first_seed: u64) -> Entry {

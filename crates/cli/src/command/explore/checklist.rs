@@ -1,11 +1,12 @@
 //! The checklist of an upgrade: what to do at each stage, and the known bugs that the upgrade does not cause.
 
+use releases::with_commands;
 use std::cmp::Reverse;
 
 use engine::describe::counted;
 use releases::{KnownBug, Release, Severity, harm};
 use summary::{Block, Summary, Table};
-use upgrade::{Hazard, Occasion};
+use upgrade::{Hazard, Occasion, Precaution};
 
 use super::precaution::Action;
 use super::stored_configs;
@@ -16,9 +17,12 @@ use crate::output::join;
 /// The harm of the only side effect, which is no bug and so has no recorded one.
 const MIN_ISR_RISK: &str =
     "Enabling ELR can lower the brokers' min.insync.replicas to 1, so messages can be lost.";
-const DYNAMIC_TICKET: &str = "KAFKA-21426";
+const DYNAMIC_TICKET: &str = Precaution::MADE_DYNAMIC;
 const DYNAMIC_RISK: &str = "--release-version makes it dynamic for good.";
-const DYNAMIC_STEP: &str = "To keep a static quorum, run `kafka-features.sh upgrade --metadata VERSION`, with --feature NAME=NUMBER for each other feature.";
+const DYNAMIC_STEP: &str = with_commands!(
+    "To keep a static quorum, run `{}`, with one --feature for each other feature but kraft.version.",
+    RaiseFeaturesByName
+);
 
 impl Action {
     fn of(row: &HazardRow) -> Self {
@@ -62,6 +66,16 @@ impl Action {
                 format!("in at least {}", counted(count, "path"))
             }
             Some(count) => format!("in {}", counted(count, "path")),
+        };
+        let remaining = self
+            .names
+            .iter()
+            .filter_map(|name| table.with_precautions.get(*name));
+        let evidence = match (self.paths(table), remaining.max()) {
+            (_, Some(0)) => format!("{evidence}, and in none with the precautions"),
+            (_, Some(count)) => format!("{evidence}, and STILL in {count} with the precautions"),
+            (Some(1..), None) => format!("{evidence}; no path has tried this precaution"),
+            _ => evidence,
         };
         let (risk, names) = (self.risk.trim_end_matches('.'), self.names.iter().copied());
         let text = format!(
@@ -151,6 +165,23 @@ impl<'a> Checklist<'a> {
                 .map(|(item, at)| item.block(at, self.table));
             Block::from(Summary::section(heading).with_all(items))
         }));
+        blocks.extend(self.table.failed_retries.map(|count| {
+            let (paths, seed) = (counted(count.times, "path"), count.first_seed);
+            Block::warning(format!("with the precautions, {paths} failed for no known cause, the first with seed {seed}."))
+        }));
+        let examples = self
+            .rows
+            .iter()
+            .filter(|row| row.of_upgrade && row.paths > 0)
+            .map(|row| entry(row));
+        let links = examples
+            .filter(|example| example.section.run.is_some())
+            .map(|example| [example.cell(), example.text.into()]);
+        blocks.push(
+            Summary::section("Runs that show these risks")
+                .with(Table::of_rows(links))
+                .into(),
+        );
         blocks.extend(self.other_bugs(pairs, entry));
         let hit = self.rows.iter().filter(|row| row.paths > 0);
         let hit = hit.map(|row| (entry(row).section).with(Block::step("when", row.precondition)));

@@ -182,7 +182,11 @@ impl FailedPath {
         (record.known_bugs, record.likely_causes) =
             (self.known_bugs.clone(), self.likely_causes.clone());
         record.signature.clone_from(&self.signature);
-        let mut failure = Failure::new((args, summary), &record, self.seed_count);
+        let mut failure = Failure::new(
+            (args, summary),
+            &record,
+            (self.seed_count, self.replay.seed),
+        );
         let (description, problem) = (&self.replay.description, &mut failure.problem);
         if violation.is_some() {
             let steps = match &self.steps[..] {

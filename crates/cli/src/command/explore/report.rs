@@ -68,6 +68,7 @@ pub(super) fn conclude(
     batch.merge(earlier.0.without_examples());
     let findings = Findings {
         args,
+        campaign,
         batch: &batch,
         summary,
         stop_reason,
@@ -76,7 +77,7 @@ pub(super) fn conclude(
         folders: folders.as_deref().unwrap_or_default(),
         paths: &failed_paths,
     };
-    let (answer, exit) = print(&findings, campaign, console)?;
+    let (answer, exit) = print(&findings, console)?;
     let folders = folders?;
     ledger_result?;
     jars::check_jars_ran(args, summary)?;
@@ -132,10 +133,14 @@ enum DistinctFailures<'a> {
 /// Prints the result as text or JSON, writes the files of a single seed, and returns the summary and the status.
 fn print(
     findings: &Findings<'_>,
-    campaign: &Campaign,
     console: &mut Console,
 ) -> Result<(summary::Summary, Exit), CommandError> {
-    let Findings { args, summary, .. } = *findings;
+    let Findings {
+        args,
+        campaign,
+        summary,
+        ..
+    } = *findings;
     let is_text = args.output.is_text();
     let shows_single_run = args.seeds.count() == 1 && (is_text || args.needs_one_seed());
     let single_run = summary

@@ -2,6 +2,7 @@
 //! does not depend on the paths that ran.
 
 use releases::Severity::{Low, Medium};
+use releases::with_commands;
 use releases::{KnownBug, Release};
 use serde::Serialize;
 use upgrade::{ConfigFate, Occasion, endangered_configs};
@@ -60,8 +61,10 @@ impl StoredConfigRow {
     }
 }
 
-const REMOVE: &str =
-    "Run `kafka-configs.sh --alter --delete-config` for the topic configs at risk.";
+const REMOVE: &str = with_commands!(
+    "Delete the topic configs at risk with `{}`.",
+    DeleteTopicConfig
+);
 
 /// What to do about the configs before the roll: one action for each fate.
 pub(super) fn actions(rows: &[StoredConfigRow]) -> Vec<Action> {

@@ -188,7 +188,8 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> summary::Summary {
         rows.last()
             .and_then(|row| describe_unused(&row.summary.without_effect)),
     );
-    let (problems, named) = failure_blocks(failures(args, rows), |_| false);
+    let (problems, named) =
+        failure_blocks(failures(args, rows), |_| false, (false, |_: &mut _| {}));
     let mut bugs = BTreeMap::new();
     for Row { cell, summary, .. } in rows {
         for (name, count) in summary.excused.iter() {

@@ -1,6 +1,7 @@
 //! Summarizes `explore --from --to`: the upgrades that passed, the known bugs that they hit, and rollbacks.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use campaign::{Count, PathEvent, PathOutcome, Summary};
 use serde::Serialize;
@@ -27,6 +28,11 @@ pub(super) struct UpgradeTable {
     /// The number of paths whose upgrade came before or during the first activation.
     pub(super) early_upgrades: u64,
     pub(super) stored_configs: Vec<StoredConfigRow>,
+    /// The hazards whose paths were run again with the precautions, each with the number of these runs that still hit it.
+    pub(super) with_precautions: BTreeMap<String, u64>,
+    /// How many of these runs fail for no known cause, and the seed of the first.
+    #[serde(skip)]
+    pub(super) failed_retries: Option<Count>,
 }
 
 #[derive(Serialize)]
@@ -152,6 +158,14 @@ impl UpgradeTable {
             .filter(|row| row.is_standard_stage() && row.total() > 0);
         let reversible_rows = tested_rows
             .take_while(|row| row.failed + row.unsupported == 0 && row.passed > row.known_hazard);
+        let events = || summary.path_events.iter();
+        let remaining = events().filter_map(|(event, _)| match event {
+            PathEvent::Retried(name) | PathEvent::Remains(name) => Some((
+                name.clone(),
+                summary.path_events.times(&PathEvent::Remains(name.clone())),
+            )),
+            _ => None,
+        });
         let passed_count = summary.ends.times(&PathOutcome::Completed);
         UpgradeTable {
             passed_count,
@@ -163,6 +177,9 @@ impl UpgradeTable {
             newer_format: summary.path_events.times(&PathEvent::NewerFormat),
             early_upgrades: summary.path_events.times(&PathEvent::EarlyUpgrade),
             stored_configs: StoredConfigRow::all(&pairs),
+            with_precautions: remaining.collect(),
+            failed_retries: events()
+                .find_map(|(event, count)| (*event == PathEvent::RetryFails).then_some(count)),
         }
     }
 

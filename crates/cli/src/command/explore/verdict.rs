@@ -28,6 +28,8 @@ pub(super) struct Failure {
     /// The id of its first violation, which need not be that of an invariant.
     pub(super) id: String,
     pub(super) seeds: u64,
+    /// The seed whose violation is described, and the time of that violation.
+    pub(super) example: (u64, Time),
     /// The index of its run in the report.
     pub(super) run: Option<usize>,
     /// Replaces "known bug" or "by design" in its label.
@@ -65,7 +67,7 @@ impl Failure {
     pub(super) fn new(
         (args, summary): (&ExploreArgs, &Summary),
         first: &ViolationRecord,
-        seeds: u64,
+        (seeds, example): (u64, u64),
     ) -> Self {
         let node = first.node.map(|node| format!(" on node {node}"));
         let what = &first.what;
@@ -85,6 +87,7 @@ impl Failure {
             problem,
             id: first.id.clone(),
             seeds,
+            example: (example, at),
             run: None,
             origin,
         }
@@ -96,7 +99,11 @@ impl Failure {
         group: &FailureGroup<'_>,
         repeat: Vec<Block>,
     ) -> Self {
-        let mut failure = Failure::new((args, summary), &group.failures[0].violation, group.seeds);
+        let mut failure = Failure::new(
+            (args, summary),
+            &group.failures[0].violation,
+            (group.seeds, group.failures[0].earliest),
+        );
         let Problem {
             invariants, blocks, ..
         } = &mut failure.problem;
@@ -150,10 +157,14 @@ impl Failure {
 pub(super) fn failure_blocks(
     mut failures: Vec<Failure>,
     is_listed_later: impl Fn(&String) -> bool,
+    (shows_all, try_remedies): (bool, impl Fn(&mut Failure)),
 ) -> (Vec<Block>, Vec<String>) {
     failures.sort_by_key(|failure| (failure.is_known(), failure.problem.rank()));
     let (mut entries, mut named, mut omitted) = (Vec::new(), Vec::new(), Vec::new());
-    for failure in failures {
+    for mut failure in failures {
+        if failure.is_known() && (shows_all || entries.len() < MAX_PROBLEMS) {
+            try_remedies(&mut failure);
+        }
         let is_listed = failure.is_known() && failure.problem.causes.iter().all(&is_listed_later);
         if entries.len() >= MAX_PROBLEMS && is_listed {
             omitted.push(failure.entry().section);

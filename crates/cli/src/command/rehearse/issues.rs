@@ -1,5 +1,6 @@
 //! What both `rehearse` and `diagnose` say about a verdict: its status, its problems, and its limits.
 
+use releases::with_commands;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
@@ -295,16 +296,23 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
         Kind::Partitions(_) | Kind::OfflineNow(_) if verdict.has(keeps_brokers_down) => {
             return None;
         }
+        Kind::Partitions(_) if verdict.has(Kind::is_loss) => return None,
         Kind::OfflineNow(_) if verdict.has(|it| matches!(it, Kind::Stranded(_))) => return None,
         Kind::OfflineNow(_) if !stopped().is_empty() && !verdict.has(stays_offline) => {
             return Some(format!("start {}", nodes(&stopped())));
         }
         Kind::Partitions(_) | Kind::OfflineNow(_) => {
-            "find the brokers with their replicas (kafka-topics.sh --describe), and bring them back"
+            with_commands!(
+                "find the brokers with their replicas (`{}`), and bring them back",
+                DescribeTopics
+            )
         }
         _ if is_empty_leader(problem) => {
-            "copy the folders of these partitions from the other brokers first; keep the empty broker stopped until another replica leads, \
-             which can need an unclean election (kafka-leader-election.sh --election-type unclean --topic TOPIC --partition N)"
+            with_commands!(
+                "copy the folders of these partitions from the other brokers first; keep the empty broker stopped until another \
+            replica leads, which can need an unclean election (`{}`)",
+                ElectUncleanLeader
+            )
         }
         Kind::Outage(_) if voter_count() > Some(2) => {
             "start the voters that are down before this step; one whose files are not given counts as down"

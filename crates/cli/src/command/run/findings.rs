@@ -9,10 +9,12 @@ use engine::observer::{BootstrapOutcome, Difference, EventData, JournalEvent};
 use engine::playback::Mismatch;
 use invariants::Violation;
 use releases::{Severity, harm};
+use scenario::condition::{Clause, Entity, Fact};
 use scenario::{Command, LineColumn, Span, old};
+use search::ScenarioInputs;
 use summary::{Block, Summary, Tone, whole};
 
-use super::report::RunReport;
+use super::report::{RunReport, all_runs};
 use crate::problems::{FailedLine, Problem, known_bug_steps, sentence};
 
 /// The number of unchanged lines on each side of a difference.
@@ -27,6 +29,10 @@ pub(crate) struct Finding {
     /// The known bugs behind it.
     pub(super) causes: Vec<String>,
     pub(super) is_violation: bool,
+    /// The first invariant that is violated.
+    invariant: Option<String>,
+    /// The line that fails.
+    line: Option<Span>,
     pub(crate) summary: Summary,
 }
 
@@ -38,6 +44,8 @@ impl Finding {
             gist,
             causes: Vec::new(),
             is_violation: false,
+            invariant: None,
+            line: None,
             summary,
         }
     }
@@ -71,6 +79,12 @@ pub(crate) fn of(
             let first = &mut findings[0];
             first.gist = format!("{share}: {}", first.gist);
             first.summary.label = format!("{}, {share}", first.summary.label);
+            let comparison = first
+                .line
+                .as_ref()
+                .and_then(|span| passing_account(report, span));
+            let last = first.summary.blocks.len().saturating_sub(2);
+            first.summary.blocks.splice(last..last, comparison);
             let repeat = Block::command("repeat", report.repeat_command(Some(group.example)));
             first.summary.blocks.insert(0, repeat);
             // The failed lines after the first finding are mostly its consequences, and the repeated run shows them.
@@ -97,11 +111,39 @@ pub(crate) fn of(
                 summary: summary.with_all(known_bug_steps(&name)),
                 causes: vec![name],
                 is_violation: true,
+                invariant: None,
+                line: None,
             });
         }
     }
     all.sort_by_key(|finding| finding.rank);
     all
+}
+
+/// Where the time went until this line, in a seed that passes.
+fn passing_account(report: &RunReport, span: &Span) -> Option<Block> {
+    let mut runs = all_runs(std::slice::from_ref(report)).into_iter();
+    let run = runs.find(|run| run.outcome.expectations_hold())?;
+    let seed = run
+        .seed
+        .map_or("the scenario's own seed".to_owned(), |seed| {
+            format!("seed {seed}")
+        });
+    let account = examine(run, span).time_of_passing_line()?;
+    Some(Block::step(
+        "compare",
+        format!("It holds with {seed}. {account}"),
+    ))
+}
+
+fn examine<'a>(report: &'a RunReport, span: &'a Span) -> FailedLine<'a> {
+    FailedLine {
+        scenario: &report.scenario,
+        options: &report.options,
+        files: &report.loaded,
+        outcome: &report.outcome,
+        span,
+    }
 }
 
 fn of_run(report: &RunReport) -> Vec<Finding> {
@@ -112,7 +154,7 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
         .collect();
     // Most lines fail after a violation, or after a refused `format`, which leaves a node without its files.
     let first = outcome.judgement.first_failure();
-    let violated = first.and_then(|entry| locate(report, &entry.violation)?.1);
+    let violated = first.and_then(|entry| locate(report, &entry.violation));
     let formats = outcome
         .ineffective
         .iter()
@@ -150,10 +192,15 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
             .map(|mismatch| difference(report, &text, mismatch)),
     );
     all.sort_by_key(|finding| finding.rank);
-    if let Some(Finding { summary, .. }) = all.first_mut() {
+    let of_loss = all
+        .iter()
+        .position(|finding| finding.invariant.as_deref() == Some("BOOT-4"));
+    if let Some(Finding { summary, .. }) = all.get_mut(of_loss.unwrap_or(0)) {
         summary
             .blocks
             .splice(..0, bootstrap_loss(report, &outcome.bootstrap));
+    }
+    if let Some(Finding { summary, .. }) = all.first_mut() {
         if let Some(first) = later.first() {
             let mut line = report.lines.describe(line_number(&text, &first.span));
             line[..1].make_ascii_uppercase();
@@ -202,8 +249,8 @@ fn place(report: &RunReport, text: &str, span: &Span) -> Option<Block> {
     ))
 }
 
-/// The index of a violation in the journal, and the command during which it occurred.
-fn locate(report: &RunReport, violation: &Violation) -> Option<(usize, Option<Span>)> {
+/// The command during which a violation occurred.
+fn locate(report: &RunReport, violation: &Violation) -> Option<Span> {
     let event = report.outcome.journal.iter().position(|entry| {
         entry.at == violation.at
             && match entry.data {
@@ -214,10 +261,7 @@ fn locate(report: &RunReport, violation: &Violation) -> Option<(usize, Option<Sp
     })?;
     let statements = report.scenario.statements().zip(&report.outcome.began);
     let statement = statements.filter(|(_, began)| **began <= event).last();
-    Some((
-        event,
-        statement.map(|(statement, _)| statement.command.span.clone()),
-    ))
+    statement.map(|(statement, _)| statement.command.span.clone())
 }
 
 fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
@@ -229,17 +273,15 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
         problem.invariants[0] == entry.violation.id && judgement.causes_of(entry) == problem.causes
     });
     let first = entries.min_by_key(|entry| entry.violation.at);
-    let (event, span) = first
-        .and_then(|entry| locate(report, &entry.violation))
-        .unzip();
+    let span = first.and_then(|entry| locate(report, &entry.violation));
     problem
         .blocks
-        .extend(span.flatten().and_then(|span| place(report, text, &span)));
+        .extend(span.and_then(|span| place(report, text, &span)));
     let is_by_design = problem.causes.is_empty() && problem.is_by_design;
-    problem.blame_lost_disks(
-        &report.scenario,
-        &report.outcome.journal[..event.unwrap_or(0)],
-    );
+    if let Some(entry) = first {
+        let inputs = ScenarioInputs::new(&report.scenario, &report.options, &report.loaded);
+        problem.try_remedies(inputs, &entry.violation);
+    }
     if problem.causes.is_empty() && problem.explanation.is_none() {
         let command = format!("kraftsim shrink {}", report.arguments(report.seed));
         problem
@@ -258,6 +300,8 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
     Finding {
         rank: problem.rank(),
         gist,
+        invariant: problem.invariants.first().cloned(),
+        line: None,
         causes: problem.causes,
         is_violation: true,
         summary,
@@ -311,27 +355,23 @@ fn failed_line(
         _ => ("failed command", format!("the command in {line} fails")),
     };
     let bootstrap = &report.outcome.bootstrap;
-    let loss =
-        bootstrap_loss(report, bootstrap).filter(|_| !is_command && bootstrap.exited.is_empty());
-    let advice =
-        loss.map(|_| "format all controllers alike, with the release that will start them");
-    let examined = FailedLine {
-        scenario: &report.scenario,
-        options: &report.options,
-        files: &report.loaded,
-        outcome: &report.outcome,
-        span: &failure.span,
+    let condition = statement.and_then(|statement| statement.command.value.condition());
+    let is_about_bootstrap = |clause: &Clause| match &clause.fact {
+        Fact::Exists(entity, _) => matches!(**entity, Entity::ScramUser { .. }),
+        fact => matches!(fact, Fact::Feature(..) | Fact::MetadataVersion(..)),
     };
-    let mut steps = match advice {
-        Some(advice) => vec![Block::step("to fix", sentence(advice))],
-        None if is_first => examined.steps(),
-        None => Vec::new(),
+    let follows_from_loss = bootstrap.exited.is_empty()
+        && bootstrap_loss(report, bootstrap).is_some()
+        && condition.is_some_and(|condition| condition.clauses.iter().any(is_about_bootstrap));
+    let mut steps = match (follows_from_loss, is_first) {
+        (true, _) => vec![Block::step(
+            "to fix",
+            "Format all controllers alike, with the release that will start them.",
+        )],
+        (false, true) => examine(report, &failure.span).steps(),
+        (false, false) => Vec::new(),
     };
-    let hint_label = if is_command && !steps.is_empty() {
-        "if intended"
-    } else {
-        "to fix"
-    };
+    let hint_label = if is_command { "if intended" } else { "to fix" };
     steps.extend(
         failure
             .suggestion
@@ -345,7 +385,10 @@ fn failed_line(
             "more",
             "`--trace` lists the events of the run.",
         ));
-    Finding::of_line(gist, summary)
+    Finding {
+        line: Some(failure.span.clone()),
+        ..Finding::of_line(gist, summary)
+    }
 }
 
 fn difference(report: &RunReport, text: &str, mismatch: &Mismatch) -> Finding {

@@ -56,11 +56,12 @@ pub(crate) struct SeedRuns {
     pub(crate) batch: Batch<u64>,
     /// The seeds that give exit status 1.
     pub(crate) failed: BTreeMap<u64, SeedFailure>,
+    pub(super) first_passing: Option<u64>,
     /// The example of each group of failed seeds, unless a command cannot be executed, or only JSON is wanted.
     pub(crate) examples: BTreeMap<u64, RunReport>,
     /// For each fault, by its byte offset, the number of seeds in which it met nothing.
     pub(crate) missed_faults: BTreeMap<usize, u64>,
-    /// For a report, one run of each outcome that no group has.
+    /// A passing run for comparison, and for a report one run of each outcome that no group has.
     pub(crate) outcome_runs: Vec<RunReport>,
     pub(crate) warning_count: usize,
     /// Maps the byte offset of a command to the first seed with a warning, that warning, and the number of occurrences.
@@ -89,11 +90,13 @@ pub(crate) fn all_runs(reports: &[RunReport]) -> Vec<&RunReport> {
     let seeds = || reports.iter().flat_map(|report| &report.seed_runs);
     let mut runs: Vec<&RunReport> = seeds().flat_map(SeedRuns::failed_runs).collect();
     runs.sort_by_key(|run| run.seed);
-    runs.extend(
-        reports
-            .iter()
-            .chain(seeds().flat_map(|seeds| &seeds.outcome_runs)),
-    );
+    // A scenario's own run can be that of a seed, and would then be compared with itself.
+    let is_repeated = |report: &&RunReport| {
+        let mut examples = report.seed_runs.iter().flat_map(SeedRuns::failed_runs);
+        examples.any(|run| run.outcome.hash == report.outcome.hash)
+    };
+    runs.extend(reports.iter().filter(|report| !is_repeated(report)));
+    runs.extend(seeds().flat_map(|seeds| &seeds.outcome_runs));
     runs
 }
 

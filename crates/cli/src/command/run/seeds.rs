@@ -76,6 +76,9 @@ impl SeedRuns {
             let causes = key.names();
             self.failed.insert(seed, SeedFailure { message, causes });
         }
+        if kind.first_failure().is_none() {
+            self.first_passing.get_or_insert(seed);
+        }
         self.batch.add(seed, kind);
         let Ok((outcome, measurements)) = result else {
             return;
@@ -146,7 +149,7 @@ fn run_seed(report: &RunReport, seed: u64) -> Result<(ScenarioOutcome, Measureme
     Ok((outcome, measurements))
 }
 
-/// Runs the first seed of each kind of failure once more, with all details. For a report, it adds one seed of each other outcome.
+/// Runs the first seed of each kind of failure once more, with all details, and one that passes. For a report, it adds one seed of each other outcome.
 pub(super) fn add_examples(report: &mut RunReport, is_for_report: bool) {
     let Some(mut seeds) = report.seed_runs.take() else {
         return;
@@ -155,6 +158,10 @@ pub(super) fn add_examples(report: &mut RunReport, is_for_report: bool) {
     for group in seeds.batch.failures().into_values() {
         let run = example(report, group.example);
         seeds.examples.extend(run.map(|run| (group.example, run)));
+    }
+    if !seeds.examples.is_empty() && !report.outcome.expectations_hold() {
+        let passing = seeds.first_passing.and_then(|seed| example(report, seed));
+        seeds.outcome_runs.extend(passing);
     }
     for (outcome, seed) in seeds.outcomes.first_runs().filter(|_| is_for_report) {
         if seeds.runs().all(|run| run.outcome.bootstrap != *outcome) {

@@ -2,11 +2,10 @@
 
 use engine::describe::counted;
 use engine::judge::{JudgedViolation, Judgement, RunResult};
-use engine::playback::{self, Options};
+use engine::playback::Options;
 use serde::Serialize;
 use serde_json::Value;
 use summary::{Block, Summary, Tone, whole};
-use terminal::catch_interrupt;
 
 use super::result::ShrinkResult;
 use crate::accept::{KnownBugDocument, known_bugs_document};
@@ -72,20 +71,16 @@ pub(super) fn summary(
         .with_all(skip_blocks(&shrunk.judgement.checks()))
 }
 
-/// The preserved violation of the scenario `text`. A rerun shows whether the scenario causes it by replacing disks.
+/// The preserved violation of the scenario `text`. Reruns show whether the remedies of its causes help.
 fn problem(judgement: &Judgement, entry: &JudgedViolation, text: &str) -> Problem {
     let mut problem = Problem::of(judgement, entry);
     problem.is_accepted = false;
-    if let Ok(scenario) = scenario::parse(text)
-        && !scenario.has_jars()
-        && let Some(Ok(run)) = catch_interrupt(|| {
-            playback::run(&scenario, &Options::default(), &mut |_| Err(String::new()))
-        })
-    {
-        let end = run
-            .journal
-            .partition_point(|event| event.at <= entry.violation.at);
-        problem.blame_lost_disks(&scenario, &run.journal[..end]);
+    if let Ok(scenario) = scenario::parse(text) {
+        let (options, files) = (Options::default(), search::InputFiles::new());
+        problem.try_remedies(
+            search::ScenarioInputs::new(&scenario, &options, &files),
+            &entry.violation,
+        );
     }
     problem
 }

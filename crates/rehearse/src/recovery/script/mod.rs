@@ -18,7 +18,6 @@ use releases::Release;
 use serde::Serialize;
 
 pub use self::deployment::{Deployment, Setting, Syntax};
-pub use self::tools::Tool;
 use super::step::{Condition, ProcedureStep};
 use crate::diagnose::NodeFacts;
 use crate::plan::{Edit, Plan, PlannedNode};
@@ -64,7 +63,7 @@ pub struct Instruction {
     pub host_check_omits_cluster_id: bool,
     /// The tool of Kafka that `shell` calls.
     #[serde(skip)]
-    pub tool: Option<Tool>,
+    pub tool: Option<&'static str>,
     /// The cluster id that `shell` writes into a `meta.properties`.
     #[serde(skip)]
     written_cluster_id: Option<String>,

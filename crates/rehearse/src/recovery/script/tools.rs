@@ -1,9 +1,8 @@
 //! The commands that call Kafka's own tools.
 
-use std::fmt;
-
 use records::NodeId;
 use records::feature::METADATA_VERSION;
+use releases::{KafkaCommand, with_commands};
 use scenario::action::{Format, FormatVoters};
 
 use super::Condition;
@@ -14,7 +13,10 @@ use crate::{Step, level_name};
 /// A shell expansion that fails until the operator has set the variable.
 pub(super) const CLUSTER_ID_VARIABLE: &str =
     "\"${CLUSTER_ID:?set it to the cluster.id of a broker}\"";
-const NEW_CLUSTER_ID_VARIABLE: &str = "\"${CLUSTER_ID:?for a new cluster, run kafka-storage.sh random-uuid once, and use that id on all nodes}\"";
+const NEW_CLUSTER_ID_VARIABLE: &str = with_commands!(
+    "\"${{CLUSTER_ID:?for a new cluster, run {} once, and use that id on all nodes}}\"",
+    RandomUuid
+);
 const BROKER_VARIABLE: &str = "\"${BOOTSTRAP_SERVER:?set it to a running broker}\"";
 const CONTROLLER_VARIABLE: &str =
     "\"${BOOTSTRAP_CONTROLLER:?set it to the host and port of a running controller}\"";
@@ -24,27 +26,6 @@ const OWN_ADDRESS_VARIABLE: &str =
 const FIRST_LEVEL_FOR_TOOLS: i16 = 15;
 const PROPERTIES_VARIABLE: &str =
     "\"${SERVER_PROPERTIES:?set it to the file that Kafka starts with}\"";
-
-/// A command-line tool of Kafka. It is displayed as the name of its script.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum Tool {
-    Storage,
-    Features,
-    MetadataQuorum,
-    LeaderElection,
-}
-
-impl fmt::Display for Tool {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Tool::Storage => "kafka-storage.sh",
-            Tool::Features => "kafka-features.sh",
-            Tool::MetadataQuorum => "kafka-metadata-quorum.sh",
-            Tool::LeaderElection => "kafka-leader-election.sh",
-        })
-    }
-}
 
 impl Script<'_> {
     fn properties_path(&self, id: NodeId) -> String {
@@ -88,20 +69,19 @@ impl Script<'_> {
         })
     }
 
-    /// The option with which a tool reaches the quorum of these controllers.
-    fn bootstrap_option(&self, controllers: &[NodeId]) -> String {
+    /// The addresses at which a tool reaches the quorum of these controllers.
+    fn quorum_addresses(&self, controllers: &[NodeId]) -> String {
         let own: Option<Vec<String>> = controllers.iter().map(|id| self.endpoint(*id)).collect();
         let servers = || {
             let servers = self.server(controllers[0]).quorum_bootstrap_servers;
             servers.iter().map(ToString::to_string).collect()
         };
         let addresses = own.unwrap_or_else(servers).join(",");
-        let addresses = if addresses.is_empty() {
+        if addresses.is_empty() {
             CONTROLLER_VARIABLE.to_owned()
         } else {
             quoted(&addresses)
-        };
-        format!("--bootstrap-controller {addresses}")
+        }
     }
 
     /// `add-controller` has its own reader of properties, which knows neither `log.dir` nor spaces after a value, and takes a listener's host
@@ -132,13 +112,10 @@ impl Script<'_> {
             format!("controller.listener.names={name}"),
         ];
         let lines = lines.map(|line| quoted(&line)).join(" ");
-        let (file, tool) = (
-            format!("add-{:08x}-{id}.properties", self.tag),
-            Tool::MetadataQuorum,
-        );
-        format!(
-            "printf '%s\\n' {lines} {listener} > {file} && {tool} {bootstrap} --command-config {file} add-controller"
-        )
+        let file = format!("add-{:08x}-{id}.properties", self.tag);
+        let command =
+            KafkaCommand::AddController.with(&[("CONTROLLER", bootstrap), ("FILE", &file)]);
+        format!("printf '%s\\n' {lines} {listener} > {file} && {command}")
     }
 
     /// Below 3.7-IV0, a controller refuses the request with which a client of `--bootstrap-controller` begins
@@ -151,7 +128,7 @@ impl Script<'_> {
         levels.map(|(_, level)| *level).max() < Some(FIRST_LEVEL_FOR_TOOLS)
     }
 
-    fn raise_level_through_broker(&mut self, step: &Step, arguments: &str, controller: NodeId) {
+    fn raise_level_through_broker(&mut self, step: &Step, version: &str, controller: NodeId) {
         let is_broker = |id: &NodeId| self.server(*id).has_role(config::ProcessRole::Broker);
         let broker = self.releases.keys().copied().find(is_broker);
         let address = broker.and_then(|id| client_address(&self.server(id)));
@@ -161,17 +138,15 @@ impl Script<'_> {
             _ => {}
         }
         let text = format!("{step}; below 3.7-IV0, this needs a running broker");
-        let shell = format!(
-            "{} --bootstrap-server {address} {arguments}",
-            Tool::Features
-        );
+        let command = KafkaCommand::RaiseMetadataVersion;
+        let shell = command.with(&[("BROKER", &address), ("VERSION", version)]);
         self.add(
             broker.or(Some(controller)),
             Action::Admin,
             text,
             Some(shell),
         )
-        .tool = Some(Tool::Features);
+        .tool = Some(command.script());
     }
 
     pub(super) fn format(&mut self, id: NodeId, format: &Format) {
@@ -185,12 +160,8 @@ impl Script<'_> {
             .cluster_id
             .as_deref()
             .map_or_else(|| variable.to_owned(), quoted);
-        let tool = Tool::Storage;
-        // The `=` is needed because an id may begin with a dash.
-        let mut arguments = vec![format!(
-            "{tool} format --ignore-formatted -c {} --cluster-id={cluster}",
-            self.properties_path(id)
-        )];
+        let (command, file) = (KafkaCommand::Format, self.properties_path(id));
+        let mut arguments = vec![command.with(&[("FILE", &file), ("CLUSTER_ID", &cluster)])];
         if let Some(version) = &format.metadata_version {
             arguments.push(format!("--release-version {}", quoted(version)));
         }
@@ -201,47 +172,50 @@ impl Script<'_> {
         let text = "format the directories that have no meta.properties";
         let written = format.cluster_id.as_deref().unwrap_or(UNKNOWN_CLUSTER_ID);
         let instruction = self.add(Some(id), Action::Edit, text, Some(arguments.join(" ")));
-        instruction.tool = Some(tool);
+        instruction.tool = Some(command.script());
         instruction.written_cluster_id = Some(written.to_owned());
     }
 
     pub(super) fn request(&mut self, step: &Step) {
         let mut controllers: Vec<NodeId> = self.releases.keys().copied().collect();
         controllers.retain(|id| self.server(*id).has_role(config::ProcessRole::Controller));
-        let bootstrap = self.bootstrap_option(&controllers);
-        let features = |arguments| {
-            (
-                Tool::Features,
-                format!("{} {bootstrap} {arguments}", Tool::Features),
-            )
+        let bootstrap = self.quorum_addresses(&controllers);
+        let call_of = |command: KafkaCommand, values: &[(&str, &str)]| {
+            let values = [values, &[("CONTROLLER", bootstrap.as_str())]].concat();
+            (command.script(), command.with(&values))
         };
         let call = match step {
             Step::UpdateFeature { feature, level, .. } if feature == METADATA_VERSION => {
-                let arguments = format!("upgrade --metadata {}", level_name(feature, *level));
+                let version = level_name(feature, *level);
                 if self.needs_broker_for_tools() {
-                    return self.raise_level_through_broker(step, &arguments, controllers[0]);
+                    return self.raise_level_through_broker(step, &version, controllers[0]);
                 }
-                Some(features(arguments))
+                Some(call_of(
+                    KafkaCommand::RaiseMetadataVersionOnController,
+                    &[("VERSION", &version)],
+                ))
             }
-            Step::UpdateFeature { feature, level, .. } => {
-                Some(features(format!("upgrade --feature {feature}={level}")))
-            }
-            Step::AddVoter(id) => {
-                Some((Tool::MetadataQuorum, self.add_controller(*id, &bootstrap)))
-            }
+            Step::UpdateFeature { feature, level, .. } => Some(call_of(
+                KafkaCommand::RaiseFeature,
+                &[("NAME", feature), ("NUMBER", &level.to_string())],
+            )),
+            Step::AddVoter(id) => Some((
+                KafkaCommand::AddController.script(),
+                self.add_controller(*id, &bootstrap),
+            )),
             Step::RemoveVoter(id) => voter_directory(self.facts, *id).map(|directory| {
-                let voter = format!("--controller-id {id} --controller-directory-id={directory}");
-                let removal = format!(
-                    "{} {bootstrap} remove-controller {voter}",
-                    Tool::MetadataQuorum
-                );
+                let voter = [
+                    ("ID", &*id.to_string()),
+                    ("DIRECTORY_ID", &directory.to_string()),
+                ];
+                let (tool, removal) = call_of(KafkaCommand::RemoveController, &voter);
                 // The voter stays if it could not be added again.
                 let returns = self.plan.steps.contains(&Step::AddVoter(*id))
                     && controllers.contains(id)
                     && !self.stopped.contains(id);
                 let trial = returns
                     .then(|| format!("{} --dry-run && ", self.add_controller(*id, &bootstrap)));
-                (Tool::MetadataQuorum, trial.unwrap_or_default() + &removal)
+                (tool, trial.unwrap_or_default() + &removal)
             }),
             _ => None,
         };
@@ -272,13 +246,12 @@ impl Script<'_> {
             entries.collect::<Vec<_>>().join(",")
         ));
         let file = format!("elect-{:08x}-{}.json", self.tag, self.instructions.len());
-        let tool = Tool::LeaderElection;
-        let shell = format!(
-            "printf '%s\\n' {list} > {file} && {tool} --bootstrap-server {address} --election-type unclean --path-to-json-file {file}"
-        );
+        let command = KafkaCommand::ElectUncleanLeaders;
+        let election = command.with(&[("BROKER", &address), ("FILE", &file)]);
+        let shell = format!("printf '%s\\n' {list} > {file} && {election}");
         let node = broker.or(self.releases.keys().next().copied());
         let text = "elect a running replica where a partition has no leader";
-        self.add(node, Action::Admin, text, Some(shell)).tool = Some(tool);
+        self.add(node, Action::Admin, text, Some(shell)).tool = Some(command.script());
     }
 }
 

@@ -1,0 +1,170 @@
+//! Tries the workaround of a known bug on a run that has hit it.
+//!
+//! The run is cut at its violation, and repeated twice: with the remedy, and with a control that only changes the timing. A remedy
+//! helps if the failure is gone with it, and remains with the control.
+
+mod edit;
+mod table;
+
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use engine::playback::{Options, attempt, trial};
+use engine::run::Run;
+use invariants::Violation;
+use releases::Release;
+use scenario::verbs::time::Timing;
+use scenario::{Command, Scenario, parse_command};
+
+use self::edit::{Moment, TimedScript};
+use crate::script::Script;
+use crate::{Failure, ScenarioInputs, file_loader};
+
+/// How long a rerun goes on, so that a remedy which only delays the failure does not seem to remove it.
+const AFTERMATH: Time = Time::from_secs(10);
+/// Ends the faults that would keep any repair from working.
+const END_OF_FAULTS: [&str; 4] = ["heal", "resume all", "disk all works", "disarm all"];
+
+/// The steps that apply a workaround to a scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Remedy {
+    /// Commands after the failure, and the condition that must then hold. `NODE` stands for the node that has failed.
+    Repair(&'static [&'static str], &'static str),
+    /// A line of `server.properties` for every node.
+    Set(&'static str, &'static str),
+    /// A wait before each command with this word.
+    WaitBefore(&'static str, Time),
+    /// A wait after each command with this word.
+    WaitAfter(&'static str, Time),
+    /// A snapshot of every node after each request with this word.
+    SnapshotAfter(&'static str),
+    /// Every node runs this release, or the newest one of the scenario if that is later.
+    Upgrade(Release),
+}
+
+/// What a rerun has shown about a remedy.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum RemedyEffect {
+    /// It cannot be applied to this run, or the failure is also gone in the control.
+    #[default]
+    Unknown,
+    Helps,
+    /// The failure remains, or another one comes.
+    Fails,
+}
+
+impl ScenarioInputs<'_> {
+    /// Reruns the scenario up to this violation of its run, with the remedy and with a control.
+    pub fn try_remedy(self, remedy: Remedy, violation: &Violation) -> RemedyEffect {
+        let has_jars =
+            self.scenario.has_jars() || self.options.release.is_some_and(Release::runs_on_jars);
+        if has_jars {
+            return RemedyEffect::Unknown;
+        }
+        self.effect(remedy, violation).unwrap_or_default()
+    }
+
+    fn effect(self, remedy: Remedy, violation: &Violation) -> Option<RemedyEffect> {
+        let (script, mut options) = (Script::of(self.scenario), self.plain_options());
+        // No invariant has an empty id, so this run goes on to its end.
+        let whole = trial(
+            &script.scenario(),
+            &options,
+            (Some(""), u64::MAX),
+            &mut file_loader(self.files),
+        )
+        .ok()?;
+        let cut = TimedScript::until(script.commands(), &whole.began, violation.at);
+        let instant = Time::from_millis(1);
+        let (treated, control) = match remedy {
+            Remedy::Repair(commands, goal) => return self.repair(&cut, violation, commands, goal),
+            Remedy::Set(key, value) => (cut.clone().with_setting(key, value), cut),
+            Remedy::WaitBefore(word, length) => (
+                cut.paused(Moment::Before, word, length)?,
+                cut.paused(Moment::Before, word, instant)?,
+            ),
+            Remedy::WaitAfter(word, length) => (
+                cut.paused(Moment::After, word, length)?,
+                cut.paused(Moment::After, word, instant)?,
+            ),
+            Remedy::SnapshotAfter(word) => {
+                let paused = cut.paused(Moment::After, word, Time::from_secs(4))?;
+                (
+                    paused
+                        .clone()
+                        .with_setting("metadata.log.max.snapshot.interval.ms", "1000"),
+                    paused,
+                )
+            }
+            Remedy::Upgrade(release) => {
+                let releases = self.scenario.releases().chain(options.release);
+                options.release = releases
+                    .chain([release])
+                    .max_by_key(|release| release.base());
+                (cut.clone(), cut)
+            }
+        };
+        let ending = [Timing::RunFor(AFTERMATH).into()];
+        let before =
+            failures(&self.run_with(&control.followed_by(&ending), &self.plain_options())?);
+        let after = failures(&self.run_with(&treated.followed_by(&ending), &options)?);
+        let (failure, known) = (Failure::of(violation), &before | &failures(&whole.run));
+        Some(if after.contains(&failure) {
+            RemedyEffect::Fails
+        } else if !before.contains(&failure) {
+            RemedyEffect::Unknown
+        } else if after.is_subset(&known) {
+            RemedyEffect::Helps
+        } else {
+            RemedyEffect::Fails
+        })
+    }
+
+    fn repair(
+        self,
+        cut: &TimedScript,
+        violation: &Violation,
+        commands: &[&str],
+        goal: &str,
+    ) -> Option<RemedyEffect> {
+        let node = violation.node.map(|node| node.to_string());
+        let parse = |line: &str| match &node {
+            Some(node) => parse_command(&line.replace("NODE", node)).ok(),
+            None => parse_command(line).ok(),
+        };
+        let (cut, options) = (cut.ending_at(violation.at), self.plain_options());
+        let outcome = |commands: &[&str]| {
+            let lines = END_OF_FAULTS.iter().chain(commands).chain(&["run 30s"]);
+            let lines: Vec<Command> = lines.map(|line| parse(line)).collect::<Option<_>>()?;
+            let run = self.run_with(&cut.followed_by(&lines), &options)?;
+            let goal = parse(&format!("expect {goal}"))?;
+            Some((run.holds(goal.condition()?), failures(&run)))
+        };
+        let ((holds_anyway, before), (holds, after)) = (outcome(&[])?, outcome(commands)?);
+        Some(match (holds_anyway, holds && after.is_subset(&before)) {
+            (true, _) => RemedyEffect::Unknown,
+            (false, true) => RemedyEffect::Helps,
+            (false, false) => RemedyEffect::Fails,
+        })
+    }
+
+    /// `None` if a command cannot be executed.
+    fn run_with(self, scenario: &Scenario, options: &Options) -> Option<Run> {
+        let (run, is_complete) =
+            attempt(scenario, options, Time::MAX, &mut file_loader(self.files))?;
+        is_complete.then_some(run)
+    }
+}
+
+/// The violations and the exits of a run.
+fn failures(run: &Run) -> BTreeSet<Failure> {
+    let summary = run.check_summary();
+    let exits = summary.process_exits.iter().map(|exit| &exit.violation);
+    summary
+        .violations()
+        .iter()
+        .chain(exits)
+        .map(Failure::of)
+        .collect()
+}

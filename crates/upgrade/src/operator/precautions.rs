@@ -1,0 +1,113 @@
+//! Takes the [`Precaution`]s of a path.
+
+use determinism::Time;
+use engine::operator::Purpose;
+use engine::run::Run;
+use records::NodeId;
+use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
+use scenario::action::Nodes;
+use scenario::condition::Fact;
+use workload::supports;
+
+use super::{Operator, TIMEOUT};
+use crate::precaution::Precaution;
+use crate::step::{FeatureLevel, Step};
+
+impl Operator<'_> {
+    pub(super) fn takes(&self, precaution: Precaution) -> bool {
+        self.path.precautions.contains(&precaution)
+    }
+
+    pub(super) fn take_precautions(&mut self, step: Step) -> Option<()> {
+        let path = self.path;
+        if step.release().is_some() {
+            for config in path.configs.iter().filter(|config| path.gives_up(config)) {
+                self.alter(config, &config.key, None)?;
+            }
+            if self.takes(Precaution::SnapshotBeforeRoll) {
+                self.await_snapshots();
+            }
+        }
+        if !matches!(step, Step::Upgrade(_)) {
+            return Some(());
+        }
+        if self.takes(Precaution::WaitBeforeDynamicQuorum) && self.changes(KRAFT_VERSION) {
+            self.cluster.run_for(Time::from_secs(60));
+        }
+        if self.takes(Precaution::RenewRetiredControllers) {
+            let (members, all) = (
+                self.goal.nodes(),
+                (1..).take(self.goal.highest_controller_id),
+            );
+            for id in all.map(NodeId).filter(|id| !members.contains(id)) {
+                // The node's own files may keep it from starting, so it gets new ones.
+                let format = crate::preamble::observer_format(self.goal, id);
+                self.cluster.perform(format);
+                self.cluster.start(id, self.goal.release);
+                self.wait_for([Fact::Registered(Nodes::single(id))], Purpose::CatchUp)?;
+                self.operator().stop(&Nodes::single(id), None).ok()?;
+            }
+        }
+        Some(())
+    }
+
+    /// Whether the step gives this feature another level.
+    fn changes(&self, feature: &str) -> bool {
+        let level = Fact::Feature(feature.to_owned(), self.goal.level(feature), None);
+        !self.cluster.run.holds(&level.into())
+    }
+
+    fn await_snapshots(&mut self) {
+        let offset = self.cluster.run.high_watermark();
+        self.cluster.run_until(TIMEOUT, |run| {
+            let mut nodes = run.world().machines().filter_map(world::Machine::process);
+            nodes.all(|node| {
+                node.latest_snapshot()
+                    .is_some_and(|snapshot| snapshot.offset >= offset)
+            })
+        });
+    }
+
+    /// Whether the operator holds back an upgrade, because a voter runs a release without its level.
+    pub(super) fn holds_back(&self, update: FeatureLevel) -> bool {
+        let mut releases = self
+            .goal
+            .voters
+            .iter()
+            .filter_map(|id| self.cluster.director.release_of(*id));
+        self.takes(Precaution::CheckVoters)
+            && releases.any(|release| !supports(release, update.deciding_feature(), update.level))
+    }
+
+    /// Whether the step enables or disables ELR, and the operator checks the partitions for that.
+    fn checks_partitions(&self) -> bool {
+        self.takes(Precaution::CheckPartitions) && self.changes(ELIGIBLE_LEADER_REPLICAS_VERSION)
+    }
+
+    /// Waits until ELR may be enabled or disabled. `None` if that moment does not come.
+    pub(super) fn await_healthy_partitions(&mut self) -> Option<()> {
+        if !self.checks_partitions() {
+            return Some(());
+        }
+        self.wait_for([Fact::RequestsCompleted, Fact::Writable], Purpose::CatchUp)?;
+        self.cluster.run_until(TIMEOUT, has_healthy_partitions);
+        has_healthy_partitions(&self.cluster.run).then_some(())
+    }
+}
+
+fn has_healthy_partitions(run: &Run) -> bool {
+    run.leading_process().is_some_and(|node| {
+        let mut partitions = node
+            .image()
+            .topics()
+            .iter()
+            .flat_map(image::parts::topics::TopicImage::partitions);
+        partitions.all(|partition| {
+            partition.leader >= 0
+                && partition
+                    .eligible_leader_replicas
+                    .as_ref()
+                    .is_none_or(Vec::is_empty)
+        })
+    })
+}
