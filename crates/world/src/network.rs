@@ -246,6 +246,15 @@ impl Network {
         };
     }
 
+    /// The links whose host name resolves to another machine.
+    pub fn misresolved(&self) -> Vec<Direction> {
+        let wrong = self
+            .dns_overrides
+            .iter()
+            .filter(|(_, result)| matches!(result, DnsResult::Machine(_)));
+        wrong.map(|(direction, _)| *direction).collect()
+    }
+
     /// The result when `direction.from` looks up the host name of `direction.to`.
     pub fn dns_result(&self, direction: Direction) -> DnsResult {
         let overridden = self.dns_overrides.get(&direction).copied();

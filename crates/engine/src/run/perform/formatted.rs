@@ -59,6 +59,8 @@ impl Run {
         files.changed = changed
             .iter()
             .map(|file| (path::normalize(file), disk.has_entry(file)))
+            // A power loss during this run can take a file that an earlier, interrupted run had not synced.
+            .filter(|(_, exists)| has_succeeded || *exists)
             .collect();
         files.has_succeeded = has_succeeded;
         // A build of Kafka may write that file on purpose, for older servers. `--baseline` shows it as a difference.

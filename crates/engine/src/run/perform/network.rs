@@ -133,7 +133,13 @@ impl Run {
                 self.repair(&link(b, a), span);
             }
             NetworkAction::MendOneWay(link) => self.repair(link, span),
-            NetworkAction::Heal => self.world.network_mut().heal(),
+            NetworkAction::Heal => {
+                // A connection to a wrong machine would outlast the name that has led there.
+                for direction in self.world.network().misresolved() {
+                    self.world.break_connections(direction.from, direction.to);
+                }
+                self.world.network_mut().heal();
+            }
             NetworkAction::Delay(link, by) => {
                 let directions = self.directions(link, span);
                 let delay = self.world.network().default_delay() + *by;
