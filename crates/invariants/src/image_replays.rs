@@ -15,7 +15,7 @@ use super::image_replay::ImageReplay;
 use super::model_history::ModelHistory;
 use super::observation::{Observed, ObservedImage};
 use super::plain_entries::Key;
-use super::plain_state::{PlainHistory, PlainState};
+use super::plain_state::{ImageSum, PlainHistory, PlainState};
 use super::record_difference::{DifferingRecord, describe, differing_records};
 use super::shared_batches::SharedBatches;
 use super::skip::{Skip, Subject};
@@ -61,6 +61,8 @@ pub(super) struct ReplayInput<'a> {
 pub(super) struct ImageReplays {
     by_release: BTreeMap<&'static str, ImageReplay>,
     plain_history: PlainHistory,
+    /// The image that was last compared with the plain state.
+    last_image: ImageSum,
     pub(super) model: ModelHistory,
     /// The offset from which all committed records are known.
     start: i64,
@@ -345,7 +347,8 @@ impl ImageReplays {
             return ReplayResult::Equal;
         }
         let state = self.plain_history.state(input.committed, index);
-        let sum = state.sum_minus(view.image);
+        self.last_image.move_to(view.image);
+        let sum = state.sum_minus(&self.last_image);
         if sum != 0 && !self.dropped_sums.contains(&(release.name(), sum)) {
             let supported = releases::SupportedConfigs::from_rules(view.rules);
             let is_kept = &mut |key: &Key| !key.is_dropped_by(supported);

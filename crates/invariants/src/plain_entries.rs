@@ -1,6 +1,7 @@
 //! Converts records and images to the entries of a `PlainState`, a flat map of the metadata. An entry consists of a key, and a hash of
 //! the key and the value.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::hash::Hash;
 use std::sync::Arc;
@@ -189,7 +190,12 @@ fn visit_credential(record: &UserScramCredentialRecord, visit: &mut Visitor<'_>)
     emit(key, value, visit);
 }
 
-pub(crate) fn entries_of_image(image: &MetadataImage, visit: &mut Visitor<'_>) {
+/// Visits the entries of `image`. Topics, configs and credentials that are the same in `other` may be left out.
+pub(crate) fn entries_of_image(
+    image: &MetadataImage,
+    other: &MetadataImage,
+    visit: &mut Visitor<'_>,
+) {
     let features = image.features();
     let levels = features.levels().filter(|(name, _)| *name != KRAFT_VERSION);
     let version = features.metadata_version();
@@ -202,16 +208,20 @@ pub(crate) fn entries_of_image(image: &MetadataImage, visit: &mut Visitor<'_>) {
     for record in image.cluster().brokers() {
         visit_broker(record, visit);
     }
-    for topic in image.topics().iter() {
+    for topic in image.topics().changed_or_all(other.topics(), false) {
         emit(Key::Topic(topic.id()), topic.name(), visit);
         for record in topic.partitions() {
             emit(Key::Partition(topic.id(), record.partition_id), (), visit);
         }
     }
-    for (kind, resource, name, value) in image.configs().iter() {
-        emit(Key::Config(kind, resource, name), value, visit);
+    let resources: BTreeSet<_> = image.configs().changed_resources(other.configs()).collect();
+    for (kind, resource) in resources {
+        for (name, value) in image.configs().for_resource(*kind, resource) {
+            emit(Key::Config(*kind, resource, name), value, visit);
+        }
     }
-    for record in image.scram().iter() {
+    let users = image.scram().changed_keys(other.scram()).into_iter();
+    for record in users.filter_map(|(mechanism, user)| image.scram().get(mechanism, user)) {
         visit_credential(record, visit);
     }
     if let Some(next) = image.producer_ids().next_producer_id() {

@@ -61,15 +61,15 @@ impl PlainState {
 
     pub(crate) fn from_image(image: &MetadataImage) -> Self {
         let mut state = PlainState::default();
-        entries_of_image(image, &mut |key, hash| state.set(key, hash, None));
+        entries_of_image(image, &MetadataImage::default(), &mut |key, hash| {
+            state.set(key, hash, None)
+        });
         state
     }
 
-    /// The sum of this state minus that of the entries of `image`. It is 0 if they are equal, and constant while the same entries differ.
-    pub(crate) fn sum_minus(&self, image: &MetadataImage) -> u64 {
-        let mut sum = self.sum;
-        entries_of_image(image, &mut |_, hash| sum = sum.wrapping_sub(hash));
-        sum
+    /// The sum of this state minus that of an image. It is 0 if they are equal, and constant while the same entries differ.
+    pub(crate) fn sum_minus(&self, image: &ImageSum) -> u64 {
+        self.sum.wrapping_sub(image.sum)
     }
 
     fn set(&mut self, key: Key<&str>, hash: u64, topic: Option<&str>) {
@@ -167,6 +167,29 @@ impl PlainState {
             None => format!("{key} should not exist"),
         };
         Some((key.clone(), text))
+    }
+}
+
+/// An image with the sum of the hashes of its entries. The sum of the next image needs only the entries that differ.
+#[derive(Clone, Default)]
+pub(crate) struct ImageSum {
+    image: MetadataImage,
+    sum: u64,
+}
+
+/// This output is hashed to detect equal simulation states, to which a cache makes no difference.
+impl std::fmt::Debug for ImageSum {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("ImageSum").finish_non_exhaustive()
+    }
+}
+
+impl ImageSum {
+    pub(crate) fn move_to(&mut self, image: &MetadataImage) {
+        let ImageSum { image: old, sum } = self;
+        entries_of_image(old, image, &mut |_, hash| *sum = sum.wrapping_sub(hash));
+        entries_of_image(image, old, &mut |_, hash| *sum = sum.wrapping_add(hash));
+        old.clone_from(image);
     }
 }
 

@@ -3,19 +3,25 @@
 use std::sync::Arc;
 
 use determinism::java::HashTable;
-use imbl::OrdMap;
+use imbl::{OrdMap, OrdSet};
 use records::metadata::{
     AccessControlEntryRecord, RemoveAccessControlEntryRecord, VersionedRecord,
 };
 use records::{TaggedFields, Uuid};
 
 use crate::parts::{insert, remove};
-use crate::{ApplyError, Delta, Part};
+use crate::{ApplyError, Delta, Part, entry_hash};
 
 /// All access control entries by id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AclsImage {
     entries: OrdMap<Uuid, Arc<AccessControlEntryRecord>>,
+    /// The ids, by a hash of the principal and the resource name. `None` is only the lower bound of a range.
+    index: OrdSet<(u64, Option<Uuid>)>,
+}
+
+fn index_key(principal: &str, resource_name: &str) -> u64 {
+    entry_hash::hash_fields("acl", &[principal.as_bytes(), resource_name.as_bytes()])
 }
 
 /// The record version in which entries are encoded for hashing.
@@ -32,6 +38,35 @@ impl AclsImage {
         self.entries.get(&id).map(AsRef::as_ref)
     }
 
+    /// The entries of a principal for the resources with this name.
+    pub fn of<'a>(
+        &'a self,
+        principal: &'a str,
+        resource_name: &'a str,
+    ) -> impl Iterator<Item = &'a AccessControlEntryRecord> {
+        let key = index_key(principal, resource_name);
+        let ids = self
+            .index
+            .range((key, None)..)
+            .take_while(move |(other, _)| *other == key);
+        let entries = ids.filter_map(|(_, id)| self.get((*id)?));
+        entries.filter(move |entry| {
+            entry.principal == principal && entry.resource_name == resource_name
+        })
+    }
+
+    /// The ids of the entries that differ between this image and `other`.
+    pub fn changed_ids<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = Uuid> {
+        crate::parts::changed_entries(&self.entries, &other.entries).map(|(id, _)| *id)
+    }
+
+    fn unindex(&mut self, id: Uuid) {
+        if let Some(old) = self.entries.get(&id) {
+            self.index
+                .remove(&(index_key(&old.principal, &old.resource_name), Some(id)));
+        }
+    }
+
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
@@ -45,6 +80,11 @@ impl AclsImage {
         delta.touch(Part::Acls);
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
+        self.unindex(record.id);
+        self.index.insert((
+            index_key(&entry.principal, &entry.resource_name),
+            Some(record.id),
+        ));
         insert(&mut self.entries, record.id, entry, hash, HASHED_VERSION);
     }
 
@@ -55,6 +95,7 @@ impl AclsImage {
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
         delta.touch(Part::Acls);
+        self.unindex(record.id);
         match remove(&mut self.entries, &record.id, hash, HASHED_VERSION) {
             Some(_) => Ok(()),
             None => Err(ApplyError::UnknownAcl { id: record.id }),

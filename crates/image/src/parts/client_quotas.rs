@@ -38,6 +38,19 @@ impl ClientQuotasImage {
             .map(|((entity, key), value)| (entity, key.as_str(), *value))
     }
 
+    /// The value of one quota.
+    pub fn get(&self, entity: Entity, key: &str) -> Option<Float64> {
+        self.quotas.get(&(entity, key.to_owned())).copied()
+    }
+
+    /// The entities and keys whose quotas differ between this image and `other`.
+    pub fn changed_keys<'a>(
+        &'a self,
+        other: &'a Self,
+    ) -> impl Iterator<Item = &'a (Entity, String)> {
+        crate::parts::changed_entries(&self.quotas, &other.quotas).map(|(key, _)| key)
+    }
+
     pub fn is_empty(&self) -> bool {
         self.quotas.is_empty()
     }

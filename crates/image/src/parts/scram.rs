@@ -1,5 +1,6 @@
 //! SCRAM credentials (`4.4:metadata/…/image/ScramImage.java`, `ScramDelta.java`).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use imbl::OrdMap;
@@ -39,8 +40,21 @@ impl ScramImage {
 
     /// Whether the user has a credential for this mechanism.
     pub fn has(&self, mechanism: i8, user: &str) -> bool {
+        self.get(normalize_mechanism(mechanism), user).is_some()
+    }
+
+    /// The credential of a user for exactly this mechanism.
+    pub fn get(&self, mechanism: i8, user: &str) -> Option<&UserScramCredentialRecord> {
         self.credentials
-            .contains_key(&(normalize_mechanism(mechanism), user.to_owned()))
+            .get(&(mechanism, user.to_owned()))
+            .map(AsRef::as_ref)
+    }
+
+    /// The mechanisms and users whose credentials differ between this image and `other`.
+    pub fn changed_keys<'a>(&'a self, other: &'a Self) -> BTreeSet<(i8, &'a str)> {
+        crate::parts::changed_entries(&self.credentials, &other.credentials)
+            .map(|((mechanism, user), _)| (*mechanism, user.as_str()))
+            .collect()
     }
 
     pub fn is_empty(&self) -> bool {

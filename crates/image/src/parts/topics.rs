@@ -1,5 +1,6 @@
 //! Topics and partitions (`4.4:metadata/…/image/TopicsImage.java`, `TopicsDelta.java`, `TopicDelta.java`).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use determinism::java::HashTable;
@@ -83,6 +84,24 @@ impl TopicsImage {
     /// The names of the topics that differ between this image and `other`. A topic that both images have appears twice.
     pub fn changed_names<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a str> {
         crate::parts::changed_entries(&self.by_id, &other.by_id).map(|(_, topic)| topic.name())
+    }
+
+    /// The ids of the topics that differ between this image and `other`. The time depends on their number, if one image came from the other.
+    pub fn changed_ids(&self, other: &Self) -> BTreeSet<Uuid> {
+        crate::parts::changed_entries(&self.by_id, &other.by_id)
+            .map(|(id, _)| *id)
+            .collect()
+    }
+
+    /// The topics that `old` has not, or has in another state; or else all. They are ordered by id.
+    pub fn changed_or_all(&self, old: &Self, wants_all: bool) -> Vec<&TopicImage> {
+        if wants_all {
+            return self.iter().collect();
+        }
+        self.changed_ids(old)
+            .into_iter()
+            .filter_map(|id| self.by_id(id))
+            .collect()
     }
 
     pub fn is_empty(&self) -> bool {

@@ -8,7 +8,8 @@ use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use image::parts::topics::TopicImage;
 use protocol::controller::{
-    ControllerRequest, ControllerResponse, RequestError, RequestedBrokerState, ResourceKind,
+    ControllerRequest, ControllerResponse, QuotaEntity, RequestError, RequestedBrokerState,
+    ResourceKind,
 };
 use records::metadata::RegisterBrokerRecord;
 use releases::Rules;
@@ -84,7 +85,7 @@ impl<'a> Exchange<'a> {
         }
     }
 
-    /// Returns the metadata before the request, and after it unless it wrote nothing. For speed, unrelated topics are omitted.
+    /// Returns the metadata before the request, and after it unless it wrote nothing. What it neither names nor changes is omitted.
     /// `is_shutting_down` is about the session of the sender.
     pub(super) fn metadata(&self, is_shutting_down: bool) -> (Metadata, Option<Metadata>) {
         let [before, after] = self.states.map(|state| &state.image);
@@ -111,8 +112,70 @@ impl<'a> Exchange<'a> {
             topics.extend(requested);
             topics
         });
-        let convert = |image| Metadata::from_image(image, topics.as_ref());
+        let convert = |image| {
+            let mut metadata = Metadata::without_security(image, topics.as_ref());
+            self.add_security(&mut metadata, image);
+            metadata
+        };
         (convert(before), (!is_unchanged).then(|| convert(after)))
+    }
+
+    /// Adds the ACLs, credentials and quotas of `image` that the request names or changes.
+    fn add_security(&self, metadata: &mut Metadata, image: &MetadataImage) {
+        let [before, after] = self.states.map(|state| &state.image);
+        let mut acls: BTreeSet<_> = before.acls().changed_ids(after.acls()).collect();
+        let mut users = before.scram().changed_keys(after.scram());
+        let quotas = before.client_quotas().changed_keys(after.client_quotas());
+        let mut quotas: Vec<(QuotaEntity, &str)> = quotas
+            .map(|(entity, key)| (entity.clone().into_iter().collect(), key.as_str()))
+            .collect();
+        match self.request {
+            ControllerRequest::CreateAcls(bindings) => {
+                let similar = bindings
+                    .iter()
+                    .flat_map(|new| image.acls().of(&new.principal, &new.resource_name));
+                acls.extend(similar.map(|acl| acl.id));
+            }
+            ControllerRequest::DeleteAcls(_) => acls.extend(image.acls().iter().map(|acl| acl.id)),
+            ControllerRequest::AlterScramCredentials(request) => {
+                users.extend(
+                    request
+                        .deletions
+                        .iter()
+                        .map(|(user, mechanism)| (*mechanism, user.as_str())),
+                );
+                users.extend(
+                    request
+                        .upsertions
+                        .iter()
+                        .map(|new| (new.mechanism, new.user.as_str())),
+                );
+            }
+            ControllerRequest::AlterClientQuotas(request) => {
+                for (entity, changes) in &request.entries {
+                    quotas.extend(
+                        changes
+                            .iter()
+                            .map(|(key, _)| (entity.clone(), key.as_str())),
+                    );
+                }
+            }
+            _ => {}
+        }
+        metadata.add_acls(acls.into_iter().filter_map(|id| image.acls().get(id)));
+        metadata.add_credentials(
+            users
+                .into_iter()
+                .filter_map(|(mechanism, user)| image.scram().get(mechanism, user)),
+        );
+        for (entity, key) in quotas {
+            let value = image
+                .client_quotas()
+                .get(entity.clone().into_iter().collect(), key);
+            metadata
+                .quotas
+                .extend(value.map(|value| ((entity, key.to_owned()), value)));
+        }
     }
 
     /// The registration of a broker whose heartbeat cannot change a partition without changing this registration. Most requests are such.

@@ -224,8 +224,47 @@ impl Metadata {
         }
     }
 
-    /// Converts an image. If `only_topics` is set, all other topics are omitted.
-    pub(super) fn from_image(image: &MetadataImage, only_topics: Option<&BTreeSet<&str>>) -> Self {
+    /// Converts a whole image.
+    pub(super) fn from_image(image: &MetadataImage) -> Self {
+        let mut metadata = Self::without_security(image, None);
+        metadata.add_acls(image.acls().iter());
+        metadata.add_credentials(image.scram().iter());
+        for (entity, key, value) in image.client_quotas().iter() {
+            metadata.quotas.insert(
+                (entity.clone().into_iter().collect(), key.to_owned()),
+                value,
+            );
+        }
+        metadata
+    }
+
+    pub(super) fn add_acls<'a>(
+        &mut self,
+        records: impl Iterator<Item = &'a AccessControlEntryRecord>,
+    ) {
+        for record in records {
+            *self.acls.entry(acl(record)).or_default() += 1;
+        }
+    }
+
+    pub(super) fn add_credentials<'a>(
+        &mut self,
+        records: impl Iterator<Item = &'a UserScramCredentialRecord>,
+    ) {
+        let entries = records.map(|record| {
+            (
+                (record.name.clone(), record.mechanism),
+                Credential::from_record(record),
+            )
+        });
+        self.credentials.extend(entries);
+    }
+
+    /// Converts an image without its ACLs, credentials and quotas. If `only_topics` is set, all other topics are omitted.
+    pub(super) fn without_security(
+        image: &MetadataImage,
+        only_topics: Option<&BTreeSet<&str>>,
+    ) -> Self {
         let mut metadata = Metadata {
             next_producer_id: image.producer_ids().next_producer_id().unwrap_or(0),
             ..Metadata::of_brokers(image.cluster().brokers())
@@ -269,21 +308,6 @@ impl Metadata {
             metadata
                 .configs
                 .insert((kind, name.to_owned(), key.to_owned()), value.to_owned());
-        }
-        for binding in image.acls().iter() {
-            *metadata.acls.entry(acl(binding)).or_default() += 1;
-        }
-        for (entity, key, value) in image.client_quotas().iter() {
-            metadata.quotas.insert(
-                (entity.clone().into_iter().collect(), key.to_owned()),
-                value,
-            );
-        }
-        for credential in image.scram().iter() {
-            metadata.credentials.insert(
-                (credential.name.clone(), credential.mechanism),
-                Credential::from_record(credential),
-            );
         }
         metadata
     }

@@ -150,10 +150,11 @@ impl State {
             }
             MetadataRecord::RemoveAccessControlEntry(record) => {
                 let acl = self.acls.remove(&record.id);
-                if let Some(count) = acl.and_then(|acl| metadata.acls.get_mut(&acl)) {
-                    *count -= 1;
+                if let Some(acl) = acl
+                    && let Some(count @ 2..) = metadata.acls.remove(&acl)
+                {
+                    metadata.acls.insert(acl, count - 1);
                 }
-                metadata.acls.retain(|_, count| *count > 0);
             }
             MetadataRecord::ClientQuota(record) => {
                 let parts = record.entity.iter();
@@ -283,8 +284,7 @@ impl State {
             )
         } else {
             (
-                self.metadata
-                    .difference(&Metadata::from_image(image, None))?,
+                self.metadata.difference(&Metadata::from_image(image))?,
                 None,
             )
         };

@@ -155,11 +155,13 @@ impl<'a> Operations<'a> {
     ) -> impl Iterator<Item = (&'a Metadata, &'a PartitionRecord, &'a PartitionRecord)> {
         let (before, after, course) = (self.before, self.after, self.course);
         let has_broker_changed = course.states.len() > 1;
-        let topics = after.image.topics().iter().filter_map(move |new| {
-            // An unchanged topic is the same allocation in both images.
-            let old = before.image.topics().by_id(new.id())?;
-            (has_broker_changed || !std::ptr::eq(old, new)).then_some((old, new))
-        });
+        let topics = after
+            .image
+            .topics()
+            .changed_or_all(before.image.topics(), has_broker_changed);
+        let topics = topics
+            .into_iter()
+            .filter_map(move |new| Some((before.image.topics().by_id(new.id())?, new)));
         let existing = topics.flat_map(|(old, new)| old.partitions().zip(new.partitions()));
         let created = course.created.iter().filter_map(move |(state, old)| {
             let new = after.partition(old.topic_id, old.partition_id)?;

@@ -154,12 +154,11 @@ impl Partitions {
         let unfenced_or_replaced = &unfenced | &self.replaced_brokers;
         // Two ways to get a fenced leader have their own symptoms, which must not hide another violation.
         let mut result = Ok(());
-        for topic in after.topics().iter() {
+        for topic in after
+            .topics()
+            .changed_or_all(before.topics(), !newly_fenced.is_empty())
+        {
             let old_topic = before.topics().by_id(topic.id());
-            // An unchanged topic is the same allocation in both images.
-            if newly_fenced.is_empty() && old_topic.is_some_and(|old| std::ptr::eq(old, topic)) {
-                continue;
-            }
             for new in topic.partitions() {
                 let old = old_topic.and_then(|topic| topic.partition(new.partition_id));
                 if old == Some(new) && !newly_fenced.iter().any(|id| new.isr.contains(id)) {

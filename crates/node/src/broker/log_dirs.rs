@@ -1,10 +1,11 @@
 //! The partition folders in `log.dirs` (`4.4:storage/…/log/LogManager.java`). Only their `partition.metadata` is written.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, Entry, EntryKind, Operation, path};
 use image::MetadataImage;
+use image::parts::topics::TopicsImage;
 use raft_log::file::{read_if_exists, remove_if_exists};
 use raft_log::offset_checkpoint::{
     CLEAN_SHUTDOWN_FILE, clean_shutdown_epoch, clean_shutdown_marker,
@@ -39,6 +40,10 @@ pub(super) struct LogDirs {
     has_unreadable_dir: bool,
     /// For each partition, the index of its log directory and the path of its folder.
     folders: BTreeMap<Partition, (usize, String)>,
+    /// The topics at the last reconciliation. Only those that have changed since, and the unsettled ones, need the next.
+    reconciled: TopicsImage,
+    /// The topics with a folder that is new, missing, or not where the metadata says.
+    unsettled: BTreeSet<Uuid>,
 }
 
 impl LogDirs {
@@ -55,6 +60,8 @@ impl LogDirs {
             has_unreadable_dir: ids.len() < configured_count,
             dirs: ids.into_iter().map(dir).collect(),
             folders: BTreeMap::new(),
+            reconciled: TopicsImage::default(),
+            unsettled: BTreeSet::new(),
         }
     }
 
@@ -157,6 +164,7 @@ impl LogDirs {
             return rename_folder(disk, &folder, &stray).map_err(BrokerFault::Disk);
         };
         self.dirs[index].partition_count += 1;
+        self.unsettled.insert(partition.0);
         match self.folders.insert(partition, (index, folder.clone())) {
             // Kafka compares the names, not the topic ids (`loadLog` in `4.4:storage/…/log/LogManager.java`).
             Some((_, first)) if path::file_name(&first) == path::file_name(&folder) => {
@@ -183,10 +191,14 @@ impl LogDirs {
         disk: &mut dyn Disk,
         image: &MetadataImage,
     ) -> Result<Assignments, BrokerFault> {
-        let removed: Vec<Partition> = self
-            .folders
-            .keys()
-            .copied()
+        let mut ids = image.topics().changed_ids(&self.reconciled);
+        ids.append(&mut self.unsettled);
+        self.reconciled.clone_from(image.topics());
+        let folders = ids
+            .iter()
+            .flat_map(|id| self.folders.range((*id, i32::MIN)..=(*id, i32::MAX)));
+        let removed: Vec<Partition> = folders
+            .map(|(partition, _)| *partition)
             .filter(|partition| !self.has_replica(image, *partition))
             .collect();
         for partition in removed {
@@ -200,7 +212,7 @@ impl LogDirs {
             }
         }
         let mut misassigned: BTreeMap<Uuid, BTreeMap<Uuid, Vec<i32>>> = BTreeMap::new();
-        for topic in image.topics().iter() {
+        for topic in ids.into_iter().filter_map(|id| image.topics().by_id(id)) {
             for partition in topic.partitions() {
                 let Some(replica) = partition
                     .replicas
@@ -220,6 +232,8 @@ impl LogDirs {
                     .folders
                     .get(&key)
                     .map(|(index, _)| self.dirs[*index].id);
+                self.unsettled
+                    .extend((actual != Some(assigned)).then_some(key.0));
                 if let Some(actual) = actual.filter(|actual| *actual != assigned) {
                     let topics = misassigned.entry(actual).or_default();
                     topics.entry(key.0).or_default().push(key.1);

@@ -2,12 +2,13 @@
 //!
 //! No data is replicated, so a follower counts as caught up once it is unfenced and its log directory is online.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use image::MetadataImage;
+use image::parts::topics::TopicsImage;
 use protocol::controller::{AlteredTopic, IsrChange};
-use records::NodeId;
 use records::metadata::{PartitionRecord, RegisterBrokerRecord};
+use records::{NodeId, Uuid};
 
 const LEADER_RECOVERED: i8 = 0;
 
@@ -16,6 +17,9 @@ const LEADER_RECOVERED: i8 = 0;
 pub struct IsrExpansions {
     image_hash: Option<u64>,
     by_leader: BTreeMap<i32, Vec<AlteredTopic>>,
+    topics: TopicsImage,
+    /// Those of `topics` with a partition that is not settled.
+    unsettled: BTreeSet<Uuid>,
 }
 
 impl IsrExpansions {
@@ -37,7 +41,13 @@ impl IsrExpansions {
             .filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
         let brokers: BTreeMap<_, _> = brokers.map(|broker| (broker.broker_id, broker)).collect();
         self.by_leader.clear();
-        for topic in image.topics().iter() {
+        self.unsettled
+            .append(&mut image.topics().changed_ids(&self.topics));
+        self.topics.clone_from(image.topics());
+        let topic_of = |id: &Uuid| image.topics().by_id(*id);
+        self.unsettled
+            .retain(|id| topic_of(id).is_some_and(|topic| !topic.partitions().all(is_settled)));
+        for topic in self.unsettled.iter().filter_map(topic_of) {
             for partition in topic.partitions() {
                 let Some(change) = isr_change(partition, &brokers) else {
                     continue;
@@ -56,13 +66,18 @@ impl IsrExpansions {
     }
 }
 
+fn is_settled(partition: &PartitionRecord) -> bool {
+    partition.leader_recovery_state == LEADER_RECOVERED
+        && partition.isr.len() == partition.replicas.len()
+}
+
 /// The ISR change to request, if any. After an unclean election, the leader reports its recovery before it expands the ISR.
 fn isr_change(
     partition: &PartitionRecord,
     active_brokers: &BTreeMap<i32, &RegisterBrokerRecord>,
 ) -> Option<IsrChange> {
     let is_recovered = partition.leader_recovery_state == LEADER_RECOVERED;
-    if is_recovered && partition.isr.len() == partition.replicas.len() {
+    if is_settled(partition) {
         return None;
     }
     let replicas = partition.replicas.iter().zip(&partition.directories);

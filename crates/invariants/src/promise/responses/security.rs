@@ -5,6 +5,7 @@ use protocol::api_error::ApiError;
 use protocol::controller::{
     AclBinding, AlterClientQuotas, AlterScramCredentials, Execution, Outcomes, QuotaEntity,
 };
+use records::metadata::AccessControlEntryRecord;
 
 use super::{Images, is_confirmed};
 use crate::Breach;
@@ -15,21 +16,19 @@ impl Images<'_> {
         bindings: &[AclBinding],
         outcomes: &[Result<(), ApiError>],
     ) -> Result<(), Breach> {
-        let [old, new] = [self.before, self.after].map(acls);
         bindings
             .iter()
             .zip(outcomes)
             .try_for_each(|(binding, outcome)| {
-                let count = |acls: &[AclKey<'_>]| {
-                    acls.partition_point(|acl| *acl <= key(binding))
-                        - acls.partition_point(|acl| *acl < key(binding))
-                };
-                self.judge(
-                    outcome.is_ok(),
-                    count(&new) > 0,
-                    count(&old) == count(&new),
-                    || describe_acl(key(binding)),
-                )
+                let [old, new] = [self.before, self.after].map(|image| {
+                    let similar = image.acls().of(&binding.principal, &binding.resource_name);
+                    similar
+                        .filter(|acl| stored_key(acl) == key(binding))
+                        .count()
+                });
+                self.judge(outcome.is_ok(), new > 0, old == new, || {
+                    describe_acl(key(binding))
+                })
             })
     }
 
@@ -69,10 +68,7 @@ impl Images<'_> {
             .chain(upsertions)
             .try_for_each(|(user, mechanism, requested)| {
                 let [old, new] = [self.before, self.after].map(|image| {
-                    let stored = image
-                        .scram()
-                        .iter()
-                        .find(|stored| stored.name == *user && stored.mechanism == mechanism);
+                    let stored = image.scram().get(mechanism, user);
                     stored.map(|stored| (stored.iterations, &stored.salt[..]))
                 });
                 self.judge(
@@ -94,11 +90,9 @@ impl Images<'_> {
             let is_repeated = entries.filter(|(other, _)| other == entity).count() > 1;
             for (key, requested) in changes {
                 let [old, new] = [self.before, self.after].map(|image| {
-                    let mut quotas = image.client_quotas().iter();
-                    let quota = quotas.find(|(other, name, _)| {
-                        name == key && (*other).clone().into_iter().eq(entity.clone())
-                    });
-                    quota.map(|(.., value)| value)
+                    image
+                        .client_quotas()
+                        .get(entity.clone().into_iter().collect(), key)
                 });
                 let is_confirmed = is_confirmed(outcomes, entity, request.execution);
                 let subject = || format!("the quota {key}");
@@ -132,20 +126,21 @@ fn key(acl: &AclBinding) -> AclKey<'_> {
     )
 }
 
+fn stored_key(acl: &AccessControlEntryRecord) -> AclKey<'_> {
+    (
+        [&acl.principal, &acl.resource_name, &acl.host],
+        [
+            acl.resource_type,
+            acl.pattern_type,
+            acl.operation,
+            acl.permission_type,
+        ],
+    )
+}
+
 /// All ACLs, sorted.
 fn acls(image: &MetadataImage) -> Vec<AclKey<'_>> {
-    let keys = image.acls().iter().map(|acl| {
-        (
-            [&*acl.principal, &acl.resource_name, &acl.host],
-            [
-                acl.resource_type,
-                acl.pattern_type,
-                acl.operation,
-                acl.permission_type,
-            ],
-        )
-    });
-    let mut keys: Vec<AclKey<'_>> = keys.collect();
+    let mut keys: Vec<AclKey<'_>> = image.acls().iter().map(stored_key).collect();
     keys.sort_unstable();
     keys
 }
