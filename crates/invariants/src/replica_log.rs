@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use raft_log::batch::{Batch, partition_point_near_end};
 
-use super::content::batch_hash;
+use super::content::{batch_hash, is_no_op};
 use super::shared_batches::{CHUNK_BATCHES, SharedBatches};
 
 /// A batch in the log of a replica.
@@ -89,6 +89,8 @@ pub struct ReplicaLog {
     /// The end of the latest durable snapshot, or 0; `None` if no process has opened the log.
     pub(super) snapshot_end: Option<i64>,
     pub(super) pruned_before: i64,
+    /// The offset after each of the `entries` that is not a no-op.
+    change_ends: Vec<i64>,
 }
 
 impl ReplicaLog {
@@ -146,6 +148,15 @@ impl ReplicaLog {
             .map_or(end, Batch::next_offset)
     }
 
+    /// The offset after the last batch that is not a no-op. Conditions ask for it after every event.
+    pub fn end_of_changes(&self) -> i64 {
+        if self.ranges.is_empty() {
+            self.change_ends.last().copied().unwrap_or(self.start)
+        } else {
+            self.end_before(is_no_op)
+        }
+    }
+
     pub(super) fn starts_at_zero(&self) -> bool {
         self.entries
             .first()
@@ -183,6 +194,8 @@ impl ReplicaLog {
 
     pub(super) fn append(&mut self, batch: &Batch) {
         let prefix = self.begin_append(batch).wrapping_add(batch_hash(batch));
+        self.change_ends
+            .extend((!is_no_op(batch)).then(|| batch.next_offset()));
         self.entries.push(StoredBatch {
             batch: batch.clone(),
             prefix,
@@ -196,11 +209,14 @@ impl ReplicaLog {
 
     pub(super) fn truncate(&mut self, end: i64) {
         self.entries.truncate(self.index_at(end));
+        self.change_ends
+            .truncate(self.change_ends.partition_point(|next| *next <= end));
         self.narrow_ranges(|batches| batches.prefix(end));
     }
 
     pub(super) fn advance_start(&mut self, start: i64) {
         self.entries.drain(..self.index_at(start));
+        self.change_ends.retain(|next| *next > start);
         self.narrow_ranges(|batches| batches.suffix(start));
         self.start = start;
     }

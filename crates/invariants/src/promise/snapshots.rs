@@ -91,6 +91,8 @@ struct WriterState {
     previous_offset: i64,
     /// The latest snapshot, the loader's offset when that snapshot was first seen, and the number of periods since then.
     since_snapshot: Option<(Option<OffsetAndEpoch>, i64, u64)>,
+    /// The offset up to which the batches since that snapshot were counted, and their size.
+    counted: (i64, u64),
     /// The earliest snapshot, and the number of periods for which its deletion has been due.
     pending_deletion: Option<(OffsetAndEpoch, u64)>,
 }
@@ -144,6 +146,9 @@ impl WriterState {
         let previous_offset = std::mem::replace(&mut self.previous_offset, loader_offset);
         let progress = self.since_snapshot.filter(|(id, ..)| *id == latest);
         let (_, start_offset, periods) = progress.unwrap_or((latest, loader_offset, 0));
+        if progress.is_none() {
+            self.counted = (start_offset, 0);
+        }
         self.since_snapshot = Some((latest, start_offset, periods + 1));
         let settings = process.log_config();
         let max_bytes = settings.max_record_bytes_between_snapshots.unsigned_abs();
@@ -154,18 +159,19 @@ impl WriterState {
         if is_snapshot_pending || (!is_past_interval && files.bytes <= 2 * max_bytes) {
             return Ok(());
         }
+        let (counted_offset, counted_bytes) = self.counted;
         let batch_at = |offset| log.batch_at(offset).map(|stored| &stored.batch);
         let mut new_batches = std::iter::successors(batch_at(loader_offset), |batch| {
             batch_at(batch.base_offset() - 1)
         })
-        .take_while(|batch| batch.base_offset() > start_offset)
+        .take_while(|batch| batch.base_offset() > counted_offset)
         .filter(|batch| batch.last_offset() <= loader_offset && !batch.is_control())
         .peekable();
+        let last_offset = new_batches.peek().map(|batch| batch.last_offset());
         // Only a new record triggers a snapshot.
-        let has_new_records = new_batches
-            .peek()
-            .is_some_and(|batch| batch.last_offset() > previous_offset);
-        let bytes: u64 = new_batches.map(|batch| batch.size() as u64).sum();
+        let has_new_records = last_offset > Some(previous_offset);
+        let bytes = counted_bytes + new_batches.map(|batch| batch.size() as u64).sum::<u64>();
+        self.counted = (last_offset.unwrap_or(counted_offset), bytes);
         if bytes > 2 * max_bytes || (is_past_interval && has_new_records) {
             return Err(Breach::SnapshotOverdue { bytes, millis });
         }

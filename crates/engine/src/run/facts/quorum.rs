@@ -1,6 +1,5 @@
 //! Facts about the whole quorum.
 
-use invariants::is_no_op;
 use invariants::one_line::joined;
 use node::{NodeView, RegistrationState, Thread};
 use records::NodeId;
@@ -215,7 +214,7 @@ impl Run {
         let logs = self.observer.invariants().logs();
         let end = logs
             .replica(active)
-            .map_or(0, |log| log.end_before(is_no_op));
+            .map_or(0, invariants::ReplicaLog::end_of_changes);
         let now = self.now();
         let is_behind = |node: &NodeView<'_>| {
             let committed = node.high_watermark();

@@ -6,7 +6,6 @@
 use std::fmt;
 
 use determinism::Time;
-use invariants::is_no_op;
 use node::{Broker, NodeView, RegistrationState};
 use raft::Role;
 use records::{NodeId, ReplicaKey};
@@ -173,7 +172,7 @@ impl Run {
 impl<'a> WritableCluster<'a> {
     fn new(run: &'a Run, leader: NodeView<'a>) -> Self {
         let log = run.observer.invariants().logs().replica(leader.id());
-        let end = log.map_or(0, |log| log.end_before(is_no_op));
+        let end = log.map_or(0, invariants::ReplicaLog::end_of_changes);
         WritableCluster { run, leader, end }
     }
 
