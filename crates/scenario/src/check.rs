@@ -15,7 +15,7 @@ use releases::Rules;
 
 use super::command::Command;
 use super::document::{ExpectedOutcome, Scenario, Statement, statements};
-use super::limits::{MAX_COMMANDS, MAX_NODES};
+use super::limits::{MAX_COMMANDS, MAX_NODES, MAX_TIME};
 use super::names;
 use super::verbs::assertion::Assertion;
 use super::verbs::inspection::Inspection;
@@ -41,9 +41,18 @@ pub fn check(scenario: &Scenario) -> Result<(), Problem> {
     Ok(())
 }
 
-fn check_command_count(scenario: &Scenario) -> CheckResult {
-    let mut count = 0_u64;
+fn check_length(scenario: &Scenario) -> CheckResult {
+    let (mut count, mut micros) = (0_u64, 0_u64);
     for statement in scenario.statements() {
+        micros = micros.saturating_add(fixed_micros(statement));
+        if micros > MAX_TIME.as_micros() {
+            let message = format!(
+                "a scenario has at most {} of simulated time",
+                duration::print(MAX_TIME)
+            );
+            return Err(Problem::new(statement.command.span.clone(), message)
+                .with_suggestion("wait less, or make two scenarios"));
+        }
         count = count.saturating_add(command_count(statement));
         if count > MAX_COMMANDS {
             let message = format!("a scenario executes at most {MAX_COMMANDS} commands");
@@ -54,6 +63,20 @@ fn check_command_count(scenario: &Scenario) -> CheckResult {
         }
     }
     Ok(())
+}
+
+/// The time that a statement waits whatever happens.
+fn fixed_micros(statement: &Statement) -> u64 {
+    match &statement.command.value {
+        Command::Timing(Timing::Repeat(times, body)) => statements(body)
+            .map(fixed_micros)
+            .fold(0, u64::saturating_add)
+            .saturating_mul(u64::from(*times)),
+        Command::Timing(Timing::RunFor(length) | Timing::RunWhile(_, length, _)) => {
+            length.as_micros()
+        }
+        _ => 0,
+    }
 }
 
 /// Checks that the command allows its expected outcome (`demand`), which a `try` or `refused` prefix sets.
@@ -113,7 +136,7 @@ impl Checker {
             self.check_command(&statement.command.value, &statement.command.span)?;
             check_outcome_prefix(statement)?;
         }
-        check_command_count(scenario)
+        check_length(scenario)
     }
 
     fn check_command(&mut self, command: &Command, span: &Span) -> CheckResult {

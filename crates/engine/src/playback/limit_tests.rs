@@ -51,6 +51,7 @@ fn line_length_and_time_are_limited() {
         "run while quiet for 400h",
         "at 400h quorum",
         "run 200h\nrun 200h",
+        "start 1\nrepeat 15\nrun 24h\nend",
     ] {
         assert_reports_limit(&format!("controllers 1\n{text}\n"), &max);
     }
