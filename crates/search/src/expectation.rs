@@ -13,7 +13,7 @@ use engine::playback::{InputFiles, Options, Trial};
 use engine::{ViolationFilter, run_partially};
 use records::NodeId;
 use scenario::action::{ClientAction, Declaration};
-use scenario::condition::Fact;
+use scenario::condition::{Entity, Fact};
 use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
@@ -445,11 +445,22 @@ fn relies_on(expectation: &Command, request: &ClientAction) -> bool {
                     | ClientAction::AddVoterWithDirectory { .. }
                     | ClientAction::RemoveVoter { .. }
             ),
-            Fact::Records(..)
-            | Fact::Partitions(..)
-            | Fact::Response(_)
-            | Fact::Exists(..)
-            | Fact::InIsr(_) => true,
+            Fact::Records(..) | Fact::Partitions(..) | Fact::Response(_) | Fact::InIsr(_) => true,
+            Fact::Exists(entity, _) => may_change(request, entity),
             _ => false,
         })
+}
+
+/// Whether a request can create, change or delete this entity. Requests about others of its kind cannot.
+fn may_change(request: &ClientAction, entity: &Entity) -> bool {
+    let text = request.to_string();
+    // A name in quotes need not be one word.
+    let has = |word: &str| text.contains('"') || text.split(' ').any(|other| other == word);
+    match entity {
+        Entity::Topic { name, .. } | Entity::ScramUser { name, .. } => has(name),
+        Entity::Acl(acl) => has(&acl.principal) || has("delete-acls"),
+        Entity::Config { resource, key, .. } => has(key) || has(&resource.name) || has("cluster"),
+        // The state of a partition also depends on every request about its brokers.
+        _ => true,
+    }
 }
