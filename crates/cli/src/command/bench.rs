@@ -1,5 +1,6 @@
 //! `kraftsim bench`: measures the speed of the simulator with fixed, single-threaded workloads.
 
+mod growth;
 pub(crate) mod process;
 
 use campaign::{Campaign, ProfileKind, bundled_recipe};
@@ -35,6 +36,12 @@ pub struct BenchArgs {
     /// Number of repetitions of each measurement; the median, the fastest and the slowest time are printed
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     pub times: u64,
+    /// Instead of the workloads, measure what ten times the work costs, for all kinds of work or for these
+    #[arg(long, value_name = "WORK,…", num_args = 0.., value_delimiter = ',', conflicts_with = "workloads", hide_possible_values = true, value_parser = PossibleValuesParser::new(growth::names()))]
+    pub growth: Option<Vec<String>>,
+    /// The scenario that `--growth` has this process run as the library would
+    #[arg(long, hide = true)]
+    pub library: Option<std::path::PathBuf>,
     /// The output format.
     #[command(flatten)]
     pub output: OutputArgs,
@@ -164,6 +171,23 @@ struct Measurement {
 
 /// Runs the command.
 pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    if let Some(file) = &args.library {
+        return Ok(if growth::run_like_library(file)? {
+            Exit::Success
+        } else {
+            Exit::Failed
+        });
+    }
+    if let Some(names) = &args.growth {
+        let rows = growth::measure(names)?;
+        match args.output.format() {
+            OutputFormat::Json => {
+                writeln!(console.out, "{}", serde_json::json!({ "growth": rows }))?
+            }
+            OutputFormat::Text => console.print_blocks(&[growth::table(&rows).into()])?,
+        }
+        return Ok(Exit::Success);
+    }
     for (benchmark, default_runs) in BENCHMARKS {
         if !args.workloads.is_empty() && !args.workloads.contains(&benchmark) {
             continue;
