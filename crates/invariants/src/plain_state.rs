@@ -62,7 +62,7 @@ impl PlainState {
     pub(crate) fn from_image(image: &MetadataImage) -> Self {
         let mut state = PlainState::default();
         entries_of_image(image, &MetadataImage::default(), &mut |key, hash| {
-            state.set(key, hash, None)
+            state.set(key, hash, None);
         });
         state
     }

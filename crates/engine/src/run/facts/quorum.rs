@@ -214,7 +214,7 @@ impl Run {
         let logs = self.observer.invariants().logs();
         let end = logs
             .replica(active)
-            .map_or(0, invariants::ReplicaLog::end_of_changes);
+            .map_or(0, invariants::logs::ReplicaLog::end_of_changes);
         let now = self.now();
         let is_behind = |node: &NodeView<'_>| {
             let committed = node.high_watermark();

@@ -172,7 +172,7 @@ impl Run {
 impl<'a> WritableCluster<'a> {
     fn new(run: &'a Run, leader: NodeView<'a>) -> Self {
         let log = run.observer.invariants().logs().replica(leader.id());
-        let end = log.map_or(0, invariants::ReplicaLog::end_of_changes);
+        let end = log.map_or(0, invariants::logs::ReplicaLog::end_of_changes);
         WritableCluster { run, leader, end }
     }
 
