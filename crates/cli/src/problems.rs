@@ -27,7 +27,7 @@ use std::collections::BTreeMap;
 
 /// A violation with its consequences, or the runs of a search that have the same one.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Problem {
+pub(crate) struct ProblemDescription {
     /// What happened, as a sentence without a full stop and without an invariant's id.
     pub(crate) event: String,
     /// The invariant that was violated first, and then those that followed.
@@ -48,16 +48,16 @@ pub(crate) struct Problem {
     pub(crate) blocks: Vec<Block>,
 }
 
-impl Problem {
+impl ProblemDescription {
     /// The problems of one run, the most severe first. A violation is a consequence of an earlier one with the same causes.
-    pub(crate) fn all_of(judgement: &Judgement) -> Vec<Problem> {
+    pub(crate) fn all_of(judgement: &Judgement) -> Vec<ProblemDescription> {
         let accepted = judgement.with_status(Status::Accepted);
         let mut entries: Vec<_> = judgement.failures().chain(accepted).collect();
         entries.sort_by_key(|entry| entry.violation.at);
-        let mut problems: Vec<Problem> = Vec::new();
+        let mut problems: Vec<ProblemDescription> = Vec::new();
         for entry in entries {
-            let new = Problem::of(judgement, entry);
-            let is_origin = |old: &&mut Problem| {
+            let new = ProblemDescription::of(judgement, entry);
+            let is_origin = |old: &&mut ProblemDescription| {
                 (&old.causes, old.is_accepted) == (&new.causes, new.is_accepted)
                     && old.explanation == new.explanation
             };
@@ -77,7 +77,7 @@ impl Problem {
         problems
     }
 
-    pub(crate) fn of(judgement: &Judgement, entry: &JudgedViolation) -> Problem {
+    pub(crate) fn of(judgement: &Judgement, entry: &JudgedViolation) -> ProblemDescription {
         let violation = &entry.violation;
         let by_design = explain_exit(violation);
         let explanation = match &violation.breach {
@@ -95,7 +95,7 @@ impl Problem {
                 format!("Add the line `expect exited {node}`, and do not wait for this node, as `roll` does."),
             )
         });
-        Problem {
+        ProblemDescription {
             event: format!(
                 "After {}{}: {}",
                 violation.at,

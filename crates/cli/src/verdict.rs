@@ -37,7 +37,7 @@ pub struct VerdictArgs {
 }
 
 /// What a command has found.
-pub(crate) struct Verdict<'a> {
+pub(crate) struct CommandOutcome<'a> {
     /// The name of the subcommand.
     pub(crate) command: &'static str,
     pub(crate) batch: &'a Batch,
@@ -50,9 +50,9 @@ pub(crate) struct Verdict<'a> {
     pub(crate) cases: Vec<Case>,
 }
 
-impl<'a> Verdict<'a> {
+impl<'a> CommandOutcome<'a> {
     pub(crate) fn new(command: &'static str, batch: &'a Batch, summary: &'a Summary) -> Self {
-        Verdict {
+        CommandOutcome {
             command,
             batch,
             exit: exit_status(batch),
@@ -63,7 +63,7 @@ impl<'a> Verdict<'a> {
     }
 
     pub(crate) fn accepting(self, accept: &'a [&'static str]) -> Self {
-        Verdict { accept, ..self }
+        CommandOutcome { accept, ..self }
     }
 
     fn result(&self) -> Option<RunResult> {
@@ -187,7 +187,7 @@ impl VerdictArgs {
     pub(crate) fn give<D: Serialize>(
         &self,
         console: &mut Console,
-        verdict: &Verdict<'_>,
+        verdict: &CommandOutcome<'_>,
         document: impl FnOnce() -> D,
     ) -> Result<Exit, CommandError> {
         let unused_accept = verdict.unused_names();

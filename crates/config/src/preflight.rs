@@ -3,7 +3,7 @@
 //! A check reports a problem only if the properties prove it. Whatever depends on a key store, a JAAS file, a plug-in
 //! or an unresolved variable is assumed to work, and [`not_checked`] lists it.
 //!
-//! Reading order: [`Problem`] and [`Cause`], `startup` (why a process exits), `security` (the settings of one
+//! Reading order: [`Misconfiguration`] and [`Cause`], `startup` (why a process exits), `security` (the settings of one
 //! listener), `jaas`, [`rejection`] (why a request fails), `addresses`, `classes`, [`Fix`], [`NotChecked`],
 //! [`RemovedProperty`].
 
@@ -27,7 +27,7 @@ pub use fix::{Fix, PropertyChange};
 pub use jaas::{JaasEntry, JaasError, pseudonym};
 pub use lines::{REDACTED, has_placeholder};
 pub use not_checked::{NotChecked, not_checked};
-pub use problem::{Problem, problems, problems_with};
+pub use problem::{Misconfiguration, problems, problems_with};
 pub use removed::{RemovedProperty, removed_properties};
 pub use requests::{AclMatch, LoadedMetadata, has_unknown_principal, may_reject, rejection};
 pub use start_limits::low_limits;

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use bytes::{Buf as _, BufMut as _, Bytes};
 use determinism::Digest;
-use engine::playback::{Options, ScenarioOutcome, Verdict, run};
+use engine::playback::{Options, ScenarioOutcome, run};
 use node::external::DriverError;
 use releases::Release;
 
@@ -120,7 +120,7 @@ fn a_quorum_of_real_nodes_survives_a_power_loss() {
     let (jars, received) = replay_jars(recorded_exchanges());
     let outcome = run_scenario(SCENARIO, jars).unwrap();
     jars.check().unwrap();
-    assert_eq!(outcome.verdict(), Verdict::Passed, "{:?}", outcome.failures);
+    assert!(outcome.passed(), "{:?}", outcome.failures);
     assert_eq!(outcome.activations.len(), 2);
     assert_eq!(lock(&received).concat().len(), recorded_exchanges().len());
 }

@@ -5,9 +5,9 @@ use std::fmt::{self, Write};
 use determinism::escape_unprintable;
 use summary::{Block, GLUE, Summary, Table, Tone};
 
-use crate::Verdict;
+use crate::ResultSection;
 
-impl fmt::Display for Verdict {
+impl fmt::Display for ResultSection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let class = class(Some(self.summary.tone));
         let only_run = if self.is_of_only_run {
@@ -171,7 +171,7 @@ mod tests {
             Table::new([name], [[Cell::from(name).opening(0)]]).into(),
             Summary::new(Tone::Warning, name, name).into(),
         ]);
-        let html = Verdict::from(summary).to_string();
+        let html = ResultSection::from(summary).to_string();
         assert!(!html.contains(name), "{html}");
         assert_eq!(html.matches("&lt;b>&amp;").count(), 16, "{html}");
     }

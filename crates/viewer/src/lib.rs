@@ -25,8 +25,8 @@ mod recording;
 mod redact;
 mod report;
 mod request;
+mod result_section;
 mod saved;
-mod verdict;
 
 use std::io::{self, BufWriter, Write};
 
@@ -44,9 +44,9 @@ use recording::ReportRun;
 use releases::{KNOWN_BUGS, Release};
 pub use report::Report;
 pub use request::handle_request;
+pub use result_section::ResultSection;
 pub use saved::with_options;
 use serde::Serialize;
-pub use verdict::Verdict;
 use world::TraceOptions;
 
 const PLACEHOLDERS: [&str; 7] = [
@@ -256,7 +256,7 @@ mod tests {
     fn a_playground_is_not_a_report() {
         let (mut playground, mut report) = (Vec::new(), Vec::new());
         write_playground(&mut playground, &[]).expect("memory can be written");
-        let verdict = Verdict::from(summary::Summary::section(""));
+        let verdict = ResultSection::from(summary::Summary::section(""));
         let with_verdict = Report {
             verdict: Some(&verdict),
             ..Report::default()

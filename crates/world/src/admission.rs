@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use config::preflight::{self, AclMatch, Cause, LoadedMetadata, Problem};
+use config::preflight::{self, AclMatch, Cause, LoadedMetadata, Misconfiguration};
 use image::MetadataImage;
 use node::{Destination, NodeView};
 use raft::message::Errors;
@@ -21,7 +21,7 @@ const CLUSTER_NAME: &str = "kafka-cluster";
 
 impl World {
     /// Validates the configurations of all machines. Missing ACLs and SCRAM credentials are reported only after a node loads metadata.
-    pub fn configuration_problems(&self) -> Vec<Problem> {
+    pub fn configuration_problems(&self) -> Vec<Misconfiguration> {
         let nodes = self
             .machines()
             .map(|machine| (machine.config().server(), machine.rules()));

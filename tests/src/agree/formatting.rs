@@ -7,14 +7,14 @@ use std::{fs, io};
 use super::case::{UnpackedCase, files_below, node_folders, relocate_config};
 use super::kraftsim::Kraftsim;
 use super::placeholder::{PlaceholderValues, uuid_bytes};
-use super::{CheckResult, Verdict, fail};
+use super::{Agreement, CheckResult, fail};
 use crate::recorded::golden::FormatInvocation;
 
 /// Formats new log directories with the recorded options, and compares them with those that `kafka-storage format` wrote.
 pub(super) fn check(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()> {
     let steps = &case.spec.steps;
     if !steps.iter().all(|step| step.edits.is_empty()) {
-        return Err(Verdict::Skip("edits between formats".to_owned()));
+        return Err(Agreement::Skip("edits between formats".to_owned()));
     }
     let recorded_dir = case.work_dir().join("formatted");
     let actual_dir = case.work_dir().join("fresh");

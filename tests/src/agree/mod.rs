@@ -33,7 +33,7 @@ pub use table::page;
 
 /// The result of comparing kraftsim with a recorded case.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum Agreement {
     /// Everything that must agree is the same as in real Kafka.
     Agree,
     /// Describes the first difference.
@@ -42,44 +42,47 @@ pub enum Verdict {
     Skip(String),
 }
 
-impl Verdict {
+impl Agreement {
     pub fn name(&self) -> &'static str {
         match self {
-            Verdict::Agree => "agree",
-            Verdict::Differ(_) => "differ",
-            Verdict::Skip(_) => "skip",
+            Agreement::Agree => "agree",
+            Agreement::Differ(_) => "differ",
+            Agreement::Skip(_) => "skip",
         }
     }
 }
 
 /// Compares kraftsim with one recorded case.
-pub fn compare_case(kraftsim: &Kraftsim, case: &RecordedCase) -> Verdict {
+pub fn compare_case(kraftsim: &Kraftsim, case: &RecordedCase) -> Agreement {
     compare_and_count_exits(kraftsim, case).0
 }
 
 /// Compares kraftsim with one recorded case, and counts the process exits whose exceptions were compared.
-pub fn compare_and_count_exits(kraftsim: &Kraftsim, case: &RecordedCase) -> (Verdict, ExitCounts) {
+pub fn compare_and_count_exits(
+    kraftsim: &Kraftsim,
+    case: &RecordedCase,
+) -> (Agreement, ExitCounts) {
     let mut exits = ExitCounts::default();
     let result = match case.unpack() {
         Err(error) => fail(error.to_string()),
         Ok(case) if case.outcome.phases.is_empty() => formatting::check(kraftsim, &case),
         Ok(case) => phases::check(kraftsim, &case, 0, &mut exits),
     };
-    (result.err().unwrap_or(Verdict::Agree), exits)
+    (result.err().unwrap_or(Agreement::Agree), exits)
 }
 
 /// Compares only the last phase of a case whose earlier phases ran a release that is not modelled.
-pub fn compare_last_phase(kraftsim: &Kraftsim, case: &UnpackedCase) -> Verdict {
+pub fn compare_last_phase(kraftsim: &Kraftsim, case: &UnpackedCase) -> Agreement {
     let Some(last_index) = case.outcome.phases.len().checked_sub(1) else {
-        return Verdict::Skip("no server was started".to_owned());
+        return Agreement::Skip("no server was started".to_owned());
     };
     let result = phases::check(kraftsim, case, last_index, &mut ExitCounts::default());
-    result.err().unwrap_or(Verdict::Agree)
+    result.err().unwrap_or(Agreement::Agree)
 }
 
 /// The result of one check. An error holds the final verdict of the case, so that `?` skips the remaining checks.
-type CheckResult<T> = Result<T, Verdict>;
+type CheckResult<T> = Result<T, Agreement>;
 
 fn fail<T>(difference: impl Into<String>) -> CheckResult<T> {
-    Err(Verdict::Differ(difference.into()))
+    Err(Agreement::Differ(difference.into()))
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use super::Verdict;
+use super::Agreement;
 use crate::recorded::KnownDifferences;
 
 impl KnownDifferences {
@@ -13,10 +13,12 @@ impl KnownDifferences {
     }
 
     /// Fails if an unlisted case differs from Kafka, or if a listed case does not.
-    pub fn check_verdict(&self, id: &str, verdict: &Verdict) -> Result<(), String> {
+    pub fn check_verdict(&self, id: &str, verdict: &Agreement) -> Result<(), String> {
         match (verdict, self.reason(id)) {
-            (Verdict::Agree | Verdict::Skip(_), None) | (Verdict::Differ(_), Some(_)) => Ok(()),
-            (Verdict::Differ(description), None) => Err(description.clone()),
+            (Agreement::Agree | Agreement::Skip(_), None) | (Agreement::Differ(_), Some(_)) => {
+                Ok(())
+            }
+            (Agreement::Differ(description), None) => Err(description.clone()),
             (_, Some(_)) => Err("stands in tests/differences.tsv and does not differ".to_owned()),
         }
     }
@@ -69,18 +71,18 @@ struct VerdictCounts {
 }
 
 impl VerdictCounts {
-    fn add(&mut self, verdict: &Verdict) {
+    fn add(&mut self, verdict: &Agreement) {
         self.cases += 1;
         match verdict {
-            Verdict::Agree => self.agree += 1,
-            Verdict::Differ(_) => self.differ += 1,
-            Verdict::Skip(_) => self.skip += 1,
+            Agreement::Agree => self.agree += 1,
+            Agreement::Differ(_) => self.differ += 1,
+            Agreement::Skip(_) => self.skip += 1,
         }
     }
 }
 
 /// Renders the Markdown page from (case id, verdict) pairs.
-pub fn page(verdicts: &[(String, Verdict)], differences: &KnownDifferences) -> String {
+pub fn page(verdicts: &[(String, Agreement)], differences: &KnownDifferences) -> String {
     let mut groups: BTreeMap<&str, VerdictCounts> = BTreeMap::new();
     let mut all = VerdictCounts::default();
     for (id, verdict) in verdicts {
@@ -103,14 +105,14 @@ pub fn page(verdicts: &[(String, Verdict)], differences: &KnownDifferences) -> S
     let (mut differing, mut skipped) = (Vec::new(), Vec::new());
     for (id, verdict) in verdicts {
         match verdict {
-            Verdict::Agree => {}
-            Verdict::Differ(description) => {
+            Agreement::Agree => {}
+            Agreement::Differ(description) => {
                 let reason = differences.reason(id).unwrap_or("no reason known");
                 differing.push(format!(
                     "* `{id}`: {reason}. First difference: `{description}`\n"
                 ));
             }
-            Verdict::Skip(reason) => skipped.push(format!("* `{id}`: {reason}\n")),
+            Agreement::Skip(reason) => skipped.push(format!("* `{id}`: {reason}\n")),
         }
     }
     write_section(&mut page, "Differences", &differing);
@@ -150,19 +152,19 @@ mod tests {
     #[test]
     fn exactly_the_listed_cases_may_differ() {
         let differences = KnownDifferences::parse("case\treason\na-1\tchance\n");
-        let differ = Verdict::Differ("x".to_owned());
+        let differ = Agreement::Differ("x".to_owned());
         assert!(differences.check_verdict("a-1", &differ).is_ok());
-        assert!(differences.check_verdict("a-1", &Verdict::Agree).is_err());
+        assert!(differences.check_verdict("a-1", &Agreement::Agree).is_err());
         assert!(differences.check_verdict("a-2", &differ).is_err());
-        assert!(differences.check_verdict("a-2", &Verdict::Agree).is_ok());
+        assert!(differences.check_verdict("a-2", &Agreement::Agree).is_ok());
     }
 
     #[test]
     fn the_page_counts_by_group_and_lists_each_difference() {
         let verdicts = [
-            ("a-1".to_owned(), Verdict::Differ("log[1]".to_owned())),
-            ("a-2".to_owned(), Verdict::Agree),
-            ("d-1".to_owned(), Verdict::Skip("edits".to_owned())),
+            ("a-1".to_owned(), Agreement::Differ("log[1]".to_owned())),
+            ("a-2".to_owned(), Agreement::Agree),
+            ("d-1".to_owned(), Agreement::Skip("edits".to_owned())),
         ];
         let page = page(
             &verdicts,

@@ -8,7 +8,7 @@ use rayon::prelude::*;
 
 use super::TaskResult;
 use crate::agree::{
-    DiagnosedOutage, ExitCounts, Invocation, Kraftsim, RecordedCase, Verdict, cases_in,
+    Agreement, DiagnosedOutage, ExitCounts, Invocation, Kraftsim, RecordedCase, cases_in,
     causes_page, compare_and_count_exits, diagnose_outages, page,
 };
 use crate::histories::{self, HistoryVerdict, KnownDifferences, Recording};
@@ -76,7 +76,7 @@ pub(super) fn run(args: &Args) -> TaskResult {
     if args.causes {
         return run_diagnoses(args, &kraftsim, &cases);
     }
-    let (verdicts, exits): (Vec<(String, Verdict)>, Vec<ExitCounts>) = cases
+    let (verdicts, exits): (Vec<(String, Agreement)>, Vec<ExitCounts>) = cases
         .par_iter()
         .map(|case| {
             let (verdict, exits) = compare_and_count_exits(&kraftsim, case);
@@ -87,7 +87,7 @@ pub(super) fn run(args: &Args) -> TaskResult {
     let _ = report(args, &verdicts, exits.into_iter().sum());
     let all_agree = !verdicts
         .iter()
-        .any(|(_, verdict)| matches!(verdict, Verdict::Differ(_)));
+        .any(|(_, verdict)| matches!(verdict, Agreement::Differ(_)));
     Ok(all_agree)
 }
 
@@ -200,17 +200,17 @@ fn report_histories(args: &Args, verdicts: &[(String, HistoryVerdict)]) -> io::R
     )
 }
 
-fn report(args: &Args, verdicts: &[(String, Verdict)], exits: ExitCounts) -> io::Result<()> {
+fn report(args: &Args, verdicts: &[(String, Agreement)], exits: ExitCounts) -> io::Result<()> {
     let mut out = io::stdout().lock();
     if args.table {
         return out.write_all(page(verdicts, &KnownDifferences::golden()).as_bytes());
     }
     for (id, verdict) in verdicts {
         match verdict {
-            Verdict::Agree if args.verbose => writeln!(out, "agree   {id}")?,
-            Verdict::Agree => {}
-            Verdict::Differ(difference) => writeln!(out, "differ  {id}: {difference}")?,
-            Verdict::Skip(reason) => writeln!(out, "skip    {id}: {reason}")?,
+            Agreement::Agree if args.verbose => writeln!(out, "agree   {id}")?,
+            Agreement::Agree => {}
+            Agreement::Differ(difference) => writeln!(out, "differ  {id}: {difference}")?,
+            Agreement::Skip(reason) => writeln!(out, "skip    {id}: {reason}")?,
         }
     }
     writeln!(out, "{exits}")?;

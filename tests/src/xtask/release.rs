@@ -9,7 +9,7 @@ use releases::Release;
 use releases::raft::VoterRecords;
 
 use super::TaskResult;
-use crate::agree::{Kraftsim, Verdict, cases_in, compare_case};
+use crate::agree::{Agreement, Kraftsim, cases_in, compare_case};
 use crate::repository;
 use crate::schedules::{
     EventKind, Generator, Kafka, Profile, Recording, Termination, first_difference,
@@ -120,9 +120,9 @@ fn compare_cases(version: &str, model: Release, folder: &Path) -> TaskResult {
         )?;
         for copy in cases_in(scratch.path())? {
             match compare_case(&Kraftsim::in_process(), &copy) {
-                Verdict::Agree => agreed += 1,
-                Verdict::Skip(_) => skipped += 1,
-                Verdict::Differ(difference) => {
+                Agreement::Agree => agreed += 1,
+                Agreement::Skip(_) => skipped += 1,
+                Agreement::Differ(difference) => {
                     differed += 1;
                     println!("{}: {difference}", case.id());
                 }

@@ -4,7 +4,7 @@
 use std::fs;
 
 use kraftsim_tests::agree::{
-    Kraftsim, RecordedCase, Verdict, cases_in, compare_case, compare_last_phase,
+    Agreement, Kraftsim, RecordedCase, cases_in, compare_case, compare_last_phase,
 };
 use kraftsim_tests::cli::{run_cli, run_line};
 use kraftsim_tests::repository;
@@ -20,7 +20,7 @@ fn every_sampled_release_matches_real_kafka() {
     let cases = cases("samples");
     for case in &cases {
         let verdict = compare_case(&Kraftsim::in_process(), case);
-        assert_eq!(verdict, Verdict::Agree, "{}", case.id());
+        assert_eq!(verdict, Agreement::Agree, "{}", case.id());
     }
     for release in ["3.7.2", "3.8.1", "3.9.0", "4.1.0", "4.2.2", "4.3.2"] {
         let is_sampled = cases.iter().any(|case| case.id().contains(release));
@@ -34,7 +34,7 @@ fn a_restart_on_old_directories_matches_real_kafka() {
     assert_eq!(cases.len(), 4, "one for each minor release from 3.3 to 3.6");
     for case in &cases {
         let verdict = compare_last_phase(&Kraftsim::in_process(), &case.unpack().unwrap());
-        assert_eq!(verdict, Verdict::Agree, "{}", case.id());
+        assert_eq!(verdict, Agreement::Agree, "{}", case.id());
     }
 }
 
@@ -44,7 +44,7 @@ fn the_comparison_detects_a_deleted_log_segment() {
     let log = "phase-2/node-1/data/__cluster_metadata-0/00000000000000000000.log";
     fs::remove_file(case.work_dir().join(log)).unwrap();
     let verdict = compare_last_phase(&Kraftsim::in_process(), &case);
-    assert!(matches!(verdict, Verdict::Differ(_)), "{verdict:?}");
+    assert!(matches!(verdict, Agreement::Differ(_)), "{verdict:?}");
 }
 
 #[test]

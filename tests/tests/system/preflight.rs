@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use config::ServerConfig;
-use config::preflight::{Fix, NotChecked, Problem, not_checked, removed_properties};
+use config::preflight::{Fix, Misconfiguration, NotChecked, not_checked, removed_properties};
 use determinism::{Rng, Time};
 use node::NodeConfig;
 use records::NodeId;
@@ -126,7 +126,7 @@ fn problem_names(world: &World) -> Vec<&'static str> {
     let mut problem_names: Vec<_> = world
         .configuration_problems()
         .iter()
-        .map(Problem::name)
+        .map(Misconfiguration::name)
         .collect();
     problem_names.dedup();
     problem_names

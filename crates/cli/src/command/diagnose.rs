@@ -21,7 +21,7 @@ use super::rehearse::runner::Runner;
 use super::rehearse::settings::cluster_options;
 use super::rehearse::{CopiesArgs, cluster, report_interruption};
 use crate::log_args::LogArgs;
-use crate::verdict::{Verdict, VerdictArgs, exit_status};
+use crate::verdict::{CommandOutcome, VerdictArgs, exit_status};
 
 const AFTER_HELP: &str = "\
 The copies run as they are, and as they would be after each recovery procedure. A procedure is shown only if all given nodes are \
@@ -95,7 +95,7 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
         return Ok(exit_status(&batch));
     }
     let summary = answer::summary(&cluster, &diagnosis);
-    let verdict = Verdict::new("diagnose", &batch, &summary);
+    let verdict = CommandOutcome::new("diagnose", &batch, &summary);
     let document = || cluster::with_running_nodes(&cluster, &diagnosis);
     args.output.give(console, &verdict, document)
 }

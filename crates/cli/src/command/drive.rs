@@ -14,7 +14,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 
 use crate::accept::AcceptArgs;
 use crate::log_args::LogArgs;
-use crate::problems::{Problem, acceptance_steps};
+use crate::problems::{ProblemDescription, acceptance_steps};
 use crate::verdict::{exit_status, headline};
 
 /// Arguments of `kraftsim drive`.
@@ -79,10 +79,10 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
 }
 
 fn summary(judgement: &Judgement, release: Release) -> Summary {
-    let problems = Problem::all_of(judgement);
+    let problems = ProblemDescription::all_of(judgement);
     let text = problems
         .first()
-        .map_or("no invariant was violated", Problem::meaning);
+        .map_or("no invariant was violated", ProblemDescription::meaning);
     let unexplained = judgement
         .failures()
         .filter(|entry| judgement.causes_of(entry).is_empty());
@@ -90,7 +90,7 @@ fn summary(judgement: &Judgement, release: Release) -> Summary {
         unexplained.flat_map(|entry| judgement.likely_causes(&entry.violation, &[release]));
     let likely = join(likely.collect::<BTreeSet<_>>(), ", ");
     headline(&Batch::from(judgement.kind()), text)
-        .with_all(problems.iter().map(Problem::summary))
+        .with_all(problems.iter().map(ProblemDescription::summary))
         .with_all((!likely.is_empty()).then(|| Block::step("probably", likely)))
         .with_all(acceptance_steps(&judgement.known_bugs()))
         .with_all(stop_warnings(&judgement.checks()).map(Block::warning))

@@ -30,7 +30,7 @@ use super::run::render::print_search_warnings;
 use crate::accept::AcceptArgs;
 use crate::output::{check_output_file, reject};
 use crate::release_args::{OverrideArgs, release_parser};
-use crate::verdict::{Verdict, VerdictArgs};
+use crate::verdict::{CommandOutcome, VerdictArgs};
 
 const AFTER_HELP: &str = "\
 The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \
@@ -211,8 +211,8 @@ fn output_results(
     let write_result = written.map(|(file, text)| reproducer.write(file, &text, inputs));
     let written = (write_result.as_ref()).and_then(|result| result.as_deref().ok());
     let summary = render::summary((search, args.bounds()), reproducer, written);
-    let verdict =
-        Verdict::new("exhaust", &search.results.batch, &summary).accepting(&args.accept.accept);
+    let verdict = CommandOutcome::new("exhaust", &search.results.batch, &summary)
+        .accepting(&args.accept.accept);
     let document = || document::document((reproducer.source, args.bounds()), search);
     let exit = args.output.give(console, &verdict, document)?;
     write_result.transpose()?;

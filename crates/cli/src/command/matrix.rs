@@ -23,7 +23,7 @@ use super::run::html::HtmlOptions;
 use crate::accept::AcceptArgs;
 use crate::builds::{self, Builds};
 use crate::release_args::release_or_jars_parser;
-use crate::verdict::{Verdict, VerdictArgs, exit_status};
+use crate::verdict::{CommandOutcome, VerdictArgs, exit_status};
 
 const AFTER_HELP: &str = "\
 Each cell is judged as `kraftsim run` judges its scenario. An exit that Kafka makes by design is as expected.
@@ -119,7 +119,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
         return Ok(exit_status(&batch));
     }
     summary.extend(table::sections(&matrix, &verdicts));
-    let verdict = Verdict::new("matrix", &batch, &summary).accepting(&args.accept.accept);
+    let verdict = CommandOutcome::new("matrix", &batch, &summary).accepting(&args.accept.accept);
     args.output.give(console, &verdict, || {
         document::document(&matrix, builds.caveats(), &verdicts)
     })

@@ -228,7 +228,7 @@ fn save_html(
         .collect();
     let mut summary = summary.clone();
     summary.blocks.retain(|block| !times.contains(block));
-    let mut verdict = viewer::Verdict::from(summary);
+    let mut verdict = viewer::ResultSection::from(summary);
     if answer.reports.len() == 1 && args.seeds.is_none() {
         verdict = verdict.of_only_run();
     }

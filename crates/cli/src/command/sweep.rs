@@ -27,7 +27,7 @@ use super::run::report::reproducer;
 use super::run::{self, html};
 use crate::builds::Builds;
 use crate::output::reject;
-use crate::verdict::Verdict;
+use crate::verdict::CommandOutcome;
 
 /// Runs the command.
 pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError> {
@@ -102,7 +102,8 @@ fn output_results(
             .save(file, &reports)
             .map(|access| access.warn(file, console))
     });
-    let verdict = Verdict::new("sweep", &results.batch, &summary).accepting(&args.accept.accept);
+    let verdict =
+        CommandOutcome::new("sweep", &results.batch, &summary).accepting(&args.accept.accept);
     let document = || render::document(results, builds.caveats(), unused_rules);
     let exit = args.output.give(console, &verdict, document)?;
     if args.output.is_text() {

@@ -19,7 +19,7 @@ use self::row::Runner;
 use super::outcomes;
 use crate::accept::AcceptArgs;
 use crate::release_args::{OverrideArgs, release_parser};
-use crate::verdict::{Verdict, VerdictArgs};
+use crate::verdict::{CommandOutcome, VerdictArgs};
 
 const AFTER_HELP: &str = "\
 The plan has four parts: the KIP's states of a directory, every crash point, upgrades and rollbacks, and controls. A control adds a defect \
@@ -100,7 +100,7 @@ pub fn run(args: &TestPlanArgs, console: &mut Console) -> Result<Exit, CommandEr
         .doubts
         .extend(outcomes::doubts(&unused, release.changes()));
     let summary = render::summary((release, &args.accept.flag()), &rows, &batch, &unused);
-    let verdict = Verdict::new("test-plan", &batch, &summary).accepting(&args.accept.accept);
+    let verdict = CommandOutcome::new("test-plan", &batch, &summary).accepting(&args.accept.accept);
     let output = args.output.or_markdown();
     output.give(console, &verdict, || {
         render::document(release, &rows, &unused)

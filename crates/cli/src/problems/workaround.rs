@@ -6,9 +6,9 @@ use search::{Remedy, RemedyEffect, ScenarioInputs};
 use summary::Block;
 use upgrade::Hazard;
 
-use super::Problem;
+use super::ProblemDescription;
 
-impl Problem {
+impl ProblemDescription {
     /// Tries the remedy of each known bug on the run of `inputs`, whose first violation of this problem is `violation`.
     pub(crate) fn try_remedies(&mut self, inputs: ScenarioInputs<'_>, violation: &Violation) {
         let effect = |name: &String| {

@@ -1,4 +1,4 @@
-//! [`Problem`]: a startup or connection failure that can be predicted from the nodes' `server.properties` alone.
+//! [`Misconfiguration`]: a startup or connection failure that can be predicted from the nodes' `server.properties` alone.
 
 use std::fmt;
 
@@ -12,14 +12,14 @@ use crate::{ProcessRole, ServerConfig};
 /// One cause with all the nodes that it affects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Problem {
+pub struct Misconfiguration {
     /// The nodes that exit, reject requests or have the wrong addresses, in ascending order.
     pub nodes: Vec<NodeId>,
     pub cause: Cause,
     pub fix: Fix,
 }
 
-impl Problem {
+impl Misconfiguration {
     /// A stable, machine-readable name.
     pub fn name(&self) -> &'static str {
         self.cause.name()
@@ -31,7 +31,7 @@ impl Problem {
     }
 }
 
-impl fmt::Display for Problem {
+impl fmt::Display for Misconfiguration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let noun = if self.nodes.len() == 1 {
             "node"
@@ -43,7 +43,7 @@ impl fmt::Display for Problem {
 }
 
 /// Returns the problems that occur when all `nodes` start. Configurations that their release cannot parse are skipped.
-pub fn problems(nodes: &[(&ServerConfig, &Rules)]) -> Vec<Problem> {
+pub fn problems(nodes: &[(&ServerConfig, &Rules)]) -> Vec<Misconfiguration> {
     problems_with(nodes, None)
 }
 
@@ -51,7 +51,7 @@ pub fn problems(nodes: &[(&ServerConfig, &Rules)]) -> Vec<Problem> {
 pub fn problems_with(
     nodes: &[(&ServerConfig, &Rules)],
     metadata: Option<&dyn LoadedMetadata>,
-) -> Vec<Problem> {
+) -> Vec<Misconfiguration> {
     let parsed_configs = nodes
         .iter()
         .filter_map(|(config, rules)| config.reparse_with(rules).ok());
@@ -101,7 +101,7 @@ pub fn problems_with(
     let problems = nodes_by_cause.into_iter().map(|(cause, mut affected)| {
         affected.sort_by_key(|config| config.node_id);
         affected.dedup_by_key(|config| config.node_id);
-        Problem {
+        Misconfiguration {
             nodes: affected.iter().map(|config| config.node_id).collect(),
             fix: Fix::for_cause(&cause, &affected, &controllers),
             cause,

@@ -5,7 +5,7 @@ use releases::Release;
 use scenario::{ExpectedOutcome, Problem, parse};
 
 use super::tests::{no_files, on_release, outcome, with_options};
-use super::{Options, Refusals, Verdict, convert_scenario};
+use super::{Options, Refusals, convert_scenario};
 use crate::observer::JournalEvent;
 
 /// A six-line preamble that starts an idle quorum with node 1 as leader.
@@ -51,7 +51,7 @@ fn an_unknown_condition_does_not_pass() {
     );
     let text = format!("{PREAMBLE}never {offline}\ncrash all\nrun 1s\n");
     let result = outcome(&text);
-    assert_eq!(result.verdict(), Verdict::Passed);
+    assert!(result.passed());
     assert_eq!(line_numbers(&text, &result.warnings), [7]);
 }
 
@@ -136,7 +136,7 @@ fn an_assertion_permits_only_the_matching_rejection() {
 fn a_request_that_another_release_refuses_fails() {
     let text = "version 5\nenvironment ideal\ncontrollers 1\nformat 1 metadata-version 4.0-IV3\nstart 1\nrun until quiet within 10s\n\
                 upgrade-feature metadata.version 4.3-IV0\nrun until answered within 10s\n";
-    assert_eq!(outcome(text).verdict(), Verdict::Passed);
+    assert!(outcome(text).passed());
     let older = with_options(text, &on_release(Release::V4_1_2));
     assert_eq!(line_numbers(text, &older.failures), [7]);
     assert!(older.ineffective[0].is_refusal());
@@ -262,11 +262,11 @@ fn a_roll_ends_at_a_node_that_does_not_come_back() {
 
 #[test]
 fn a_transcript_is_absent_or_complete() {
-    assert_eq!(outcome(PREAMBLE).verdict(), Verdict::Passed);
+    assert!(outcome(PREAMBLE).passed());
     let recorded = parse(PREAMBLE)
         .unwrap()
         .bless(PREAMBLE, &outcome(PREAMBLE).printed);
-    assert_eq!(outcome(&recorded).verdict(), Verdict::Passed);
+    assert!(outcome(&recorded).passed());
     assert_eq!(outcome(&format!("{recorded}crash 2\n")).mismatches.len(), 1);
 }
 
@@ -280,14 +280,14 @@ fn a_saved_scenario_has_the_same_run_and_only_the_prefixes_that_it_needs() {
         let commands = scenario.statements().skip(2);
         let has_try =
             commands.map(|statement| statement.expected_outcome() == ExpectedOutcome::Any);
-        (has_try.collect::<Vec<_>>(), outcome(&new).verdict())
+        (has_try.collect::<Vec<_>>(), outcome(&new).passed())
     };
     assert_eq!(
         prefixes(Refusals::Allowed),
-        (vec![false, false, true, true, false], Verdict::Passed)
+        (vec![false, false, true, true, false], true)
     );
     assert_eq!(
         prefixes(Refusals::AsWritten),
-        (vec![true, false, false, false, false], Verdict::Failed)
+        (vec![true, false, false, false, false], false)
     );
 }

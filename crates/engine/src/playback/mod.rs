@@ -60,7 +60,7 @@ pub use executor::{LoadFiles, Options, States, run, run_with_secrets, run_with_s
 pub use external::ExternalRun;
 pub use history::History;
 pub use inspection::inspect;
-pub use outcome::{FinalNodeState, Mismatch, ScenarioOutcome, Verdict};
+pub use outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
 pub use recorder::{MAX_RECORDED_BYTES, StateChange, StateDelta};
 pub use requirements::IneffectiveCommand;
 pub use saver::Stop;

@@ -4,7 +4,7 @@ use records::NodeId;
 use scenario::{check, parse, parse_command};
 
 use super::tests::{no_files, outcome};
-use super::{Options, Refusals, ScenarioOutcome, Verdict, convert_scenario};
+use super::{Options, Refusals, ScenarioOutcome, convert_scenario};
 use crate::observer::EventDetail;
 
 const VOTERS: &str = "controllers 1 2 3;format all;start all;run until stable";
@@ -16,12 +16,7 @@ fn text(version: u32, lines: &str) -> String {
 
 fn passing(version: u32, lines: &str) -> ScenarioOutcome {
     let outcome = outcome(&text(version, lines));
-    assert_eq!(
-        outcome.verdict(),
-        Verdict::Passed,
-        "{lines}: {}",
-        outcome.judgement
-    );
+    assert!(outcome.passed(), "{lines}: {}", outcome.judgement);
     outcome
 }
 
@@ -77,7 +72,7 @@ fn only_synced_only_drops_what_a_killed_node_has_not_synced() {
 fn an_unexpected_exit_fails_in_every_version() {
     for version in 1..=scenario::VERSION {
         let lines = "controllers 1;format 1;start 1;run 2s;upgrade 1 to 4.0.2;run 5s";
-        assert_eq!(outcome(&text(version, lines)).verdict(), Verdict::Failed);
+        assert!(!outcome(&text(version, lines)).passed());
     }
 }
 
@@ -186,11 +181,7 @@ fn a_migrated_file_keeps_its_run() {
         .unwrap();
         assert!(new.starts_with("version 5\n"), "{new}");
         let [before, after] = [&old, &new].map(|text| outcome(text));
-        assert_eq!(
-            (after.hash, after.verdict()),
-            (before.hash, Verdict::Passed),
-            "{new}"
-        );
+        assert_eq!((after.hash, after.passed()), (before.hash, true), "{new}");
     }
 }
 

@@ -82,15 +82,6 @@ pub struct Mismatch {
     pub printed: Vec<String>,
 }
 
-/// Whether the result is as the scenario expects.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    /// The scenario passed: it had no failed expectation, unexpected violation or output mismatch.
-    Passed,
-    /// An expectation or an invariant did not hold, or the output differs.
-    Failed,
-}
-
 impl ScenarioOutcome {
     pub fn final_states(&self) -> &[FinalNodeState] {
         &self.left
@@ -119,11 +110,7 @@ impl ScenarioOutcome {
     }
 
     /// Whether the result is as the scenario expects, including its output.
-    pub fn verdict(&self) -> Verdict {
-        if self.judgement.passed() && self.mismatches.is_empty() {
-            Verdict::Passed
-        } else {
-            Verdict::Failed
-        }
+    pub fn passed(&self) -> bool {
+        self.judgement.passed() && self.mismatches.is_empty()
     }
 }

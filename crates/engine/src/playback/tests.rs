@@ -4,7 +4,7 @@ use bytes::Bytes;
 use releases::Release;
 use scenario::{Problem, parse};
 
-use super::{Options, ScenarioOutcome, Verdict, run};
+use super::{Options, ScenarioOutcome, run};
 use crate::run::BugOverrides;
 
 pub(super) fn no_files(_: &str) -> Result<crate::run::Files, String> {
@@ -58,14 +58,13 @@ fn a_valid_scenario_passes_and_is_deterministic() {
     assert_eq!((first.failures.len(), first.violations.len()), (0, 0));
     assert_eq!(first.hash, second.hash);
     assert_ne!(first.hash, outcome(&format!("{text}run 1s\n")).hash);
-    assert_eq!(
-        first.verdict(),
-        Verdict::Failed,
+    assert!(
+        !first.passed(),
         "the output of `run until` is not in the text"
     );
     assert_eq!(first.mismatches.len(), 1);
     let with_expected_output = parse(&text).unwrap().bless(&text, &first.printed);
-    assert_eq!(outcome(&with_expected_output).verdict(), Verdict::Passed);
+    assert!(outcome(&with_expected_output).passed());
 }
 
 fn without_times(failures: &[Problem]) -> Vec<&str> {

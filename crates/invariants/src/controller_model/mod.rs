@@ -65,7 +65,7 @@ fn session_owner(request: &ControllerRequest) -> Option<i32> {
 /// The result of comparing an [`Exchange`] with the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Verdict {
+pub enum Conformance {
     /// The response and the effect match the model.
     Right,
     /// The response or the effect differs from the model.
@@ -81,17 +81,17 @@ impl Sessions {
     }
 
     /// Compares an exchange with the model. `command` identifies the request in the text of a violation.
-    pub fn check(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
+    pub fn check(&mut self, exchange: Exchange<'_>, command: &str) -> Conformance {
         let rules = exchange.config.release.rules();
         match self.compare(
             exchange,
             Circumstances::of_idle(&rules),
             &mut Coverage::default(),
         ) {
-            Ok(()) => Verdict::Right,
+            Ok(()) => Conformance::Right,
             Err(objection) => objection
                 .into_breach(command)
-                .map_or(Verdict::NotModelled, Verdict::Wrong),
+                .map_or(Conformance::NotModelled, Conformance::Wrong),
         }
     }
 

@@ -56,9 +56,9 @@ fn find_breach(
         Exchange::new(&config, request, &outcome, [&before, &after]),
         "request",
     ) {
-        Verdict::Right => None,
-        Verdict::Wrong(breach) => Some((breach.symptom(), breach.to_string())),
-        Verdict::NotModelled => panic!("the model must cover the request"),
+        Conformance::Right => None,
+        Conformance::Wrong(breach) => Some((breach.symptom(), breach.to_string())),
+        Conformance::NotModelled => panic!("the model must cover the request"),
     }
 }
 

@@ -14,7 +14,7 @@ use super::reproduce::Reproducer;
 use crate::command::run::report::with_text;
 use crate::command::run::run_scenario;
 use crate::output::reject;
-use crate::problems::{Problem, acceptance_steps};
+use crate::problems::{ProblemDescription, acceptance_steps};
 
 pub(in crate::command) fn parse_line_number(text: &str) -> Result<usize, String> {
     let number = text.parse().ok().filter(|number| *number > 0);
@@ -134,7 +134,11 @@ fn own_failure(reproducer: &Reproducer<'_>, accepted: Option<AcceptedBugs>) -> O
         whole(&source.name)
     );
     let summary = Summary::new(Tone::Bad, "error", text)
-        .with_all(Problem::all_of(&judgement).iter().map(Problem::summary))
+        .with_all(
+            ProblemDescription::all_of(&judgement)
+                .iter()
+                .map(ProblemDescription::summary),
+        )
         .with(Block::command("repeat", reproducer.plain_command()));
     Some(summary.with_all(acceptance_steps(&judgement.known_bugs())))
 }

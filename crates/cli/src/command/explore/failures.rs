@@ -24,7 +24,7 @@ use crate::command::run::html::REPORT_FILE;
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
 use crate::command::shrink::{Shrinker, run_shrunk_scenario};
-use crate::problems::Problem;
+use crate::problems::ProblemDescription;
 use crate::verdict::headline;
 
 const SUMMARY_FILE: &str = "failure.json";
@@ -305,12 +305,12 @@ pub(super) fn write_folder(
     summary: &FailureFile,
 ) -> Result<(), Diagnosis> {
     let parent = &args.failures;
-    let problems = Problem::all_of(&shrunk.outcome.judgement);
+    let problems = ProblemDescription::all_of(&shrunk.outcome.judgement);
     let answer = headline(
         &shrunk.batch(),
         format!("{name}, shrunk from seed {}", summary.original_seed),
     )
-    .with_all(problems.iter().map(Problem::summary))
+    .with_all(problems.iter().map(ProblemDescription::summary))
     .with_all(
         summary
             .changed_methods

@@ -15,7 +15,7 @@ use super::{as_scenario, coverage, document, jars, upgrade, verdict};
 use crate::command::run::document::Trace;
 use crate::command::run::html::HtmlOptions;
 use crate::command::{checks, run};
-use crate::verdict::{Verdict, exit_status};
+use crate::verdict::{CommandOutcome, exit_status};
 
 /// Writes the failures and the report, and prints the result. `earlier` has the verdicts and the failing seeds of earlier `--resume` runs.
 pub(super) fn conclude(
@@ -164,7 +164,7 @@ fn print(
     if let Some(report) = traced_run.filter(|_| is_text) {
         run::render::print_trace(console, report)?;
     }
-    let verdict = Verdict::new("explore", findings.batch, &answer).accepting(&args.accept);
+    let verdict = CommandOutcome::new("explore", findings.batch, &answer).accepting(&args.accept);
     let trace = traced_run.map(|report| Trace(&report.outcome.journal));
     let exit = args
         .output

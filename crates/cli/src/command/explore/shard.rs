@@ -13,7 +13,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 use super::arguments::ExploreArgs;
 use super::render;
 use super::stored_options::encode_options;
-use crate::verdict::{Verdict, headline};
+use crate::verdict::{CommandOutcome, headline};
 
 /// The minimum time between periodic saves. A killed shard loses the results since the last save.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
@@ -149,6 +149,6 @@ pub(super) fn run(
         Block::command("file", path.display().to_string()),
         Block::step("next", next),
     ]);
-    let verdict = Verdict::new("explore", &batch, &answer);
+    let verdict = CommandOutcome::new("explore", &batch, &answer);
     args.output.give(console, &verdict, serde_json::Map::new)
 }

@@ -19,7 +19,7 @@ use super::render;
 use super::verdict::{Entry, Failure, accepted_blocks, failure_blocks};
 use crate::command::outcomes::describe_unused;
 use crate::output::strings;
-use crate::verdict::{Verdict, headline};
+use crate::verdict::{CommandOutcome, headline};
 
 const DEFAULT_VOTER_COUNTS: [u64; 2] = [3, 5];
 
@@ -83,7 +83,7 @@ pub(super) fn run(
     progress.finish_and_clear();
     let total = Total::new(args, &rows, planned_cells, started_at.elapsed());
     let answer = answer(args, &rows, &total);
-    let verdict = Verdict::new("explore", &total.batch, &answer).accepting(&args.accept);
+    let verdict = CommandOutcome::new("explore", &total.batch, &answer).accepting(&args.accept);
     args.output
         .give(console, &verdict, || document(args, &rows, &total))
 }

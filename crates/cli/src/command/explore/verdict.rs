@@ -15,7 +15,7 @@ use super::arguments::ExploreArgs;
 use super::comparison;
 use super::meaning::{NO_INVARIANT, meaning};
 use crate::output::join;
-use crate::problems::{Problem, impact, known_bug_steps, sentence};
+use crate::problems::{ProblemDescription, impact, known_bug_steps, sentence};
 
 /// Without `--verbose`, this many failures are described in full, and the others get a row of a table.
 const MAX_PROBLEMS: usize = 2;
@@ -24,7 +24,7 @@ const MAX_ROWS: usize = 5;
 
 /// The seeds that fail in the same way.
 pub(super) struct Failure {
-    pub(super) problem: Problem,
+    pub(super) problem: ProblemDescription,
     /// The id of its first violation, which need not be that of an invariant.
     pub(super) id: String,
     pub(super) seeds: u64,
@@ -75,13 +75,13 @@ impl Failure {
         let event = format!("After {at}{}: {what}", node.unwrap_or_default());
         let is_invariant = ![LoggedFault::ID, NO_INVARIANT].contains(&&*first.id);
         let (origin, explanation) = origin_of(args, summary, first);
-        let problem = Problem {
+        let problem = ProblemDescription {
             event,
             is_by_design: origin.is_none() && explanation.is_some(),
             invariants: Vec::from_iter(is_invariant.then(|| first.id.clone())),
             causes: first.known_bugs.clone(),
             explanation,
-            ..Problem::default()
+            ..ProblemDescription::default()
         };
         Failure {
             problem,
@@ -104,7 +104,7 @@ impl Failure {
             &group.failures[0].violation,
             (group.seeds, group.failures[0].earliest),
         );
-        let Problem {
+        let ProblemDescription {
             invariants, blocks, ..
         } = &mut failure.problem;
         blocks.extend(repeat);

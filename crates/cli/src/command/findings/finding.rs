@@ -9,11 +9,11 @@ use search::Failure;
 use summary::{Block, Summary, Tone};
 
 use crate::output::join;
-use crate::problems::{Problem, impact, sentence};
+use crate::problems::{ProblemDescription, impact, sentence};
 
 pub(crate) enum Finding {
     /// A violation or an exit. If no known bug explains it, its [`Failure`] tells it from others of the same invariant.
-    Violation(Problem, Option<Failure>),
+    Violation(ProblemDescription, Option<Failure>),
     /// A command that fails, or that cannot be executed. The headline identifies it. The block names an accepted bug that may be its cause.
     Line(Summary, Option<Block>),
 }
@@ -33,7 +33,7 @@ impl Finding {
             .first_failure()
             .map(|entry| Failure::of(&entry.violation));
         let mut findings = Vec::new();
-        for mut problem in Problem::all_of(judgement) {
+        for mut problem in ProblemDescription::all_of(judgement) {
             let failure = first.clone().filter(|_| problem.causes.is_empty());
             problem.blocks.extend(failure.as_ref().and(origin.clone()));
             findings.push(Finding::Violation(problem, failure));
@@ -70,7 +70,7 @@ impl Finding {
     /// Whether `other` adds nothing to this finding. A bug that fails one run covers those in which it is accepted.
     pub(super) fn covers(&self, other: &Finding) -> bool {
         // The worst consequence counts, so that a run with a loss is not hidden behind one without.
-        let identity = |problem: &Problem| {
+        let identity = |problem: &ProblemDescription| {
             let worst = problem.invariants.iter().map(|id| impact(id).0).max();
             let cause = (problem.causes.clone(), problem.explanation.clone());
             (cause, problem.invariants.first().cloned(), worst)
@@ -86,7 +86,7 @@ impl Finding {
         }
     }
 
-    /// Like [`Problem::rank`]. A failed line comes after the violations that fail a run.
+    /// Like [`ProblemDescription::rank`]. A failed line comes after the violations that fail a run.
     pub(super) fn rank(&self) -> (bool, Reverse<Option<Severity>>) {
         match self {
             Finding::Violation(problem, _) => {

@@ -16,7 +16,7 @@ use scenario::Scenario;
 use server::{Input, Server};
 use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
-use viewer::{Recording, Report, Verdict};
+use viewer::{Recording, Report, ResultSection};
 
 use super::args::LiveArgs;
 
@@ -105,7 +105,7 @@ pub(super) fn run(
     summary.push(Block::note(NOT_CHECKED_NOTE));
     console.print(&summary, Detail::Brief)?;
     if let Some(report_path) = &args.report {
-        let verdict = Verdict::from(summary);
+        let verdict = ResultSection::from(summary);
         write_report(report_path, path, &verdict, &outcome, files)?;
         writeln!(console.err, "wrote {}", report_path.display())?;
     }
@@ -205,7 +205,7 @@ fn replay(
 fn write_report(
     report_path: &Path,
     recording: &Path,
-    verdict: &Verdict,
+    verdict: &ResultSection,
     outcome: &ScenarioOutcome,
     files: Files,
 ) -> Result<(), Diagnosis> {

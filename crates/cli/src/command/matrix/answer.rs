@@ -14,7 +14,7 @@ use super::table::{Grid, Wording};
 use super::verdicts::Verdicts;
 use crate::command::checks::skip_blocks;
 use crate::output::join;
-use crate::problems::{Problem, acceptance_steps};
+use crate::problems::{ProblemDescription, acceptance_steps};
 use crate::verdict::headline;
 
 /// Everything but the tables, which a report shows as grids.
@@ -27,7 +27,7 @@ pub(super) fn answer(matrix: &Matrix, verdicts: &Verdicts, batch: &Batch) -> Sum
     summary.extend(loss_steps(matrix, verdicts));
     summary.extend(inactive_step(matrix, &outcomes));
     summary.extend(skip_blocks(&verdicts.checks()));
-    summary.extend(problems(verdicts).iter().map(Problem::summary));
+    summary.extend(problems(verdicts).iter().map(ProblemDescription::summary));
     summary.extend(acceptance_steps(&batch.known_bugs()));
     let counts = batch.results().to_string();
     let lines = std::iter::once(counts).chain(verdicts.violation_counts());
@@ -115,14 +115,20 @@ fn inactive_step(matrix: &Matrix, outcomes: &[&CellOutcome]) -> Option<Block> {
 }
 
 /// One problem for each cause, with an example: if possible, a cell that loses records.
-fn problems(verdicts: &Verdicts) -> Vec<Problem> {
+fn problems(verdicts: &Verdicts) -> Vec<ProblemDescription> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for cell in verdicts.cells() {
-        let lines = cell.judgement.failed_lines().map(|line| Problem {
-            event: line.message.clone(),
-            ..Problem::default()
-        });
-        for problem in Problem::all_of(&cell.judgement).into_iter().chain(lines) {
+        let lines = cell
+            .judgement
+            .failed_lines()
+            .map(|line| ProblemDescription {
+                event: line.message.clone(),
+                ..ProblemDescription::default()
+            });
+        for problem in ProblemDescription::all_of(&cell.judgement)
+            .into_iter()
+            .chain(lines)
+        {
             let is_new = problem.causes.is_empty();
             let invariant = problem.invariants.first().filter(|_| is_new).cloned();
             let key = (problem.causes.clone(), invariant, problem.is_accepted);
@@ -137,7 +143,7 @@ fn problems(verdicts: &Verdicts) -> Vec<Problem> {
         problem.blocks = vec![Block::step("in", place)];
         Some(problem)
     });
-    let mut problems: Vec<Problem> = examples.collect();
-    problems.sort_by_key(Problem::rank);
+    let mut problems: Vec<ProblemDescription> = examples.collect();
+    problems.sort_by_key(ProblemDescription::rank);
     problems
 }

@@ -15,7 +15,7 @@ use search::ScenarioInputs;
 use summary::{Block, Summary, Tone, whole};
 
 use super::report::{RunReport, all_runs};
-use crate::problems::{FailedLine, Problem, known_bug_steps, sentence};
+use crate::problems::{FailedLine, ProblemDescription, known_bug_steps, sentence};
 
 /// The number of unchanged lines on each side of a difference.
 const CONTEXT_LINES: usize = 2;
@@ -148,7 +148,7 @@ fn examine<'a>(report: &'a RunReport, span: &'a Span) -> FailedLine<'a> {
 
 fn of_run(report: &RunReport) -> Vec<Finding> {
     let (outcome, text) = (&report.outcome, report.display_text());
-    let problems = Problem::all_of(&outcome.judgement).into_iter();
+    let problems = ProblemDescription::all_of(&outcome.judgement).into_iter();
     let mut all: Vec<Finding> = problems
         .map(|problem| violation(report, &text, problem))
         .collect();
@@ -264,7 +264,7 @@ fn locate(report: &RunReport, violation: &Violation) -> Option<Span> {
     statement.map(|(statement, _)| statement.command.span.clone())
 }
 
-fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
+fn violation(report: &RunReport, text: &str, mut problem: ProblemDescription) -> Finding {
     let judgement = &report.outcome.judgement;
     let entries = judgement
         .failures()

@@ -6,14 +6,14 @@ use std::path::Path;
 use files::json::Secrets;
 use files::new_folder::Access;
 use terminal::Diagnosis;
-use viewer::{Embedding, Grid, Recording, Report, Verdict};
+use viewer::{Embedding, Grid, Recording, Report, ResultSection};
 
 use super::report::{RunReport, all_runs};
 
 pub(crate) const REPORT_FILE: &str = "report.html";
 
 pub(crate) struct HtmlOptions<'a> {
-    pub(crate) verdict: Option<Verdict>,
+    pub(crate) verdict: Option<ResultSection>,
     pub(crate) grids: &'a [Grid],
     /// The command line that produced the runs; `None` if the scenario files alone reproduce them.
     pub(crate) command_line: Option<&'a [String]>,
@@ -22,7 +22,7 @@ pub(crate) struct HtmlOptions<'a> {
 
 impl HtmlOptions<'_> {
     /// Creates the default options, with this banner.
-    pub(crate) fn with_verdict(verdict: Option<Verdict>) -> Self {
+    pub(crate) fn with_verdict(verdict: Option<ResultSection>) -> Self {
         HtmlOptions {
             verdict,
             grids: &[],

@@ -14,7 +14,7 @@ use super::insertion::FileLines;
 use super::notes::warning_text;
 use super::report::RunReport;
 use super::{RunArgs, document, kafka_logs};
-use crate::verdict::Verdict;
+use crate::verdict::CommandOutcome;
 
 pub(super) fn print(
     args: &RunArgs,
@@ -38,14 +38,14 @@ pub(super) fn print(
     if reports.is_empty() && !output.has_other_forms() {
         return Ok(answer.exit());
     }
-    let verdict = Verdict {
+    let verdict = CommandOutcome {
         exit: answer.exit(),
         cases: if output.has_junit() {
             answer.cases()
         } else {
             Vec::new()
         },
-        ..Verdict::new("run", answer.batch, summary).accepting(&args.accept.accept)
+        ..CommandOutcome::new("run", answer.batch, summary).accepting(&args.accept.accept)
     };
     let unused = answer.unused_rules.to_vec();
     let document = || document::document(reports, answer.unreadable_count, unused, include);

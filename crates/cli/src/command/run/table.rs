@@ -24,7 +24,7 @@ use crate::command::run::report::RunReport;
 use crate::problems::acceptance_steps;
 use crate::vary::VaryArgs;
 use crate::verdict::junit::Case;
-use crate::verdict::{Verdict, VerdictArgs, exit_status, headline};
+use crate::verdict::{CommandOutcome, VerdictArgs, exit_status, headline};
 
 /// The most waits that get a column. `--json` has all.
 const MAX_TIME_COLUMNS: usize = 2;
@@ -286,9 +286,9 @@ impl Table<'_> {
             };
             html.save(file, &runs).map(|access| (file, access))
         });
-        let verdict = Verdict {
+        let verdict = CommandOutcome {
             cases: self.cases(),
-            ..Verdict::new(self.command, &batch, &summary).accepting(accept)
+            ..CommandOutcome::new(self.command, &batch, &summary).accepting(accept)
         };
         let exit = output.give(console, &verdict, || {
             document::document(self.file, &self.cells)

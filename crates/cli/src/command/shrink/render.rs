@@ -10,7 +10,7 @@ use summary::{Block, Summary, Tone, whole};
 use super::result::ShrinkResult;
 use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::command::checks::{self, skip_blocks};
-use crate::problems::{Problem, known_bug_steps, sentence};
+use crate::problems::{ProblemDescription, known_bug_steps, sentence};
 
 /// `next` says what to do with the result.
 pub(super) fn summary(
@@ -72,8 +72,8 @@ pub(super) fn summary(
 }
 
 /// The preserved violation of the scenario `text`. Reruns show whether the remedies of its causes help.
-fn problem(judgement: &Judgement, entry: &JudgedViolation, text: &str) -> Problem {
-    let mut problem = Problem::of(judgement, entry);
+fn problem(judgement: &Judgement, entry: &JudgedViolation, text: &str) -> ProblemDescription {
+    let mut problem = ProblemDescription::of(judgement, entry);
     problem.is_accepted = false;
     if let Ok(scenario) = scenario::parse(text) {
         let (options, files) = (Options::default(), search::InputFiles::new());

@@ -11,7 +11,7 @@ use summary::{Block, Summary, Tone};
 use terminal::catch_interrupt;
 
 use super::cases::{Case, Part, Search};
-use crate::problems::{Problem, sentence};
+use crate::problems::{ProblemDescription, sentence};
 
 pub(super) const SEEDS: u64 = 20;
 
@@ -163,7 +163,7 @@ impl Row<'_> {
 
     fn note_failure(&mut self, run: &str, judgement: &engine::judge::Judgement) {
         if self.failure.is_none() {
-            let problem = Problem::all_of(judgement)
+            let problem = ProblemDescription::all_of(judgement)
                 .into_iter()
                 .find(|problem| !problem.is_accepted);
             self.failure = match problem {

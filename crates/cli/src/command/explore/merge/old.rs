@@ -13,7 +13,7 @@ use terminal::{CommandError, Console, Exit};
 
 use self::stored::split_into_campaigns;
 use crate::command::run::html::HtmlOptions;
-use crate::verdict::{Verdict, VerdictArgs};
+use crate::verdict::{CommandOutcome, VerdictArgs};
 
 /// What to print, and which files to write.
 pub(super) struct Outputs<'a> {
@@ -46,7 +46,7 @@ pub(super) fn report(
     }
     let answer = answer::of(first, &batch)
         .with_all(others.iter().map(|other| answer::of(other, &other.batch())));
-    let verdict = Verdict::new("merge", &batch, &answer).accepting(outputs.accept);
+    let verdict = CommandOutcome::new("merge", &batch, &answer).accepting(outputs.accept);
     let exit = outputs
         .output
         .give(console, &verdict, || document::of(first, others))?;

@@ -11,7 +11,7 @@ use crate::command::explore::meaning::meaning;
 use crate::command::explore::verdict::Entry;
 use crate::command::outcomes::describe_unused;
 use crate::output::join;
-use crate::problems::{Problem, acceptance_steps, sentence};
+use crate::problems::{ProblemDescription, acceptance_steps, sentence};
 use crate::verdict::headline;
 use engine::judge::Batch;
 
@@ -105,12 +105,12 @@ fn section(
 ) -> Summary {
     let printable = |text: &String| escape_unprintable(text).into_owned();
     let (count, seed) = seeds;
-    let problem = Problem {
+    let problem = ProblemDescription {
         event: escape_unprintable(event).into_owned(),
         invariants: ids.iter().copied().map(printable).collect(),
         causes: causes.iter().map(printable).collect(),
         blocks: vec![Block::command("repeat", stored.repeat_command(seed))],
-        ..Problem::default()
+        ..ProblemDescription::default()
     };
     let mut section = problem.summary();
     let subject = ids.first().map_or("a path fails", |id| meaning(id));

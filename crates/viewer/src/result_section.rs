@@ -4,21 +4,21 @@ use summary::Summary;
 
 /// The summary that the command printed. It displays as the element `#result`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Verdict {
+pub struct ResultSection {
     pub(crate) summary: Summary,
     pub(crate) is_of_only_run: bool,
 }
 
-impl From<Summary> for Verdict {
+impl From<Summary> for ResultSection {
     fn from(summary: Summary) -> Self {
-        Verdict {
+        ResultSection {
             summary,
             is_of_only_run: false,
         }
     }
 }
 
-impl Verdict {
+impl ResultSection {
     /// Marks this as the verdict of the report's only run, which is then not presented as one example of many.
     #[must_use]
     pub fn of_only_run(mut self) -> Self {
