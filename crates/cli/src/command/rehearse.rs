@@ -97,9 +97,9 @@ fn report(
                 }),
         );
     }
-    let answer = verdict::Verdict {
+    let answer = verdict::CommandOutcome {
         cases,
-        ..verdict::Verdict::new("rehearse", &batch, &summary)
+        ..verdict::CommandOutcome::new("rehearse", &batch, &summary)
     };
     let exit = args.output.give(console, &answer, || {
         let secrets = Secrets::shown_if(args.show_secrets);
@@ -172,6 +172,6 @@ pub(super) fn report_interruption(
     let mut batch = Batch::default();
     batch.is_incomplete = true;
     let summary = verdict::headline(&batch, "interrupted before there was a result");
-    let answer = verdict::Verdict::new(command, &batch, &summary);
+    let answer = verdict::CommandOutcome::new(command, &batch, &summary);
     output.give(console, &answer, serde_json::Map::new)
 }
