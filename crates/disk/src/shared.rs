@@ -106,6 +106,15 @@ impl SharedFiles {
     }
 }
 
+/// Two pools are equal if their files are at the same addresses.
+impl PartialEq for SharedFiles {
+    fn eq(&self, other: &Self) -> bool {
+        self.by_address.keys().eq(other.by_address.keys())
+    }
+}
+
+impl Eq for SharedFiles {}
+
 impl fmt::Debug for SharedFiles {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "SharedFiles({})", self.by_address.len())

@@ -11,12 +11,9 @@ pub mod operator;
 pub mod playback;
 pub mod run;
 
-// These are internal. They are exported here because the facade crates re-export everything in `playback`.
 pub use playback::continued::{Continuation, PendingChecks, run_continued};
 pub use playback::convert::with_expected_violations;
-pub use playback::partial::{judge_until_error, run_partially};
 pub use playback::paused::PausedRun;
 pub use playback::supervisor::{InstantActivity, NodeActivity};
-pub use playback::timed_run::run_timed;
 pub use playback::violation_filter::ViolationFilter;
 pub use run::Measurements;

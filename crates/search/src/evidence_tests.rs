@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::{Options, attempt};
+use engine::playback::{Options, StopRule, Trial, run_until};
 use engine::run::Run;
 use invariants::known_failures::{KnownFailure, Precondition};
 use invariants::{CheckSummary, ExitJustification, Skip};
@@ -26,13 +26,18 @@ fn parse_semicolon_separated(commands: &str) -> Scenario {
 }
 
 fn run_of(scenario: &Scenario) -> Run {
-    let result = attempt(
+    let result = run_until(
         scenario,
         &Options::default(),
-        determinism::Time::MAX,
+        StopRule::Stuck(determinism::Time::MAX),
         &mut file_loader(&InputFiles::new()),
     );
-    let Some((run, true)) = result else {
+    let Ok(Trial {
+        run,
+        is_complete: true,
+        ..
+    }) = result
+    else {
         panic!("cannot run {scenario}")
     };
     run

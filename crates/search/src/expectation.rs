@@ -7,10 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{Discriminant, discriminant};
 use std::ops::Range;
 
+use engine::ViolationFilter;
 use engine::judge::{Policy, Status};
 use engine::observer::{EventData, JournalEvent, ResponseCode};
 use engine::playback::{InputFiles, Options, Trial};
-use engine::{ViolationFilter, run_partially};
+use engine::playback::{StopRule, run_until};
 use records::NodeId;
 use scenario::action::{ClientAction, Declaration};
 use scenario::condition::Fact;
@@ -116,17 +117,21 @@ pub(super) fn without_time(message: &str) -> &str {
 }
 
 fn run(scenario: &Scenario, max_events: u64, files: &InputFiles) -> Result<Trial, Problem> {
-    let (options, stop_condition) = (Options::default(), (ViolationFilter::Nothing, max_events));
-    run_partially(scenario, &options, stop_condition, &mut file_loader(files))
+    let (options, stop) = (
+        Options::default(),
+        StopRule::Violation(ViolationFilter::Nothing, max_events),
+    );
+    run_until(scenario, &options, stop, &mut file_loader(files))
 }
 
 /// The first failed expectation or wait, or else the first failed `admin` line.
 fn first_failure(trial: &Trial) -> Option<&Problem> {
-    trial.failures.first().or(trial.failed_requests.first())
+    trial.failures().first().or(trial.failed_requests.first())
 }
 
 fn is_violated(trial: &Trial, accepted: &BTreeSet<Failure>) -> bool {
-    let mut failures = trial.judgement.failures();
+    let judgement = trial.judge();
+    let mut failures = judgement.failures();
     failures.any(|entry| !accepted.contains(&Failure::of(&entry.violation)))
 }
 

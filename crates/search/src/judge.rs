@@ -1,8 +1,9 @@
 //! Attributes the violations in a [`Judgement`] (the verdict on a run) to known Kafka bugs, by rerunning with each bug fixed.
 
+use engine::ViolationFilter;
 use engine::judge::{Judgement, Policy, Status};
 use engine::playback::{InputFiles, Options};
-use engine::{ViolationFilter, judge_until_error};
+use engine::playback::{StopRule, run_until};
 use invariants::{CheckSummary, Skip, Violation};
 use scenario::{Problem, Scenario};
 
@@ -75,7 +76,13 @@ impl ScenarioInputs<'_> {
 
     /// Returns the verdict, without causes, and the number of simulated events.
     fn run_once(self) -> Result<(Judgement, u64), Problem> {
-        judge_until_error(self.scenario, self.options, &mut file_loader(self.files))
+        let trial = run_until(
+            self.scenario,
+            self.options,
+            StopRule::InvalidCommand,
+            &mut file_loader(self.files),
+        )?;
+        Ok((trial.judge(), trial.run.world().events()))
     }
 
     /// Finds the known causes of the failures and unexpected exits in `judgement`. `events` is the event count of the judged run.

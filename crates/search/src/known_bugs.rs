@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::attempt;
+use engine::playback::{StopRule, Trial, run_until};
 use engine::run::BugOverrides;
 use invariants::known_failures::KNOWN_FAILURES;
 use invariants::{CheckSummary, Violation};
@@ -85,12 +85,17 @@ fn rerun(
     fixed.extend(without.iter().map(|id| (*id).to_owned()));
     let rescheduled = schedule.map(|seed| inputs.scenario.with_schedule(seed));
     let scenario = rescheduled.as_ref().unwrap_or(inputs.scenario);
-    let (mut run, is_complete) = attempt(
+    let Trial {
+        mut run,
+        is_complete,
+        ..
+    } = run_until(
         scenario,
         &options,
-        earliest_end,
+        StopRule::Stuck(earliest_end),
         &mut file_loader(inputs.files),
-    )?;
+    )
+    .ok()?;
     let events = run.world().events();
     if is_complete && run.now() < earliest_end {
         run.run_for(earliest_end - run.now());

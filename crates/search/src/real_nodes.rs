@@ -8,8 +8,8 @@
 //!
 //! A similar symptom is never enough, because a new bug in a patched build can have it too.
 
-use engine::judge_until_error;
 use engine::playback::Options;
+use engine::playback::{StopRule, run_until};
 use invariants::known_failures::KnownFailure;
 use invariants::{CheckSummary, Explanation, Symptom, Violation};
 use releases::Release;
@@ -82,11 +82,15 @@ impl<'a> RunOnJars<'a> {
         };
         let others = (1..=OTHER_SCHEDULES).map(|seed| original.with_schedule(seed));
         for (number, scenario) in std::iter::once(original.clone()).chain(others).enumerate() {
-            let Ok((judgement, events)) =
-                judge_until_error(&scenario, options, &mut file_loader(files))
-            else {
+            let Ok(trial) = run_until(
+                &scenario,
+                options,
+                StopRule::InvalidCommand,
+                &mut file_loader(files),
+            ) else {
                 return;
             };
+            let (judgement, events) = (trial.judge(), trial.run.world().events());
             for entry in judgement.violations() {
                 let modelled = &entry.violation;
                 let open = violations.iter().zip(decided.iter_mut());

@@ -9,7 +9,8 @@ mod table;
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::{Options, attempt, trial};
+use engine::ViolationFilter;
+use engine::playback::{Options, StopRule, Trial, run_until};
 use engine::run::Run;
 use invariants::Violation;
 use releases::Release;
@@ -67,11 +68,10 @@ impl ScenarioInputs<'_> {
 
     fn effect(self, remedy: Remedy, violation: &Violation) -> Option<RemedyEffect> {
         let (script, mut options) = (Script::of(self.scenario), self.plain_options());
-        // No invariant has an empty id, so this run goes on to its end.
-        let whole = trial(
+        let whole = run_until(
             &script.scenario(),
             &options,
-            (Some(""), u64::MAX),
+            StopRule::Violation(ViolationFilter::Nothing, u64::MAX),
             &mut file_loader(self.files),
         )
         .ok()?;
@@ -151,8 +151,15 @@ impl ScenarioInputs<'_> {
 
     /// `None` if a command cannot be executed.
     fn run_with(self, scenario: &Scenario, options: &Options) -> Option<Run> {
-        let (run, is_complete) =
-            attempt(scenario, options, Time::MAX, &mut file_loader(self.files))?;
+        let Trial {
+            run, is_complete, ..
+        } = run_until(
+            scenario,
+            options,
+            StopRule::Stuck(Time::MAX),
+            &mut file_loader(self.files),
+        )
+        .ok()?;
         is_complete.then_some(run)
     }
 }

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use determinism::Time;
+use engine::ViolationFilter;
 use engine::playback::{InputFiles, Options, Trial};
+use engine::playback::{StopRule, run_until};
 use engine::run::Files;
-use engine::{ViolationFilter, run_partially};
 use invariants::Violation;
 use invariants::known_failures::KnownFailure;
 use scenario::{Problem, Scenario};
@@ -197,16 +198,19 @@ struct FailingRun {
 
 impl FailingRun {
     fn of(trial: &Trial, filter: ViolationFilter) -> Option<Self> {
-        let mut violations = trial.judgement.violations().map(|entry| &entry.violation);
+        let judgement = trial.judge();
+        let mut violations = judgement.violations().map(|entry| &entry.violation);
         let violation = violations.find(|violation| filter.matches(violation))?;
         let (symptom, exit) = (violation.breach.symptom(), violation.breach.exit_reason());
-        let held = (trial.judgement.check_summary()).preconditions_at(violation.at, exit);
+        let held = judgement
+            .check_summary()
+            .preconditions_at(violation.at, exit);
         Some(FailingRun {
             violation: violation.clone(),
             finding: KnownFailure::observed(symptom, exit, &held),
             events: trial.run.world().events(),
             hash: trial.run.world().hash(),
-            commands_succeeded: trial.failures.is_empty(),
+            commands_succeeded: trial.failures().is_empty(),
             has_real_node: trial.run.has_real_node(),
             // The first statement is the `version` line, which is not part of the script.
             start_times: trial.began.iter().skip(1).copied().collect(),
@@ -220,10 +224,10 @@ fn run(
     files: &InputFiles,
 ) -> Result<Trial, Problem> {
     let (scenario, options) = (script.scenario(), Options::default());
-    run_partially(
+    run_until(
         &scenario,
         &options,
-        (filter, max_events),
+        StopRule::Violation(filter, max_events),
         &mut file_loader(files),
     )
 }

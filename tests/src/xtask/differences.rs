@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use campaign::{Campaign, Seeds};
-use engine::playback::{Options, attempt};
+use engine::playback::{Options, StopRule, run_until};
 use invariants::outputs::{Output, Outputs};
 use kraftsim::Jars;
 use releases::Release;
@@ -89,9 +89,14 @@ fn outputs(scenario: &Scenario, release: Release) -> Option<Outputs> {
         release: Some(release),
         ..Options::default()
     };
-    let (run, _) = attempt(scenario, &options, determinism::Time::MAX, &mut |path| {
-        Err(format!("{path} is not loaded"))
-    })?;
+    let run = run_until(
+        scenario,
+        &options,
+        StopRule::Stuck(determinism::Time::MAX),
+        &mut |path| Err(format!("{path} is not loaded")),
+    )
+    .ok()?
+    .run;
     run.check_summary()
         .driver_failure
         .is_none()

@@ -138,8 +138,15 @@ fn question(name: &str) -> String {
 
 fn measure(text: &str, seed: u64) -> (ScenarioOutcome, Measurements) {
     let scenario = scenario::parse(text).unwrap();
-    let (options, mut load) = (Options::default(), |_: &str| Err(String::new()));
-    engine::run_timed(&scenario.with_schedule(seed), &options, &mut load).unwrap()
+    let options = Options {
+        is_timed: true,
+        ..Options::default()
+    };
+    let mut load = |_: &str| Err(String::new());
+    let outcome =
+        engine::playback::run(&scenario.with_schedule(seed), &options, &mut load).unwrap();
+    let measurements = outcome.measurements.clone();
+    (outcome, measurements)
 }
 
 /// The sum of the lines such as `run 4s`, which are not among the measured waits.

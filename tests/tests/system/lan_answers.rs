@@ -19,15 +19,19 @@ fn last_waits_after_format(header: &str, lines: &str) -> Vec<Time> {
     let scenario = scenario::parse(&text).unwrap();
     let waits = (1..=by_tier(20_u64, 100, 400)).into_par_iter().map(|seed| {
         let scenario = scenario.with_schedule(seed);
-        let result = engine::run_timed(&scenario, &Options::default(), &mut |_| Err(String::new()));
-        let (outcome, measurements) = result.unwrap();
+        let options = Options {
+            is_timed: true,
+            ..Options::default()
+        };
+        let result = engine::playback::run(&scenario, &options, &mut |_| Err(String::new()));
+        let outcome = result.unwrap();
         assert!(
             outcome.expectations_hold() && outcome.violations.is_empty(),
             "seed {seed}: {:?} {:?}\n{text}",
             outcome.failures,
             outcome.violations
         );
-        measurements.waits.last().unwrap().1.unwrap()
+        outcome.measurements.waits.last().unwrap().1.unwrap()
     });
     let mut waits: Vec<Time> = waits.collect();
     waits.sort_unstable();

@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 
 use determinism::Time;
-use engine::playback::{Options, attempt};
+use engine::playback::{Options, StopRule, run_until};
 use engine::run::{BugOverrides, ClusterSpec, Run};
 use invariants::Symptom;
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment, ReassignmentEnd};
@@ -139,13 +139,14 @@ fn each_item_of_a_request_has_its_own_effect_and_is_checked() {
         expect acl allow User:u read topic a and no acl deny User:v all group g
         expect partition a 0 leader 12 isr 12 and partition a 1 isr 12\n";
     let scenario = parse(&text).unwrap();
-    let (run, _) = attempt(
+    let run = run_until(
         &scenario,
         &Options::default(),
-        determinism::Time::MAX,
+        StopRule::Stuck(determinism::Time::MAX),
         &mut |_| Err(String::new()),
     )
-    .unwrap();
+    .unwrap()
+    .run;
     assert_eq!(
         run.checked_request_count(),
         6 + COMPOUND_REQUESTS.lines().count() as u64
@@ -191,13 +192,14 @@ fn flawed_requests_are_answered_as_by_kafka_and_checked() {
         + "expect partition a 0 leader 11 and partition a 1 leader 12 and topic b partitions 1
         expect config topic a segment.ms=9 and no config topic a retention.ms and no config topic b retention.ms\n";
     let scenario = parse(&text).unwrap();
-    let (run, _) = attempt(
+    let run = run_until(
         &scenario,
         &Options::default(),
-        determinism::Time::MAX,
+        StopRule::Stuck(determinism::Time::MAX),
         &mut |_| Err(String::new()),
     )
-    .unwrap();
+    .unwrap()
+    .run;
     assert_eq!(
         run.checked_request_count(),
         6 + table.lines().count() as u64
@@ -246,13 +248,13 @@ fn most_requests_of_the_metadata_profile_are_checked() {
         let outcome = exploration.run_seed(seed);
         let text = outcome.scenario().to_string();
         sent_count += text.matches("run until requests-completed").count() as u64;
-        let replay = attempt(
+        let replay = run_until(
             &outcome.scenario(),
             &Options::default(),
-            determinism::Time::MAX,
+            StopRule::Stuck(determinism::Time::MAX),
             &mut |_| Err(String::new()),
         );
-        checked_count += replay.unwrap().0.checked_request_count();
+        checked_count += replay.unwrap().run.checked_request_count();
         assert_eq!(parse(&text).unwrap().to_string(), text);
     }
     assert!(

@@ -1,6 +1,6 @@
 //! Tests that LIN-2 and LIN-3 stay switched on, and skip only what is unknown.
 
-use engine::playback::{Options, attempt};
+use engine::playback::{Options, StopRule, run_until};
 use engine::run::Run;
 use invariants::Skip;
 use scenario::parse;
@@ -13,13 +13,13 @@ fn run(release: &str, declarations: &str, commands: &str) -> Run {
          {commands}\nrun 1s\n"
     );
     let scenario = parse(&text).expect("a scenario");
-    let result = attempt(
+    let result = run_until(
         &scenario,
         &Options::default(),
-        determinism::Time::MAX,
+        StopRule::Stuck(determinism::Time::MAX),
         &mut |_| Err(String::new()),
     );
-    result.expect("a run").0
+    result.expect("a run").run
 }
 
 fn violates(run: &Run, id: &str) -> bool {

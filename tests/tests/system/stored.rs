@@ -1,6 +1,6 @@
 //! Reads and runs the scenarios in `tests/regressions`. Unlike a seed, a scenario stays the same when a generator changes.
 
-use engine::playback::{Options, ScenarioOutcome, attempt};
+use engine::playback::{Options, ScenarioOutcome, StopRule, run_until};
 use invariants::{Invariants, Symptom};
 use records::metadata::{MetadataRecord, PartitionChangeRecord};
 
@@ -47,13 +47,14 @@ pub(crate) fn causes_of(name: &str) -> Vec<(Symptom, Vec<&'static str>)> {
 /// The checkers at the end of a scenario, with the logs that they have seen.
 pub(crate) fn checkers_after(text: &str) -> Invariants {
     let scenario = scenario::parse(text).unwrap();
-    let (run, _) = attempt(
+    let run = run_until(
         &scenario,
         &Options::default(),
-        determinism::Time::MAX,
+        StopRule::Stuck(determinism::Time::MAX),
         &mut |_| Err(String::new()),
     )
-    .unwrap();
+    .unwrap()
+    .run;
     run.observer().invariants().clone()
 }
 

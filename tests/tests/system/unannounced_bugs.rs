@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use engine::judge::{AcceptedBugs, Judgement, RunResult};
-use engine::playback::{Options, attempt};
+use engine::playback::{Options, StopRule, run_until};
 use engine::run::BugOverrides;
 use invariants::Symptom;
 use invariants::known_failures::KnownFailure;
@@ -59,9 +59,12 @@ fn failures_of_bug(scenario: &Scenario, release: Option<Release>, bug: &KnownBug
     let run = |bugs| {
         let mut options = Options::default().with_bug_overrides(bugs);
         options.release = release;
-        let (run, _) = attempt(scenario, &options, determinism::Time::MAX, &mut |_| {
-            Err(String::new())
-        })?;
+        let run = run_until(
+            scenario,
+            &options,
+            StopRule::Stuck(determinism::Time::MAX),
+            &mut |_| Err(String::new()),
+        )?;
         let summary = run.check_summary();
         let exits = summary.process_exits.iter().map(|exit| &exit.violation);
         let all = summary.violations().iter().chain(exits);
@@ -194,7 +197,7 @@ fn a_stale_bootstrap_file_is_not_taken_for_an_old_record_in_the_log() {
         let text = format!(
             "on 3.9.2; level 4; voters 1; history {history}; no-clients; upgrade metadata.version=3.9-IV0; roll 4.4.0"
         );
-        let path = UpgradePath::parse(1, &text).unwrap();
+        let path = UpgradePath::parse(1, &text).unwrap().run;
         assert_eq!(
             judge_path(&path, BugOverrides::default()).result(),
             without_regression,

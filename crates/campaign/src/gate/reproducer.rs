@@ -1,9 +1,10 @@
 //! Reproduces one failure: runs its shrunk scenario or upgrade path under other schedules (random delays), on either build.
 //! The suspected build is the build on which the failure was observed.
 
+use engine::ViolationFilter;
 use engine::judge::{AcceptedBugs, Judgement};
 use engine::playback::Options;
-use engine::{ViolationFilter, judge_until_error};
+use engine::playback::{StopRule, run_until};
 use invariants::{Skip, signature};
 use node::ExitReason;
 use releases::Release;
@@ -118,6 +119,11 @@ impl<'a> Reproducer<'a> {
 }
 
 fn run_scenario(scenario: &Scenario) -> Option<Judgement> {
-    let attempt = judge_until_error(scenario, &Options::default(), &mut |_| Err(String::new()));
-    attempt.ok().map(|(judgement, _)| judgement)
+    let attempt = run_until(
+        scenario,
+        &Options::default(),
+        StopRule::InvalidCommand,
+        &mut |_| Err(String::new()),
+    );
+    Some(attempt.ok()?.judge())
 }

@@ -112,7 +112,8 @@ impl Subject {
     /// be there, but is not committed yet.
     fn is_own_change(&self, before: Option<i64>, run: &Run, code: ResponseCode) -> Option<bool> {
         let mut rivals = run
-            .rival_requests()
+            .requests
+            .rivals()
             .flat_map(ClientAction::items)
             .filter_map(Subject::of);
         if !self.errors.contains(&code.name) || rivals.any(|rival| rival.part == self.part) {
@@ -174,7 +175,7 @@ impl EarlierAttempt {
 
     /// The outcome of the request, if a retry got this code. `None` if an earlier change may be there, but is not committed yet.
     pub(super) fn outcome_of_retry(&self, run: &mut Run, code: ResponseCode) -> Option<Outcome> {
-        if self.has_several_items && !run.refused_items.is_empty() {
+        if self.has_several_items && !run.requests.refused_items.is_empty() {
             return self.outcome_of_items(run);
         }
         Some(match &self.subjects[..] {
@@ -189,11 +190,11 @@ impl EarlierAttempt {
 
     /// The first refusal that no earlier attempt explains is the outcome.
     fn outcome_of_items(&self, run: &mut Run) -> Option<Outcome> {
-        while let Some(item) = run.refused_items.first() {
+        while let Some(item) = run.requests.refused_items.first() {
             let mut subjects = self.subjects.iter();
             match subjects.find(|(subject, _)| subject.part.has_key(&item.key, run)) {
                 Some((subject, before)) if subject.is_own_change(*before, run, item.code())? => {
-                    run.refused_items.remove(0);
+                    run.requests.refused_items.remove(0);
                 }
                 _ => return Some(Outcome::Response(item.code())),
             }

@@ -85,7 +85,9 @@ pub fn run_continued(
     }
     *overlaps = std::mem::take(&mut executor.run.effects.overlaps);
     Ok((
-        executor.finish(scenario, options, journal_starts, printed),
+        executor
+            .agent
+            .finish(executor.run, scenario, options, journal_starts, printed),
         added,
     ))
 }
@@ -96,25 +98,12 @@ pub struct PendingChecks(pub(super) ScenarioAgent);
 
 impl PendingChecks {
     /// Runs a scenario for a caller that continues the run itself. Returns the run, its pending checks, and the warnings so far.
+    /// `attribute` gets the judgement of a run that has a violation, and its number of events, so that `policy` can accept known bugs.
     ///
     /// # Errors
     ///
     /// Fails if the scenario has already failed, or if a deferred command is still waiting.
-    pub fn run_scenario(
-        scenario: &Scenario,
-        options: &Options,
-        load: &mut LoadFiles<'_>,
-    ) -> Result<(Run, Self, Vec<Problem>), Problem> {
-        Self::run_with_policy(scenario, (options, &Policy::of(scenario)), load, |_, _| {})
-    }
-
-    /// Like [`Self::run_scenario`], but goes on after the known bugs that `policy` accepts. `attribute` gets the judgement of a run
-    /// that has a violation, and its number of events.
-    ///
-    /// # Errors
-    ///
-    /// As [`Self::run_scenario`].
-    pub fn run_with_policy(
+    pub fn after(
         scenario: &Scenario,
         (options, policy): (&Options, &Policy),
         load: &mut LoadFiles<'_>,

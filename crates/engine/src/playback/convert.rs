@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use scenario::{ExpectedOutcome, Problem, Statement, old, parse};
 
-use super::executor::{LoadFiles, Options, run};
+use super::executor::{LoadFiles, Options};
+use super::trial::run;
 
 /// Selects the commands that get `try` if they are refused or have no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,6 @@ use releases::{Release, Variation};
 use scenario::action::{
     Action, ClientAction, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind,
 };
-use scenario::check::check;
 use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement, statements};
 use scenario::verbs::assertion::Assertion;
@@ -15,9 +14,8 @@ use scenario::{Problem, Span};
 use world::{TraceOptions, Wire};
 
 use super::broker_sessions::session_warning;
-use super::outcome::ScenarioOutcome;
 use super::recorder::Recorder;
-use super::saver::{SavePoint, StateSaver};
+use super::saver::SavePoint;
 use super::scenario_agent::ScenarioAgent;
 use crate::run::{BugOverrides, ClusterSpec, Echo, Files, Run};
 
@@ -42,6 +40,10 @@ pub struct Options {
     pub is_timed: bool,
     /// What the outcome answers about the end of the run.
     pub questions: Vec<crate::run::Question>,
+    /// Whether the output and the journal mask the passwords in commands.
+    pub echo: Echo,
+    /// Input files that an earlier run has validated and decoded, which this run need not do again.
+    pub shared_files: SharedFiles,
 }
 
 /// Whether the outcome contains the files and the metadata of all nodes after each event.
@@ -71,59 +73,6 @@ impl Options {
     pub(super) fn has_no_overrides(&self) -> bool {
         self.release.is_none() && self.quirks.is_empty() && self.variation.varied.is_empty()
     }
-}
-
-/// Runs a scenario. An error means bad input. All other results, including failed expectations, are outcomes.
-pub fn run(
-    scenario: &Scenario,
-    options: &Options,
-    load: &mut LoadFiles<'_>,
-) -> Result<ScenarioOutcome, Problem> {
-    run_with_shared_files(scenario, options, load, SharedFiles::default())
-}
-
-/// Like [`run`], but input files that are already in `shared` are not validated and decoded again.
-pub fn run_with_shared_files(
-    scenario: &Scenario,
-    options: &Options,
-    load: &mut LoadFiles<'_>,
-    shared: SharedFiles,
-) -> Result<ScenarioOutcome, Problem> {
-    run_with(scenario, options, load, None, shared, Echo::Masked).map(|(outcome, _)| outcome)
-}
-
-/// Like [`run_with_shared_files`], but the output and the journal show the passwords in commands instead of masking them.
-pub fn run_with_secrets(
-    scenario: &Scenario,
-    options: &Options,
-    load: &mut LoadFiles<'_>,
-    shared: SharedFiles,
-) -> Result<ScenarioOutcome, Problem> {
-    run_with(scenario, options, load, None, shared, Echo::Verbatim).map(|(outcome, _)| outcome)
-}
-
-type OptionalSaver = Option<Box<StateSaver<ScenarioAgent>>>;
-
-/// Runs a scenario. `saver`, if any, saves states for stepping back through the run, and is returned with the outcome.
-pub(super) fn run_with(
-    scenario: &Scenario,
-    options: &Options,
-    load: &mut LoadFiles<'_>,
-    saver: OptionalSaver,
-    shared: SharedFiles,
-    echo: Echo,
-) -> Result<(ScenarioOutcome, OptionalSaver), Problem> {
-    check(scenario)?;
-    let mut executor = Executor::new(scenario, options, load)?;
-    executor.agent.saver = saver;
-    executor.run.shared_files = shared;
-    executor.run.set_echo(echo);
-    let (journal_starts, printed) = executor.execute_all(scenario)?;
-    let saver = executor.agent.saver.take();
-    Ok((
-        executor.finish(scenario, options, journal_starts, printed),
-        saver,
-    ))
 }
 
 pub(super) struct Executor<'l, 's> {
@@ -157,6 +106,8 @@ impl<'l, 's> Executor<'l, 's> {
         });
         run.observer_mut().keep_details();
         run.effects.is_tracked = true;
+        run.shared_files = options.shared_files.clone();
+        run.set_echo(options.echo);
         let mut agent = ScenarioAgent::default();
         agent.policy = crate::judge::Policy::of(scenario);
         agent.waits = options.is_timed.then(Vec::new);
@@ -170,28 +121,9 @@ impl<'l, 's> Executor<'l, 's> {
         })
     }
 
-    /// Executes a whole scenario. Returns the journal index at which each statement started, and its output.
-    pub(super) fn execute_all(
-        &mut self,
-        scenario: &Scenario,
-    ) -> Result<(Vec<usize>, Vec<Vec<String>>), Problem> {
-        let (mut journal_starts, mut printed) = (Vec::new(), Vec::new());
-        for (number, statement) in scenario.statements().enumerate() {
-            if let Some(saver) = &mut self.agent.saver {
-                saver.statement = number;
-            }
-            journal_starts.push(self.run.observer().journal().len());
-            self.execute(statement)
-                .map_err(|error| self.earlier_refusal(error))?;
-            printed.push(self.agent.take_printed());
-        }
-        self.run.check_configs()?;
-        Ok((journal_starts, printed))
-    }
-
     /// The first command that was refused before a line that cannot be executed, or else that line's `error`. The refusal is the likely
     /// reason, as that of a `format` is for a missing file.
-    fn earlier_refusal(&self, error: Problem) -> Problem {
+    pub(super) fn earlier_refusal(&self, error: Problem) -> Problem {
         let mut unmet = self.agent.requirements.unmet.iter();
         match unmet.find(|command| command.is_refusal() && command.problem.span != error.span) {
             Some(first) => {

@@ -5,7 +5,7 @@ use scenario::secrets::output_without_secrets;
 use scenario::{Problem, Span};
 use world::Machine;
 
-use super::executor::{Executor, Options, coverage_warnings};
+use super::executor::{Options, coverage_warnings};
 use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
 use super::real_output::{self, matches_line_by_line};
 use super::requirements::IneffectiveCommand;
@@ -63,27 +63,27 @@ pub(super) fn logged_faults(judgement: &Judgement) -> Vec<Problem> {
         .collect()
 }
 
-impl Executor<'_, '_> {
+impl ScenarioAgent {
     pub(super) fn finish(
         mut self,
+        mut run: Run,
         scenario: &Scenario,
         options: &Options,
         journal_starts: Vec<usize>,
         printed: Vec<Vec<String>>,
     ) -> ScenarioOutcome {
         let measurements = crate::Measurements {
-            waits: self.agent.waits.take().unwrap_or_default(),
-            ..self.run.measurements()
+            waits: self.waits.take().unwrap_or_default(),
+            ..run.measurements()
         };
-        let ineffective = self.agent.finish_pending_commands(&mut self.run);
+        let ineffective = self.finish_pending_commands(&mut run);
         let checks_output = options.has_no_overrides() && scenario.has_transcript();
         let mismatches = if checks_output {
-            mismatches(scenario, &printed, &self.run)
+            mismatches(scenario, &printed, &run)
         } else {
             Vec::new()
         };
-        let (mut run, agent) = (self.run, self.agent);
-        let mut judgement = agent.judge(&run, &ineffective);
+        let mut judgement = self.judge(&run, &ineffective);
         judgement.mismatches = mismatches
             .iter()
             .map(|mismatch| {
@@ -93,7 +93,7 @@ impl Executor<'_, '_> {
                 )
             })
             .collect();
-        let mut warnings = agent.warnings;
+        let mut warnings = self.warnings;
         warnings.extend(coverage_warnings(scenario, &run));
         warnings.extend(super::pitfalls::bootstrap_warning(scenario, &run));
         warnings.extend(super::pitfalls::unfinished_start_warning(&run));
@@ -101,7 +101,7 @@ impl Executor<'_, '_> {
             .extend(stop_warnings(&judgement.checks()).map(|message| Problem::new(0..0, message)));
         judgement.warnings.clone_from(&warnings);
         warnings.extend(logged_faults(&judgement));
-        let recorded = agent.recorder.map(|recorder| recorder.finish());
+        let recorded = self.recorder.map(|recorder| recorder.finish());
         let (changes, mut steps) = recorded.unwrap_or_default();
         let summary = judgement.check_summary();
         let (hash, hash_with_files) = (run.hash_with(summary), run.hash_with_files(summary));
@@ -111,19 +111,19 @@ impl Executor<'_, '_> {
         }
         let observer = run.observer();
         ScenarioOutcome {
-            title: agent.title,
+            title: self.title,
             mismatches,
             printed,
             began: journal_starts,
             failures: judgement.failed_lines().cloned().collect(),
-            stalled_nodes: agent.stalled_nodes,
+            stalled_nodes: self.stalled_nodes,
             warnings,
             ineffective,
             violations: judgement
                 .violations()
                 .map(|entry| entry.violation.clone())
                 .collect(),
-            expected_violations: agent.expected.invariants,
+            expected_violations: self.expected.invariants,
             judgement,
             activations: observer.activations().to_vec(),
             hash,

@@ -5,10 +5,11 @@ use scenario::document::Scenario;
 use scenario::{Condition, Problem};
 use world::TraceOptions;
 
-use super::executor::{LoadFiles, Options, run_with};
+use super::executor::{Executor, LoadFiles, Options};
 use super::outcome::ScenarioOutcome;
 use super::saver::{SavedState, StateSaver, Stop};
 use super::scenario_agent::ScenarioAgent;
+use super::trial::StopRule;
 use crate::run::{Echo, Run};
 
 /// A finished run whose state can be restored at each [`Stop`]: a command or event at which the debugger can pause.
@@ -61,14 +62,17 @@ impl History {
                 disk: false,
                 progress: true,
             },
+            echo,
             ..Options::default()
         };
-        let saver = Some(Box::new(StateSaver::new()));
-        let shared = disk::SharedFiles::default();
-        let (outcome, saver) = run_with(scenario, &options, load, saver, shared, echo)?;
+        scenario::check::check(scenario)?;
+        let mut executor = Executor::new(scenario, &options, load)?;
+        executor.agent.saver = Some(Box::new(StateSaver::new()));
+        let mut trial = executor.execute_until(scenario, StopRule::End)?;
+        let saver = trial.agent.saver.take();
         let saver = saver.expect("the agent returns its state saver");
         Ok(History {
-            outcome,
+            outcome: trial.into_outcome(scenario, &options),
             stops: saver.stops,
             saved: saver.saved,
         })

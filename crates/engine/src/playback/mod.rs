@@ -2,10 +2,10 @@
 //!
 //! This module does no file I/O. The caller provides a function that reads the files for `load`.
 //!
-//! Reading order: [`run`](fn@run) and `executor` (the statements), `scenario_agent` (the output, the deferred commands,
-//! and the `never` assertions), `timing`, `operations` and `write` (commands that take time), `inspection`, `show`
-//! and `table` (printed output), [`ScenarioOutcome`]; `saver` and [`History`] (stepping back through a run); `recorder` (files and
-//! metadata for HTML reports); [`Session`] (a scenario that is built as it runs).
+//! Reading order: [`run_until`], of which [`run`](fn@run) is the usual case, and `executor` (the statements),
+//! `scenario_agent` (the output, the deferred commands, and the `never` assertions), `timing`, `operations` and `write`
+//! (commands that take time), `inspection`, `show` and `table` (printed output), [`ScenarioOutcome`]; `saver` and [`History`]
+//! (stepping back through a run); `recorder` (files and metadata for HTML reports); [`Session`] (a scenario that is built as it runs).
 
 mod broker_sessions;
 pub(crate) mod continued;
@@ -30,7 +30,6 @@ mod operations;
 #[cfg(test)]
 mod oracle;
 mod outcome;
-pub(crate) mod partial;
 pub(crate) mod paused;
 #[cfg(test)]
 mod pitfall_tests;
@@ -49,14 +48,14 @@ pub(crate) mod supervisor;
 mod table;
 #[cfg(test)]
 mod tests;
-pub(crate) mod timed_run;
+mod timed_run;
 mod timing;
-pub mod trial;
+mod trial;
 pub(crate) mod violation_filter;
 mod write;
 
 pub use convert::{Refusals, convert_scenario};
-pub use executor::{LoadFiles, Options, States, run, run_with_secrets, run_with_shared_files};
+pub use executor::{LoadFiles, Options, States};
 pub use external::ExternalRun;
 pub use history::History;
 pub use inspection::inspect;
@@ -66,7 +65,7 @@ pub use requirements::IneffectiveCommand;
 pub use saver::Stop;
 pub use session::Session;
 pub use set_up::{SetUpRefusal, set_up_refusal};
-pub use trial::{Trial, attempt, run_to_end, run_to_end_with_warnings, trial};
+pub use trial::{StopRule, Trial, run, run_until};
 
 pub use crate::run::Files;
 

@@ -145,7 +145,7 @@ impl Host for Line<'_, '_, '_> {
                 self.executor.end_step()?;
                 let Executor { run, agent, .. } = &mut *self.executor;
                 run.advance(run.now() + timeout, agent, |run| {
-                    run.awaited_response().is_some()
+                    run.requests.awaited_response().is_some()
                 })
             }
             Purpose::Quorum | Purpose::CatchUp | Purpose::Brokers | Purpose::Settling => {

@@ -92,7 +92,9 @@ impl PausedRun {
         self.agent.requirements.allow_unspanned();
         let load = &mut |_: &str| Err(String::new());
         let executor = self.into_executor(load);
-        executor.finish(scenario, options, Vec::new(), Vec::new())
+        executor
+            .agent
+            .finish(executor.run, scenario, options, Vec::new(), Vec::new())
     }
 }
 

@@ -7,9 +7,10 @@
 use scenario::action::Declaration;
 use scenario::{Command, Scenario, ScenarioLine};
 
-use super::executor::{LoadFiles, Options, run};
+use super::executor::{LoadFiles, Options};
 use super::outcome::{Mismatch, ScenarioOutcome};
 use super::real_output::{normalize, normalize_like};
+use super::trial::run;
 
 const MAX_SCHEDULES: u64 = 64;
 

@@ -1,28 +1,11 @@
-//! Runs a scenario, and measures each line that waits.
+//! Measures each line that waits, in a run whose options ask for it.
 
 use determinism::Time;
 use scenario::action::{Action, ProcessAction};
 use scenario::verbs::time::Timing;
-use scenario::{Command, Problem, Scenario, Span};
+use scenario::{Command, Span};
 
-use super::executor::{Executor, LoadFiles, Options};
-use super::outcome::ScenarioOutcome;
-use crate::Measurements;
-
-/// Like [`run`](fn@super::run), with the same outcome, but also measures the run.
-pub fn run_timed(
-    scenario: &Scenario,
-    options: &Options,
-    load: &mut LoadFiles<'_>,
-) -> Result<(ScenarioOutcome, Measurements), Problem> {
-    let options = Options {
-        is_timed: true,
-        ..options.clone()
-    };
-    let mut outcome = super::run(scenario, &options, load)?;
-    let measurements = std::mem::take(&mut outcome.measurements);
-    Ok((outcome, measurements))
-}
+use super::executor::Executor;
 
 /// Whether the cluster decides how long a command takes. The lines inside `repeat` are measured one by one.
 fn is_wait(command: &Command) -> bool {
@@ -73,7 +56,15 @@ impl Executor<'_, '_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::playback::run;
+    use crate::Measurements;
+    use crate::playback::{Options, ScenarioOutcome, run};
+
+    fn timed() -> Options {
+        Options {
+            is_timed: true,
+            ..Options::default()
+        }
+    }
 
     const START: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until writable within 20s\nrun 1s\n";
 
@@ -82,7 +73,8 @@ mod tests {
         let text = format!("{START}{lines}");
         let scenario = scenario::parse(&text).unwrap().with_schedule(3);
         let (options, mut load) = (Options::default(), |_: &str| Err(String::new()));
-        let (outcome, measurements) = run_timed(&scenario, &options, &mut load).unwrap();
+        let outcome = run(&scenario, &timed(), &mut load).unwrap();
+        let measurements = outcome.measurements.clone();
         let plain = run(&scenario, &options, &mut load).unwrap();
         assert_eq!(
             (outcome.hash, &outcome.printed),
@@ -163,8 +155,8 @@ mod tests {
         // Before pre-votes (4.0), each attempt of a lone voter begins a new epoch.
         let text = "controllers 1 2 3\nrelease 3.9.2\nformat all\nstart 1\nrun 20s\n";
         let scenario = scenario::parse(text).unwrap();
-        let result = run_timed(&scenario, &Options::default(), &mut |_| Err(String::new()));
-        let measurements = result.unwrap().1;
+        let result = run(&scenario, &timed(), &mut |_| Err(String::new()));
+        let measurements = result.unwrap().measurements;
         assert_eq!(
             (measurements.won_elections, measurements.first_writable),
             (0, None)

@@ -1,87 +1,162 @@
-//! Runs a scenario up to its first violation.
+//! [`run_until`] executes the statements of a scenario until a [`StopRule`] ends it.
 
 use determinism::Time;
-use scenario::Problem;
 use scenario::check::check;
-use scenario::document::Scenario;
+use scenario::verbs::time::Timing;
+use scenario::{Command, Problem, Scenario, Span};
 
-use super::continued::PendingChecks;
 use super::executor::{Executor, LoadFiles, Options};
-pub use super::partial::Trial;
-use super::partial::run_partially;
+use super::outcome::ScenarioOutcome;
+use super::requirements::IneffectiveCommand;
+use super::scenario_agent::ScenarioAgent;
 use super::violation_filter::ViolationFilter;
-use crate::judge::AddedFaults;
+use crate::judge::Judgement;
 use crate::run::Run;
 
 /// A generated scenario has hundreds of waits. On a broken cluster, each of them would take its full time.
 const MAX_LATE_TIMEOUTS: usize = 4;
 
-/// Runs a scenario until `invariant` (any invariant if `None`) is violated, for at most `max_events` events.
+/// Where the execution of a scenario stops.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StopRule {
+    /// After the last statement. A command that cannot be executed is an error.
+    End,
+    /// At the first violation that matches the filter. It is an error to need more events than the given number.
+    Violation(ViolationFilter, u64),
+    /// At the first command that cannot be executed. That is no error, because a violation can be the reason.
+    InvalidCommand,
+    /// Like `InvalidCommand`, and also once a few waits that began after the given time have timed out.
+    Stuck(Time),
+}
+
+/// A scenario that has run as far as its [`StopRule`] allows.
+#[derive(Debug)]
+pub struct Trial {
+    pub run: Run,
+    /// The time at which each command began.
+    pub began: Vec<Time>,
+    /// Whether the stop rule let the scenario reach its end.
+    pub is_complete: bool,
+    /// The `admin` lines that got an error which no later line expects.
+    pub failed_requests: Vec<Problem>,
+    pub(super) agent: ScenarioAgent,
+    journal_starts: Vec<usize>,
+    printed: Vec<Vec<String>>,
+}
+
+/// Runs a scenario until `stop` ends it.
 ///
 /// # Errors
 ///
-/// Fails if the scenario is invalid, or if it exceeds that number of events without a violation.
-pub fn trial(
+/// Fails if the scenario is invalid, and as the stop rule says. Failed expectations and violations are no errors.
+pub fn run_until(
     scenario: &Scenario,
     options: &Options,
-    (invariant, max_events): (Option<&'static str>, u64),
+    stop: StopRule,
     load: &mut LoadFiles<'_>,
 ) -> Result<Trial, Problem> {
-    let filter = invariant.map_or(ViolationFilter::AnyViolation, |id| {
-        ViolationFilter::Violation(id, None)
-    });
-    run_partially(scenario, options, (filter, max_events), load)
+    check(scenario)?;
+    Executor::new(scenario, options, load)?.execute_until(scenario, stop)
 }
 
-/// Runs a scenario up to the first command that cannot be executed, or until a few waits have failed after `patience` has passed.
-/// Returns the run and whether it completed; `None` if the scenario is invalid.
-pub fn attempt(
-    scenario: &Scenario,
-    options: &Options,
-    patience: Time,
-    load: &mut LoadFiles<'_>,
-) -> Option<(Run, bool)> {
-    check(scenario).ok()?;
-    let mut executor = Executor::new(scenario, options, load).ok()?;
-    let mut early_timeouts = 0;
-    let is_complete = scenario.statements().all(|statement| {
-        if executor.run.now() <= patience {
-            early_timeouts = executor.agent.timeout_count;
-        }
-        executor.agent.timeout_count < early_timeouts + MAX_LATE_TIMEOUTS
-            && executor.execute(statement).is_ok()
-    });
-    executor.run.check_state();
-    Some((executor.run, is_complete))
-}
-
-/// Runs a scenario to its end, and returns the run so that the caller can continue it.
+/// Runs a scenario to its [end](StopRule::End), and compares its output.
 ///
 /// # Errors
 ///
-/// Fails if the scenario does not pass, or if a deferred command or a `never` is still pending.
-pub fn run_to_end(
+/// An error means bad input. All other results, including failed expectations, are outcomes.
+pub fn run(
     scenario: &Scenario,
     options: &Options,
     load: &mut LoadFiles<'_>,
-) -> Result<Run, Problem> {
-    run_to_end_with_warnings(scenario, options, load).map(|(run, _)| run)
+) -> Result<ScenarioOutcome, Problem> {
+    Ok(run_until(scenario, options, StopRule::End, load)?.into_outcome(scenario, options))
 }
 
-/// Like [`run_to_end`], but also returns the warnings.
-pub fn run_to_end_with_warnings(
-    scenario: &Scenario,
-    options: &Options,
-    load: &mut LoadFiles<'_>,
-) -> Result<(Run, Vec<Problem>), Problem> {
-    let (mut run, mut checks, warnings) = PendingChecks::run_scenario(scenario, options, load)?;
-    if let Some(never) = checks.0.never.first() {
-        let message = "`never` is not checked beyond the end of the scenario";
-        return Err(Problem::new(never.span.clone(), message).with_suggestion("remove this line"));
+impl Executor<'_, '_> {
+    pub(super) fn execute_until(
+        mut self,
+        scenario: &Scenario,
+        stop: StopRule,
+    ) -> Result<Trial, Problem> {
+        if let StopRule::Violation(filter, max_events) = stop {
+            self.agent.trial = Some((filter, max_events));
+        }
+        let (mut began, mut journal_starts, mut printed) = (Vec::new(), Vec::new(), Vec::new());
+        let mut early_timeouts = 0;
+        for (number, statement) in scenario.statements().enumerate() {
+            if let StopRule::Stuck(patience) = stop {
+                if self.run.now() <= patience {
+                    early_timeouts = self.agent.timeout_count;
+                }
+                if self.agent.timeout_count >= early_timeouts + MAX_LATE_TIMEOUTS {
+                    break;
+                }
+            }
+            if let Some(saver) = &mut self.agent.saver {
+                saver.statement = number;
+            }
+            began.push(self.run.now());
+            journal_starts.push(self.run.observer().journal().len());
+            match (self.execute(statement), stop) {
+                (_, StopRule::Violation(filter, _))
+                    if self.agent.meets_stop_condition(filter, &self.run) =>
+                {
+                    break;
+                }
+                (Ok(()), _) => printed.push(self.agent.take_printed()),
+                (Err(error), StopRule::End) => return Err(self.earlier_refusal(error)),
+                (Err(error), StopRule::Violation(..)) => return Err(error),
+                (Err(_), StopRule::InvalidCommand | StopRule::Stuck(_)) => break,
+            }
+        }
+        match stop {
+            StopRule::End => self.run.check_configs()?,
+            StopRule::Violation(..) | StopRule::Stuck(_) => self.run.check_state(),
+            StopRule::InvalidCommand => {}
+        }
+        Ok(Trial {
+            failed_requests: self.failed_requests(scenario),
+            run: self.run,
+            began,
+            is_complete: printed.len() == scenario.statements().count(),
+            agent: self.agent,
+            journal_starts,
+            printed,
+        })
     }
-    checks.close(&mut run, &[]);
-    if let Some(failure) = checks.judge(&run, AddedFaults::None).failed_lines().next() {
-        return Err(failure.clone());
+
+    fn failed_requests(&self, scenario: &Scenario) -> Vec<Problem> {
+        let statements = scenario.all_statements();
+        let is_admin = |span: &Span| {
+            let mut commands = statements.iter().map(|statement| &statement.command);
+            commands.any(|command| {
+                command.span == *span && matches!(command.value, Command::Timing(Timing::Admin(_)))
+            })
+        };
+        let unmet = self.agent.requirements.unmet.iter();
+        let requests = unmet.filter(|unmet| is_admin(&unmet.problem.span));
+        requests.map(IneffectiveCommand::failure).collect()
     }
-    Ok((run, warnings))
+}
+
+impl Trial {
+    /// Judges the executed part of the scenario. Each call compares the state of every process once more.
+    pub fn judge(&self) -> Judgement {
+        self.agent.judge(&self.run, &[])
+    }
+
+    /// The commands and expectations that failed before the run ended.
+    pub fn failures(&self) -> &[Problem] {
+        &self.agent.failures
+    }
+
+    pub(super) fn into_outcome(self, scenario: &Scenario, options: &Options) -> ScenarioOutcome {
+        self.agent.finish(
+            self.run,
+            scenario,
+            options,
+            self.journal_starts,
+            self.printed,
+        )
+    }
 }

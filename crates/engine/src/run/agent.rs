@@ -34,6 +34,16 @@ impl Agent for () {
     }
 }
 
+/// Why and when [`Run::advance`] was interrupted.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Interruption {
+    /// The time that an interrupted run reports, although its world no longer advances.
+    pub(super) reported_time: Option<Time>,
+    /// See [`Run::stop_at_endless_loop`].
+    stops_at_endless_loop: bool,
+    has_met_endless_loop: bool,
+}
+
 impl Run {
     /// Advances time up to `deadline`, or until `until` holds, and returns whether it holds. `until` is checked after
     /// every event and every action. All kinds of runs use this loop.
@@ -55,13 +65,13 @@ impl Run {
     ) -> Result<bool, Problem> {
         // Check for an interruption on entry too, because repeated calls may process no event.
         self.check_stopped(deadline)?;
-        self.time_after_stop = None;
+        self.interruption.reported_time = None;
         loop {
             if until(self) {
                 return self.check_drivers().and(Ok(true));
             }
-            if self.stops_at_endless_loop && self.has_looping_real_node() {
-                self.has_met_endless_loop = true;
+            if self.interruption.stops_at_endless_loop && self.has_looping_real_node() {
+                self.interruption.has_met_endless_loop = true;
                 self.check_stopped(deadline)?;
             } else if self.iterations.is_multiple_of(STOP_CHECK_INTERVAL) {
                 self.check_stopped(deadline)?;
@@ -94,23 +104,23 @@ impl Run {
     }
 
     fn check_stopped(&mut self, deadline: Time) -> Result<(), Problem> {
-        let result = if must_stop() || self.has_met_endless_loop {
+        let result = if must_stop() || self.interruption.has_met_endless_loop {
             Err(Problem::new(0..0, "the run was interrupted"))
         } else {
             self.check_drivers()
         };
-        result.inspect_err(|_| self.time_after_stop = Some(deadline.max(self.now())))
+        result.inspect_err(|_| self.interruption.reported_time = Some(deadline.max(self.now())))
     }
 
     /// Interrupts the run at the first endless loop in Kafka's jars, because detecting each further loop takes seconds.
     #[doc(hidden)]
     pub fn stop_at_endless_loop(&mut self) {
-        self.stops_at_endless_loop = true;
+        self.interruption.stops_at_endless_loop = true;
     }
 
     /// Whether the last [`Self::advance`] was interrupted, for example by [`until_stopped`](super::until_stopped).
     pub fn is_stopped(&self) -> bool {
-        self.time_after_stop.is_some()
+        self.interruption.reported_time.is_some()
     }
 
     /// Advances time by `length` without an agent.

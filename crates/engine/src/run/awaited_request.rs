@@ -3,11 +3,10 @@
 use raft::message::Errors;
 use scenario::action::{ClientAction, NodeSelector};
 use scenario::{Span, Spanned};
-use world::AdminResponse;
 
-use super::effects::{AMBIGUOUS_ERRORS, Effect, Expectation, Refusal};
+use super::Run;
+use super::effects::{Effect, Expectation, Refusal};
 use super::responses::{LastRequest, describe, response_code};
-use super::{RefusedItem, Run};
 use crate::observer::ResponseCode;
 
 /// The result of a request, after all its attempts.
@@ -48,42 +47,15 @@ impl Run {
 
     /// Makes the last request an attempt, whose response is not yet the effect of its command. Returns false if none was sent.
     pub(crate) fn await_last_request(&mut self) -> bool {
-        self.awaited_request = self.last_request;
-        let number = self.last_request.and_then(|request| request.number);
+        let number = self.requests.await_last();
         let response = number.map(Expectation::Response);
         let pending = &mut self.effects.pending;
         pending.retain(|pending| Some(&pending.expected) != response.as_ref());
-        self.rival_requests
-            .retain(|other, _| Some(*other) != number);
         number.is_some()
     }
 
-    /// The requests of other lines that may have changed the metadata since the admin client's first attempt.
-    pub(crate) fn rival_requests(&self) -> impl Iterator<Item = &ClientAction> {
-        self.rival_requests.values().map(|(request, _)| request)
-    }
-
-    /// Forgets a request once its response shows that it cannot be mistaken for an attempt of the admin client.
-    pub(super) fn settle_rival_request(&mut self, number: u32, code: ResponseCode) {
-        if code == ResponseCode::NONE && self.awaited_request.is_some() {
-            (self.rival_requests.entry(number)).and_modify(|(_, is_granted)| *is_granted = true);
-        } else if code != ResponseCode::DISCONNECTED && !AMBIGUOUS_ERRORS.contains(&code.name) {
-            self.rival_requests.remove(&number);
-        }
-    }
-
-    pub(super) fn record_refused_items(&mut self, number: u32, response: &AdminResponse) {
-        if self.awaited_request.and_then(|request| request.number) == Some(number) {
-            self.refused_items = RefusedItem::all_of(response);
-        }
-    }
-
-    pub(crate) fn awaited_response(&self) -> Option<ResponseCode> {
-        self.awaited_request?.code
-    }
-
     pub(crate) fn abandon_awaited_request(&mut self) {
-        if let Some(number) = self.awaited_request.and_then(|request| request.number) {
+        if let Some(number) = self.requests.awaited_number() {
             self.world.abandon_admin_request(number);
             self.record_responses();
         }
@@ -96,14 +68,11 @@ impl Run {
         outcome: Outcome,
         span: &Span,
     ) {
-        let last_attempt = self.awaited_request.take();
-        let refused_item = std::mem::take(&mut self.refused_items).into_iter().next();
+        let (last_attempt, refused_item) = self.requests.stop_awaiting();
         let number = last_attempt.and_then(|attempt| attempt.number);
-        self.rival_requests
-            .retain(|_, (_, is_granted)| !*is_granted);
         if let Some(number) = number.filter(|_| outcome == Outcome::GaveUp) {
             let request = self.pin_request(request);
-            self.rival_requests.insert(number, (request, false));
+            self.requests.add_rival(number, request);
         }
         let code = match outcome {
             // The attempt has recorded why.
@@ -112,7 +81,7 @@ impl Run {
             Outcome::AlreadyDone => ResponseCode::NONE,
             Outcome::GaveUp => Errors::REQUEST_TIMED_OUT.into(),
         };
-        self.last_request = Some(LastRequest {
+        self.requests.last = Some(LastRequest {
             number,
             code: Some(code),
         });

@@ -8,6 +8,7 @@
 
 mod admin_changes;
 mod admin_model;
+mod admin_requests;
 mod agent;
 mod audits;
 mod availability;
@@ -67,8 +68,7 @@ pub(crate) use refused_items::{ItemKey, RefusedItem};
 pub use registered_brokers::RegisteredBroker;
 pub use run::{Files, Run};
 pub(crate) use select::is_active;
-pub(crate) use setting::Echo;
-pub use setting::{ClusterSpec, Delays};
+pub use setting::{ClusterSpec, Delays, Echo};
 pub use stalled::StalledNode;
 pub use stopping::until_stopped;
 

@@ -72,7 +72,7 @@ impl Run {
             .extend(requests.filter_map(|(number, (sent, response))| {
                 let Some((at, index)) = *response else {
                     let mut output =
-                        Output::of_command(*sent, self.now(), &self.open_requests.get(number)?.1);
+                        Output::of_command(*sent, self.now(), &self.requests.open.get(number)?.1);
                     output.nature = Nature::Undecided;
                     return Some(output);
                 };

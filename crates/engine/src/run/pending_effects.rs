@@ -224,7 +224,8 @@ impl Run {
 
     /// Identifies the last request, so that `expect response` can permit its refusal, if it was refused. `None` if there is no request.
     pub(crate) fn last_refusal(&self) -> Option<super::Refusal> {
-        self.last_request
+        self.requests
+            .last
             .map(|last| super::Refusal::Request(last.number))
     }
 
@@ -237,11 +238,6 @@ impl Run {
                 "it may have come too early ({pending}); write `run until stable` before it, or `refused` to expect the refusal"
             ));
         }
-        self.settle_rival_request(number, code);
-        for request in [&mut self.last_request, &mut self.awaited_request] {
-            if let Some(request) = request.as_mut().filter(|it| it.number == Some(number)) {
-                request.code = Some(code);
-            }
-        }
+        self.requests.record_code(number, code);
     }
 }

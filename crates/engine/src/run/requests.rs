@@ -46,8 +46,8 @@ impl Run {
             self.observer.check(now, node, requested);
         }
         self.output_log.on_request(number, now);
-        self.open_requests.insert(number, (node, command, kind));
-        self.last_request = Some(LastRequest {
+        self.requests.open.insert(number, (node, command, kind));
+        self.requests.last = Some(LastRequest {
             number: Some(number),
             code: None,
         });
@@ -258,7 +258,7 @@ impl Run {
 
     /// A warning at the first command that changes metadata, if LIN-3 could not check some requests.
     pub(crate) fn lin3_coverage_warning(&self) -> Option<Problem> {
-        let span = self.first_admin_request.clone()?;
+        let span = self.requests.first_change.clone()?;
         let unchecked = self.observer.invariants().unchecked_requests();
         let reasons = unchecked
             .iter()

@@ -1,26 +1,27 @@
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use determinism::{Digest, Fingerprint, Time};
 use invariants::{CheckSummary, CustomInvariant};
 use records::NodeId;
 use releases::{Release, Rules};
-use scenario::action::{Action, ClientAction, Declaration, ProcessAction};
+use scenario::action::{Action, Declaration, ProcessAction};
 use scenario::{Problem, Span};
-use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
+use world::{AdminRequest, AdminResponse, Machine, TraceOptions, World};
 
+use super::admin_requests::AdminRequests;
+use super::agent::Interruption;
 use super::effects::{Effect, Effects};
 use super::event_stats::EventStats;
 use super::measurements::Availability;
 use super::output_log::OutputLog;
+use super::perform::StoredFiles;
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
-use super::responses::{LastRequest, describe, kraft_version_detail, response_code};
+use super::responses::{describe, kraft_version_detail, response_code};
 use super::setting::ClusterSpec;
 use super::snapshot_readers::SnapshotReaders;
-use crate::observer::{
-    CommandKind, EventDetail, JournalEntry, JournalEvent, Observer, ResponseCode,
-};
+use crate::observer::{EventDetail, JournalEntry, JournalEvent, Observer, ResponseCode};
 
 /// The files of a directory, with their relative paths.
 pub type Files = Vec<(String, Bytes)>;
@@ -40,42 +41,21 @@ pub struct Run {
     /// The nodes whose declared properties are not valid yet. Their machines keep the last valid configuration.
     pub(super) unconfigured: BTreeSet<NodeId>,
     pub(super) placeholders: IdPlaceholders,
-    /// The file contents saved by `copy`, by name.
-    pub(super) copies: BTreeMap<String, Bytes>,
-    pub(super) backups: BTreeMap<String, SimDisk>,
-    pub(super) input_files: BTreeMap<String, Files>,
+    pub(super) stored: StoredFiles,
     /// One pool of shared files for all disks, because files can move between nodes.
     pub(crate) shared_files: disk::SharedFiles,
     /// How often the storage tool has been invoked. Each invocation generates ids from its own random stream.
     pub(super) format_count: u32,
     pub(crate) effects: Effects,
-    /// The receiver, command text and kind of each unanswered request, by request number.
-    pub(super) open_requests: BTreeMap<u32, (NodeId, String, CommandKind)>,
-    /// `None` if the last request command did not send a request.
-    pub(super) last_request: Option<LastRequest>,
-    /// The latest attempt of the admin client, while it works on a request.
-    pub(super) awaited_request: Option<LastRequest>,
-    /// The items that the response to that attempt refuses. The admin client removes those that an earlier attempt has carried out.
-    pub(crate) refused_items: Vec<super::RefusedItem>,
-    /// The requests of a scenario that may still change the metadata without the admin client's knowledge, by number. The flag is set
-    /// once one has been granted.
-    pub(super) rival_requests: BTreeMap<u32, (ClientAction, bool)>,
+    pub(crate) requests: AdminRequests,
     /// When the last fault of the network, a disk or a clock was injected, or the last pause began.
     pub(super) last_fault_at: Time,
-    responses: Vec<(String, AdminResponse)>,
     pub(super) output_log: OutputLog,
-    unrecorded_responses: Vec<AdminResponse>,
     output: Vec<String>,
     trace_events: u64,
     pub(super) iterations: u64,
-    /// The time that an interrupted run reports, although its world no longer advances.
-    pub(super) time_after_stop: Option<Time>,
+    pub(super) interruption: Interruption,
     pub(super) machineless_brokers: RegisteredBrokers,
-    /// Whether the run is interrupted; see [`Self::stop_at_endless_loop`].
-    pub(super) has_met_endless_loop: bool,
-    pub(super) stops_at_endless_loop: bool,
-    /// The span of the first command that changes metadata.
-    pub(super) first_admin_request: Option<Span>,
     pub(super) event_stats: EventStats,
     pub(super) availability: Availability,
     /// The releases whose real Kafka jars have run a tool or a node.
@@ -123,28 +103,17 @@ impl Run {
             readers: SnapshotReaders::default(),
             unconfigured: BTreeSet::new(),
             placeholders,
-            copies: BTreeMap::new(),
-            backups: BTreeMap::new(),
-            input_files: BTreeMap::new(),
+            stored: StoredFiles::default(),
             format_count: 0,
             effects: Effects::default(),
-            open_requests: BTreeMap::new(),
-            last_request: None,
-            awaited_request: None,
-            refused_items: Vec::new(),
-            rival_requests: BTreeMap::new(),
+            requests: AdminRequests::default(),
             last_fault_at: Time::ZERO,
-            responses: Vec::new(),
             output_log: OutputLog::default(),
-            unrecorded_responses: Vec::new(),
             output: Vec::new(),
             trace_events: 0,
             iterations: 0,
-            time_after_stop: None,
+            interruption: Interruption::default(),
             machineless_brokers: RegisteredBrokers::default(),
-            has_met_endless_loop: false,
-            stops_at_endless_loop: false,
-            first_admin_request: None,
             event_stats: EventStats::default(),
             availability: Availability::default(),
             used_jars: Vec::new(),
@@ -245,12 +214,12 @@ impl Run {
 
     /// The new responses to requests from [`Self::send_unrecorded`].
     pub fn take_unrecorded_responses(&mut self) -> Vec<AdminResponse> {
-        std::mem::take(&mut self.unrecorded_responses)
+        std::mem::take(&mut self.requests.unrecorded_responses)
     }
 
     /// Provides the files that a `load` or `write` command with this `path` reads.
     pub fn add_input_files(&mut self, path: &str, files: Files) {
-        self.input_files.insert(path.to_owned(), files);
+        self.stored.inputs.insert(path.to_owned(), files);
     }
 
     // ── Observation ─────────────────────────────────────────────────────────────────────────────────────────────────
@@ -310,11 +279,11 @@ impl Run {
 
     pub(super) fn record_responses(&mut self) {
         for (number, response) in self.world.take_admin_responses() {
-            if let Some((node, command, kind)) = self.open_requests.remove(&number) {
+            if let Some((node, command, kind)) = self.requests.open.remove(&number) {
                 self.report_completion(number, Some((node, &command)), &response);
                 self.report_response(number, node, &response);
                 self.record_response_code(number, response_code(&response));
-                self.record_refused_items(number, &response);
+                self.requests.record_refused_items(number, &response);
                 let outcome = (describe(&response), response_code(&response));
                 self.observer.record_response(
                     self.world.now(),
@@ -325,16 +294,19 @@ impl Run {
                 self.observer.add_detail(|| {
                     kraft_version_detail(self.world.machine(node)?, number, &response)
                 });
-                self.output_log
-                    .on_response(number, self.world.now(), self.responses.len());
-                self.responses.push((command, response));
+                self.output_log.on_response(
+                    number,
+                    self.world.now(),
+                    self.requests.responses.len(),
+                );
+                self.requests.responses.push((command, response));
             } else if !self.machineless_brokers.deliver_response(
                 self.world.now(),
                 number,
                 &response,
             ) {
                 self.report_completion(number, None, &response);
-                self.unrecorded_responses.push(response);
+                self.requests.unrecorded_responses.push(response);
             }
         }
     }
@@ -364,7 +336,7 @@ impl Run {
 
     /// Simulated time since the run began.
     pub fn now(&self) -> Time {
-        self.time_after_stop.unwrap_or(self.world.now())
+        self.interruption.reported_time.unwrap_or(self.world.now())
     }
 
     pub fn placeholders(&self) -> &IdPlaceholders {
@@ -373,7 +345,7 @@ impl Run {
 
     /// The responses with their commands, in the order of arrival.
     pub fn responses(&self) -> &[(String, AdminResponse)] {
-        &self.responses
+        &self.requests.responses
     }
 
     /// Number of messages and disk operations in the journal.
@@ -399,7 +371,7 @@ impl Run {
 
     /// Whether the latest response to an admin request reports success.
     pub fn last_request_succeeded(&self) -> bool {
-        let last = self.responses.last();
+        let last = self.requests.responses.last();
         last.is_some_and(|(_, response)| response_code(response) == ResponseCode::NONE)
     }
 
@@ -441,7 +413,7 @@ impl Run {
     pub fn fingerprint(&self, into: &mut Fingerprint) {
         self.world.fingerprint(into);
         self.observer.fingerprint(into);
-        into.add(&(&self.open_requests, &self.machineless_brokers));
+        into.add(&(&self.requests.open, &self.machineless_brokers));
         self.availability.fingerprint(into);
     }
 

@@ -86,8 +86,9 @@ struct SetProperty {
 }
 
 /// Whether passwords are masked when commands are printed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Echo {
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Echo {
+    #[default]
     Masked,
     Verbatim,
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use engine::judge::{Doubt, Judgement, Policy};
 use engine::observer::ResponseCode;
 use engine::operator::{Operator, Pacing, VoterChange};
-use engine::playback::{InputFiles, Options, attempt};
+use engine::playback::{InputFiles, Options, StopRule, run_until};
 use invariants::Violation;
 use protocol::controller::Execution;
 use records::NodeId;
@@ -220,13 +220,13 @@ impl Cluster {
         if judgement.first_failure().is_some()
             && let Ok(scenario) = parse(self.scenario())
             && (self.session.run().has_real_node()
-                || attempt(
+                || run_until(
                     &scenario,
                     &options,
-                    world.now(),
+                    StopRule::Stuck(world.now()),
                     &mut |_| Err(String::new()),
                 )
-                .is_some_and(|(run, _)| run.world().hash() == world.hash()))
+                .is_ok_and(|trial| trial.run.world().hash() == world.hash()))
         {
             ScenarioInputs::new(&scenario, &options, &InputFiles::new())
                 .attribute(judgement, world.events());

@@ -113,7 +113,7 @@ impl ExhaustiveSearch {
         bounds: Bounds,
     ) -> Result<Self, StartError> {
         let mut causes = Causes::default();
-        let (run, mut pending_checks, mut warnings) = PendingChecks::run_with_policy(
+        let (run, mut pending_checks, mut warnings) = PendingChecks::after(
             &inputs.scenario,
             (&inputs.options, &inputs.policy),
             &mut file_loader(&inputs.files),

@@ -165,13 +165,14 @@ fn an_invalid_start_state_is_refused() {
 #[test]
 fn a_fingerprint_covers_disk_content_and_messages_in_flight() {
     let fingerprint_after = |rest: &str| {
-        let run = engine::playback::run_to_end(
+        let run = engine::playback::run_until(
             &parse(&format!("{THREE_NODES}{rest}")).unwrap(),
             &Options::default(),
+            engine::playback::StopRule::End,
             &mut |_| Err(String::new()),
         );
         let mut fingerprint = determinism::Fingerprint::default();
-        run.unwrap().fingerprint(&mut fingerprint);
+        run.unwrap().run.fingerprint(&mut fingerprint);
         fingerprint.value()
     };
     assert_eq!(fingerprint_after(""), fingerprint_after("quorum\n"));

@@ -2,7 +2,8 @@
 //!
 //! A rule is a behavior that differs between Kafka releases. It affected a run if varying the rule changes the run's hash.
 
-use engine::playback::{Options, trial as run_until_violation};
+use engine::ViolationFilter;
+use engine::playback::{Options, StopRule, run_until};
 use releases::{ActiveRule, Variation};
 
 use super::outcome::SeedOutcome;
@@ -25,7 +26,8 @@ impl SeedOutcome {
                 ..Options::default()
             };
             let mut load = |_: &str| Err("a seed loads no files".to_owned());
-            let result = run_until_violation(&scenario, &options, (None, self.events), &mut load);
+            let stop = StopRule::Violation(ViolationFilter::AnyViolation, self.events);
+            let result = run_until(&scenario, &options, stop, &mut load);
             result.ok().map(|result| result.run.hash())
         };
         let original_hash = if self.violations.is_empty() {

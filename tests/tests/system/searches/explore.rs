@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use campaign::{Campaign, ProfileKind};
-use engine::playback::{Options, attempt};
+use engine::playback::{Options, StopRule, Trial, run_until};
 use invariants::Invariants;
 use kraftsim_tests::tier::by_tier;
 use releases::Release;
@@ -140,10 +140,14 @@ fn seeds_cover_every_invariant_and_their_scenarios_agree() {
         );
         let scenario = outcome.scenario();
         let no_files = &mut |_: &str| Err(String::new());
-        let (replay, is_complete) = attempt(
+        let Trial {
+            run: replay,
+            is_complete,
+            ..
+        } = run_until(
             &scenario,
             &Options::default(),
-            determinism::Time::MAX,
+            StopRule::Stuck(determinism::Time::MAX),
             no_files,
         )
         .unwrap();

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use engine::observer::JournalEntry;
 use engine::playback::{self, Files, Options, ScenarioOutcome};
+use engine::run::Echo;
 use files::json::Secrets;
 use files::loader::Loader;
 use files::problems::LocatedProblem;
@@ -86,13 +87,16 @@ pub(super) fn run_once(
     if let Some(seed) = seed {
         scenario = scenario.with_schedule(seed);
     }
-    let shared = loader.shared.clone();
-    let run = match secrets {
-        Secrets::Shown => playback::run_with_secrets,
-        Secrets::Redacted => playback::run_with_shared_files,
+    let with_inputs = Options {
+        echo: match secrets {
+            Secrets::Shown => Echo::Verbatim,
+            Secrets::Redacted => Echo::Masked,
+        },
+        shared_files: loader.shared.clone(),
+        ..options.clone()
     };
     let mut outcome =
-        run(&scenario, options, &mut |path| loader.load(path), shared).map_err(locate)?;
+        playback::run(&scenario, &with_inputs, &mut |path| loader.load(path)).map_err(locate)?;
     if seed.is_some() {
         outcome.ignore_transcript();
     }
@@ -126,12 +130,12 @@ fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec
         detail,
         // The journal includes the commands only if states are recorded.
         states: playback::States::Recorded,
+        shared_files: loader.shared.clone(),
         ..options.clone()
     };
     let mut load = search::file_loader(&loader.loaded);
     // If the rerun fails because it traces too many messages, no events are returned.
-    let outcome =
-        playback::run_with_shared_files(scenario, &options, &mut load, loader.shared.clone());
+    let outcome = playback::run(scenario, &options, &mut load);
     let journal = outcome.map_or_else(|_| Vec::new(), |outcome| outcome.journal);
     let indices = cause_of_violation(&journal);
     indices.into_iter().map(|at| journal[at].clone()).collect()

@@ -4,9 +4,9 @@ use std::ops::ControlFlow;
 
 use campaign::Seeds;
 use campaign::jobs::Jobs;
+use engine::Measurements;
 use engine::judge::{FailureKey, RunKind, Transcript};
 use engine::playback::{Options, ScenarioOutcome};
-use engine::{Measurements, run_timed};
 use files::loader::Loader;
 use releases::RuleChange;
 use scenario::{Problem, Scenario};
@@ -139,8 +139,10 @@ fn set_policy(report: &RunReport, outcome: &mut ScenarioOutcome) {
 /// Runs one seed. The error is a command that cannot be executed.
 fn run_seed(report: &RunReport, seed: u64) -> Result<(ScenarioOutcome, Measurements), Problem> {
     let scenario = report.scenario.with_schedule(seed);
-    let options = without_tracing(&report.options);
-    let (mut outcome, measurements) = run_timed(&scenario, &options, &mut loader(report))?;
+    let mut options = without_tracing(&report.options);
+    options.is_timed = true;
+    let mut outcome = engine::playback::run(&scenario, &options, &mut loader(report))?;
+    let measurements = std::mem::take(&mut outcome.measurements);
     // Drop the journal and the final node states (`left`), because results are buffered until earlier seeds finish.
     (outcome.journal, outcome.left) = Default::default();
     set_policy(report, &mut outcome);

@@ -105,7 +105,9 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
             disks.map(|disk| disk.fired_faults().len() as u64 + disk.degraded_operations()),
         );
     }
-    let outcome = executor.finish(&scenario, &options, Vec::new(), Vec::new());
+    let outcome = executor
+        .agent
+        .finish(executor.run, &scenario, &options, Vec::new(), Vec::new());
     let problems = outcome.ineffective.iter().map(|unmet| &unmet.problem);
     observed.reported = problems
         .filter(|problem| problem.span.start >= header.len())

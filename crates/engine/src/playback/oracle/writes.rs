@@ -10,7 +10,7 @@ use world::{AdminRequest, AdminResponse};
 use super::generator::scenario;
 use crate::playback::executor::Executor;
 use crate::playback::tests::no_files;
-use crate::playback::{Options, attempt};
+use crate::playback::{Options, StopRule, Trial, run_until};
 use crate::run::Run;
 
 /// How long the active controller takes to commit a write; `None` if it does not within a second.
@@ -67,10 +67,12 @@ fn each_obstacle_prevents_a_commit() {
     ];
     for fault in harmless.iter().chain(&obstacles) {
         let scenario = parse(&format!("{start};{fault}").replace(';', "\n")).unwrap();
-        let (run, is_complete) = attempt(
+        let Trial {
+            run, is_complete, ..
+        } = run_until(
             &scenario,
             &Options::default(),
-            determinism::Time::MAX,
+            StopRule::Stuck(determinism::Time::MAX),
             &mut no_files,
         )
         .unwrap();

@@ -206,7 +206,7 @@ impl Run {
     }
 
     fn check_response_code(&self, expected: &str, reason: &mut Reason<'_>) -> Truth {
-        let code = self.last_request.and_then(|request| request.code);
+        let code = self.requests.last.and_then(|request| request.code);
         let name = code.map_or("unknown", |code| code.name);
         reason.describe(|| format!("the response is {name}"));
         code.map_or(

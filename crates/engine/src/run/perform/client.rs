@@ -40,11 +40,12 @@ impl Run {
         ) {
             return self.send_requests(action, span);
         }
-        let last_open_number = self.open_requests.keys().next_back().copied();
-        self.last_request = None;
+        let last_open_number = self.requests.open.keys().next_back().copied();
+        self.requests.last = None;
         self.send_requests(action, span)?;
         let sent_numbers = self
-            .open_requests
+            .requests
+            .open
             .keys()
             .rev()
             .take_while(|number| Some(**number) > last_open_number);
@@ -56,13 +57,13 @@ impl Run {
         for number in sent_numbers {
             self.effects.add_pending(expectation_for(*number));
         }
-        if let Some(number) = self.last_request.and_then(|request| request.number)
+        if let Some(number) = self.requests.last.and_then(|request| request.number)
             && self.effects.is_tracked
         {
             let request = self.pin_request(action);
-            self.rival_requests.insert(number, (request, false));
+            self.requests.add_rival(number, request);
         }
-        if self.last_request.is_none() {
+        if self.requests.last.is_none() {
             self.effects.no_effect("no request was sent");
         }
         Ok(())
@@ -125,7 +126,7 @@ impl Run {
                 self.compound_request(leader, request, span)?
             }
             ClientAction::Metadata(request) => {
-                self.first_admin_request.get_or_insert(span.clone());
+                self.requests.first_change.get_or_insert(span.clone());
                 self.metadata_request(leader, request)
                     .map(AdminRequest::Controller)
             }
@@ -323,7 +324,7 @@ impl Run {
         let why = "controllers do not say who they are under the present metadata.version";
         let request = (ClientAction::DescribeQuorum.to_string(), CommandKind::Other);
         let error = Errors::UNSUPPORTED_VERSION;
-        self.last_request = Some(LastRequest {
+        self.requests.last = Some(LastRequest {
             number: None,
             code: Some(error.into()),
         });

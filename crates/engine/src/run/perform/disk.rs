@@ -60,11 +60,16 @@ impl Run {
             }
             DiskAction::Copy { file, name } => {
                 let content = self.read_file(file)?;
-                self.copies.insert(name.value.clone(), content);
+                self.stored.copies.insert(name.value.clone(), content);
                 Ok(())
             }
             DiskAction::Put { name, file } => {
-                let content = self.copies.get(&name.value).cloned().unwrap_or_default();
+                let content = self
+                    .stored
+                    .copies
+                    .get(&name.value)
+                    .cloned()
+                    .unwrap_or_default();
                 self.edit_file(file, span, |disk, path| disk.put(path, content))
             }
             DiskAction::Remove(file) => self.remove(file, span),
@@ -111,11 +116,11 @@ impl Run {
                 is_synced_only,
             } => {
                 let disk = self.back_up(node.value, *is_synced_only);
-                self.backups.insert(name.value.clone(), disk);
+                self.stored.backups.insert(name.value.clone(), disk);
                 Ok(())
             }
             DiskAction::Restore { name, node } => {
-                let disk = self.backups.get(&name.value).cloned();
+                let disk = self.stored.backups.get(&name.value).cloned();
                 self.replace_disk(node.value, disk.unwrap_or_default(), span)
             }
             DiskAction::Clone { from, to } => {
@@ -295,7 +300,8 @@ impl Run {
     ) -> Result<(), Problem> {
         self.ensure_down(id, span)?;
         let files = self
-            .input_files
+            .stored
+            .inputs
             .get(&path.value)
             .cloned()
             .unwrap_or_default();
