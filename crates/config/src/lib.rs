@@ -1,5 +1,9 @@
 //! The configuration of a server: `server.properties`, `meta.properties`, and the text format of both.
 //!
+//! A server has two sources of identity. The operator writes `server.properties`, with the node's id, roles, listeners and
+//! directories, and the way to find the quorum. `kafka-storage format` writes `meta.properties` into each directory, with the ids
+//! of the cluster, the node and the directory. A server exits at startup if the two disagree.
+//!
 //! This crate reads no files. It converts text to typed settings as the selected Kafka release does, and
 //! rejects the settings that the release rejects.
 //!

@@ -1,5 +1,10 @@
 //! Simulated time, random numbers and hashes, which make two runs with the same seed identical.
 //!
+//! A run can be repeated, shrunk and debugged only if nothing outside it influences it. So time is a number that the caller passes
+//! in, and every random choice comes from one seed. Each purpose forks its own named stream, so that an additional draw in one
+//! place changes no other place. Where Kafka's behaviour depends on the order of a `HashMap`, the model computes the order that
+//! Java would have.
+//!
 //! This crate has no Kafka-specific code. It never reads the system clock or the system
 //! random number generator. Every value depends only on the inputs.
 //!

@@ -1,5 +1,9 @@
 //! The file system of a controller: the [`Disk`] trait, with implementations in memory and on the real disk.
 //!
+//! Writing is not storing. Appended bytes survive the death of the process, but a power loss can take them until the file is
+//! synced. A new name is durable only once its directory is synced, too. The trait keeps these steps apart, so that the model omits
+//! a sync where Kafka does, and a simulated power loss can show the consequences.
+//!
 //! This crate is independent of Kafka's file formats. The simulator has its own implementation, which injects faults: see [`DiskState`]
 //! and [`NamePattern`]. Paths are strings separated by `/`, as in `server.properties`. Only the real disk resolves `..` and links.
 //! Operations are synchronous, as in Kafka, where the raft thread waits for them.

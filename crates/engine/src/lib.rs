@@ -1,5 +1,13 @@
 //! Runs actions and scenarios on a simulated world, and checks the invariants after every event.
 //!
+//! The crate `world` can only execute events. Here a [`Run`](run::Run) pairs a world with an observer, which examines the machine
+//! that each event has changed, writes the journal and notifies the invariants. An [`Agent`](run::Agent) decides what happens to
+//! the cluster between events: it follows a scenario, or draws random faults. Afterwards, a [`Judgement`](judge::Judgement) weighs
+//! the violations and the failed expectations by a policy.
+//!
+//! [`playback::run_until`] executes a scenario with its [options](playback::Options) until a [stop rule](playback::StopRule) ends
+//! it.
+//!
 //! Reading order: [`run`] (a world with its observer, and the only loop that advances time), [`observer`] (the journal of
 //! events), [`operator`] (rolls, requests and other operations), [`playback`] (executes a scenario and compares its output),
 //! [`judge`] (the verdict on a run), [`describe`] (records and files as text).

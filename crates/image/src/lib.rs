@@ -1,5 +1,9 @@
 //! The metadata of a cluster, computed by applying records.
 //!
+//! The log holds changes, and the *image* is their sum at one offset: features, brokers, topics, configurations, ACLs and so on.
+//! Nodes that apply the same records must get the same image, whether they replay the whole log or begin with a snapshot. The
+//! loader publishes an image only after it has caught up with the high watermark, and never in the middle of a transaction.
+//!
 //! [`MetadataImage`] is a persistent data structure. Controllers and brokers use the same type. Clones share their data, so a
 //! controller reverts uncommitted records by going back to an earlier clone. A snapshot is a serialized image. [`Loader`] is the
 //! metadata loader of a process: it receives committed batches and snapshots from Raft, and publishes images.

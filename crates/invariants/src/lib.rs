@@ -1,5 +1,9 @@
 //! The invariants that a simulation checks after every event.
 //!
+//! An *invariant* is a statement that must hold in every run, whatever the faults: an epoch has at most one leader, a committed
+//! record is never lost, and nodes that have applied the same records have the same metadata. Random runs have no expected output,
+//! so the invariants are what turns them into tests. Each has an id such as LOG-1, which `docs/invariants.md` lists.
+//!
 //! The simulation reports its events as [`Observation`]s, one by one. Each invariant receives all of them,
 //! stores the data that it needs, and returns a [`Violation`] or nothing. The work is proportional to the number of
 //! events, not to the size of the cluster.

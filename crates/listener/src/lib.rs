@@ -1,5 +1,10 @@
 //! The interface between raft and its clients: the events that a client receives, and the calls that it can make.
 //!
+//! In Kafka, the controller and the metadata loader each register a `RaftClient.Listener`. Raft gives each of them the committed
+//! batches in order, a snapshot where the log no longer reaches back far enough, and the changes of the leader. A listener learns
+//! that its own node leads only after it has received all records of earlier epochs. That is why a controller can become active at
+//! that event without missing a record.
+//!
 //! This crate does not know how raft elects and replicates, or what a controller does with its events. It defines the
 //! interface between both, and checks that both follow its contract.
 //!

@@ -1,6 +1,11 @@
 //! One server process: a controller, a broker or both. It consists of the disk, raft, the metadata loader, the quorum controller,
 //! the controller registration and the [`Broker`], and starts them in Kafka's order.
 //!
+//! A Kafka server first checks its directories, and then opens the metadata log. Its parts run on separate threads: raft replicates
+//! the log, the loader turns committed records into images, the controller handles requests, and other threads register the node
+//! and write snapshots. Here an *event* is the work of one thread between two waits. The caller decides which thread runs next, so
+//! every interleaving that it chooses can be repeated.
+//!
 //! This crate does not depend on the network or the simulation. It receives time, disk and random numbers as
 //! arguments, and returns messages as values.
 //!

@@ -1,5 +1,18 @@
 //! A model of Kafka's quorum controller, which decides which metadata records are written.
 //!
+//! # How the controller works
+//!
+//! Every controller replays the metadata log, and the one on the raft leader is *active*. It handles one event at a time. For a
+//! request, it computes records and a response from its state, and applies the records at once, so that the next request sees them.
+//! The response waits until raft has committed them. If the leadership is lost first, the controller reverts to the committed
+//! state, and the waiting requests fail although a later leader may still commit their records.
+//!
+//! A controller's first write in an epoch is its *activation*. On an empty log it writes the bootstrap records, and otherwise it
+//! aborts a transaction that its predecessor has left open. Brokers register with the active controller and send it heartbeats. It
+//! *fences* a broker whose session expires, and moves the leadership of its partitions to other replicas.
+//!
+//! # This crate
+//!
 //! [`Controller`] is the quorum controller of one node as a pure state machine. It receives events from raft
 //! (`listener::Event`), writes through `listener::RaftClient`, and keeps its state as an `image::MetadataImage`. To
 //! undo uncommitted records, it reverts to an earlier version of this image.

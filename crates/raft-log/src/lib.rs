@@ -1,5 +1,10 @@
 //! The files of a controller: batches, segments, checkpoints, `bootstrap.checkpoint` and quorum-state.
 //!
+//! The metadata log is an ordinary Kafka partition, `__cluster_metadata-0`. Records are written in *batches*, each with a checksum
+//! and the epoch of the leader that wrote it, and batches are appended to *segment* files. A *snapshot*, stored as
+//! `OFFSET-EPOCH.checkpoint`, holds the state that the records before that offset produce, so that old segments can be deleted.
+//! Beside them, `quorum-state` remembers the replica's epoch, leader and vote across restarts.
+//!
 //! This crate contains no election or replication logic, and does not interpret metadata records. It converts
 //! bytes to Rust structs and back without any loss, and manages the directory of the metadata log like Kafka.
 //!

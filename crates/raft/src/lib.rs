@@ -1,6 +1,23 @@
 //! One replica of the metadata log as a pure state machine. It decides which replica leads and which records are
 //! committed.
 //!
+//! # How KRaft works
+//!
+//! Time is divided into *epochs*, each with at most one leader. A *voter* that loses contact with its leader stands for election in
+//! the next epoch, and since 4.0 first asks for pre-votes. A voter grants one vote per epoch, and only to a candidate whose log is
+//! at least as recent as its own. The winner of a majority announces itself with `BeginQuorumEpoch`, and appends a leader change
+//! record.
+//!
+//! Unlike in the Raft paper, followers pull. A `Fetch` names the follower's end offset and last epoch, and so also acknowledges
+//! what it has. The leader responds with new batches, with the point at which the logs diverge, or with a snapshot to fetch. The
+//! *high watermark* is the offset below which a majority has the log, and the records below it are *committed*. A new leader
+//! advances it only once a majority has a record of its own epoch. *Observers*, such as brokers, fetch but do not vote.
+//!
+//! A *static* quorum has its voters in the configuration. A *dynamic* one (KIP-853, `kraft.version` 1) has them in the log, and
+//! changes them one at a time.
+//!
+//! # This crate
+//!
 //! [`Replica`] follows Kafka's `KafkaRaftClient` step by step. One call of [`Replica::poll`] does one iteration of
 //! Kafka's raft thread, and every random number is generated at the same point as in Kafka. [`releases::RaftRules`]
 //! contains the differences between releases.

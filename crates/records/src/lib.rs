@@ -1,6 +1,10 @@
 //! The content of the log: metadata and control records, feature levels and ids, and their conversion from and to
 //! bytes.
 //!
+//! KRaft stores a cluster's metadata as a log of changes. A *metadata record* is one change, such as a new topic or a broker's
+//! registration. It begins with its type and version, and `metadata.version` decides which of them a controller may write. A
+//! *control record* belongs to raft itself: it marks a new leader, a set of voters, or the ends of a snapshot.
+//!
 //! This crate does not cover batches, files and disks (`raft-log`), the effect of a record on the state of a cluster
 //! (`image`), or differences in behaviour between releases (`releases`). It contains only the schemas and tables of
 //! each *release line*, which is a minor release with all its patch releases.

@@ -1,5 +1,9 @@
 //! Scenarios: text files that contain commands and their expected output.
 //!
+//! A scenario is one experiment on a cluster. *Declarations* describe the nodes and their releases, *actions* format, start or
+//! disturb them, `run` lets simulated time pass, and `expect` asserts a *condition*. The text and its seed decide the whole run.
+//! Random runs and rehearsals record their actions in the same language, so any failure can be saved, edited and repeated.
+//!
 //! Each command has its own line. `#` starts a comment. Lines that begin with `|` below a command are its output. The
 //! text is [parsed](parse()) into a [`Scenario`] and [checked](check()) for errors; the crate `engine` executes it.
 //! Every error is a [`Problem`] with a position, a description and, if possible, the nearest correct word.

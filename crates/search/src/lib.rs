@@ -1,5 +1,10 @@
 //! Finds failures with many simulated runs, shrinks the failing scenarios, and attributes the failures to known Kafka bugs.
 //!
+//! Everything here rests on runs being repeatable. A *random run* derives a cluster, its requests and its faults from a seed. A
+//! *sweep* repeats one scenario with a fault at each point in turn, and an *exhaustive search* tries the orders of events within
+//! bounds. *Shrinking* removes commands for as long as the same failure remains. *Attribution* reruns a failure with a known bug
+//! fixed, to see whether that bug is the cause.
+//!
 //! [`explore`] generates the random runs that fail in the first place.
 //!
 //! This crate starts no threads. Its caller decides how shrinking candidates are tried ([`FindFirst`]): one after the other, or

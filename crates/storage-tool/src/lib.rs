@@ -1,6 +1,11 @@
 //! Implements the kafka-storage commands of each Kafka release: format, info, random-uuid, version-mapping and
 //! feature-dependencies.
 //!
+//! A KRaft server refuses to start on an unformatted directory, because it could not tell a new node from one that has lost its
+//! data. `format` writes the node's identity to `meta.properties`. It also writes the *bootstrap records*, which are the initial
+//! feature levels and SCRAM users, and for a dynamic quorum the initial voters. The first active controller copies the bootstrap
+//! records into the log.
+//!
 //! [`plan`] validates the options as the chosen release would, generates the directory ids and salts, and reads the
 //! directories. [`FormatPlan::write`] then does the same disk operations as Kafka, in the same order and with the same
 //! bytes. Real and simulated directories use the same code, because the disk is a trait. [`ValueSource`] likewise abstracts

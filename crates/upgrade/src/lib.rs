@@ -1,5 +1,13 @@
 //! Generates, runs, checks and shrinks upgrade paths: sequences of operator steps, such as rolls and feature upgrades.
 //!
+//! Kafka is upgraded in two stages. A *roll* restarts the nodes on the new release, one at a time, and can be undone because the
+//! cluster still writes the old formats. Raising `metadata.version` or another feature then enables new records, which older
+//! releases cannot read.
+//!
+//! A *path* is a cluster's setup and a list of such steps, possibly with faults during them. The state that Kafka's guide promises
+//! after each step is computed without the model. The path then runs on simulated nodes, and fails if the cluster reaches another
+//! state or violates an invariant.
+//!
 //! Reading order: [`Step`] and [`UpgradePath`], `step_text` (steps as scenario commands), `expected` (what Kafka's guide supports, and the state that it promises),
 //! [`Generator`], `operator` (carries out steps), `fault`, `execution` (one run), [`Checker`] and its [`Verdict`], `shrink`.
 //!
