@@ -135,7 +135,7 @@ impl Invariants {
         let is_left_behind = self
             .metadata
             .as_ref()
-            .is_some_and(|it| it.is_left_behind(node));
+            .is_some_and(|metadata| metadata.is_left_behind(node));
         self.reports.record_exit(now, node, exit, is_left_behind);
         if self.strict.is_some() {
             self.reports.report_exit(node, exit);

@@ -184,7 +184,8 @@ impl FindingMechanisms {
             (_, Breach::LevelNotSupported { offset, .. }) => (
                 Precondition::MisreadZeroCheckpoint,
                 self.is_bootstrap_skipped
-                    && !committed(logs).any(|(at, it)| at < *offset && sets_metadata_version(it)),
+                    && !committed(logs)
+                        .any(|(at, record)| at < *offset && sets_metadata_version(record)),
             ),
             (Symptom::FormattedRecordLost, _) => {
                 (Precondition::MisreadZeroCheckpoint, is_older_server)

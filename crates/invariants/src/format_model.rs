@@ -142,7 +142,8 @@ impl FormatOptions<'_> {
     fn has_forbidden_unstable_level(&self, table: &FeatureTable) -> bool {
         let mut features = table.features.iter();
         !self.allows_unstable_versions
-            && features.any(|it| self.requested_level(it.name) > Some(it.latest_production))
+            && features
+                .any(|feature| self.requested_level(feature.name) > Some(feature.latest_production))
     }
 
     /// Why the tool must refuse these options; `None` if it must accept them.

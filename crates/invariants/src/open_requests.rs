@@ -38,7 +38,7 @@ impl OpenRequests {
     pub(crate) fn iter(&self) -> impl Iterator<Item = &ControllerRequest> {
         let undecided = self.undecided.iter().map(|(_, request)| request);
         let waiting = self.waiting.values().map(|pending| &pending.request);
-        waiting.chain(undecided).map(|it| &**it)
+        waiting.chain(undecided).map(|request| &**request)
     }
 
     pub(crate) fn waiting_at(&mut self, node: NodeId) -> impl Iterator<Item = &mut Pending> {

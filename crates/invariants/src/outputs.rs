@@ -165,7 +165,7 @@ impl RecordOutputs {
             }
             _ => Nature::Determined,
         };
-        let topic = topic_id(record).map(|id| self.topics.get(&id).map_or("(an id)", |it| it));
+        let topic = topic_id(record).map(|id| self.topics.get(&id).map_or("(an id)", |name| name));
         let fields = RecordFields::of(record, topic, RandomIds::Hidden);
         let mut output = Output::of_fields(at, fields, nature);
         if output.values.iter().all(|(name, _)| *name != "version") {

@@ -109,7 +109,9 @@ impl Reports {
         };
         let mut preconditions = exit.preconditions.clone();
         let mut violations = self.summary.violations().iter();
-        if is_left_behind && violations.any(|it| it.breach.symptom() == Symptom::LevelNotOfVoter) {
+        if is_left_behind
+            && violations.any(|violation| violation.breach.symptom() == Symptom::LevelNotOfVoter)
+        {
             preconditions.insert(Precondition::UnregisteredVoter);
         }
         self.summary.preconditions_mut().extend(&preconditions);
@@ -193,7 +195,7 @@ mod tests {
             .summary
             .violations()
             .iter()
-            .map(|it| it.at)
+            .map(|violation| violation.at)
             .collect();
         assert_eq!(times, [1, 3].map(Time::from_secs));
     }

@@ -64,7 +64,7 @@ fn intended(name: &str) -> Option<&'static str> {
     const MAX_TYPOS: usize = 2;
     let distances = table()
         .keys()
-        .map(|it| (strsim::osa_distance(name, it), *it));
+        .map(|known| (strsim::osa_distance(name, known), *known));
     let (distance, class) = distances.min()?;
     (1..=MAX_TYPOS).contains(&distance).then_some(class)
 }

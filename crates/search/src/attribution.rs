@@ -157,7 +157,8 @@ impl<'a> Attribution<'a> {
     fn causes_by_mechanism(&self, failure: &Failure, at: Time) -> Option<Bugs> {
         let summary = self.simulation.observations();
         let mut violations = summary.violations().iter();
-        let violation = violations.find(|it| it.at == at && Failure::of(it) == *failure)?;
+        let violation = violations
+            .find(|violation| violation.at == at && Failure::of(violation) == *failure)?;
         let Explanation::Complete(ids) = summary.explanation(violation)? else {
             return None;
         };

@@ -91,7 +91,11 @@ impl<'a> Execution<'a> {
             }
         }
         let mut summary = cluster.run.check_summary();
-        summary.forget_first_exits(aftermath.as_ref().map_or(0, |it| it.exits.len()));
+        summary.forget_first_exits(
+            aftermath
+                .as_ref()
+                .map_or(0, |aftermath| aftermath.exits.len()),
+        );
         Execution {
             path,
             bugs,

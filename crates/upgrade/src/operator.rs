@@ -161,7 +161,8 @@ impl Operator<'_> {
         }
         // The goal is then out of reach for good, and a failed wait would report that violation again, as one of liveness.
         let mut violations = self.cluster.violations().iter();
-        if violations.any(|it| it.breach.symptom() == Symptom::UpgradedThoughRefused) {
+        if violations.any(|violation| violation.breach.symptom() == Symptom::UpgradedThoughRefused)
+        {
             return None;
         }
         self.wait_for(self.goal.facts(), Purpose::Quorum)?;

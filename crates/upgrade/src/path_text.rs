@@ -257,7 +257,10 @@ fn invalid(item: &str, reason: &str) -> Error {
 }
 
 fn parse_fault(name: &str) -> Result<Fault, String> {
-    let fault = Fault::ALL.iter().copied().find(|it| it.name() == name);
+    let fault = Fault::ALL
+        .iter()
+        .copied()
+        .find(|fault| fault.name() == name);
     fault.or_else(|| old::fault(name)).ok_or_else(|| {
         let names: Vec<_> = Fault::ALL.iter().map(|fault| fault.name()).collect();
         format!("there is no such fault; write one of {}", names.join(", "))

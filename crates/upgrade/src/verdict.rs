@@ -151,7 +151,7 @@ impl Verdict {
         let aftermath = execution.aftermath.as_ref();
         Verdict {
             path: path.clone(),
-            unsupported: operation.zip(aftermath.and_then(|it| it.state)),
+            unsupported: operation.zip(aftermath.and_then(|aftermath| aftermath.state)),
             steps: steps.collect(),
             judgement,
             hash: execution.cluster.run.hash(),

@@ -27,7 +27,7 @@ fn take_running_state(machine: &mut Machine) -> Option<RunningState> {
     let file = RunningState::path(machine.config().server());
     let content = machine.disk.peek(&file);
     let content = content.filter(|_| machine.disk.remove(&file).is_ok());
-    content.and_then(|it| RunningState::parse(&it))
+    content.and_then(|bytes| RunningState::parse(&bytes))
 }
 
 /// Creates the model of a process, or an external node that runs real Kafka classes.

@@ -39,7 +39,10 @@ impl World {
     pub fn is_fetching(&self, follower: NodeView<'_>, leader: NodeView<'_>) -> bool {
         let (from, to) = (follower.id(), leader.id());
         let has_pending_failure = |connection| {
-            let client = self.in_flight.get(connection).and_then(|it| it.client);
+            let client = self
+                .in_flight
+                .get(connection)
+                .and_then(|request| request.client);
             client.is_some_and(|index| self.clients.is_held_up(index))
                 || self.messages.iter().any(|message| {
                     message.connection == connection

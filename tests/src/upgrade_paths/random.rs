@@ -99,7 +99,9 @@ fn random_cluster(rng: &mut Rng) -> Path {
 fn random_version(release: Release, rng: &mut Rng) -> MetadataVersion {
     let table = release.features();
     let versions = table.metadata_versions.iter().map(|info| info.version);
-    let versions: Vec<_> = versions.filter(|it| table.is_production(*it)).collect();
+    let versions: Vec<_> = versions
+        .filter(|version| table.is_production(*version))
+        .collect();
     pick(rng, &versions)
 }
 

@@ -468,7 +468,13 @@ fn an_added_directory_is_no_new_disk() {
         "version 5\nenvironment ideal\ncontrollers 1\nstrict\nset 1 metadata.log.dir /data\nset 1 log.dirs /data\nformat 1\nstart 1\nrun until stable\n\
          stop 1\nset 1 log.dirs /data,/added\nformat 1 ignore-formatted\nstart 1\nrun until stable\n",
     );
-    let count = |data| outcome.journal.iter().filter(|it| it.data == data).count();
+    let count = |data| {
+        outcome
+            .journal
+            .iter()
+            .filter(|entry| entry.data == data)
+            .count()
+    };
     assert_eq!(
         [EventData::Format, EventData::AddedDirectory].map(count),
         [1, 1]

@@ -24,7 +24,12 @@ fn failures_of(text: &str) -> Failures {
     assert_eq!(judgement.failed_lines().next(), None, "{text}");
     let failures = judgement.failures();
     failures
-        .map(|it| (it.violation.breach.symptom(), it.causes.clone().unwrap()))
+        .map(|entry| {
+            (
+                entry.violation.breach.symptom(),
+                entry.causes.clone().unwrap(),
+            )
+        })
         .collect()
 }
 

@@ -91,7 +91,10 @@ fn every_bug_that_random_runs_find_has_a_scenario_in_which_it_violates_an_invari
     let mut bugs_without_seed = BTreeSet::new();
     for bug in releases::KNOWN_BUGS {
         let id = bug.id;
-        if searches.get(id).is_none_or(|it| it.median.is_none()) {
+        if searches
+            .get(id)
+            .is_none_or(|search| search.median.is_none())
+        {
             let is_searched = searches.contains_key(id);
             bugs_without_seed.extend(is_searched.then_some(id));
             continue;
@@ -121,7 +124,10 @@ fn the_recorded_seeds_still_find_their_bugs() {
 
     let (searches, mut errors) = (read_searches(RESULTS).unwrap(), Vec::new());
     for bug in releases::KNOWN_BUGS {
-        let Some(hit) = searches.get(bug.id).and_then(|it| it.median.as_ref()) else {
+        let Some(hit) = searches
+            .get(bug.id)
+            .and_then(|search| search.median.as_ref())
+        else {
             continue;
         };
         let failures = search_target(bug).triage(hit);

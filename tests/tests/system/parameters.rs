@@ -276,7 +276,9 @@ fn a_sweep_observes_the_half_done_finalization() {
     );
     let document = kraftsim_tests::cli::run_line(&line).json();
     let mut levels = elements(&document["observed"]).map(|group| &group["answers"]["features"]);
-    assert!(levels.any(|it| it["kraft.version"] == 1 && it["metadata.version"] == 21));
+    assert!(
+        levels.any(|features| features["kraft.version"] == 1 && features["metadata.version"] == 21)
+    );
 }
 
 #[test]

@@ -54,7 +54,10 @@ fn a_supported_plan_ends_as_requested_or_meets_a_finding() {
         assert!(
             is_as_requested(&path, &rehearsal) || !explained.is_empty(),
             "seed {seed}: {path}: {:?}",
-            rehearsal.phases.last().map(|it| (&it.facts, &it.answers))
+            rehearsal
+                .phases
+                .last()
+                .map(|phase| (&phase.facts, &phase.answers))
         );
         with_finding += u64::from(!explained.is_empty());
     }

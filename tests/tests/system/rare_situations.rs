@@ -31,7 +31,11 @@ fn events_of(outcome: &ScenarioOutcome, id: i32) -> impl Iterator<Item = (Time, 
 fn assert_fix_prevents(name: &str, invariant: &str) {
     _ = replay(name);
     let unfixed = outcome_of(&without_lines(&text_of(name), "without"));
-    let violated: Vec<_> = unfixed.violations.iter().map(|it| it.id).collect();
+    let violated: Vec<_> = unfixed
+        .violations
+        .iter()
+        .map(|violation| violation.id)
+        .collect();
     assert_eq!(violated, [invariant]);
 }
 
@@ -100,7 +104,11 @@ fn other_epochs_may_take_the_offsets_of_an_activation() {
     assert!(has(|event| *event == JournalEvent::HighWatermark(4)));
     let checkers = checkers_after(&text_of(name));
     let first_batches = &checkers.logs().committed()[..4];
-    assert!(first_batches.iter().all(|it| it.metadata().is_empty()));
+    assert!(
+        first_batches
+            .iter()
+            .all(|batch| batch.metadata().is_empty())
+    );
 }
 
 #[test]

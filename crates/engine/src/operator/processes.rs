@@ -38,7 +38,7 @@ impl<H: Host> Operator<'_, H> {
             nodes
                 .0
                 .iter()
-                .any(|it| it.value == NodeSelector::Number(*id))
+                .any(|selector| selector.value == NodeSelector::Number(*id))
         };
         rest.extend(down.into_iter().filter(is_named));
         self.stop_at_once(&Nodes::from_ids(rest), kill_after)?;

@@ -15,8 +15,8 @@ impl Executor<'_, '_> {
     pub(super) fn nodes_to_roll(&mut self, roll: &Roll, span: &Span) -> Vec<NodeId> {
         let nodes = &roll.nodes;
         let running = self.run.select_running(nodes, span);
-        let named: Vec<_> = nodes.0.iter().map(|it| it.value).collect();
-        let is_repeated = |(at, it): &(usize, &NodeSelector)| named[..*at].contains(it);
+        let named: Vec<_> = nodes.0.iter().map(|selector| selector.value).collect();
+        let is_repeated = |(at, selector): &(usize, &NodeSelector)| named[..*at].contains(selector);
         if let Some((_, repeated)) = named.iter().enumerate().find(is_repeated) {
             let message = format!("the roll names {repeated} twice, and restarts it once");
             self.note(span, message);

@@ -161,7 +161,7 @@ impl Run {
         let (now, has_fault) = (self.world.now(), self.has_fault_in_force());
         let mishaps = self
             .machines()
-            .map(|it| it.disk().errors() + u64::from(it.process().is_none()));
+            .map(|machine| machine.disk().errors() + u64::from(machine.process().is_none()));
         let mishaps = mishaps.sum();
         let availability = &mut self.availability;
         if std::mem::replace(&mut availability.mishaps, mishaps) != mishaps || has_fault {

@@ -37,9 +37,7 @@ impl ClusterSpec {
         self.configure_starts(world);
         for (zones, latency) in &self.latencies {
             let nodes = || self.zones.iter().map(|(id, zone)| (*id, *zone));
-            for ((from, a), (to, b)) in
-                nodes().flat_map(|one| nodes().map(move |other| (one, other)))
-            {
+            for ((from, a), (to, b)) in nodes().flat_map(|from| nodes().map(move |to| (from, to))) {
                 if zones.map_or(a != b, |zones| zones == [a, b] || zones == [b, a]) {
                     world
                         .network_mut()

@@ -118,7 +118,10 @@ pub(super) fn is_modelled(
             .get(TIERED_STORAGE)
             .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
     if UNTYPED_KEYS.contains(&key)
-        || has_tiered_topics && TIERED_TOPIC_PREFIXES.iter().any(|it| key.starts_with(it))
+        || has_tiered_topics
+            && TIERED_TOPIC_PREFIXES
+                .iter()
+                .any(|prefix| key.starts_with(prefix))
         || may_reject(&config) && SECURITY_KEYS.contains(&split_listener_prefix(key).1)
         || runs_on_jars
             && REAL_NODE_PREFIXES

@@ -138,7 +138,7 @@ impl ToolRun {
                 records.extend(
                     batches
                         .map_while(Result::ok)
-                        .flat_map(|it| reader.of(at, &it)),
+                        .flat_map(|batch| reader.of(at, &batch)),
                 );
             }
             outputs.push(file);

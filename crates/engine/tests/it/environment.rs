@@ -71,7 +71,7 @@ fn fetch_attempts(world: &mut World, direction: Direction) -> Vec<(u64, bool)> {
     let since_first = |at: Time| at.since(attempts[0].0).as_millis();
     attempts
         .iter()
-        .map(|it| (since_first(it.0), it.4))
+        .map(|attempt| (since_first(attempt.0), attempt.4))
         .collect()
 }
 

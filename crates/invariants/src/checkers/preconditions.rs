@@ -111,8 +111,8 @@ impl Invariants {
         let violations = self.reports.summary.violations();
         let first = violations.len() - std::mem::take(&mut self.reports.unexamined);
         let mut new_violations = violations[first..].iter();
-        let first_loss =
-            new_violations.find(|it| self.findings.is_of_erased_majority(&self.logs, it));
+        let first_loss = new_violations
+            .find(|violation| self.findings.is_of_erased_majority(&self.logs, violation));
         let first_loss = first_loss.map(|violation| violation.at);
         let mechanisms = violations[first..].iter().filter_map(|violation| {
             let release = violation

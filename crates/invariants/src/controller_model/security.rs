@@ -193,9 +193,10 @@ impl RequestHandler<'_> {
         let is_address = |name: &String| name == "localhost" || name.parse::<IpAddr>().is_ok();
         // Java also reads shortened and bracketed addresses, and resolves names whatever their case.
         let may_be_address = |name: &String| {
-            let is_part = |it: char| it.is_ascii_hexdigit() || ".:[]%".contains(it);
-            let is_plain =
-                name.split('.').count() == 4 && !name.split('.').any(|it| it.starts_with('0'));
+            let is_part =
+                |character: char| character.is_ascii_hexdigit() || ".:[]%".contains(character);
+            let is_plain = name.split('.').count() == 4
+                && !name.split('.').any(|octet| octet.starts_with('0'));
             name.eq_ignore_ascii_case("localhost")
                 || !name.is_empty() && !is_plain && name.chars().all(is_part)
         };

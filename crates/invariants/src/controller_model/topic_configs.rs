@@ -55,7 +55,9 @@ pub(super) fn is_valid(release: Release, key: &str, value: &str) -> Option<bool>
             is_in_range(min, max) || is_in_range(special, special)
         }
         ConfigKind::Ratio if value.ends_with("NaN") => return None,
-        ConfigKind::Ratio => parse_java_double(value).is_some_and(|it| (0.0..=1.0).contains(&it)),
+        ConfigKind::Ratio => {
+            parse_java_double(value).is_some_and(|ratio| (0.0..=1.0).contains(&ratio))
+        }
         ConfigKind::OneOf(allowed) => allowed.contains(&value),
         ConfigKind::ListOf(allowed) => {
             value.is_empty() || items().all(|item| allowed.contains(&item))
@@ -92,7 +94,11 @@ pub(super) fn check_end_of_tiering(
 ) -> Outcome<()> {
     const DELETES: &str = "remote.log.delete.on.disable";
     let is_true = |value: &str| value.eq_ignore_ascii_case("true");
-    let is_set = |key| configs.get(key).is_some_and(|it| is_true(java_trim(it)));
+    let is_set = |key| {
+        configs
+            .get(key)
+            .is_some_and(|value| is_true(java_trim(value)))
+    };
     require(
         !stored.is_some_and(is_true)
             || is_set(REMOTE_STORAGE)

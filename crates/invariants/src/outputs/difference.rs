@@ -40,10 +40,12 @@ impl Outputs {
         let is_same = Output::has_same_content;
         let first = first_mismatch(runs, Nature::Undecided, is_same, Mismatch::earliest_effect)?;
         let undecided = runs.iter().flat_map(|run| &run.responses);
-        let mut undecided = undecided.filter(|it| it.nature == Nature::Undecided);
-        let is_uncertain = first.heads().any(|it| it.nature != Nature::Determined)
+        let mut undecided = undecided.filter(|output| output.nature == Nature::Undecided);
+        let is_uncertain = first
+            .heads()
+            .any(|output| output.nature != Nature::Determined)
             || runs.iter().any(|run| run.has_mixed_formats)
-            || undecided.any(|it| it.asked_at <= Some(first.earliest_output()));
+            || undecided.any(|output| output.asked_at <= Some(first.earliest_output()));
         first.of_content(ends).filter(|_| !is_uncertain)
     }
 
@@ -72,7 +74,7 @@ fn first_mismatch<'a>(
         (runs.map(|run| &run.responses), "is sent"),
     ];
     let mismatches = lists.into_iter().filter_map(|(lists, verb)| {
-        let compared = |list: &'a Vec<Output>| list.iter().filter(|it| it.nature <= limit);
+        let compared = |list: &'a Vec<Output>| list.iter().filter(|output| output.nature <= limit);
         let pairs = compared(lists[0]).zip(compared(lists[1]));
         let common = pairs.take_while(|(a, b)| is_same(a, b)).count();
         let rests = lists.map(|list| compared(list).skip(common).collect::<Vec<_>>());
@@ -93,31 +95,33 @@ impl<'a> Mismatch<'a> {
 
     /// Whether the runs were given different commands, which their generator chose from what it saw.
     fn is_of_input(&self) -> bool {
-        self.heads().all(|it| it.asked_at.is_some())
+        self.heads().all(|output| output.asked_at.is_some())
             && self.pair().is_none_or(|[a, b]| a.subject != b.subject)
     }
 
     fn earliest_output(&self) -> Time {
-        let times = self.heads().map(|it| match it.asked_at {
+        let times = self.heads().map(|output| match output.asked_at {
             Some(asked_at) if self.is_of_input() => asked_at,
-            _ => it.at,
+            _ => output.at,
         });
         times.min().unwrap_or(Time::MAX)
     }
 
     /// A request without a result can have had its effect as soon as it was sent.
     fn earliest_effect(&self) -> Time {
-        let undecided = self.heads().filter(|it| it.nature == Nature::Undecided);
-        let times = undecided.filter_map(|it| it.asked_at);
+        let undecided = self
+            .heads()
+            .filter(|output| output.nature == Nature::Undecided);
+        let times = undecided.filter_map(|output| output.asked_at);
         times.fold(self.earliest_output(), Time::min)
     }
 
     /// The difference, if the runs were in step until here.
     fn in_step(&self, ends: [Time; 2]) -> Option<Difference> {
         let at = self.earliest_output();
-        let first: Vec<_> = self.heads().filter(|it| it.at == at).collect();
+        let first: Vec<_> = self.heads().filter(|output| output.at == at).collect();
         match first[..] {
-            _ if first.iter().all(|it| it.nature == Nature::Clock) => None,
+            _ if first.iter().all(|output| output.nature == Nature::Clock) => None,
             [a, b] if a.has_same_content(b) => {
                 let name = a.other_secret(b)?;
                 Some(difference(a, &format!("{} has another {name}", a.subject)))
@@ -127,7 +131,12 @@ impl<'a> Mismatch<'a> {
                 let what = format!("it {verb} {first} before {second}, and the baseline after it");
                 (!self.is_of_input()).then(|| difference(a, &what))
             }),
-            _ if self.heads().any(|it| it.nature == Nature::Undecided) => None,
+            _ if self
+                .heads()
+                .any(|output| output.nature == Nature::Undecided) =>
+            {
+                None
+            }
             _ => self.of_content(ends).filter(|found| found.at == at),
         }
     }
@@ -140,7 +149,7 @@ impl<'a> Mismatch<'a> {
         let if_extra = |side: usize, output: &'a Output| {
             let count = |side: usize| {
                 let rest = self.rests[side].iter();
-                rest.filter(|it| it.has_same_content(output)).count()
+                rest.filter(|other| other.has_same_content(output)).count()
             };
             let is_extra = count(side) > count(1 - side) && output.at <= ends[1 - side];
             (is_extra && output.nature != Nature::Clock).then_some(output)
@@ -149,7 +158,7 @@ impl<'a> Mismatch<'a> {
         // What this side has in the place of the other's extra output. It can come later, and so after a no-op record.
         let replacement = |side: usize| {
             let mut rest = self.rests[side].iter();
-            if_extra(side, rest.find(|it| it.nature != Nature::Clock)?)
+            if_extra(side, rest.find(|output| output.nature != Nature::Clock)?)
         };
         let verb = self.verb;
         match (self.pair(), extra(0), extra(1)) {
@@ -215,7 +224,8 @@ fn changed_values(ours: &Output, theirs: &Output) -> String {
     let absent = theirs.values.iter();
     let absent = absent.filter(|(name, _)| value(ours, name).is_none());
     joined(ours.values.iter().chain(absent).filter_map(|(name, _)| {
-        let [new, old] = [ours, theirs].map(|it| value(it, name).unwrap_or("(none)".to_owned()));
+        let [new, old] =
+            [ours, theirs].map(|side| value(side, name).unwrap_or("(none)".to_owned()));
         (new != old).then(|| format!("{name} {new} instead of {old}"))
     }))
 }

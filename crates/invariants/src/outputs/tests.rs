@@ -34,8 +34,11 @@ fn run(text: &str) -> Outputs {
 /// The kind of the first difference, which must not depend on which run is the baseline.
 #[track_caller]
 fn kind(ours: &str, theirs: &str) -> Option<String> {
-    let [first, second] = [(ours, theirs), (theirs, ours)]
-        .map(|(a, b)| run(a).difference_from(&run(b)).map(|it| (it.at, it.kind)));
+    let [first, second] = [(ours, theirs), (theirs, ours)].map(|(a, b)| {
+        run(a)
+            .difference_from(&run(b))
+            .map(|found| (found.at, found.kind))
+    });
     assert_eq!(first, second);
     first.map(|(_, kind)| kind)
 }

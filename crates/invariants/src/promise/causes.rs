@@ -39,9 +39,14 @@ impl Promise for ChangesHaveCauses {
                 change
                     .bootstrap
                     .iter()
-                    .any(|it| it.record == *change.record)
+                    .any(|bootstrap| bootstrap.record == *change.record)
             };
-            let is_asked_for = || change.requests.iter().any(|it| asks_for(it, change));
+            let is_asked_for = || {
+                change
+                    .requests
+                    .iter()
+                    .any(|request| asks_for(request, change))
+            };
             if is_duty(change) || is_bootstrap() || is_asked_for() {
                 return Ok(());
             }
@@ -173,7 +178,9 @@ fn asks_for(request: &ControllerRequest, change: &Change<'_>) -> bool {
         (Record::FeatureLevel(record), Request::UpdateFeatures(it)) => {
             let mut updates = it.updates.iter();
             it.execution == Execution::Apply
-                && updates.any(|it| it.feature == record.name && it.level == record.feature_level)
+                && updates.any(|update| {
+                    update.feature == record.name && update.level == record.feature_level
+                })
         }
         (Record::UserScramCredential(record), Request::AlterScramCredentials(it)) => {
             it.upsertions.iter().any(|new| {
@@ -190,11 +197,14 @@ fn asks_for(request: &ControllerRequest, change: &Change<'_>) -> bool {
         }
         (Record::RemoveAccessControlEntry(record), Request::DeleteAcls(filters)) => {
             let acl = change.before.image.acls().get(record.id);
-            let allows = |filter: &Option<String>, value| filter.iter().all(|it| it == value);
+            let allows =
+                |filter: &Option<String>, value| filter.iter().all(|wanted| wanted == value);
             acl.is_none_or(|acl| {
                 let mut filters = filters.iter();
-                filters
-                    .any(|it| allows(&it.principal, &acl.principal) && allows(&it.host, &acl.host))
+                filters.any(|acl_filter| {
+                    allows(&acl_filter.principal, &acl.principal)
+                        && allows(&acl_filter.host, &acl.host)
+                })
             })
         }
         (Record::ClientQuota(record), _) => changes_quota(request, record),
@@ -208,7 +218,7 @@ fn asks_for(request: &ControllerRequest, change: &Change<'_>) -> bool {
 fn creates_topic(request: &ControllerRequest, name: &str) -> bool {
     match request {
         ControllerRequest::CreateConfiguredTopics(it) => {
-            it.execution == Execution::Apply && it.topics.iter().any(|it| it.topic.name == name)
+            it.execution == Execution::Apply && it.topics.iter().any(|item| item.topic.name == name)
         }
         _ => false,
     }
@@ -228,7 +238,10 @@ fn changes_partition(
         _ if is_reassigned(change, old, new) => false,
         ControllerRequest::AlterPartition(it) => it.topics.iter().any(|item| {
             (item.id == old.topic_id || item.name == topic)
-                && item.partitions.iter().any(|it| it.partition == index)
+                && item
+                    .partitions
+                    .iter()
+                    .any(|listed| listed.partition == index)
         }),
         ControllerRequest::ElectLeaders(it) => {
             let mut topics = it.partitions.iter();
@@ -273,15 +286,17 @@ fn changes_config(request: &ControllerRequest, record: &ConfigRecord) -> bool {
             };
             let mut topics = it.topics.iter();
             record.resource_type == TOPIC
-                && topics.any(|it| {
-                    it.topic.name == record.resource_name && it.configs.iter().any(is_set)
+                && topics.any(|item| {
+                    item.topic.name == record.resource_name && item.configs.iter().any(is_set)
                 })
         }
         // Enabling ELR moves the minimum from the nodes to the cluster.
         ControllerRequest::UpdateFeatures(it) if it.execution == Execution::Apply => {
             let mut updates = it.updates.iter();
             (record.resource_type, &*record.name) == (BROKER, MIN_ISR)
-                && updates.any(|it| it.feature == ELIGIBLE_LEADER_REPLICAS_VERSION && it.level > 0)
+                && updates.any(|update| {
+                    update.feature == ELIGIBLE_LEADER_REPLICAS_VERSION && update.level > 0
+                })
         }
         _ => false,
     }
@@ -304,6 +319,8 @@ fn changes_quota(request: &ControllerRequest, record: &ClientQuotaRecord) -> boo
         && request.entries.iter().any(|(entity, changes)| {
             let mut parts = record.entity.iter();
             parts.all(|part| entity.get(&part.entity_type) == Some(&part.entity_name))
-                && changes.iter().any(|it| it.0 == record.key && it.1 == value)
+                && changes
+                    .iter()
+                    .any(|entry| entry.0 == record.key && entry.1 == value)
         })
 }

@@ -83,7 +83,7 @@ impl LevelsAreSupported {
     pub(crate) fn set_voters(&mut self, end: i64, record: &VotersRecord) {
         if end > self.voters_end {
             self.voters_end = end;
-            self.voters = record.voters.iter().map(|it| it.voter_id).collect();
+            self.voters = record.voters.iter().map(|voter| voter.voter_id).collect();
         }
     }
 
@@ -98,7 +98,7 @@ impl LevelsAreSupported {
                 for record in batch
                     .shared_control_records()
                     .iter()
-                    .flat_map(|it| it.iter())
+                    .flat_map(|records| records.iter())
                 {
                     if let ControlRecord::KRaftVoters(record) = record {
                         self.set_voters(batch.next_offset(), record);

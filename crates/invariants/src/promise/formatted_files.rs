@@ -29,9 +29,11 @@ fn check_files(files: &FormattedFiles) -> Result<(), Breach> {
     for (file, exists) in &files.changed {
         // One log directory can be inside another.
         let directories = files.directories.iter();
-        let parents = directories.filter_map(|it| Some((it, it.name_of(file)?)));
+        let parents =
+            directories.filter_map(|directory| Some((directory, directory.name_of(file)?)));
         let parent = parents.min_by_key(|(_, name)| name.len());
-        let Some((directory, name)) = parent.filter(|(it, _)| !it.was_formatted) else {
+        let Some((directory, name)) = parent.filter(|(directory, _)| !directory.was_formatted)
+        else {
             return Err(Breach::FormatChangedFile { file: file.clone() });
         };
         // A run that has failed leaves temporary files, and the next one replaces them.
@@ -45,7 +47,8 @@ fn check_files(files: &FormattedFiles) -> Result<(), Breach> {
         }
     }
     let directories = files.directories.iter();
-    for directory in directories.filter(|it| files.has_succeeded && !it.was_formatted) {
+    for directory in directories.filter(|directory| files.has_succeeded && !directory.was_formatted)
+    {
         let is_written = |name: &str| {
             let mut changed = files.changed.iter();
             changed.any(|(file, exists)| *exists && directory.name_of(file) == Some(name))

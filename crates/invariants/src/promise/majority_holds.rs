@@ -99,7 +99,7 @@ impl MajorityHolds {
         let had_record = |id: &&NodeId| {
             self.replaced_disks.contains(id)
                 || logs.replica(**id).is_some_and(|log| {
-                    let stored = log.batch_at(offset).map(|it| it.batch.leader_epoch());
+                    let stored = log.batch_at(offset).map(|entry| entry.batch.leader_epoch());
                     log.end_offset() > offset && stored.zip(epoch).is_none_or(|(a, b)| a == b)
                 })
         };

@@ -36,7 +36,8 @@ pub(super) fn declaration(input: &mut Input<'_>) -> ParseResult<Declaration> {
 
 fn ideal(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
     let option = input.peek_token();
-    let Some(option) = option.filter(|it| ["link", "sync"].contains(&it.kind.as_written())) else {
+    let Some(option) = option.filter(|option| ["link", "sync"].contains(&option.kind.as_written()))
+    else {
         return Ok(EnvironmentKind::Ideal);
     };
     let name = option.kind.as_written();

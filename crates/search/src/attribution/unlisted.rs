@@ -67,7 +67,7 @@ impl Attribution<'_> {
             damaging.contains(bug) || reached.contains(bug) && self.keeps_schedule(&[bug])
         });
         // Try the bugs with the most earlier failures first. Fixing another bug probably helps only by changing the schedule.
-        triggered.sort_by_key(|bug| Reverse(reached.iter().filter(|it| *it == bug).count()));
+        triggered.sort_by_key(|bug| Reverse(reached.iter().filter(|other| *other == bug).count()));
         // A bug that has damaged nothing can still block progress. Any other failure that follows it is a bug of its own.
         latent.retain(|bug| failure.is_lack_of_progress() || !reached.contains(bug));
         (triggered, latent)
@@ -75,7 +75,11 @@ impl Attribution<'_> {
 
     /// Whether a wait has failed for an exit, and a process still exits for that reason when `bugs` are fixed.
     fn leaves_exit(&mut self, bugs: &[&'static KnownBug], failure: &Failure) -> bool {
-        let has_exit = |run: &Evidence| run.failures.iter().any(|it| it.0.exit == failure.exit);
+        let has_exit = |run: &Evidence| {
+            run.failures
+                .iter()
+                .any(|entry| entry.0.exit == failure.exit)
+        };
         failure.exit.is_some() && self.rerun(bugs).is_some_and(has_exit)
     }
 

@@ -52,10 +52,10 @@ pub(super) fn add(path: &mut UpgradePath, allowed: &[Fault], rng: &mut Rng) {
     for number in 0..path.steps.len() {
         let kinds = allowed.iter().copied();
         let kinds = kinds.filter(|fault| applies(*fault, path, number));
-        let (basic, others): (Vec<_>, Vec<_>) = kinds.partition(|it| BASIC_FAULTS.contains(it));
+        let (basic, others): (Vec<_>, Vec<_>) = kinds.partition(|kind| BASIC_FAULTS.contains(kind));
         let others = others.into_iter();
         let others: Vec<_> = others
-            .flat_map(|it| std::iter::repeat_n(it, weight(it)))
+            .flat_map(|kind| std::iter::repeat_n(kind, weight(kind)))
             .collect();
         let planned = &mut path.steps[number];
         // Only at the first start can a leader lose the bootstrap records.
@@ -65,6 +65,9 @@ pub(super) fn add(path: &mut UpgradePath, allowed: &[Fault], rng: &mut Rng) {
         let draw =
             |kinds: &[Fault], rng: &mut Rng| rng.pick(kinds).copied().filter(|_| rng.chance(1, 4));
         let drawn = draw(&basic, rng).or(draw(&others, second_rng));
-        planned.fault = planned.fault.filter(|it| basic.contains(it)).or(drawn);
+        planned.fault = planned
+            .fault
+            .filter(|fault| basic.contains(fault))
+            .or(drawn);
     }
 }

@@ -119,7 +119,7 @@ impl Operator<'_> {
         let mut state = self.classify(wanted).unwrap_or(healthy);
         self.excuse_exits(|exit| {
             let reason = exit.violation.breach.exit_reason();
-            let has_exit = |run: &Aftermath| run.exits.iter().any(|it| Some(*it) == reason);
+            let has_exit = |run: &Aftermath| run.exits.iter().any(|exit| Some(*exit) == reason);
             operation.allows_exit(exit) && released.is_none_or(has_exit)
         })?;
         if !(operation.allows(state) && released.is_none_or(|run| run.covers(state))) {

@@ -179,7 +179,11 @@ impl World {
 
     /// Sends a response, unless its client has closed the connection.
     pub(crate) fn respond(&mut self, connection: Connection, rules: Arc<Rules>, payload: Payload) {
-        let Some(index) = self.in_flight.get(connection).and_then(|it| it.client) else {
+        let Some(index) = self
+            .in_flight
+            .get(connection)
+            .and_then(|request| request.client)
+        else {
             return;
         };
         let client = self.clients.get_mut(index);
@@ -244,7 +248,7 @@ impl World {
         }
         for connection in in_flight
             .into_iter()
-            .chain(unsent.iter().map(|it| it.connection))
+            .chain(unsent.iter().map(|request| request.connection))
         {
             self.fail_request_at(now + DETECTION_DELAY, connection);
         }

@@ -50,7 +50,10 @@ impl StoredHazard {
     fn first_in(&self, mut paths: impl Iterator<Item = UpgradePath>) -> Verdict {
         let verdict = paths.find_map(|path| {
             let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
-            let has_problem = verdict.hazards().iter().any(|it| it.name == self.name);
+            let has_problem = verdict
+                .hazards()
+                .iter()
+                .any(|hazard| hazard.name == self.name);
             has_problem.then_some(verdict)
         });
         verdict.expect(self.name)
@@ -111,7 +114,10 @@ fn every_stored_hazard_is_reported_in_five_steps() {
         let (name, verdict) = (stored.name, stored.verdict());
         assert!(verdict.path.steps().len() <= 5, "{name}: {verdict}");
         assert!(Checker::strict().check(&verdict.path).is_err(), "{name}");
-        let hazard = verdict.hazards().into_iter().find(|it| it.name == name);
+        let hazard = verdict
+            .hazards()
+            .into_iter()
+            .find(|hazard| hazard.name == name);
         let has_workaround = hazard.unwrap().workaround.is_some();
         let has_none = ["KAFKA-20832", "OFFLINE-REPLICA-ELECTED"].contains(&name);
         assert_eq!(has_workaround, !has_none, "{name}");

@@ -320,7 +320,7 @@ fn maintenance_reaches_a_voter_that_has_not_registered() {
         let text = format!("{text}; voters {voters}; environment lan link 200us..10ms");
         let path = UpgradePath::parse(seed, &text).unwrap();
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
-        let names: Vec<_> = verdict.hazards().iter().map(|it| it.name).collect();
+        let names: Vec<_> = verdict.hazards().iter().map(|hazard| hazard.name).collect();
         assert_eq!(names, ["unregistered-voter-of-a-dynamic-quorum"]);
     }
 }

@@ -17,7 +17,7 @@ fn path(seed: u64, release: &str, items: &str) -> UpgradePath {
 }
 
 fn hazards(verdict: &Verdict) -> Vec<&'static str> {
-    verdict.hazards().iter().map(|it| it.name).collect()
+    verdict.hazards().iter().map(|hazard| hazard.name).collect()
 }
 
 #[test]

@@ -9,7 +9,10 @@ use crate::support::{outcome_of, read_repo_file};
 
 #[track_caller]
 fn assert_symptoms(outcome: &ScenarioOutcome, expected: &[Symptom]) {
-    let judged = outcome.violations.iter().map(|it| it.breach.symptom());
+    let judged = outcome
+        .violations
+        .iter()
+        .map(|violation| violation.breach.symptom());
     assert_eq!(judged.collect::<Vec<_>>(), expected);
     let journaled = outcome.journal.iter().filter_map(|entry| match entry.data {
         EventData::Violation(_, symptom) => Some(symptom),

@@ -127,8 +127,8 @@ impl<'a> Reference<'a> {
                 voter.is_some_and(|voter| voter.listeners.iter().any(|(_, at)| at.port == *port))
             }),
             Fact::NonVoter(id) => not(self.is_voter(id.value)),
-            Fact::Voters(role) => self.all(&[role.value], |it| self.is_voter(it.id())),
-            Fact::NonVoters(role) => self.all(&[role.value], |it| not(self.is_voter(it.id()))),
+            Fact::Voters(role) => self.all(&[role.value], |node| self.is_voter(node.id())),
+            Fact::NonVoters(role) => self.all(&[role.value], |node| not(self.is_voter(node.id()))),
             Fact::Running(nodes) => self.each(nodes, is_running_and(|_| true)),
             Fact::Down(nodes) => self.each(nodes, |machine| Some(machine.node().is_none())),
             Fact::Exited(nodes, text) => {

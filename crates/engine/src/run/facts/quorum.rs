@@ -15,7 +15,7 @@ impl Run {
         let is_starting = |node: &node::NodeView<'_>| {
             self.world
                 .machine(node.id())
-                .is_some_and(|it| it.is_starting(self.now()))
+                .is_some_and(|machine| machine.is_starting(self.now()))
         };
         let node = self.leading_process().filter(|node| !is_starting(node));
         reason.describe(|| match node {

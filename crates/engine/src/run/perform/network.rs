@@ -198,7 +198,7 @@ impl Run {
         }
         if directions
             .iter()
-            .all(|it| self.world.network().loss(*it) == rate)
+            .all(|direction| self.world.network().loss(*direction) == rate)
         {
             self.effects
                 .no_effect("it changes the packet loss of no link");

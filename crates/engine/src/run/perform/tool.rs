@@ -86,8 +86,8 @@ impl Tool<'_> {
             &mut SeededValues::new(self.rng.clone(), EPOCH_MS),
         );
         let plan = storage_tool::plan(self.rules, self.config, self.request, disk, ids);
-        plan.map_or(self.rules.features.latest_production, |it| {
-            it.version.version
+        plan.map_or(self.rules.features.latest_production, |plan| {
+            plan.version.version
         })
     }
 
