@@ -72,7 +72,7 @@ impl Run {
             .extend(requests.filter_map(|(number, (sent, response))| {
                 let Some((at, index)) = *response else {
                     let mut output =
-                        Output::of_command(*sent, self.now(), &self.open_requests.get(number)?.1);
+                        Output::of_command(*sent, self.now(), &self.requests.open.get(number)?.1);
                     output.nature = Nature::Undecided;
                     return Some(output);
                 };
@@ -138,7 +138,7 @@ impl ToolRun {
                 records.extend(
                     batches
                         .map_while(Result::ok)
-                        .flat_map(|it| reader.of(at, &it)),
+                        .flat_map(|batch| reader.of(at, &batch)),
                 );
             }
             outputs.push(file);
