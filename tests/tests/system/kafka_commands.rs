@@ -51,6 +51,19 @@ fn assert_accepted(line: &str) {
     assert!(succeeds, "{line}: {last:?}");
 }
 
+fn write_config(
+    folder: &Workdir,
+    id: u32,
+    [broker, controller, first_controller]: [&String; 3],
+) -> String {
+    let text = format!(
+        "node.id={id}\nprocess.roles=broker,controller\ncontroller.listener.names=CONTROLLER\nlog.dirs={}\n\
+         listeners=PLAINTEXT://{broker},CONTROLLER://{controller}\ncontroller.quorum.bootstrap.servers={first_controller}\n",
+        folder.join(&format!("data-{id}")).display()
+    );
+    folder.write(&format!("{id}.properties"), text)
+}
+
 #[test]
 fn the_real_tools_accept_every_printed_command() {
     let fetch = Command::new(root().join("oracle/kafka-oracle"))
@@ -61,13 +74,8 @@ fn the_real_tools_accept_every_printed_command() {
     let sockets = [(); 4].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
     let [broker, controller, broker_2, controller_2] =
         sockets.map(|socket| socket.local_addr().unwrap().to_string());
-    let config = |id: u32, own_broker: &str, own_controller: &str| {
-        let text = format!(
-            "node.id={id}\nprocess.roles=broker,controller\ncontroller.listener.names=CONTROLLER\nlog.dirs={}\n\
-             listeners=PLAINTEXT://{own_broker},CONTROLLER://{own_controller}\ncontroller.quorum.bootstrap.servers={controller}\n",
-            folder.join(&format!("data-{id}")).display()
-        );
-        folder.write(&format!("{id}.properties"), text)
+    let config = |id, own_broker, own_controller| {
+        write_config(&folder, id, [own_broker, own_controller, &controller])
     };
     let files = [
         config(1, &broker, &controller),
