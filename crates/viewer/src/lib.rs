@@ -94,7 +94,7 @@ pub fn options() -> Options {
             disk: true,
             progress: true,
         },
-        states: States::Recorded,
+        states: States::Abridged,
         ..Options::default()
     }
 }

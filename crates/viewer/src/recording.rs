@@ -260,7 +260,7 @@ impl ReportRun<'_> {
         map.serialize_entry("changes", &MappedSlice(&outcome.changes, encode_change))?;
         let mut batches = batches.into_inner();
         let mut omissions = batches.finish();
-        let dropped_count = outcome.journal.len() - selection.0.len();
+        let dropped_count = outcome.omitted_events + outcome.journal.len() - selection.0.len();
         omissions.extend((dropped_count > 0).then_some(Omission::Events(dropped_count)));
         let mut files = self.recording.loaded.values().flatten();
         let has_large_file = files.any(|(_, content)| content.len() as u64 > MAX_RECORDED_BYTES);

@@ -42,6 +42,7 @@ mod format_sweep;
 mod formats_page;
 mod fuzz_edges;
 mod fuzz_readers;
+mod growth;
 mod harms;
 mod histories;
 mod history_directories;

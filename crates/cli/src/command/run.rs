@@ -26,7 +26,7 @@ mod varied;
 
 use campaign::jobs::Jobs;
 use engine::judge::{Doubt, FailureKey, RunKind};
-use engine::playback::Options;
+use engine::playback::{Options, States};
 use files::json::Secrets;
 use files::new_folder::Access;
 use files::scenarios;
@@ -185,7 +185,11 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
     Ok(Options {
         wire: args.wire,
         detail: args.trace.detail().union(defaults.detail),
-        states: defaults.states,
+        // A printed trace is never abridged.
+        states: match defaults.states {
+            States::Abridged if args.trace.is_on() => States::Recorded,
+            other => other,
+        },
         is_timed: args.vary.is_table() && args.seeds.is_none(),
         questions: args.observe.questions(),
         ..args.quirks.options(args.kafka)?

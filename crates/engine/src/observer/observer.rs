@@ -125,6 +125,8 @@ impl Observer {
             journal: _,
             keeps_progress: _,
             keeps_details: _,
+            omits_routine: _,
+            omitted_events: _,
             details: _,
             activations: _,
             leaders: _,
@@ -167,6 +169,30 @@ impl Observer {
     pub fn keep_progress(&mut self) {
         self.results.keeps_progress = true;
         self.keep_details();
+    }
+
+    /// Leaves messages, disk operations and log progress out of the journal, or records them again.
+    pub(crate) fn omit_routine_events(&mut self, omits: bool) {
+        self.results.omits_routine = omits;
+    }
+
+    pub(crate) fn omitted_events(&self) -> usize {
+        self.results.omitted_events
+    }
+
+    /// Adds a message or a disk operation to the journal, unless routine events are left out. Returns whether it was added.
+    pub(crate) fn record_trace_event(
+        &mut self,
+        at: Time,
+        node: NodeId,
+        event: world::TraceEvent,
+    ) -> bool {
+        if self.results.omits_routine {
+            self.results.omitted_events += 1;
+        } else {
+            self.record(at, node, JournalEvent::Saw(event));
+        }
+        !self.results.omits_routine
     }
 
     /// Attaches details to the entries of the journal, and keeps the high watermarks that have one.

@@ -26,12 +26,16 @@ pub(crate) struct InjectedFaults {
 
 /// Everything that the observer has collected in a run: the journal, the activations and the violations.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is switched on by itself")]
 pub(super) struct Results {
     pub(super) invariants: Invariants,
     pub(super) journal: Vec<JournalEntry>,
     /// Whether the journal also records appended batches, high watermarks and listener callbacks.
     pub(super) keeps_progress: bool,
     pub(super) keeps_details: bool,
+    /// Whether routine events are left out for now, and how many have been.
+    pub(super) omits_routine: bool,
+    pub(super) omitted_events: usize,
     pub(super) details: DetailTracker,
     pub(super) activations: Vec<ActivationRow>,
     pub(super) bootstraps: super::bootstraps::Bootstraps,
@@ -79,7 +83,8 @@ impl Results {
         event: JournalEvent,
         data: EventData,
     ) {
-        let is_kept = self.keeps_progress || !event.is_progress();
+        let is_kept = self.keeps_progress && !self.omits_routine || !event.is_progress();
+        self.omitted_events += usize::from(self.omits_routine && !is_kept);
         if is_kept || self.keeps_details {
             let mut entry = JournalEntry {
                 at,

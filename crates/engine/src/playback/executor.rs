@@ -13,6 +13,7 @@ use scenario::verbs::time::Timing;
 use scenario::{Problem, Span};
 use world::{TraceOptions, Wire};
 
+use super::abridgement::Abridgement;
 use super::broker_sessions::session_warning;
 use super::recorder::Recorder;
 use super::saver::SavePoint;
@@ -52,6 +53,8 @@ pub enum States {
     #[default]
     Ignored,
     Recorded,
+    /// Like `Recorded`, but a long run leaves out routine events and their states, except shortly before a failure.
+    Abridged,
 }
 
 impl Options {
@@ -99,9 +102,9 @@ impl<'l, 's> Executor<'l, 's> {
                 Some(Inspection::Callbacks(_) | Inspection::Timeline)
             )
         };
+        let prints_journal = scenario.all_statements().iter().any(prints_log_progress);
         run.record_trace(TraceOptions {
-            progress: options.detail.progress
-                || scenario.all_statements().iter().any(prints_log_progress),
+            progress: options.detail.progress || prints_journal,
             ..options.detail
         });
         run.observer_mut().keep_details();
@@ -111,7 +114,10 @@ impl<'l, 's> Executor<'l, 's> {
         let mut agent = ScenarioAgent::default();
         agent.policy = crate::judge::Policy::of(scenario);
         agent.waits = options.is_timed.then(Vec::new);
-        agent.recorder = (options.states == States::Recorded).then(Box::<Recorder>::default);
+        agent.recorder = (options.states != States::Ignored).then(Box::<Recorder>::default);
+        // These commands print the journal, and their output must not depend on the report.
+        let is_abridged = options.states == States::Abridged && !prints_journal;
+        agent.abridgement = is_abridged.then(Abridgement::default);
         Ok(Executor {
             run,
             agent,

@@ -123,6 +123,7 @@ impl ExternalRun {
             change.entries -= violation_indexes.partition_point(|at| *at < change.entries);
         }
         ScenarioOutcome {
+            omitted_events: 0,
             measurements: crate::Measurements::default(),
             answers: Vec::new(),
             title: None,

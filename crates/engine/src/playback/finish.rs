@@ -112,6 +112,7 @@ impl ScenarioAgent {
         let observer = run.observer();
         ScenarioOutcome {
             title: self.title,
+            omitted_events: observer.omitted_events(),
             mismatches,
             printed,
             began: journal_starts,

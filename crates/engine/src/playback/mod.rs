@@ -7,6 +7,7 @@
 //! (commands that take time), `inspection`, `show` and `table` (printed output), [`ScenarioOutcome`]; `saver` and [`History`]
 //! (stepping back through a run); `recorder` (files and metadata for HTML reports); [`Session`] (a scenario that is built as it runs).
 
+mod abridgement;
 mod broker_sessions;
 pub(crate) mod continued;
 pub(crate) mod convert;
@@ -54,6 +55,7 @@ mod trial;
 pub(crate) mod violation_filter;
 mod write;
 
+pub use abridgement::MAX_DETAILED_EVENTS;
 pub use convert::{Refusals, convert_scenario};
 pub use executor::{LoadFiles, Options, States};
 pub use external::ExternalRun;

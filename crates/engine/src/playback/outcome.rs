@@ -39,6 +39,8 @@ pub struct ScenarioOutcome {
     pub activations: Vec<ActivationRow>,
     /// All events in order.
     pub journal: Vec<JournalEntry>,
+    /// The number of routine events that an abridged journal lacks.
+    pub omitted_events: usize,
     /// The hash of the run. It covers the events, the resulting states and the violations.
     pub hash: u64,
     /// A hash of the events and the resulting states alone.

@@ -11,6 +11,7 @@ use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAIT
 use scenario::verbs::assertion::Assertion;
 use scenario::{Condition, Problem, Span};
 
+use super::abridgement::Abridgement;
 use super::inspection::detailed_line;
 use super::never::NeverAssertion;
 use super::pitfalls::weak_assertion_warning;
@@ -74,6 +75,7 @@ pub(super) struct ScenarioAgent {
     pub(super) saver: Option<Box<StateSaver<ScenarioAgent>>>,
     /// Records the changes of files and metadata for an HTML report, if enabled.
     pub(super) recorder: Option<Box<Recorder>>,
+    pub(super) abridgement: Option<Abridgement>,
     /// The time of each line that has waited; `None` if they are not measured.
     pub(super) waits: Option<Vec<(Span, Option<Time>)>>,
     /// Restarts the processes that a search kills, if there is one.
@@ -170,7 +172,14 @@ impl ScenarioAgent {
     /// Passes the state of the run to the recorder and to the state saver, if there are any.
     pub(super) fn save_state(&mut self, run: &mut Run, point: SavePoint) {
         if let Some(recorder) = &mut self.recorder {
-            recorder.observe(run, point);
+            let omits = self
+                .abridgement
+                .as_ref()
+                .is_some_and(|limit| limit.omits_now(run));
+            run.observer_mut().omit_routine_events(omits);
+            if !omits || point != SavePoint::Iteration {
+                recorder.observe(run, point);
+            }
         }
         if let Some(mut saver) = self.saver.take() {
             let step = self.steps(run);

@@ -5,6 +5,7 @@ use scenario::check::check;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Problem, Scenario, Span};
 
+use super::abridgement::Abridgement;
 use super::executor::{Executor, LoadFiles, Options};
 use super::outcome::ScenarioOutcome;
 use super::requirements::IneffectiveCommand;
@@ -69,7 +70,21 @@ pub fn run(
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<ScenarioOutcome, Problem> {
-    Ok(run_until(scenario, options, StopRule::End, load)?.into_outcome(scenario, options))
+    let mut trial = run_until(scenario, options, StopRule::End, load)?;
+    let began = std::mem::take(&mut trial.began);
+    let outcome = trial.into_outcome(scenario, options);
+    if outcome.omitted_events == 0 {
+        return Ok(outcome);
+    }
+    let Some(abridgement) = Abridgement::around_failures(scenario, &outcome, &began) else {
+        return Ok(outcome);
+    };
+    drop(outcome);
+    let mut executor = Executor::new(scenario, options, load)?;
+    executor.agent.abridgement = Some(abridgement);
+    Ok(executor
+        .execute_until(scenario, StopRule::End)?
+        .into_outcome(scenario, options))
 }
 
 impl Executor<'_, '_> {

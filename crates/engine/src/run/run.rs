@@ -247,10 +247,11 @@ impl Run {
             return;
         }
         for (at, node, traced, summary) in self.world.take_summarized_trace() {
-            self.trace_events += 1;
-            self.observer.record(at, node, JournalEvent::Saw(traced));
-            self.observer
-                .add_detail(|| summary.map(EventDetail::Message));
+            if self.observer.record_trace_event(at, node, traced) {
+                self.trace_events += 1;
+                self.observer
+                    .add_detail(|| summary.map(EventDetail::Message));
+            }
         }
     }
 

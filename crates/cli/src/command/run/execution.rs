@@ -129,7 +129,7 @@ fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec
     let options = Options {
         detail,
         // The journal includes the commands only if states are recorded.
-        states: playback::States::Recorded,
+        states: playback::States::Abridged,
         shared_files: loader.shared.clone(),
         ..options.clone()
     };
