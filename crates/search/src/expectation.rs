@@ -65,7 +65,7 @@ pub fn shrink_expectation(
     let Some(failure) = first_failure(&original) else {
         return Ok(None);
     };
-    let mut judgement = original.judgement.clone();
+    let mut judgement = original.judge();
     if judgement.policy.accepted != Policy::default().accepted {
         let events = original.run.world().events();
         ScenarioInputs::new(scenario, &Options::default(), files).attribute(&mut judgement, events);
@@ -102,7 +102,7 @@ pub fn shrink_expectation(
         commands: command_count(&scenario),
         scenario,
         failure: search.message,
-        is_request: original.failures.is_empty(),
+        is_request: original.failures().is_empty(),
         commands_before,
         runs: search.runs,
         is_given: is_original,
