@@ -64,7 +64,6 @@ pub use remedy::{Remedy, RemedyEffect};
 pub use rerunnable::Rerun;
 pub use shrink::{
     DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, file_loader, find_sequentially, shrink,
-    shrink_violation,
 };
 pub use signature::Signature;
 pub use sweep::{Sweep, SweepOutcome, SweepPoint, SweepRun};

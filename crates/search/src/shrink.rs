@@ -95,24 +95,7 @@ pub fn shrink(
     find_first: &FindFirst<'_>,
     event_budget: u64,
 ) -> Result<Option<ShrunkScenario>, Problem> {
-    shrink_violation(scenario, None, files, find_first, event_budget)
-}
-
-/// Like [`shrink`], for the violation of this invariant, even if others come before it.
-///
-/// # Errors
-///
-/// If the scenario is invalid.
-pub fn shrink_violation(
-    scenario: &Scenario,
-    invariant: Option<&'static str>,
-    files: &InputFiles,
-    find_first: &FindFirst<'_>,
-    event_budget: u64,
-) -> Result<Option<ShrunkScenario>, Problem> {
-    let filter = invariant.map_or(ViolationFilter::AnyViolation, |id| {
-        ViolationFilter::Violation(id, None)
-    });
+    let filter = ViolationFilter::AnyViolation;
     shrink_until(scenario, filter, files, find_first, event_budget)
 }
 

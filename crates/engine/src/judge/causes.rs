@@ -18,14 +18,6 @@ pub fn describe_causes_of(violation: &Violation, causes: &[&str]) -> String {
     }
 }
 
-/// Like [`describe_causes_of`], for a stored violation with the [stored name](node::ExitReason::stored_name) of its exit reason.
-pub fn describe_stored_causes(exit: Option<&str>, causes: &[String]) -> String {
-    match exit.and_then(invariants::documented_exit_named) {
-        Some(explanation) if causes.is_empty() => explanation.to_owned(),
-        _ => describe_causes(causes),
-    }
-}
-
 /// Why Kafka exits here by design; `None` if the violation is no such exit.
 pub fn explain_exit(violation: &Violation) -> Option<&'static str> {
     let justified = violation

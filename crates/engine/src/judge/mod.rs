@@ -17,7 +17,7 @@ mod skip_notes;
 mod tests;
 
 pub use batch::{Batch, Conclusion, FailureKey, Group, RunKind};
-pub use causes::{describe_causes, describe_causes_of, describe_stored_causes, explain_exit};
+pub use causes::{describe_causes, describe_causes_of, explain_exit};
 pub use checks::{CheckResult, Checks, NotChecked};
 pub use doubt::Doubt;
 pub use evidence::UnacknowledgedRequest;

@@ -90,11 +90,8 @@ impl PausedRun {
     /// Ends the run as `kraftsim run` does, but compares no transcript. Commands without a source position need not have an effect.
     pub fn finish(mut self, scenario: &Scenario, options: &Options) -> ScenarioOutcome {
         self.agent.requirements.allow_unspanned();
-        let load = &mut |_: &str| Err(String::new());
-        let executor = self.into_executor(load);
-        executor
-            .agent
-            .finish(executor.run, scenario, options, Vec::new(), Vec::new())
+        self.agent
+            .finish(self.run, scenario, options, Vec::new(), Vec::new())
     }
 }
 

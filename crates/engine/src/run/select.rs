@@ -98,11 +98,6 @@ impl Run {
         self.processes().filter(follows).map(NodeView::id).min()
     }
 
-    /// The modelled node of the current leader; `None` if there is none, or if it runs Kafka's jars instead of the model.
-    pub fn leading_node(&self) -> Option<&node::Node> {
-        self.leading_process()?.model()
-    }
-
     pub fn leading_process(&self) -> Option<NodeView<'_>> {
         let nodes = self.processes();
         let leading = nodes.filter(|node| node.leader_and_epoch().leader == Some(node.id()));

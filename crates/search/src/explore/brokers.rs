@@ -11,7 +11,7 @@ use scenario::action::{ClientAction, FileRef, NodeSelector, Nodes, ProcessAction
 use scenario::condition::{Clause, Count, Fact, PartitionState, Polarity};
 use scenario::{Condition, Spanned};
 
-use super::fault_weights;
+use super::fault_weights::FaultMix;
 use super::liveness::{self, CLUSTER_RECOVERS, PROMPTNESS};
 use super::outcome::SeedOutcome;
 use workload::{
@@ -76,7 +76,7 @@ pub(super) fn run_seed(
     let faults = Faults::random(
         cluster.rng("faults"),
         voters,
-        fault_weights::BROKERS,
+        &FaultMix::Brokers.weights(),
         FaultTiming::AfterElections,
     )
     .allow_data_loss_on(broker_only);

@@ -7,14 +7,15 @@ use scenario::Command;
 use scenario::action::{Declaration, QuorumKind};
 
 use super::coverage::{self, CoverageEvent};
+use super::fault_weights::FaultMix;
 use super::outcome::SeedOutcome;
 use super::profile::Profile;
 use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
 use super::{
-    admin, brokers, directories, fault_weights, idle_leaders, interrupted_bootstrap, large_log,
-    limits, liveness, membership, metadata, setup, step_run, storage, troubled_start, voters,
+    admin, brokers, directories, idle_leaders, interrupted_bootstrap, large_log, limits, liveness,
+    membership, metadata, setup, step_run, storage, troubled_start, voters,
 };
 use workload::{
     Administration, Cluster, ClusterShape, FaultPlan, FaultTiming, Faults, Supervision,
@@ -261,11 +262,7 @@ impl Exploration {
             .then(|| format!("; {}", directories::prepare(&mut cluster, &shape, seed)));
         let mut start_rng = cluster.rng("pauses between starts");
         cluster.start_all(|| Time::from_millis(start_rng.below(START_SPREAD_MS)));
-        let faults = random_faults(
-            &cluster,
-            fault_weights::FIRST_START,
-            FaultTiming::AfterElections,
-        );
+        let faults = random_faults(&cluster, FaultMix::FirstStart, FaultTiming::AfterElections);
         let description = format!("{shape}{}; {faults}", directory_states.unwrap_or_default());
         let mut rng = cluster.rng("length of the faults");
         let length = Time::from_millis(rng.range(2_000, 20_000));
@@ -284,7 +281,7 @@ impl Exploration {
             .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::RestartAll);
         let mut recovered_in = situation.run(&mut cluster);
-        let mut faults = random_faults(&cluster, fault_weights::QUORUM, FaultTiming::Random);
+        let mut faults = random_faults(&cluster, FaultMix::Quorum, FaultTiming::Random);
         if situation == Situation::DiskLost {
             faults = faults.without_data_loss();
         }
@@ -306,7 +303,7 @@ impl Exploration {
             .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::RestartAll);
         cluster.start_all(|| Time::ZERO);
-        let faults = random_faults(&cluster, fault_weights::QUORUM, FaultTiming::AfterElections)
+        let faults = random_faults(&cluster, FaultMix::Quorum, FaultTiming::AfterElections)
             .limit_data_loss_to_one_node();
         let mut description = format!("{shape}; {faults}");
         let mut recovered_in = cluster.await_controller();
@@ -349,8 +346,8 @@ impl Exploration {
     }
 }
 
-fn random_faults(cluster: &Cluster, weights: &[(&str, u32)], timing: FaultTiming) -> Faults {
-    Faults::random(cluster.rng("faults"), cluster.ids(), weights, timing)
+fn random_faults(cluster: &Cluster, mix: FaultMix, timing: FaultTiming) -> Faults {
+    Faults::random(cluster.rng("faults"), cluster.ids(), &mix.weights(), timing)
 }
 
 fn run_with_faults(cluster: &mut Cluster, faults: Faults, length: Time) {

@@ -32,14 +32,14 @@ pub struct SeedOutcome {
     pub messages: u64,
     pub simulated: Time,
     /// The results of the checks: every violation, the process exits and the skipped checks.
-    pub remarks: CheckSummary,
+    check_summary: CheckSummary,
     /// The known bugs that the profile has fixed in this run, so that they hide no others.
     pub switched_off: BTreeSet<&'static str>,
 }
 
 impl SeedOutcome {
     pub fn check_summary(&self) -> &CheckSummary {
-        &self.remarks
+        &self.check_summary
     }
 
     pub(super) fn of(
@@ -67,21 +67,24 @@ impl SeedOutcome {
             events,
             messages,
             simulated,
-            remarks: check_summary,
+            check_summary,
             switched_off: BTreeSet::new(),
         }
     }
 
     /// The run as a scenario with the same events, hash and violations. It has the seed's description as a comment, and no expected output.
     pub fn scenario(&self) -> Scenario {
-        let accept = Policy::for_random_runs(AcceptedBugs::NONE).accept_line(&self.remarks);
+        let accept = Policy::for_random_runs(AcceptedBugs::NONE).accept_line(&self.check_summary);
         let commands: Vec<Command> = accept.into_iter().chain(self.script.clone()).collect();
         Scenario::from_commands(&self.drawn, &commands)
     }
 
     /// The verdict that `kraftsim run` gives for [`Self::scenario`].
     pub fn verdict(&self, accepted: AcceptedBugs) -> Judgement {
-        let judgement = Judgement::new(self.remarks.clone(), Policy::for_random_runs(accepted));
+        let judgement = Judgement::new(
+            self.check_summary.clone(),
+            Policy::for_random_runs(accepted),
+        );
         generated_verdict(judgement, self.events, || self.scenario())
     }
 }
