@@ -4,7 +4,6 @@
 //! [`Generator`], `operator` (carries out steps), `fault`, `execution` (one run), [`Checker`] and its [`Verdict`], `shrink`.
 //!
 //! [`UnsupportedStep`] has the steps that Kafka does not support, and the outcomes that each allows.
-//! [`matrix`] starts each release on the disks that each release formats.
 
 mod builder;
 mod checker;
@@ -15,7 +14,6 @@ mod fault;
 mod format;
 mod generator;
 mod hazard;
-pub mod matrix;
 mod old;
 mod operator;
 mod path;

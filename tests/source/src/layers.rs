@@ -16,9 +16,11 @@ const LAYERS: &[&[&str]] = &[
     &["engine", "live"],
     &["workload", "files", "jvm"],
     &["search"],
-    &["rehearse"],
-    &["upgrade", "node-input", "viewer"],
+    &["upgrade", "viewer"],
     &["drive", "campaign", "tui"],
+    // The tools for real clusters are a leaf: only the program and the library use them.
+    &["rehearse"],
+    &["node-input"],
     &["cli"],
     &["kraftsim"],
 ];

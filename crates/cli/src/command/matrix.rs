@@ -1,7 +1,10 @@
 //! `kraftsim matrix`: shows which bootstrap records a controller writes, by the release that formatted its disk and the one that it runs.
 
 mod answer;
+mod cell;
 mod document;
+mod fixture;
+mod grid;
 mod report;
 mod scenarios;
 mod table;
@@ -15,8 +18,9 @@ use rayon::prelude::*;
 use releases::{Release, RuleChange};
 use summary::Block;
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style, with_progress};
-use upgrade::matrix::{CellOutcome, Matrix};
 
+use self::cell::CellOutcome;
+use self::grid::Matrix;
 use self::verdicts::Verdicts;
 use super::outcomes;
 use super::run::html::HtmlOptions;

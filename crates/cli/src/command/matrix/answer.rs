@@ -8,8 +8,10 @@ use engine::judge::Batch;
 use rehearse::PhaseVerdict;
 use scenario::action::QuorumKind;
 use summary::{Block, Summary};
-use upgrade::matrix::{CellOutcome, DirectoryState, Matrix};
 
+use super::cell::CellOutcome;
+use super::fixture::DirectoryState;
+use super::grid::Matrix;
 use super::table::{Grid, Wording};
 use super::verdicts::Verdicts;
 use crate::command::checks::skip_blocks;

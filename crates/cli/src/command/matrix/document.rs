@@ -2,8 +2,9 @@
 
 use serde::Serialize;
 use serde_json::Value;
-use upgrade::matrix::{Cell, Matrix, WriteMode};
 
+use super::cell::{Cell, WriteMode};
+use super::grid::Matrix;
 use super::verdicts::{CellVerdict, Verdicts};
 use crate::builds::JarsCaveats;
 use crate::command::checks;

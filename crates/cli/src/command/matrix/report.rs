@@ -9,9 +9,11 @@ use rehearse::PhaseVerdict;
 use releases::{Release, RuleSet};
 use scenario::action::QuorumKind;
 use terminal::Diagnosis;
-use upgrade::matrix::{Cell, CellOutcome, DirectoryState, Matrix, releases_supporting};
 use viewer::{Grid, GridCell, GridRow};
 
+use super::cell::{Cell, CellOutcome};
+use super::fixture::DirectoryState;
+use super::grid::{Matrix, releases_supporting};
 use super::scenarios::Row;
 use super::table::written_records;
 use super::verdicts::{CellVerdict, Verdicts};

@@ -7,8 +7,9 @@ use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::parameters::bind;
 use terminal::{Diagnosis, Style};
-use upgrade::matrix::{Cell, DirectoryState, metadata_versions};
 
+use super::cell::Cell;
+use super::fixture::{DirectoryState, metadata_versions};
 use crate::command::run::{self, report::RunReport};
 
 /// What a row of the matrix says about the disk.

@@ -9,8 +9,10 @@ use rehearse::PhaseVerdict;
 use releases::Release;
 use scenario::action::QuorumKind;
 use summary::{Block, Summary, Table, Tone};
-use upgrade::matrix::{Cell, CellOutcome, DirectoryState, Matrix, WriteMode};
 
+use super::cell::{Cell, CellOutcome, WriteMode};
+use super::fixture::DirectoryState;
+use super::grid::Matrix;
 use super::verdicts::{CellVerdict, Verdicts};
 use crate::output::join;
 

@@ -11,8 +11,9 @@ use engine::playback::Options;
 use rayon::prelude::*;
 use releases::Release;
 use terminal::Diagnosis;
-use upgrade::matrix::{Cell, Matrix};
 
+use super::cell::Cell;
+use super::grid::Matrix;
 use super::scenarios::{CellScenario, Row};
 
 /// The scenario of a cell, and the verdict on its run.

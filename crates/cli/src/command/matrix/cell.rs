@@ -13,7 +13,7 @@ use world::SimDisk;
 use super::fixture::{Fixture, PARTITION_DIR};
 
 /// The result of starting release `server` on a disk. `row` identifies the disk: the release that formatted it, or a `DirectoryState`.
-pub struct Cell<T> {
+pub(super) struct Cell<T> {
     pub row: T,
     pub quorum: QuorumKind,
     pub server: Release,
@@ -22,7 +22,7 @@ pub struct Cell<T> {
 
 /// How a controller bootstraps, or why it does not.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct CellOutcome {
+pub(super) struct CellOutcome {
     /// Whether the controller became active, but ignored the bootstrap records that `format` wrote.
     pub loses_formatted_records: bool,
     /// Whether the controller deleted `bootstrap.checkpoint`.
@@ -38,13 +38,13 @@ pub struct CellOutcome {
 
 /// How the controller wrote the bootstrap records to the metadata log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WriteMode {
+pub(super) enum WriteMode {
     Transaction,
     AtomicBatch,
 }
 
 impl WriteMode {
-    pub fn name(self) -> &'static str {
+    pub(super) fn name(self) -> &'static str {
         match self {
             WriteMode::Transaction => "transaction",
             WriteMode::AtomicBatch => "atomic-batch",
@@ -54,7 +54,7 @@ impl WriteMode {
 
 impl CellOutcome {
     /// Starts `server` on a copy of a prepared disk.
-    pub fn compute(fixture: &Fixture, server: Release) -> Self {
+    pub(super) fn compute(fixture: &Fixture, server: Release) -> Self {
         let node = PlannedNode {
             config: fixture.config.clone(),
             disk: fixture.disk.clone(),
@@ -93,7 +93,7 @@ impl CellOutcome {
     }
 
     /// The cell's label: the source of the bootstrap records, or the reason why none were written.
-    pub fn label(&self) -> &'static str {
+    pub(super) fn label(&self) -> &'static str {
         match (self.verdict, self.source) {
             (PhaseVerdict::Exited, _) => "exits",
             (PhaseVerdict::NoLeader, _) => "no leader",

@@ -1,20 +1,17 @@
 //! Computes the bootstrap matrix: which records a controller writes, by the release that formatted its disk and the one that it runs.
 
-mod cell;
-mod fixture;
-
 use releases::Release;
 use releases::raft::VoterRecords;
 use scenario::action::QuorumKind;
 
-pub use self::cell::{Cell, CellOutcome, WriteMode};
-pub use self::fixture::{DirectoryState, Fixture, metadata_versions};
+use super::cell::{Cell, CellOutcome};
+use super::fixture::{DirectoryState, Fixture};
 
 /// Applies [`CellOutcome::compute`] to each disk and release, perhaps in parallel, and returns the results in order.
-pub type StartAll = fn(&[(Fixture, Release)]) -> Vec<CellOutcome>;
+pub(super) type StartAll = fn(&[(Fixture, Release)]) -> Vec<CellOutcome>;
 
 /// For each quorum kind, the outcome of starting each release on a disk formatted by each release, and on one in each `DirectoryState`.
-pub struct Matrix {
+pub(super) struct Matrix {
     pub releases: Vec<Release>,
     pub formatter_cells: Vec<Cell<Release>>,
     pub state_cells: Vec<Cell<DirectoryState>>,
@@ -22,7 +19,7 @@ pub struct Matrix {
 
 impl Matrix {
     /// Computes every cell. Fails if a release's storage tool refuses to format.
-    pub fn compute(releases: &[Release], start_all: StartAll) -> Result<Self, String> {
+    pub(super) fn compute(releases: &[Release], start_all: StartAll) -> Result<Self, String> {
         let (mut formatter_cells, mut state_cells) = (Vec::new(), Vec::new());
         for quorum in QuorumKind::ALL {
             let releases = releases_supporting(releases, quorum);
@@ -47,7 +44,7 @@ impl Matrix {
     }
 
     /// The outcomes of starting `release`: on the disks that it formatted itself, and in each directory state.
-    pub fn outcomes_of(&self, release: Release) -> Vec<&CellOutcome> {
+    pub(super) fn outcomes_of(&self, release: Release) -> Vec<&CellOutcome> {
         let diagonal = self
             .formatter_cells
             .iter()
@@ -77,7 +74,7 @@ fn cells<T>(all: Vec<((T, QuorumKind), (Fixture, Release))>, start_all: StartAll
 }
 
 /// The `releases` that can run this kind of quorum.
-pub fn releases_supporting(releases: &[Release], quorum: QuorumKind) -> Vec<Release> {
+pub(super) fn releases_supporting(releases: &[Release], quorum: QuorumKind) -> Vec<Release> {
     let supports = |release: &Release| {
         quorum == QuorumKind::Static
             || release.base().rules().raft.voter_records != VoterRecords::Unsupported

@@ -39,7 +39,7 @@ fn config_of(rules: &Rules, quorum: QuorumKind) -> Result<ServerConfig, config::
 }
 
 /// Two metadata.versions that `server` supports: one for `bootstrap.checkpoint` (the legacy file), and one for the zero checkpoint.
-pub fn metadata_versions(server: Release) -> [&'static str; 2] {
+pub(super) fn metadata_versions(server: Release) -> [&'static str; 2] {
     if server >= Release::V3_9_0 {
         ["3.8-IV0", "3.9-IV0"]
     } else {
@@ -49,7 +49,7 @@ pub fn metadata_versions(server: Release) -> [&'static str; 2] {
 
 /// KIP-1170's directory states: combinations of the legacy file (`bootstrap.checkpoint`) and the zero checkpoint (snapshot at offset 0).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DirectoryState {
+pub(super) enum DirectoryState {
     Neither,
     LegacyOnly,
     /// The legacy file, and a zero checkpoint with control records only.
@@ -61,7 +61,7 @@ pub enum DirectoryState {
 }
 
 impl DirectoryState {
-    pub const ALL: [DirectoryState; 5] = [
+    pub(super) const ALL: [DirectoryState; 5] = [
         DirectoryState::Neither,
         DirectoryState::LegacyOnly,
         DirectoryState::LegacyAndControl,
@@ -70,12 +70,12 @@ impl DirectoryState {
     ];
 
     /// The state's number in KIP-1170; 0 for `Neither`, which the KIP does not list.
-    pub fn number(self) -> u8 {
+    pub(super) fn number(self) -> u8 {
         self as u8
     }
 
     /// Names the files of this state, with the metadata.versions that they hold for `server`.
-    pub fn describe_files(self, server: Release) -> String {
+    pub(super) fn describe_files(self, server: Release) -> String {
         let [legacy, zero] = metadata_versions(server);
         let legacy = format!("bootstrap.checkpoint ({legacy})");
         let zero = format!("zero checkpoint with metadata records ({zero})");
@@ -101,14 +101,14 @@ impl DirectoryState {
         }
     }
 
-    pub fn has_legacy_file(self) -> bool {
+    pub(super) fn has_legacy_file(self) -> bool {
         matches!(self, Self::LegacyOnly | Self::LegacyAndControl | Self::Both)
     }
 }
 
 /// The configuration and disk of a controller before its first start.
 #[derive(Clone, Debug)]
-pub struct Fixture {
+pub(super) struct Fixture {
     pub config: NodeConfig,
     pub disk: SimDisk,
     /// The file that should supply the bootstrap records; `None` if neither file exists.
