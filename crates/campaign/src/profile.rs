@@ -120,11 +120,9 @@ impl ProfileKind {
 
     /// Parses the text of a profile file.
     pub fn from_toml(name: &str, text: &str) -> Result<Self, String> {
-        let recipe = parse_recipe(text).map_err(|error| {
-            let cause = Invisible::cause_of_error(text, |text| parse_recipe(text).err());
-            cause.map_or(error, |found| {
-                format!("line {} has {found}: {}", found.line, found.advice())
-            })
+        let recipe = parse_recipe(text).map_err(|error| match Invisible::first_in(text) {
+            Some(found) => format!("{error}; line {} has {found}", found.line),
+            None => error,
         })?;
         Ok(ProfileKind::Recipe {
             name: name.to_owned(),

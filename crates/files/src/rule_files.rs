@@ -39,16 +39,15 @@ fn read(path: &Path) -> Result<Release, String> {
     let text = text_file::read(path, MAX_CONFIG_BYTES)
         .map_err(|reason| format!("the rule set {name} cannot be read: {reason}"))?;
     parse_rule_set(&text).map_err(|problem| {
-        let error_of = |text: &str| Some(parse_rule_set(text).err()?.message);
-        if let Some(found) = Invisible::cause_of_error(&text, error_of) {
-            return found.describe_in(&name.to_string());
-        }
+        let invisible = Invisible::first_in(&text)
+            .map(|found| format!("; {}", found.describe_in(&name.to_string())));
         let hint = problem.suggestion.as_ref().map(|hint| format!("; {hint}"));
         format!(
-            "{name}:{}: {}{}",
+            "{name}:{}: {}{}{}",
             problem.position(&text).line,
             problem.message,
-            hint.unwrap_or_default()
+            hint.unwrap_or_default(),
+            invisible.unwrap_or_default()
         )
     })
 }

@@ -60,10 +60,13 @@ impl Diagnosis {
         self
     }
 
-    /// Adds an actual value.
+    /// Adds an actual value, unless the error already has it.
     #[must_use]
     pub fn found(mut self, found: impl Into<String>) -> Self {
-        self.found.push(found.into());
+        let found = found.into();
+        if !self.found.contains(&found) {
+            self.found.push(found);
+        }
         self
     }
 

@@ -78,13 +78,9 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
     // Shells and Kafka accept comments in any encoding.
     let text = text_file::decode_lossy(&bytes);
     // Such a character rarely causes an error in its own line. It may also hide a property, which then has its default.
-    let found = invisible_character(&bytes);
-    let invisible = found.map(|found| found.describe_in(file));
-    let mut sources = parse(argument, (file, &text), selected, image).map_err(|error| {
-        let is_named = found.is_some_and(|found| error == found.diagnosis(file));
-        let details = invisible.iter().filter(|_| !is_named);
-        details.fold(error, Diagnosis::found)
-    })?;
+    let invisible = invisible_character(&bytes).map(|found| found.describe_in(file));
+    let mut sources = parse(argument, (file, &text), selected, image)
+        .map_err(|error| invisible.iter().fold(error, Diagnosis::found))?;
     for source in &mut sources {
         source.invisible.clone_from(&invisible);
         source.notes.extend(invisible.clone());

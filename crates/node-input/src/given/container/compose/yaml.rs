@@ -131,8 +131,8 @@ impl Node {
 
 pub(super) fn parse(origin: &Rc<Origin>, text: &str) -> Result<Vec<Node>, Diagnosis> {
     parse_documents(origin, text).map_err(|error| {
-        let cause = Invisible::cause_of_error(text, |text| parse_documents(origin, text).err());
-        cause.map_or(error, |found| found.diagnosis(&origin.file))
+        let invisible = Invisible::first_in(text).map(|found| found.describe_in(&origin.file));
+        invisible.into_iter().fold(error, Diagnosis::found)
     })
 }
 
