@@ -10,8 +10,11 @@ pub struct Invisible {
     pub line: usize,
 }
 
+/// U+FFFD stands for a byte that is not UTF-8, such as the no-break space of ISO 8859-1.
 fn is_invisible(character: char) -> bool {
-    !character.is_ascii() && (character.is_whitespace() || determinism::needs_escape(character))
+    character == char::REPLACEMENT_CHARACTER
+        || !character.is_ascii()
+            && (character.is_whitespace() || determinism::needs_escape(character))
 }
 
 impl Invisible {
@@ -31,6 +34,8 @@ impl Invisible {
     pub fn describe_in(&self, file: &str) -> String {
         let advice = if self.character.is_whitespace() {
             "replace it with an ordinary space, or remove it"
+        } else if self.character == char::REPLACEMENT_CHARACTER {
+            "check that it is not a no-break space"
         } else {
             "remove it"
         };
@@ -41,6 +46,7 @@ impl Invisible {
 impl fmt::Display for Invisible {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = match self.character {
+            char::REPLACEMENT_CHARACTER => return f.write_str("a byte that is not UTF-8"),
             '\u{a0}' => " (no-break space)",
             '\u{202f}' => " (narrow no-break space)",
             '\u{200b}' => " (zero-width space)",

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use disk::regular;
+use encoding_rs::{Encoding, UTF_8};
 
 /// The byte order mark, which Windows editors and `PowerShell` put at the start of a file.
 pub const BYTE_ORDER_MARK: &str = "\u{feff}";
@@ -14,31 +15,25 @@ pub fn read(path: &Path, max_bytes: u64) -> Result<String, String> {
 
 /// Whether the bytes begin with the byte order mark of UTF-16.
 pub fn is_utf_16(bytes: &[u8]) -> bool {
-    matches!(bytes, [0xff, 0xfe, ..] | [0xfe, 0xff, ..])
+    Encoding::for_bom(bytes).is_some_and(|(encoding, _)| encoding != UTF_8)
 }
 
 /// Decodes UTF-8, or UTF-16 with a byte order mark, and removes the mark.
-pub fn decode(bytes: &[u8]) -> Result<String, String> {
-    if is_utf_16(bytes) {
-        let to_code_unit = if bytes[0] == 0xff {
-            u16::from_le_bytes
-        } else {
-            u16::from_be_bytes
-        };
-        let (pairs, rest) = bytes[2..].as_chunks();
-        let text =
-            char::decode_utf16(pairs.iter().copied().map(to_code_unit)).collect::<Result<_, _>>();
-        let text = text.ok().filter(|_| rest.is_empty());
-        return text.ok_or_else(|| "it is not UTF-8 text, nor valid UTF-16".to_owned());
+fn decode(bytes: &[u8]) -> Result<String, String> {
+    let (text, encoding, is_malformed) = UTF_8.decode(bytes);
+    if is_malformed {
+        let before = text
+            .chars()
+            .take_while(|c| *c != char::REPLACEMENT_CHARACTER);
+        let line = 1 + before.filter(|c| *c == '\n').count();
+        return Err(format!("line {line} is not {} text", encoding.name()));
     }
-    let text = std::str::from_utf8(bytes);
-    let text = text.map_err(|error| format!("byte {} is not UTF-8 text", error.valid_up_to()))?;
-    Ok(text.trim_start_matches(BYTE_ORDER_MARK).to_owned())
+    Ok(text.into_owned())
 }
 
-/// Decodes text that may be damaged, and replaces the invalid bytes.
+/// Decodes text that may be damaged, and replaces the invalid bytes with U+FFFD.
 pub fn decode_lossy(bytes: &[u8]) -> String {
-    decode(bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into_owned())
+    UTF_8.decode(bytes).0.into_owned()
 }
 
 #[cfg(test)]
@@ -55,7 +50,7 @@ mod tests {
         ] {
             assert_eq!(decode(bytes).as_deref(), Ok("a\u{e4}"));
         }
-        assert!(decode(b"a\xe4").is_err());
+        assert_eq!(decode(b"a\n\xe4").unwrap_err(), "line 2 is not UTF-8 text");
         assert!(decode(b"\xff\xfea\0b").is_err());
     }
 }

@@ -50,14 +50,6 @@ pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String>
     ))
 }
 
-/// The first invisible character of a configuration.
-pub(crate) fn invisible_character(bytes: &[u8]) -> Option<Invisible> {
-    // Properties files are often ISO 8859-1, in which a no-break space is one byte.
-    let latin_1 = |_| bytes.iter().copied().map(char::from).collect();
-    let text = text_file::decode(bytes).unwrap_or_else(latin_1);
-    Invisible::first_in(&text)
-}
-
 /// Reads the configuration in a properties file. The outer error means that the file is unreadable, malformed or over
 /// kraftsim's size limits. The inner error means that the Kafka release described by `rules` rejects the configuration.
 pub fn read_config(
@@ -69,7 +61,8 @@ pub fn read_config(
     let values = resolve(properties.iter(), &mut RealSources);
     let invisible = || {
         let bytes = regular::read(path, MAX_CONFIG_BYTES).ok()?;
-        Some(invisible_character(&bytes)?.describe_in(&path.display().to_string()))
+        let found = Invisible::first_in(&text_file::decode_lossy(&bytes))?;
+        Some(found.describe_in(&path.display().to_string()))
     };
     match values.and_then(|values| ServerConfig::parse(rules, values)) {
         Err(error @ ConfigError::TooMuch { .. }) => {
@@ -87,15 +80,8 @@ pub fn read_config(
     }
 }
 
-/// Parses a configuration with the first of `releases` that accepts it. If none does, returns the first release's error.
-pub fn config_for_any_release(
-    releases: &[Rules],
-    properties: &Properties,
-) -> Result<ServerConfig, ConfigError> {
-    parse_with_first_accepting_release(releases, &resolve(properties.iter(), &mut RealSources)?)
-}
-
-/// Like [`config_for_any_release`], for `values` whose config provider references are already resolved.
+/// Parses `values`, whose config provider references are resolved, with the first of `releases` that accepts them.
+/// If none does, returns the first release's error.
 pub(crate) fn parse_with_first_accepting_release(
     releases: &[Rules],
     values: &BTreeMap<String, String>,

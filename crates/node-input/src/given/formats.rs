@@ -12,7 +12,7 @@ use super::container::{compose, env_file};
 use super::node_source::{NodeSource, Participation};
 use super::not_checked::UncheckedInput;
 use super::validation::zookeeper_mode_error;
-use crate::config_file::invisible_character;
+use files::invisible::Invisible;
 use files::limits::MAX_CONFIG_BYTES;
 use files::{archive, server_log, text_file};
 
@@ -78,7 +78,7 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
     // Shells and Kafka accept comments in any encoding.
     let text = text_file::decode_lossy(&bytes);
     // Such a character rarely causes an error in its own line. It may also hide a property, which then has its default.
-    let invisible = invisible_character(&bytes).map(|found| found.describe_in(file));
+    let invisible = Invisible::first_in(&text).map(|found| found.describe_in(file));
     let mut sources = parse(argument, (file, &text), selected, image)
         .map_err(|error| invisible.iter().fold(error, Diagnosis::found))?;
     for source in &mut sources {

@@ -83,6 +83,10 @@ fn a_property_that_the_character_hides_from_kafka_gets_a_note() {
     );
     let command = format!("{REHEARSE} a.properties");
     case.expect(&command, 0, &["a.properties:3", "U+00A0"]);
+    let (before, after) = PROPERTIES.split_once("=data").unwrap();
+    let latin_1 = [before.as_bytes(), b"\xa0=data", after.as_bytes()].concat();
+    case.write("a.properties", latin_1);
+    case.expect(&command, 0, &["a.properties:3", "UTF-8"]);
     case.write("a.properties", format!("# a\u{a0}comment\n{PROPERTIES}"));
     assert!(!case.sh(&command).contains("U+00A0"));
 }
