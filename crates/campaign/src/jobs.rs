@@ -1,11 +1,9 @@
 //! Runs simulations in parallel, and stops them on Ctrl-C.
 
-use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Mutex;
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::{Duration, Instant};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::time::Duration;
 
 use rayon::ThreadPool;
 use rayon::prelude::*;
@@ -67,6 +65,7 @@ impl Jobs {
 
     /// Calls `run` for each number while `should_start` returns true, and passes each result to `on_result` on this thread, in
     /// order and as soon as possible. The first number always runs. Stops at Ctrl-C or a `Break`, and returns the result count.
+    /// `on_result` must not use these jobs, which are busy.
     pub fn stream<R: Send>(
         &self,
         numbers: Range<u64>,
@@ -90,60 +89,39 @@ impl Jobs {
         should_start: impl Fn() -> bool + Sync,
         run: impl Fn(u64) -> R + Sync,
         mut on_result: impl FnMut(R) -> ControlFlow<()>,
-        (timeout, mut on_slow): (Duration, impl FnMut(u64)),
+        (timeout, on_slow): (Duration, impl Fn(u64) + Send),
     ) -> u64 {
         let first = numbers.start;
-        let numbers = Mutex::new(numbers);
-        let next = || {
-            numbers
-                .lock()
-                .ok()?
-                .next()
-                .filter(|number| *number == first || should_start())
+        let (sender, results) = ordered_channel::bounded(self.count());
+        let (should_start, run) = (&should_start, &run);
+        let run_all = move || {
+            let started = numbers.take_while(|number| *number == first || should_start());
+            started.par_bridge().try_for_each(|number| {
+                // Forward a panic, so that it is reported with its number.
+                let result = catch_unwind(AssertUnwindSafe(|| catch_interrupt(|| run(number))));
+                sender.send((number - first) as usize, result).ok()
+            })
         };
-        let (sender, results) = mpsc::sync_channel(self.count());
         std::thread::scope(|scope| {
-            for sender in std::iter::repeat_n(sender, self.count()) {
-                let (next, run) = (&next, &run);
-                scope.spawn(move || {
-                    while let Some(number) = next() {
-                        // Forward a panic, so that the other jobs stop instead of computing results that nobody receives.
-                        let result =
-                            catch_unwind(AssertUnwindSafe(|| catch_interrupt(|| run(number))));
-                        let Some(result) = result.transpose() else {
-                            return;
-                        };
-                        if self.interrupted() || sender.send((number, result)).is_err() {
-                            return;
-                        }
-                    }
-                });
+            let (progress, awaited) = mpsc::channel();
+            scope.spawn(|| self.pool.install(run_all));
+            scope.spawn(move || watch(first, &awaited, timeout, on_slow));
+            let mut delivered = 0;
+            // The end of the loop drops the receiver, which stops the jobs.
+            for result in results {
+                let Ok(result) = result else {
+                    panic!("seed or task {} has panicked", first + delivered)
+                };
+                let Some(result) = result.filter(|_| !self.interrupted()) else {
+                    break;
+                };
+                delivered += 1;
+                if on_result(result).is_break() {
+                    break;
+                }
+                progress.send(first + delivered).ok();
             }
-            // Move the receiver into this scope, so that dropping it stops the jobs.
-            let results = results;
-            let (mut out_of_order, mut delivered) = (BTreeMap::new(), 0);
-            let mut awaited_since = Some(Instant::now());
-            loop {
-                match results.recv_timeout(timeout) {
-                    Ok((number, Ok(result))) => drop(out_of_order.insert(number, result)),
-                    Ok((number, Err(_))) => panic!("seed or task {number} has panicked"),
-                    Err(RecvTimeoutError::Timeout) => {}
-                    Err(RecvTimeoutError::Disconnected) => return delivered,
-                }
-                while let Some(result) = out_of_order.remove(&(first + delivered)) {
-                    delivered += 1;
-                    if on_result(result).is_break() {
-                        return delivered;
-                    }
-                    awaited_since = Some(Instant::now());
-                }
-                if awaited_since
-                    .take_if(|since| since.elapsed() >= timeout)
-                    .is_some()
-                {
-                    on_slow(first + delivered);
-                }
-            }
+            delivered
         })
     }
 
@@ -173,6 +151,20 @@ impl Jobs {
             };
             self.install(|| batch.into_par_iter().find_first(predicate))
         })
+    }
+}
+
+/// Calls `on_slow` once for each number that is awaited for longer than `timeout`. Returns when nothing more is awaited.
+fn watch(first: u64, awaited: &Receiver<u64>, timeout: Duration, on_slow: impl Fn(u64)) {
+    let mut next = Some(first);
+    while let Some(number) = next {
+        next = match awaited.recv_timeout(timeout) {
+            Err(RecvTimeoutError::Timeout) => {
+                on_slow(number);
+                awaited.recv().ok()
+            }
+            received => received.ok(),
+        };
     }
 }
 
