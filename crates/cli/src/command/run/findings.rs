@@ -12,6 +12,7 @@ use releases::{Severity, harm};
 use scenario::condition::{Clause, Entity, Fact};
 use scenario::{Command, LineColumn, Span, old};
 use search::ScenarioInputs;
+use similar::{Algorithm, ChangeTag, capture_diff_slices, group_diff_ops};
 use summary::{Block, Summary, Tone, whole};
 
 use super::report::{RunReport, all_runs};
@@ -393,28 +394,19 @@ fn failed_line(
 
 fn difference(report: &RunReport, text: &str, mismatch: &Mismatch) -> Finding {
     let (expected, printed) = (&mismatch.expected, &mismatch.printed);
-    let is_same = |(line, other): &(&String, &String)| line == other;
-    let head = expected.iter().zip(printed).take_while(is_same).count();
-    let ends = expected[head..]
+    let edits = capture_diff_slices(Algorithm::Myers, expected, printed);
+    let hunks = group_diff_ops(edits, CONTEXT_LINES);
+    let changes = hunks
         .iter()
-        .rev()
-        .zip(printed[head..].iter().rev());
-    let tail = ends.take_while(is_same).count();
-    let end = expected.len() - tail;
-    let parts = [
-        (
-            None,
-            ' ',
-            &expected[head.saturating_sub(CONTEXT_LINES)..head],
-        ),
-        (Some(Tone::Bad), '-', &expected[head..end]),
-        (Some(Tone::Good), '+', &printed[head..printed.len() - tail]),
-        (None, ' ', &expected[end..end + tail.min(CONTEXT_LINES)]),
-    ];
-    let diff = parts.into_iter().flat_map(|(tone, sign, lines)| {
-        lines
-            .iter()
-            .map(move |line| (tone, format!("{sign} {line}")))
+        .flatten()
+        .flat_map(|edit| edit.iter_changes(expected, printed));
+    let diff = changes.map(|change| {
+        let tone = match change.tag() {
+            ChangeTag::Equal => None,
+            ChangeTag::Delete => Some(Tone::Bad),
+            ChangeTag::Insert => Some(Tone::Good),
+        };
+        (tone, format!("{} {}", change.tag(), change.value()))
     });
     let (file, has_earlier_lan) = (
         shell::path(&report.source.path),
