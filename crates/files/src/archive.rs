@@ -35,21 +35,6 @@ const HEAD_BYTES: u64 = 512;
 /// Maximum file content that the first pass keeps in memory. A second pass reads the rest, if the total fits the budget.
 const FIRST_PASS_BYTES: u64 = 128 << 20;
 
-/// The magic bytes of the unsupported formats that GNU tar and bsdtar can write.
-const OTHER_FORMATS: [(&[u8], &str); 11] = [
-    (b"BZh", "bzip2"),
-    (b"\x28\xb5\x2f\xfd", "zstd"),
-    (b"\x04\x22\x4d\x18", "lz4"),
-    (b"LZIP", "lzip"),
-    (b"\x89LZO", "lzop"),
-    (b"\x5d\0\0", "lzma"),
-    (b"\x1f\x9d", "compress"),
-    (b"PK\x03\x04", "zip"),
-    (b"7z\xbc\xaf", "7-Zip"),
-    (b"070707", "cpio"),
-    (b"070701", "cpio"),
-];
-
 /// The compression of an archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Compression {
@@ -122,15 +107,7 @@ pub fn open(
     let RegularFile { file, metadata } = regular::open(path)?;
     let head = read_head(&file)?;
     let Some(compression) = detect_compression(&head) else {
-        return match OTHER_FORMATS
-            .iter()
-            .find(|(magic, _)| head.starts_with(magic))
-        {
-            Some((_, name)) => Err(io::Error::other(format!(
-                "it is packed with {name}, which kraftsim does not read; unpack it, or use tar with gzip or xz"
-            ))),
-            None => Ok(None),
-        };
+        return Ok(None);
     };
     let size = metadata.len();
     let open_input = || input_from_start(compression, &file, size);

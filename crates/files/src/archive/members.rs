@@ -43,11 +43,11 @@ pub(super) fn run_pass(
         last_partition: String::new(),
         pass: Pass::default(),
     };
-    if let Err(error) = members.read_all(tar::Archive::new(LimitedReader::new(input, byte_limit))) {
+    let mut reader = LimitedReader::new(input, byte_limit);
+    if let Err(error) = members.read_all(&mut reader) {
         let member_count = members.seen_entries.len();
         // Replace the error messages of the tar and decompression crates, which describe only their internal state.
-        let is_truncated = error.kind() == io::ErrorKind::UnexpectedEof
-            || error.to_string().contains("failed to read entire block");
+        let is_truncated = error.kind() == io::ErrorKind::UnexpectedEof || reader.reached_eof;
         let reason = if byte_limit.is_exceeded.get() || error.kind() == io::ErrorKind::OutOfMemory {
             format!("after {member_count} members, {error}")
         } else if is_truncated {
@@ -76,7 +76,8 @@ struct MemberReader<'a> {
 }
 
 impl MemberReader<'_> {
-    fn read_all(&mut self, mut archive: tar::Archive<LimitedReader>) -> io::Result<()> {
+    fn read_all(&mut self, reader: &mut LimitedReader) -> io::Result<()> {
+        let mut archive = tar::Archive::new(reader);
         for entry in archive.entries_with_seek()? {
             if self.read_member(entry?)?
                 && let Err(error) = self.budget.charge_entry()
@@ -88,7 +89,7 @@ impl MemberReader<'_> {
                 return Ok(());
             }
         }
-        let mut rest = archive.into_inner();
+        let rest = archive.into_inner();
         if rest.reached_eof {
             let reason = "the archive has no end-of-archive marker: it may be truncated";
             self.pass.tree.add_skipped("", reason);

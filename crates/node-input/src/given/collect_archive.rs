@@ -107,8 +107,12 @@ impl CollectArchive {
         let result = result.map_err(|error| {
             Diagnosis::new(format!("cannot read the archive: {error}")).at(file).advice("give an archive of `kraftsim collect`, or each node's server.properties with -c")
         })?;
-        let (_, tree) =
-            result.ok_or_else(|| corrupt("it does not begin like a .tar.gz".to_owned()))?;
+        let (_, tree) = result.ok_or_else(|| {
+            corrupt(
+                "it does not begin like a .tar.gz; unpack any other kind of archive first"
+                    .to_owned(),
+            )
+        })?;
         let (files, not_read) = tree.into_parts();
         if let Some(damage) = not_read
             .iter()

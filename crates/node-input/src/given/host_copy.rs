@@ -114,10 +114,10 @@ impl HostCopy {
         // Listing uses a separate budget, so that the caller's budget remains available for file contents.
         let listing = archive::open(&file, &mut Budget::default(), &mut index_entry);
         let Some((_, listing)) = listing.map_err(|error| invalid_copy(error.to_string()))? else {
-            return Err(
-                invalid_copy("it is neither a directory nor an archive".to_owned())
-                    .expected("a directory, or a .tar, .tar.gz or .tar.xz"),
-            );
+            return Err(invalid_copy(
+                "it is neither a directory nor a .tar, .tar.gz or .tar.xz".to_owned(),
+            )
+            .advice("unpack any other kind of archive, or use tar with gzip or xz"));
         };
         let (files, skipped) = listing.into_parts();
         for entry in skipped.iter().filter(|entry| may_hold_records(&entry.path)) {

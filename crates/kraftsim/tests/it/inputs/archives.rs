@@ -47,7 +47,7 @@ fn a_partial_incremental_archive_is_refused() {
 fn an_unsupported_compression_format_is_reported() {
     let case = case();
     case.write("host", b"\x28\xb5\x2f\xfd\x04\x58");
-    case.rehearse(OPTIONS, 2, &["zstd", "gzip or xz"]);
+    case.rehearse(OPTIONS, 2, &["unpack", "gzip or xz"]);
 }
 
 #[test]
