@@ -1,11 +1,14 @@
 //! Decodes the methods and constants of a class file into a form that can be compared with another compilation.
 
 use std::collections::BTreeMap;
+use std::iter::once;
+use std::mem::discriminant;
 
-use bytes::Buf as _;
-use determinism::Digest;
+use cafebabe::attributes::{AttributeData, AttributeInfo, BootstrapMethodEntry, CodeData};
+use cafebabe::bytecode::Opcode;
+use cafebabe::constant_pool::{BootstrapArgument, InvokeDynamic, NameAndType};
 
-use super::{MAX_DEPTH, Parser};
+use super::hash;
 
 const ACC_STATIC: usize = 0x08;
 const ACC_PRIVATE: usize = 0x02;
@@ -114,11 +117,6 @@ impl Method {
     }
 }
 
-type Attributes<'a> = BTreeMap<String, Vec<&'a [u8]>>;
-
-/// A field or a method: its access flags, name, descriptor and attributes.
-type Member<'a> = (usize, String, String, Attributes<'a>);
-
 impl Members {
     /// Whether javac has generated the class to number the enum constants in the cases of another one.
     pub(crate) fn is_switch_map(&self) -> bool {
@@ -129,327 +127,227 @@ impl Members {
 
     /// Returns `None` if the file is malformed.
     pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
+        let class = cafebabe::parse_class(bytes).ok()?;
+        let mut members = Members::default();
         let mut decoder = Decoder {
-            parser: Parser::after_constant_pool(bytes)?,
-            this_class: 0,
-            bootstrap_methods: Vec::new(),
+            this_class: &class.this_class,
+            bootstrap_methods: &[],
         };
-        let access = decoder.parser.read_u16()?;
-        decoder.this_class = decoder.parser.read_u16()?;
-        let mut supertypes = vec![decoder.parser.read_u16()?];
-        supertypes.extend(decoder.repeated(|decoder| decoder.parser.read_u16())?);
-        let fields = decoder.repeated(Decoder::member)?;
-        let methods = decoder.repeated(Decoder::member)?;
-        let attributes = decoder.attributes()?;
-        let first = |attributes: &Attributes<'_>, name: &str| u16_at(attributes.get(name)?[0], 0);
-        for table in attributes.get("BootstrapMethods").into_iter().flatten() {
-            decoder.parser.rest = table;
-            decoder.bootstrap_methods = decoder.repeated(|decoder| {
-                let handle = vec![decoder.parser.read_u16()?];
-                Some(
-                    [
-                        handle,
-                        decoder.repeated(|decoder| decoder.parser.read_u16())?,
-                    ]
-                    .concat(),
-                )
-            })?;
-        }
-        let class = decoder.declaration(access, &supertypes, &attributes)?;
-        let mut declarations = BTreeMap::from([(Default::default(), class)]);
-        for (access, name, descriptor, attributes) in fields.iter().chain(&methods) {
-            if !is_lambda(name) {
-                let hash = decoder.declaration(*access, &[], attributes)?;
-                declarations.insert((name.clone(), descriptor.clone()), hash);
+        for attribute in &class.attributes {
+            match &attribute.data {
+                AttributeData::SourceFile(name) => members.source_file = Some(name.to_string()),
+                AttributeData::BootstrapMethods(table) => decoder.bootstrap_methods = table,
+                _ => {}
             }
         }
-        let constants = fields.into_iter().filter_map(|(_, name, _, attributes)| {
-            Some((name, decoder.hashed(first(&attributes, "ConstantValue")?)?))
-        });
-        let constants = constants.collect();
-        let methods = methods
-            .into_iter()
-            .map(|(access, name, descriptor, attributes)| {
-                let code = match attributes.get("Code") {
-                    Some(code) => decoder.code(code[0])?,
-                    None => Vec::new(),
-                };
-                Some(Method {
-                    name,
-                    descriptor,
-                    access,
-                    code,
-                })
-            });
-        Some(Members {
-            constants,
-            declarations,
-            methods: methods.collect::<Option<_>>()?,
-            source_file: first(&attributes, "SourceFile").and_then(|index| decoder.text(index)),
-        })
+        let header = (class.access_flags, &class.super_class, &class.interfaces);
+        members.declare(Default::default(), hash(&header), &class.attributes);
+        for field in &class.fields {
+            let key = (field.name.to_string(), field.descriptor.to_string());
+            members.declare(key, field.access_flags.bits().into(), &field.attributes);
+            for attribute in &field.attributes {
+                if let AttributeData::ConstantValue(value) = &attribute.data {
+                    members
+                        .constants
+                        .insert(field.name.to_string(), hash(value));
+                }
+            }
+        }
+        for info in &class.methods {
+            let mut method = Method {
+                name: info.name.to_string(),
+                descriptor: info.descriptor.to_string(),
+                access: info.access_flags.bits().into(),
+                code: Vec::new(),
+            };
+            for attribute in &info.attributes {
+                if let AttributeData::Code(code) = &attribute.data {
+                    method.code = decoder.code(code)?;
+                }
+            }
+            if !method.is_lambda() {
+                let key = (method.name.clone(), method.descriptor.clone());
+                members.declare(key, method.access as u64, &info.attributes);
+            }
+            members.methods.push(method);
+        }
+        Some(members)
+    }
+
+    fn declare(&mut self, key: (String, String), modifiers: u64, attributes: &[AttributeInfo]) {
+        let mut attributes = attributes.iter();
+        let annotations =
+            attributes.find(|attribute| attribute.name == "RuntimeVisibleAnnotations");
+        self.declarations
+            .insert(key, hash(&(modifiers, annotations)));
     }
 }
 
-fn u16_at(bytes: &[u8], offset: usize) -> Option<usize> {
-    bytes.get(offset..)?.try_get_u16().ok().map(usize::from)
-}
-
-/// Like those of [`Parser`], its methods return `None` if the file is malformed.
+/// Turns the bytecode of one class into [`Instruction`]s. Its methods return `None` if the code is malformed.
 struct Decoder<'a> {
-    parser: Parser<'a>,
-    this_class: usize,
-    /// For each bootstrap method, the constants of its handle and of its arguments.
-    bootstrap_methods: Vec<Vec<usize>>,
+    this_class: &'a str,
+    bootstrap_methods: &'a [BootstrapMethodEntry<'a>],
 }
 
-impl<'a> Decoder<'a> {
-    fn repeated<T>(&mut self, read: impl Fn(&mut Self) -> Option<T>) -> Option<Vec<T>> {
-        (0..self.parser.read_u16()?).map(|_| read(self)).collect()
-    }
-
-    fn text(&self, index: usize) -> Option<String> {
-        Some(String::from_utf8_lossy(self.parser.constants.get(index)?.1).into_owned())
-    }
-
-    fn next_text(&mut self) -> Option<String> {
-        let index = self.parser.read_u16()?;
-        self.text(index)
-    }
-
-    /// The index at `offset` in the constant `index`.
-    fn follow(&self, index: usize, offset: usize) -> Option<usize> {
-        u16_at(self.parser.constants.get(index)?.1, offset)
-    }
-
-    fn hashed(&mut self, index: usize) -> Option<u64> {
-        self.parser.digest = Digest::new();
-        self.parser.constant(index, MAX_DEPTH)?;
-        Some(self.parser.digest.value())
-    }
-
-    fn attributes(&mut self) -> Option<Attributes<'a>> {
-        let mut attributes = Attributes::new();
-        for (name, content) in self
-            .repeated(|decoder| Some((decoder.next_text()?, decoder.parser.length_prefixed()?)))?
-        {
-            attributes.entry(name).or_default().push(content);
+impl Decoder<'_> {
+    fn code(&self, data: &CodeData) -> Option<Vec<Instruction>> {
+        let bytecode = data.bytecode.as_ref()?;
+        let mut lines = BTreeMap::new();
+        for attribute in &data.attributes {
+            if let AttributeData::LineNumberTable(rows) = &attribute.data {
+                lines.extend(
+                    rows.iter()
+                        .map(|row| (usize::from(row.start_pc), row.line_number)),
+                );
+            }
         }
-        Some(attributes)
-    }
-
-    fn member(&mut self) -> Option<Member<'a>> {
-        Some((
-            self.parser.read_u16()?,
-            self.next_text()?,
-            self.next_text()?,
-            self.attributes()?,
-        ))
-    }
-
-    fn declaration(
-        &mut self,
-        access: usize,
-        types: &[usize],
-        attributes: &Attributes<'a>,
-    ) -> Option<u64> {
-        self.parser.digest = Digest::new();
-        self.parser.digest.write_u64(access as u64);
-        for index in types {
-            self.parser.constant(*index, MAX_DEPTH)?;
+        let mut code = Vec::new();
+        for (offset, opcode) in &bytecode.opcodes {
+            let (flow, jumps) = control_flow(opcode);
+            let target =
+                |jump| bytecode.get_opcode_index(offset.checked_add_signed(jump as isize)?);
+            let (operation, lambda) = self.operation(opcode)?;
+            code.push(Instruction {
+                operation,
+                line: lines.range(..=offset).next_back().map(|(_, line)| *line),
+                flow,
+                targets: jumps.into_iter().map(target).collect::<Option<_>>()?,
+                local: local_access(opcode),
+                lambda,
+                handlers: Vec::new(),
+            });
         }
-        for annotations in attributes
-            .get("RuntimeVisibleAnnotations")
-            .into_iter()
-            .flatten()
-        {
-            self.parser.rest = annotations;
-            self.parser.list(|parser| parser.annotation(MAX_DEPTH))?;
-        }
-        Some(self.parser.digest.value())
-    }
-
-    /// The position in [`OBJECT_METHODS`] of the method to which a constant refers.
-    fn object_method(&self, index: usize) -> Option<usize> {
-        let name_and_type = self.follow(index, 2)?;
-        let part = |offset| self.text(self.follow(name_and_type, offset)?);
-        let (name, descriptor) = (part(0)?, part(2)?);
-        OBJECT_METHODS
-            .iter()
-            .position(|method| *method == (&name, &descriptor))
-    }
-
-    /// The name and descriptor of the lambda to which a constant refers; `None` for any other constant.
-    fn lambda(&self, index: usize) -> Option<(String, String)> {
-        const METHOD_HANDLE: u8 = 15;
-        let tag = |index: usize| Some(self.parser.constants.get(index)?.0);
-        let method = if tag(index)? == METHOD_HANDLE {
-            self.follow(index, 1)?
-        } else {
-            index
+        let index = |pc: u16| {
+            bytecode
+                .opcodes
+                .partition_point(|(offset, _)| *offset < pc.into())
         };
-        if !matches!(tag(method)?, 10 | 11) || self.follow(method, 0)? != self.this_class {
-            return None;
-        }
-        let name_and_type = self.follow(method, 2)?;
-        let part = |offset| self.text(self.follow(name_and_type, offset)?);
-        Some((part(0).filter(|name| is_lambda(name))?, part(2)?))
-    }
-
-    fn code(&mut self, attribute: &'a [u8]) -> Option<Vec<Instruction>> {
-        self.parser.rest = attribute.get(4..)?; // max_stack and max_locals
-        let bytes = self.parser.length_prefixed()?;
-        let row = |decoder: &mut Self| decoder.parser.rest.split_off(..8);
-        let (handlers, attributes) = (self.repeated(row)?, self.attributes()?);
-        let tables = attributes.get("LineNumberTable").into_iter().flatten();
-        let rows = tables.flat_map(|table| table.get(2..).unwrap_or_default().chunks_exact(4));
-        let lines: BTreeMap<usize, u16> = rows
-            .map(|mut row| (row.get_u16().into(), row.get_u16()))
-            .collect();
-        let (mut code, mut offsets) = (Vec::new(), Vec::new());
-        self.parser.rest = bytes;
-        while !self.parser.rest.is_empty() {
-            let offset = bytes.len() - self.parser.rest.len();
-            self.parser.digest = Digest::new();
-            self.parser.instruction(offset)?;
-            let mut instruction =
-                self.normalized(&bytes[offset..bytes.len() - self.parser.rest.len()], offset)?;
-            instruction.line = lines.range(..=offset).next_back().map(|(_, line)| *line);
-            code.push(instruction);
-            offsets.push(offset);
-        }
-        for target in code
-            .iter_mut()
-            .flat_map(|instruction| &mut instruction.targets)
-        {
-            *target = offsets.binary_search(target).ok()?;
-        }
-        for row in handlers {
-            let index =
-                |at| u16_at(row, at).map(|offset| offsets.partition_point(|other| *other < offset));
-            let handler = (
-                self.hashed(u16_at(row, 6)?)?,
-                index(4).filter(|index| *index < code.len())?,
-            );
-            for instruction in code.get_mut(index(0)?..index(2)?)? {
-                instruction.handlers.push(handler);
+        for row in &data.exception_table {
+            let handler = bytecode.get_opcode_index(row.handler_pc.into())?;
+            for instruction in code.get_mut(index(row.start_pc)..index(row.end_pc))? {
+                instruction.handlers.push((hash(&row.catch_type), handler));
             }
         }
         Some(code)
     }
 
-    /// Decodes the instruction that the parser has just hashed. Its targets are offsets in the code.
-    fn normalized(&mut self, bytes: &[u8], offset: usize) -> Option<Instruction> {
-        let mut instruction = Instruction {
-            operation: self.parser.digest.value(),
-            ..Instruction::default()
-        };
-        let (opcode, mut operands) = (bytes[0], &bytes[1..]);
-        let mut jumps = Vec::new();
-        let words: Vec<u64> = match opcode {
-            // The three forms of ldc differ only in the index.
-            18 => vec![19, self.hashed(operands[0].into())?],
-            19 => vec![19, self.hashed(u16_at(bytes, 1)?)?],
-            21..=45 | 54..=78 | 132 | 196 => {
-                let (local, words) = local_access(bytes)?;
-                instruction.local = Some(local);
-                words
+    /// The fields `operation` and `lambda` of an [`Instruction`].
+    fn operation(&self, opcode: &Opcode) -> Option<(u64, Option<(String, String)>)> {
+        use Opcode::{Invokeinterface, Invokespecial, Invokestatic, Invokevirtual};
+        let kind = discriminant(opcode);
+        let operation = match opcode {
+            // These two differ only in the size of the index.
+            Opcode::Ldc(constant) | Opcode::LdcW(constant) => hash(constant),
+            Opcode::Iinc(_, increment) => hash(&(kind, increment)),
+            Opcode::Tableswitch(table) => hash(&(kind, table.low, table.high)),
+            Opcode::Lookupswitch(table) => {
+                let keys = table.match_offsets.iter().map(|(key, _)| key);
+                hash(&(kind, Vec::from_iter(keys)))
             }
-            153..=168 | 198..=201 => {
-                jumps.push(operands.get_int(operands.len()));
-                instruction.flow = if matches!(opcode, 167 | 168 | 200 | 201) {
-                    Flow::Goto
-                } else {
-                    Flow::Conditional
-                };
-                vec![opcode.into()]
+            Invokevirtual(method) | Invokeinterface(method, _)
+                if is_object_method(&method.name_and_type) =>
+            {
+                hash(&method.name_and_type)
             }
-            170 | 171 => {
-                instruction.flow = Flow::Switch;
-                let table = operands[3 - offset % 4..]
-                    .chunks_exact(4)
-                    .map(|mut word| i64::from(word.get_i32()));
-                // After the default, tableswitch has two bounds and the jumps. lookupswitch has a count, and pairs of key and jump.
-                let is_jump = |at: usize| at == 0 || at >= 3 && (opcode == 170 || at % 2 == 1);
-                let (offsets, keys): (Vec<_>, Vec<_>) =
-                    table.enumerate().partition(|(at, _)| is_jump(*at));
-                jumps.extend(offsets.into_iter().map(|(_, jump)| jump));
-                let keys = keys.into_iter().map(|(_, key)| key.cast_unsigned());
-                std::iter::once(opcode.into()).chain(keys).collect()
-            }
-            172..=177 | 191 => {
-                return Some(Instruction {
-                    flow: Flow::Exit,
-                    ..instruction
-                });
-            }
-            182..=185 => {
-                let method = u16_at(bytes, 1)?;
-                instruction.lambda = self.lambda(method);
-                match self.object_method(method) {
-                    Some(position) if matches!(opcode, 182 | 185) => vec![182, position as u64],
-                    _ if instruction.lambda.is_some() => vec![opcode.into()],
-                    _ => return Some(instruction),
+            Invokevirtual(method)
+            | Invokeinterface(method, _)
+            | Invokespecial(method)
+            | Invokestatic(method) => {
+                match self.lambda(&method.class_name, &method.name_and_type) {
+                    Some(lambda) => return Some((hash(&kind), Some(lambda))),
+                    None => hash(opcode),
                 }
             }
-            186 => self.dynamic_call(u16_at(bytes, 1)?, &mut instruction)?,
-            _ => return Some(instruction),
+            Opcode::Invokedynamic(call) => return self.dynamic_call(call),
+            _ if local_access(opcode).is_some() || control_flow(opcode).0 != Flow::Next => {
+                hash(&kind)
+            }
+            _ => hash(opcode),
         };
-        let targets = jumps
-            .into_iter()
-            .map(|jump| offset.checked_add_signed(jump.try_into().ok()?));
-        instruction.targets = targets.collect::<Option<_>>()?;
-        let mut digest = Digest::new();
-        for word in words {
-            digest.write_u64(word);
-        }
-        instruction.operation = digest.value();
-        Some(instruction)
+        Some((operation, None))
+    }
+
+    /// The name and descriptor of a method, if it is a lambda of this class.
+    fn lambda(&self, class: &str, method: &NameAndType) -> Option<(String, String)> {
+        (class == self.this_class && is_lambda(&method.name))
+            .then(|| (method.name.to_string(), method.descriptor.to_string()))
     }
 
     /// Hashes an invokedynamic by the content of its bootstrap method, which has the text of a string concatenation.
-    fn dynamic_call(&mut self, index: usize, instruction: &mut Instruction) -> Option<Vec<u64>> {
-        let mut constants = self.bootstrap_methods.get(self.follow(index, 0)?)?.clone();
-        instruction.lambda = constants.iter().find_map(|constant| self.lambda(*constant));
-        constants.retain(|constant| self.lambda(*constant).is_none());
-        let name_and_type = self.follow(index, 2)?;
+    fn dynamic_call(&self, call: &InvokeDynamic) -> Option<(u64, Option<(String, String)>)> {
+        let bootstrap = self.bootstrap_methods.get(usize::from(call.attr_index))?;
+        let lambda_of = |argument: &BootstrapArgument| match argument {
+            BootstrapArgument::MethodHandle(handle) => {
+                self.lambda(&handle.class_name, &handle.member_ref)
+            }
+            _ => None,
+        };
+        let lambda = bootstrap.arguments.iter().find_map(lambda_of);
+        let others = bootstrap
+            .arguments
+            .iter()
+            .filter(|argument| lambda_of(argument).is_none());
+        let NameAndType { name, descriptor } = &call.name_and_type;
         // The type of a lambda's call lists what it captures, which the preceding instructions show.
-        constants.push(match instruction.lambda {
-            Some(_) => self.follow(name_and_type, 0)?,
-            None => name_and_type,
-        });
-        constants
-            .into_iter()
-            .map(|constant| self.hashed(constant))
-            .collect()
+        let descriptor = lambda.is_none().then_some(descriptor);
+        let operation = hash(&(&bootstrap.method, Vec::from_iter(others), name, descriptor));
+        Some((operation, lambda))
     }
 }
 
-/// Splits a load, a store or an iinc, in any of its forms, into the access and the rest.
-fn local_access(bytes: &[u8]) -> Option<(Local, Vec<u64>)> {
-    let (opcode, slot, mut increment) = match *bytes {
-        [short @ 26..=45] => (
-            21 + (short - 26) / 4,
-            usize::from((short - 26) % 4),
-            &[][..],
-        ),
-        [short @ 59..=78] => (
-            54 + (short - 59) / 4,
-            usize::from((short - 59) % 4),
-            &[][..],
-        ),
-        [196, opcode, ..] => (opcode, u16_at(bytes, 2)?, &bytes[4..]),
-        [opcode, slot, ..] => (opcode, slot.into(), &bytes[2..]),
-        _ => return None,
-    };
-    let local = if (54..=58).contains(&opcode) {
-        Local::Store(slot)
-    } else {
-        Local::Load(slot)
-    };
-    let increment = if increment.is_empty() {
-        0
-    } else {
-        increment.get_int(increment.len())
-    };
-    Some((local, vec![opcode.into(), increment.cast_unsigned()]))
+fn is_object_method(method: &NameAndType) -> bool {
+    OBJECT_METHODS.contains(&(&method.name, &method.descriptor))
+}
+
+/// How an instruction passes control on, and its jumps in bytes. The default of a switch is first.
+fn control_flow(opcode: &Opcode) -> (Flow, Vec<i32>) {
+    match opcode {
+        Opcode::Goto(jump) | Opcode::Jsr(jump) => (Flow::Goto, vec![*jump]),
+        Opcode::IfAcmpeq(jump)
+        | Opcode::IfAcmpne(jump)
+        | Opcode::IfIcmpeq(jump)
+        | Opcode::IfIcmpge(jump)
+        | Opcode::IfIcmpgt(jump)
+        | Opcode::IfIcmple(jump)
+        | Opcode::IfIcmplt(jump)
+        | Opcode::IfIcmpne(jump)
+        | Opcode::Ifeq(jump)
+        | Opcode::Ifge(jump)
+        | Opcode::Ifgt(jump)
+        | Opcode::Ifle(jump)
+        | Opcode::Iflt(jump)
+        | Opcode::Ifne(jump)
+        | Opcode::Ifnonnull(jump)
+        | Opcode::Ifnull(jump) => (Flow::Conditional, vec![*jump]),
+        Opcode::Tableswitch(table) => (Flow::Switch, [&[table.default], &*table.jumps].concat()),
+        Opcode::Lookupswitch(table) => {
+            let jumps = table.match_offsets.iter().map(|(_, jump)| *jump);
+            (Flow::Switch, once(table.default).chain(jumps).collect())
+        }
+        Opcode::Areturn
+        | Opcode::Dreturn
+        | Opcode::Freturn
+        | Opcode::Ireturn
+        | Opcode::Lreturn
+        | Opcode::Return
+        | Opcode::Athrow => (Flow::Exit, Vec::new()),
+        _ => (Flow::Next, Vec::new()),
+    }
+}
+
+fn local_access(opcode: &Opcode) -> Option<Local> {
+    match *opcode {
+        Opcode::Aload(slot)
+        | Opcode::Dload(slot)
+        | Opcode::Fload(slot)
+        | Opcode::Iload(slot)
+        | Opcode::Lload(slot)
+        | Opcode::Iinc(slot, _) => Some(Local::Load(slot.into())),
+        Opcode::Astore(slot)
+        | Opcode::Dstore(slot)
+        | Opcode::Fstore(slot)
+        | Opcode::Istore(slot)
+        | Opcode::Lstore(slot) => Some(Local::Store(slot.into())),
+        _ => None,
+    }
 }

@@ -8,8 +8,8 @@ use super::*;
 /// Builds a class whose method loads the string `text`. `debug_constants` is the number of unused constants, which shift later indexes.
 fn class_bytes(name: &str, text: &str, debug_constants: u8) -> Vec<u8> {
     let mut file = b"\xca\xfe\xba\xbe\0\0\0\x3d\0".to_vec();
-    file.push(7 + debug_constants);
-    for utf8 in [name, text, "Code", "LineNumberTable"]
+    file.push(9 + debug_constants);
+    for utf8 in [name, text, "Code", "LineNumberTable", "run", "()V"]
         .into_iter()
         .chain(std::iter::repeat_n("local", debug_constants.into()))
     {
@@ -17,16 +17,16 @@ fn class_bytes(name: &str, text: &str, debug_constants: u8) -> Vec<u8> {
         file.put_u16(utf8.len().try_into().unwrap());
         file.extend(utf8.bytes());
     }
-    let (this_class, string) = (5 + debug_constants, 6 + debug_constants);
+    let (this_class, string) = (7 + debug_constants, 8 + debug_constants);
     file.extend([7, 0, 1, 8, 0, 2]);
     // The header, without interfaces or fields, and one method with one attribute.
     file.extend([
-        0, 0, 0, this_class, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0, 1, 0, 1,
+        0, 0, 0, this_class, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 5, 0, 6, 0, 1,
     ]);
     file.extend([
-        0, 3, 0, 0, 0, 22, 0, 1, 0, 1, 0, 0, 0, 3, 18, string, 176, 0, 0,
+        0, 3, 0, 0, 0, 27, 0, 1, 0, 1, 0, 0, 0, 3, 18, string, 176, 0, 0,
     ]);
-    file.extend([0, 1, 0, 4, 0, 0, 0, 1, debug_constants, 0, 0]);
+    file.extend([0, 1, 0, 4, 0, 0, 0, 6, 0, 1, 0, 0, 0, debug_constants, 0, 0]);
     file
 }
 
