@@ -6,6 +6,7 @@ use std::ffi::OsString;
 use std::fmt::Write as _;
 
 use clap::{Arg, ArgAction, Command};
+use itertools::Itertools as _;
 use terminal::{Layout, PIPE_WIDTH, Style};
 
 struct Group {
@@ -158,7 +159,7 @@ pub(crate) fn grouped(root: Command, listing: Listing) -> Command {
             let filled = textwrap::fill(note, width - 2);
             format!("\n{}", textwrap::indent(&filled, "  "))
         });
-        let lines = rows.chain(note).collect::<Vec<_>>().join("\n");
+        let lines = rows.chain(note).join("\n");
         writeln!(template, "\n{style}{}:{style:#}\n{lines}", group.heading)
             .expect("writing to a string does not fail");
     }

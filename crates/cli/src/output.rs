@@ -21,10 +21,6 @@ pub(crate) fn strings(items: impl IntoIterator<Item: ToString>) -> Vec<String> {
     items.into_iter().map(|item| item.to_string()).collect()
 }
 
-pub(crate) fn join(items: impl IntoIterator<Item: ToString>, separator: &str) -> String {
-    strings(items).join(separator)
-}
-
 pub(crate) fn node_numbers(ids: &[NodeId]) -> Vec<i32> {
     ids.iter().map(|id| id.0).collect()
 }

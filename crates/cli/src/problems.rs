@@ -12,6 +12,7 @@ use std::cmp::Reverse;
 
 use engine::judge::{Acceptance, JudgedViolation, Judgement, KnownBugsHit, Status, explain_exit};
 use invariants::Breach;
+use itertools::join;
 use releases::{Severity, harm};
 use summary::{Block, Summary, Tone};
 
@@ -21,7 +22,7 @@ pub(crate) use self::impact::impact;
 pub(crate) use self::trial::FailedLine;
 pub(crate) use self::workaround::known_bug_steps;
 use self::workaround::tried_steps;
-use crate::output::{join, strings};
+use crate::output::strings;
 use search::RemedyEffect;
 use std::collections::BTreeMap;
 

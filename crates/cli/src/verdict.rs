@@ -9,13 +9,14 @@ use std::path::PathBuf;
 use clap::Args;
 use engine::judge::{AcceptedBugs, Batch, Conclusion, Doubt, ResultCounts, RunResult};
 use files::new_folder::check_different;
+use itertools::join;
 use serde::Serialize;
 use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 
 use self::junit::Case;
 use crate::accept::{KnownBugDocument, known_bugs_document};
-use crate::output::{join, strings};
+use crate::output::strings;
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::problems::sentence;
 

@@ -3,6 +3,7 @@
 use config::ServerConfig;
 use determinism::Rng;
 use disk::Disk as _;
+use itertools::Itertools as _;
 use node::NodeConfig;
 use raft_log::batch::Batch;
 use raft_log::log::is_segment_file;
@@ -82,9 +83,7 @@ pub(super) fn format_disk(
         QuorumKind::Static => QuorumFlag::None,
         QuorumKind::Dynamic if setup.nodes.contains(&node) => {
             let voter = |id: &NodeId| format!("{id}@localhost:{}:{}", port(*id), directory_id(*id));
-            QuorumFlag::InitialControllers(
-                setup.nodes.iter().map(voter).collect::<Vec<_>>().join(","),
-            )
+            QuorumFlag::InitialControllers(setup.nodes.iter().map(voter).join(","))
         }
         QuorumKind::Dynamic => QuorumFlag::NoInitialControllers,
     };

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use disk::regular::{self, RegularFile};
+use itertools::Itertools as _;
 use regex_lite::Regex;
 use terminal::Diagnosis;
 
@@ -64,11 +65,7 @@ pub fn reject_if_server_log(path: &Path) -> Result<(), Diagnosis> {
     }
     let text = decode_lossy(&content);
     let is_below_warn = |line: &str| LEVELS[..3].iter().any(|level| line.contains(level));
-    let problems = text
-        .lines()
-        .filter(|line| !is_below_warn(line))
-        .collect::<Vec<_>>()
-        .join("\n");
+    let problems = text.lines().filter(|line| !is_below_warn(line)).join("\n");
     let symptoms = Symptom::all().iter().filter_map(|symptom| {
         Some(format!(
             "{}: {}",

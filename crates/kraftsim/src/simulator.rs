@@ -10,7 +10,7 @@ pub mod rehearse {
         RollbackCheck, RunGroup, RunKey, RunResults, SegmentOffsets, Segments, Skew, StartEvent,
         StartOrder, Step, ToolOutput, UnknownReason, UnknownReplica, UnreadFolder, catch_up,
         crash_points, describe_releases, diagnose, differences, entity_list, first_leader,
-        join_ids, level_name, recovery, rehearse, rehearse_against, verdict,
+        level_name, recovery, rehearse, rehearse_against, verdict,
     };
     pub use node_input::{EntryFilter, LoadedNode, ScannedDirectory, load};
 }

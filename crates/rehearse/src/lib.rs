@@ -70,5 +70,5 @@ pub use raft_log::SegmentOffsets;
 pub use run::{first_leader, rehearse, rehearse_against, rehearse_in};
 pub use run_results::{RunGroup, RunKey, RunResults};
 pub use runs::{DEFAULT_SEEDS, MAX_SEEDS, RunSettings, Runs, Workers};
-pub use text::{describe_releases, join_ids};
+pub use text::describe_releases;
 pub use tools::ToolOutput;

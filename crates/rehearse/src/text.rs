@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use engine::describe::{counted, nodes};
+use itertools::{Itertools as _, join};
 use records::NodeId;
 use releases::Release;
 use scenario::action::UpgradeType;
@@ -19,7 +20,7 @@ impl fmt::Display for Step {
                 write!(f, "roll{}, ", describe_changes(changes, " to "))?;
                 match order {
                     RollOrder::LeaderLast => f.write_str("the leader last"),
-                    RollOrder::Given(ids) => write!(f, "nodes {}", join_ids(ids)),
+                    RollOrder::Given(ids) => write!(f, "nodes {}", join(ids, ", ")),
                 }
             }
             Step::UpdateFeature {
@@ -83,13 +84,7 @@ pub fn describe_releases(releases: &BTreeMap<NodeId, Release>) -> String {
     }
     let entries = releases.iter();
     let entries = entries.map(|(id, release)| format!("{release} (node {id})"));
-    entries.collect::<Vec<_>>().join(", ")
-}
-
-/// Joins node ids with commas, without sorting them.
-pub fn join_ids(ids: &[NodeId]) -> String {
-    let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
-    ids.join(", ")
+    entries.join(", ")
 }
 
 /// Whether a partition, or the path of its folder, is of one of Kafka's own topics. Their many partitions would hide the users'.

@@ -2,6 +2,7 @@
 
 use engine::describe::escape_unprintable;
 use engine::run::Run;
+use itertools::Itertools as _;
 use raft::message::{DescribeQuorumResponse, ReplicaStateInfo, Response, VoterListeners};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
 use records::{NodeId, Uuid};
@@ -95,7 +96,7 @@ fn replicas_json(replicas: &[ReplicaStateInfo], nodes: &[VoterListeners]) -> Str
         };
         format!("{{\"id\": {id}, \"directoryId\": {directory}{endpoints}}}")
     });
-    format!("[{}]", rows.collect::<Vec<_>>().join(", "))
+    format!("[{}]", rows.join(", "))
 }
 
 fn directory_id(state: &ReplicaStateInfo) -> Option<Uuid> {

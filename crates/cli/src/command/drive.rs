@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use crate::output::join;
 use clap::Args;
 use drive::schedule::{MAX_LINE_BYTES, ScheduleLines, ScheduleSession};
 use engine::judge::{Batch, Exits, Judgement, Policy, stop_warnings};
+use itertools::join;
 use releases::Release;
 use summary::{Block, Summary};
 use terminal::diagnosis::MAX_LISTED;

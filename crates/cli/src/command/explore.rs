@@ -40,13 +40,14 @@ use campaign::coverage::CoverageFile;
 use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
 pub use campaign::{ProfileKind, bundled_recipe};
 use files::new_folder::{check_different, check_folder};
+use itertools::join;
 use search::explore::{CoverageEvent, Profile};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub use self::arguments::ExploreArgs;
 pub(crate) use self::arguments::parse_time_limit;
 pub(crate) use self::render::describe_counts;
-use crate::output::{check_output_file, join};
+use crate::output::check_output_file;
 
 fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
     let quorum_only_error = |option: &str| {

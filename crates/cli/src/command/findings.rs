@@ -4,12 +4,12 @@ mod finding;
 
 use engine::describe::counted;
 use engine::judge::{Batch, CheckResult, Checks, Status};
+use itertools::join;
 use summary::{Block, Summary, Table, whole};
 
 pub(super) use self::finding::Finding;
 use super::checks::skip_blocks;
 use super::outcomes::{self, Row};
-use crate::output::join;
 use crate::problems::{acceptance_steps, impact, sentence};
 use crate::verdict::{headline, qualify};
 

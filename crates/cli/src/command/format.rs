@@ -9,6 +9,7 @@ use std::str::FromStr;
 use clap::Args;
 use disk::{Disk as _, StdDisk};
 use files::json::Secrets;
+use itertools::join;
 use node_input::config_file::read_config;
 use node_input::system_draws::SystemEntropy;
 use records::Uuid;
@@ -24,7 +25,6 @@ use storage_tool::{
 use summary::{Summary, Tone};
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 
-use crate::output::join;
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::ReleaseArgs;
 

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 
 use clap::Args;
 use disk::StdDisk;
+use itertools::join;
 use node_input::config_file::read_config;
 use serde::Serialize;
 use storage_tool::{DirectoryInfo, info};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-use crate::output::join;
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::ReleaseArgs;
 

@@ -29,7 +29,7 @@ fn subcommand(root: &clap::Command, name: &str) -> Result<clap::Command, termina
     root.find_subcommand(name).cloned().ok_or_else(|| {
         let names = root.get_subcommands().map(clap::Command::get_name);
         terminal::Diagnosis::new("there is no such subcommand")
-            .expected(crate::output::join(names, ", "))
+            .expected(itertools::join(names, ", "))
             .found(name.to_owned())
     })
 }

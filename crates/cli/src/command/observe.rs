@@ -6,6 +6,7 @@ use clap::Args;
 use engine::describe::{counted, nodes, version_name};
 use engine::run::{Answer, Question};
 use files::scenarios::ScenarioText;
+use itertools::join;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use scenario::Problem;
 use serde::{Serialize, Serializer};
@@ -13,7 +14,7 @@ use serde_json::{Value, json};
 use summary::{Block, Summary};
 use terminal::Diagnosis;
 
-use crate::output::{join, node_numbers};
+use crate::output::node_numbers;
 
 /// The option that groups runs.
 #[derive(Clone, Debug, Default, Args)]

@@ -9,6 +9,7 @@ use engine::observer::{BootstrapOutcome, Difference};
 use engine::playback::{Options, ScenarioOutcome};
 use engine::run::{Answer, BugOverrides};
 use files::scenarios::ScenarioText;
+use itertools::Itertools as _;
 use releases::{Release, RuleChange};
 use scenario::Command;
 use serde::{Serialize, Serializer};
@@ -172,9 +173,9 @@ pub(crate) fn insert_argument(insertions: &[(Option<usize>, &[Command])]) -> Str
             )
         });
         let line = line.map(|line| format!("{line}:")).unwrap_or_default();
-        format!("{line}{}", lines.collect::<Vec<_>>().join("; "))
+        format!("{line}{}", lines.join("; "))
     });
-    parts.collect::<Vec<_>>().join("; ")
+    parts.join("; ")
 }
 
 /// Returns the rule overrides of `releases` (as in `4.4.0+rule=value`) and of `--with` and `--rule`.

@@ -4,6 +4,7 @@ use determinism::Time;
 use engine::describe::nodes;
 use engine::observer::{JournalEntry, JournalEvent};
 use files::symptom::Symptom;
+use itertools::join;
 use protocol::message::Errors;
 use records::NodeId;
 use scenario::action::{ClientAction, NodeSelector};
@@ -18,7 +19,6 @@ use super::open_fault::open_faults;
 use super::sentence;
 use super::time_account;
 use super::trial::{FailedLine, Trial};
-use crate::output::join;
 
 /// How much longer a rerun waits, to learn whether a condition only needs time.
 const PATIENCE: Time = Time::from_secs(60);

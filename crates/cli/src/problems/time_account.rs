@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use engine::observer::{JournalEntry, JournalEvent};
+use itertools::join;
 use raft::Role;
 use records::NodeId;
-
-use crate::output::join;
 
 /// What has ended a part of the time.
 #[derive(Debug, PartialEq, Eq)]

@@ -1,5 +1,6 @@
 //! [`Cause`]: why a process exits or a request fails.
 
+use itertools::join;
 use records::NodeId;
 use releases::{Release, classes};
 
@@ -67,7 +68,7 @@ pub enum Cause {
     /// Several voters have the same address.
     #[error(
         "the voters {} all have the address {address}, so requests for them reach one process at most",
-        join_ids(voters)
+        join(voters, ", ")
     )]
     VotersShareAnAddress {
         voters: Vec<NodeId>,
@@ -76,7 +77,7 @@ pub enum Cause {
     /// A list of static voters lacks ids that another node lists.
     #[error(
         "controller.quorum.voters does not list all of the voters {} that the configurations name, so the nodes count different majorities and may elect two leaders",
-        join_ids(voters)
+        join(voters, ", ")
     )]
     VoterSetsDiffer { voters: Vec<NodeId> },
     /// The connecting controller and the listener use different security protocols.
@@ -190,11 +191,6 @@ impl Cause {
                 | Cause::AuthorizerBlocksVotes { .. }
         )
     }
-}
-
-pub(super) fn join_ids(nodes: &[NodeId]) -> String {
-    let ids: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-    ids.join(", ")
 }
 
 fn describe_missing_class(class: &str, release: Release) -> String {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use itertools::Itertools as _;
 use records::NodeId;
 use releases::classes::{STANDARD_AUTHORIZER, replacement};
 
@@ -107,7 +108,7 @@ fn automatic_change<'a>(
         }
         Cause::ListenerStartsLate { listener } => {
             let listeners = items(property(config, EARLY_START)?, ',').chain([listener.as_str()]);
-            (EARLY_START, listeners.collect::<Vec<_>>().join(","))
+            (EARLY_START, listeners.join(","))
         }
         Cause::AuthorizerBlocksVotes { .. } | Cause::ClusterActionDenied { .. } => {
             (SUPER_USERS, super_users_with_controllers(config, nodes)?)

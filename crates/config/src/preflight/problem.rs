@@ -2,10 +2,10 @@
 
 use std::fmt;
 
+use itertools::join;
 use records::NodeId;
 use releases::Rules;
 
-use super::cause::join_ids;
 use super::{Cause, Effect, Fix, LoadedMetadata, addresses, exit_causes, requests};
 use crate::{ProcessRole, ServerConfig};
 
@@ -38,7 +38,7 @@ impl fmt::Display for Problem {
         } else {
             "nodes"
         };
-        write!(f, "on {noun} {}, {}", join_ids(&self.nodes), self.cause)
+        write!(f, "on {noun} {}, {}", join(&self.nodes, ", "), self.cause)
     }
 }
 

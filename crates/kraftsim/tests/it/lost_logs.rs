@@ -4,6 +4,7 @@
 use std::fs;
 
 use invariants::SourceKind;
+use itertools::Itertools as _;
 use kraftsim::{NodeId, Release, judge, play, rule_set};
 
 const LOG: &str = "__cluster_metadata-0";
@@ -72,7 +73,7 @@ fn simulate_loss(
             "copy {id}:{ZERO_CHECKPOINT} as zero{id}\nremove {id}:{LOG}\nput zero{id} at {id}:{ZERO_CHECKPOINT}"
         ),
     });
-    let losses = losses.collect::<Vec<_>>().join("\n");
+    let losses = losses.join("\n");
     let text = format!(
         "version 5
         environment ideal

@@ -1,5 +1,6 @@
 //! Tests how the program and the library read scenarios of earlier versions, and `kraftsim migrate`.
 
+use itertools::Itertools as _;
 use kraftsim::{Cluster, Release};
 
 use crate::workdir::Workdir;
@@ -13,7 +14,7 @@ fn run(dir: &Workdir, options: &str) -> (i32, String) {
     let text = String::from_utf8(output.stdout).unwrap();
     (
         output.status.code().unwrap(),
-        text.split_whitespace().collect::<Vec<_>>().join(" "),
+        text.split_whitespace().join(" "),
     )
 }
 
@@ -141,7 +142,7 @@ fn the_note_of_a_seed_says_how_to_keep_its_run() {
     let output =
         String::from_utf8(dir.run_ok("run a.scenario --seed 7 --transcript").stdout).unwrap();
     let note = output.split_once("a.scenario:6: note:").unwrap().1;
-    let note = note.split_whitespace().collect::<Vec<_>>().join(" ");
+    let note = note.split_whitespace().join(" ");
     let lines: Vec<&str> = note.split('`').collect();
     dir.write(
         "b.scenario",

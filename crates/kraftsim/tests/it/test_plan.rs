@@ -1,6 +1,7 @@
 //! `kraftsim test-plan`, and the literal reading of KIP-1170 that is one of its controls.
 #![cfg(all(feature = "cli", feature = "mutants"))]
 
+use itertools::Itertools as _;
 use serde_json::Value;
 
 use crate::workdir::{Workdir, assert_contains};
@@ -45,7 +46,7 @@ fn one_failover_undoes_three_changes_only_under_the_literal_reading() {
 fn explain_says_how_the_drafts_are_read() {
     for name in ["kip-1170", "KIP-1170", "activation", "rewrite"] {
         let text = run(&Workdir::new(), &format!("explain {name}")).1;
-        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let text = text.split_whitespace().join(" ");
         assert_contains(&text, "reads that as \"have not been\"");
         assert_contains(&text, "EvenIfWritten");
     }

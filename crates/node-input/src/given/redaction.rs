@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use config::preflight::{JaasEntry, JaasError, REDACTED, pseudonym};
+use itertools::Itertools as _;
 use releases::is_known_key;
 use scenario::nearest_key;
 
@@ -69,7 +70,7 @@ fn redact_super_users(users: &str) -> String {
         _ if entry.contains(':') => UNKNOWN,
         _ => placeholder(entry),
     });
-    entries.collect::<Vec<_>>().join(";")
+    entries.join(";")
 }
 
 pub(super) fn has_checksum(value: &str) -> bool {

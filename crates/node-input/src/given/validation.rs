@@ -5,6 +5,7 @@ use std::path::Path;
 
 use config::providers::{Sources, resolve, resolve_available};
 use config::{ConfigError, ProcessRole, ServerConfig};
+use itertools::Itertools as _;
 use releases::{Rules, is_known_key};
 use scenario::nearest_key;
 use terminal::Diagnosis;
@@ -214,7 +215,7 @@ fn replace_unknown_broker_hosts(values: &mut BTreeMap<String, String>) {
         let listeners = value
             .split(',')
             .map(|listener| replace_host(listener).unwrap_or_else(|| listener.to_owned()));
-        *value = listeners.collect::<Vec<_>>().join(",");
+        *value = listeners.join(",");
     }
 }
 

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use engine::describe::nodes;
+use itertools::Itertools as _;
 use records::NodeId;
 use releases::Release;
 
@@ -141,7 +142,7 @@ impl fmt::Display for Assumption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let list = |role: &str, addresses: &[(NodeId, String)]| {
             let entry = |(id, address): &(NodeId, String)| format!("{role} {id} at {address}");
-            addresses.iter().map(entry).collect::<Vec<_>>().join(", ")
+            addresses.iter().map(entry).join(", ")
         };
         match self {
             Self::VoterAddresses { addresses, .. } => {

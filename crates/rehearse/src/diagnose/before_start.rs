@@ -5,6 +5,7 @@ use std::sync::Arc;
 use config::{ProcessRole, meta_properties};
 use disk::path;
 use engine::describe::nodes;
+use itertools::Itertools as _;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
@@ -173,7 +174,7 @@ fn find_misplaced_partitions(inventory: &Inventory, node: &PlannedNode) -> Optio
         .iter()
         .map(String::as_str)
         .filter(is_formatted);
-    let value = kept.chain(unused_dirs).collect::<Vec<_>>().join(",");
+    let value = kept.chain(unused_dirs).join(",");
     let title = format!("set log.dirs={value} in the configuration of node {id}");
     let edit = Edit::set(id, "log.dirs", Some(value));
     Some(Finding::for_node(Cause::PartitionsElsewhere, id, &fact).with_edits(title, [edit]))

@@ -1,6 +1,7 @@
 use config::ServerConfig;
 use config::meta_properties::{self, MetaProperties};
 use disk::path;
+use itertools::Itertools as _;
 use node::{AdvertisedRouting, NodeConfig};
 use records::{NodeId, Uuid};
 use world::SimDisk;
@@ -60,5 +61,5 @@ pub(super) fn listeners_with_address(
         Some((listener_name, _)) if listener_name == name => format!("{name}://{address}"),
         _ => listener.to_owned(),
     });
-    Some(moved.collect::<Vec<_>>().join(","))
+    Some(moved.join(","))
 }

@@ -1,5 +1,6 @@
 //! Recovery procedures for log directories that do not fit the configuration. None of them changes a topic's partition folder.
 
+use itertools::Itertools as _;
 use releases::with_commands;
 use std::collections::BTreeMap;
 
@@ -74,17 +75,14 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
         {
             let voters = server.quorum_voters.iter();
             let voters = voters.map(|(id, at)| format!("{}@{at}", old.get(id).unwrap_or(id)));
-            let value = voters.collect::<Vec<_>>().join(",");
+            let value = voters.join(",");
             list_edits.push(Edit::set(node, VOTERS, Some(value)));
         }
     }
     let changes = old
         .iter()
         .map(|(configured, old)| format!("to {old} in the configuration that has {configured}"));
-    let title = format!(
-        "set {NODE_ID} back {}",
-        changes.collect::<Vec<_>>().join(", ")
-    );
+    let title = format!("set {NODE_ID} back {}", changes.join(", "));
     let with_lists = (!list_edits.is_empty()).then(|| {
         RecoveryProcedure::new(
             format!("{title}, also in {VOTERS}, where the brokers need the same list"),
@@ -131,7 +129,7 @@ pub(super) fn misplaced_log_procedures(
     let to = machine.metadata_dir();
     let title = format!(
         "move {} of node {node} from {dir} into {to}, and format the emptied directory",
-        names.clone().collect::<Vec<_>>().join(" and ")
+        names.clone().join(" and ")
     );
     let moves = names.map(|name| Edit::Move {
         node,

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::describe::nodes;
+use itertools::Itertools as _;
 use node::NodeView;
 use raft::VoterNode;
 use records::feature::KRAFT_VERSION;
@@ -257,7 +258,7 @@ fn too_few_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     let description = format!(
         "{running} of {all} voters {} given and running, and {needed} are needed: {}",
         verb(running),
-        states.collect::<Vec<_>>().join("; ")
+        states.join("; ")
     );
     let finding = Finding::new(Cause::TooFewVoters, description);
     if !quorum.is_static(node.id()) {

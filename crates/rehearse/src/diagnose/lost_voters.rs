@@ -1,4 +1,5 @@
 use engine::describe::nodes;
+use itertools::Itertools as _;
 use node::NodeView;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state;
@@ -49,7 +50,7 @@ pub(super) fn recreate_voters(
          {METADATA_LOG_DIR_NAME} of node {}; before any of them starts, move {} of all nodes aside",
         nodes(&lost),
         first.cluster_id,
-        ids.collect::<Vec<_>>().join("; "),
+        ids.join("; "),
         source.node,
         quorum_state::FILE_NAME
     );

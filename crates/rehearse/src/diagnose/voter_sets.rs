@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use engine::describe::nodes;
+use itertools::join;
 use records::{NodeId, Uuid};
 
 use super::cause::Cause;
@@ -12,7 +13,6 @@ use super::facts::{NodeFacts, Position};
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::Quorum;
 use crate::plan::{Edit, Plan, StartOrder, Step};
-use crate::text::join_ids;
 
 /// The highest offset at which the voters record from `kafka-storage format` can appear, in the snapshot at offset 0 or the log.
 const LAST_FORMATTED_OFFSET: i64 = 2;
@@ -116,7 +116,7 @@ impl Election<'_> {
 
     fn finding(&self, newer: &NodeFacts, older: &NodeFacts) -> Finding {
         let describe = |facts: &NodeFacts| {
-            let (side, voters) = (self.side_of(facts), join_ids(&facts.voter_ids()));
+            let (side, voters) = (self.side_of(facts), join(&facts.voter_ids(), ", "));
             let verb = if side.len() == 1 { "has" } else { "have" };
             format!("{} {verb} the voters {{{voters}}}", nodes(&side))
         };
@@ -215,9 +215,9 @@ fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
     };
     let description = format!(
         "node {id} was formatted with {flag}, so its voters are {{{}}}, but those of {} are {{{}}}: both quorums can elect a leader{bug}",
-        join_ids(&voters),
+        join(&voters, ", "),
         nodes(&others.iter().map(|other| other.node).collect::<Vec<_>>()),
-        join_ids(&peer_voters)
+        join(&peer_voters, ", ")
     );
     let finding = Finding::new(Cause::OtherVoters, description).with_node_and_tag(Some(id), "");
     Some(

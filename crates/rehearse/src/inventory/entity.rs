@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use image::parts::configs::{BROKER, TOPIC};
+use itertools::Itertools as _;
 use records::{NodeId, Uuid};
 
 /// The ids of the other types of `ConfigResource`.
@@ -172,7 +173,7 @@ pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
             (_, count) => format!("{count} {plural} ({}, …)", names[..MAX_LISTED].join(", ")),
         }
     });
-    kinds.collect::<Vec<_>>().join("; ")
+    kinds.join("; ")
 }
 
 /// An entity's value, reduced to what a comparison of two logs needs.

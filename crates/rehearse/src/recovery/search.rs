@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools as _;
 use records::NodeId;
 
 use super::known_ids::KnownIds;
@@ -248,13 +249,12 @@ impl Search<'_> {
                 engine::describe::nodes(&unchanged)
             )
         });
-        let parts: Vec<_> = edits
+        edits
             .into_iter()
             .chain(unchanged)
             .chain(candidate.schedule.describe_elections())
             .chain(candidate.schedule.describe_second_start())
-            .collect();
-        parts.join("; ")
+            .join("; ")
     }
 
     /// The stop and the backup that precede a procedure. Other nodes may keep running if the runs show that this is harmless, and if the

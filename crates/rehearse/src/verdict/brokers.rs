@@ -1,8 +1,9 @@
 //! Describes the problems of brokers and partitions.
 
+use itertools::join;
 use records::NodeId;
 
-use crate::{Availability, OldBroker, join_ids, level_name};
+use crate::{Availability, OldBroker, level_name};
 
 /// The partitions that are offline or below `min.insync.replicas` during one period of a step.
 #[derive(Clone, Debug, PartialEq)]
@@ -77,7 +78,7 @@ impl Unavailable {
 /// Formats broker ids as `broker 11` or `brokers 11, 12`.
 pub fn named_brokers(ids: &[NodeId]) -> String {
     let plural = if ids.len() == 1 { "" } else { "s" };
-    format!("broker{plural} {}", join_ids(ids))
+    format!("broker{plural} {}", join(ids, ", "))
 }
 
 pub(super) fn fenced_headline(ids: &[NodeId], offline: usize) -> String {

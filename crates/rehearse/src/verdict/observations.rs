@@ -1,6 +1,7 @@
 //! What the given files show without any simulation: what the metadata records, and which copies agree.
 
 use engine::describe::counted;
+use itertools::{Itertools as _, join};
 use records::NodeId;
 use serde::Serialize;
 
@@ -90,11 +91,7 @@ impl Now {
             Some(_) => format!("as of {time}, {brokers}, and {partitions}"),
             None => "no given metadata log has a record".to_owned(),
         };
-        [state]
-            .into_iter()
-            .chain(missing)
-            .collect::<Vec<_>>()
-            .join("; ")
+        [state].into_iter().chain(missing).join("; ")
     }
 }
 
@@ -102,7 +99,7 @@ impl Now {
 fn listed(noun: &str, ids: &[NodeId]) -> String {
     match ids.len() {
         1 => format!("{noun} {}", ids[0]),
-        ..=6 => format!("{noun}s {}", crate::join_ids(ids)),
+        ..=6 => format!("{noun}s {}", join(ids, ", ")),
         count => counted(count as u64, noun),
     }
 }

@@ -5,6 +5,7 @@ use std::fmt;
 
 use engine::describe::{counted, nodes};
 use invariants::Skip;
+use itertools::join;
 use records::NodeId;
 
 use super::inputs::Inputs;
@@ -12,7 +13,7 @@ use crate::config_override;
 use crate::inventory::{LogStatus, Obligation, ObligationScope, Uncertainty};
 use crate::messages::{BrokerStart, Placement};
 use crate::text::partition_list;
-use crate::{Messages, RunResults, Step, UnknownReason, entity_list, join_ids};
+use crate::{Messages, RunResults, Step, UnknownReason, entity_list};
 
 const MAX_NAMED_BROKERS: usize = 6;
 const GENERAL: &str = "environment";
@@ -216,7 +217,7 @@ fn describe_brokers(brokers: &[NodeId]) -> Option<String> {
                 "the release, configuration and disks of broker {id}"
             ));
         }
-        _ if brokers.len() <= MAX_NAMED_BROKERS => format!("brokers {}", join_ids(brokers)),
+        _ if brokers.len() <= MAX_NAMED_BROKERS => format!("brokers {}", join(brokers, ", ")),
         _ => format!("{} brokers", brokers.len()),
     };
     Some(format!("the releases, configurations and disks of {names}"))

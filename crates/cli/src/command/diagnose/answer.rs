@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::{self, counted};
 use engine::judge::RunResult;
+use itertools::join;
 use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::diagnose::{Cause, Finding, NodeFacts};
@@ -15,7 +16,6 @@ use summary::{Block, Summary, Tone};
 use super::script;
 use crate::command::rehearse::issues::{self, Issue, TO_DO};
 use crate::command::rehearse::{acceptance, cluster, verbose};
-use crate::output::join;
 
 /// How many more causes and procedures than the first need no `--verbose`.
 const MAX_OTHER_CAUSES: usize = 5;

@@ -1,6 +1,7 @@
 //! The answer of an exhaustive search. A path is one combination of faults.
 
 use engine::describe::{counted, nodes};
+use itertools::Itertools as _;
 use records::NodeId;
 use scenario::action::{Declaration, MachineAction, MessageFault, NetworkAction, ProcessAction};
 use scenario::verbs::time::Timing;
@@ -183,7 +184,7 @@ fn fault_bounds(bounds: Bounds) -> String {
     let allowed = counts.into_iter().filter(|(count, ..)| *count > 0);
     let allowed = allowed
         .map(|(count, one, many)| format!("{count} {}", if count == 1 { one } else { many }));
-    match allowed.collect::<Vec<_>>().join(" and ") {
+    match allowed.join(" and ") {
         none if none.is_empty() => "no fault".to_owned(),
         faults => format!("up to {faults}"),
     }

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::iter::zip;
 
 use engine::describe::counted;
+use itertools::join;
 use releases::{Harm, KNOWN_BUGS, Release, RuleRow, Rules};
 use serde::Serialize;
 use summary::{Block, Summary, Table};
@@ -12,7 +13,6 @@ use upgrade::Hazard;
 use super::harms::HarmDocument;
 use super::parts::{behaviour_step, titled};
 use super::terms::{self, Definition};
-use crate::output::join;
 
 /// The rules that affect controller activation, in addition to those of the `bootstrap` component.
 const ACTIVATION_RULES: [&str; 8] = [

@@ -2,11 +2,10 @@
 
 use std::fmt::{self, Write as _};
 
+use itertools::join;
 use records::feature::MetadataVersion;
 use releases::known_bugs::PATCHES;
 use releases::{KNOWN_BUGS, Release, RuleRow, RuleSet, Rules, history};
-
-use crate::output::join;
 
 const INTRODUCTION: &str = "\
 # Differences between releases

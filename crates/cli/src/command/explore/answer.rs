@@ -7,6 +7,7 @@ use engine::describe::counted;
 use engine::judge::Batch;
 use engine::playback::Options;
 use invariants::Violation;
+use itertools::join;
 use search::{InputFiles, ScenarioInputs};
 use summary::Block;
 use terminal::catch_interrupt;
@@ -20,7 +21,6 @@ use super::verdict::{Entry, Failure, accepted_blocks, failure_blocks};
 use super::{changed_lines, comparison, coverage, details, jars, rule_sets, upgrade};
 use crate::command::checks::skip_blocks;
 use crate::command::outcomes::describe_unused;
-use crate::output::join;
 use crate::verdict::{headline, qualify};
 
 const SAMPLE_NOTE: &str =

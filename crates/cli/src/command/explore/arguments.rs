@@ -10,6 +10,7 @@ use clap::Args;
 use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use determinism::Digest;
 use engine::describe::shell;
+use itertools::join;
 use search::explore::{QuorumKind, Selection, Situation};
 use upgrade::Generator;
 
@@ -17,7 +18,6 @@ use super::profile_parser::ProfileParser;
 use super::release_set::ReleaseSet;
 use crate::command::shrink::EffortArgs;
 use crate::log_args::LogArgs;
-use crate::output::join;
 use crate::release_args::OverrideArgs;
 use crate::trace_args::TraceArgs;
 use crate::verdict::VerdictArgs;

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use campaign::{ChangedLine, Executed, Summary};
 use engine::describe::counted;
+use itertools::join;
 use serde::Serialize;
 use summary::Block;
 
 use super::arguments::ExploreArgs;
-use crate::output::join;
 
 /// Without `--verbose`, a list ends after this many entries.
 const MAX_LISTED: usize = 10;

@@ -1,5 +1,6 @@
 //! The checklist of an upgrade: what to do at each stage, and the known bugs that the upgrade does not cause.
 
+use itertools::join;
 use releases::with_commands;
 use std::cmp::Reverse;
 
@@ -12,7 +13,6 @@ use super::precaution::Action;
 use super::stored_configs;
 use super::upgrade_table::{HazardRow, UpgradeTable};
 use super::verdict::Entry;
-use crate::output::join;
 
 /// The harm of the only side effect, which is no bug and so has no recorded one.
 const MIN_ISR_RISK: &str =

@@ -2,12 +2,12 @@
 
 use campaign::{Change, ComparedFailure, Summary};
 use engine::describe::counted;
+use itertools::join;
 use summary::{Block, Tone};
 
 use super::arguments::ExploreArgs;
 use super::meaning::meaning;
 use super::signatures::is_signature;
-use crate::output::join;
 use crate::problems::sentence;
 
 pub(super) fn describe_likely_causes(causes: &[String]) -> Option<String> {

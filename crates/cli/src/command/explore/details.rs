@@ -5,11 +5,11 @@ use std::iter::once;
 use campaign::{Replay, SeedResult, Summary};
 use determinism::Time;
 use engine::describe::counted;
+use itertools::join;
 use summary::{Block, Table};
 
 use super::arguments::ExploreArgs;
 use super::upgrade_table::FaultCounts;
-use crate::output::join;
 
 const MAX_DESCRIBED_SEEDS: usize = 10;
 

@@ -6,11 +6,11 @@ use campaign::{ForeignSearch, ResultCounts, Runner, SeedResult, Summary, Violati
 use engine::describe::{counted, escape_unprintable};
 use engine::judge::RunResult;
 use indicatif::ProgressBar;
+use itertools::join;
 use terminal::{Console, progress_bar};
 
 use super::arguments::ExploreArgs;
 use super::meaning::meaning;
-use crate::output::join;
 
 /// Creates the progress bar. If the campaign can stop early, only the number of completed seeds is shown.
 pub(super) fn progress(runner: &Runner, seed_count: u64) -> ProgressBar {

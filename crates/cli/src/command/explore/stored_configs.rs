@@ -1,6 +1,7 @@
 //! Lists the stored topic configs that the new release of an upgrade rejects or drops. The list comes from the release tables, so it
 //! does not depend on the paths that ran.
 
+use itertools::join;
 use releases::Severity::{Low, Medium};
 use releases::with_commands;
 use releases::{KnownBug, Release};
@@ -8,7 +9,6 @@ use serde::Serialize;
 use upgrade::{ConfigFate, Occasion, endangered_configs};
 
 use super::precaution::Action;
-use crate::output::join;
 
 #[derive(PartialEq, Serialize)]
 pub(super) struct StoredConfigRow {

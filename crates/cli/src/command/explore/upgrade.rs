@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use campaign::{Campaign, Seeds, StopReason, Summary};
+use itertools::join;
 use releases::Release;
 use serde::Serialize;
 use summary::{Block, Table};
@@ -14,7 +15,6 @@ use super::path_failures::FailedPath;
 use super::upgrade_args::ReleaseList;
 use super::upgrade_table::{FaultCounts, UpgradeTable, hazards};
 use crate::command::run::report::RunReport;
-use crate::output::join;
 
 fn outcomes(summary: &Summary) -> impl Iterator<Item = OutcomeCount<'_>> {
     let counts = summary.classifications.iter();

@@ -4,13 +4,13 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use campaign::{Count, PathEvent, PathOutcome, Summary};
+use itertools::join;
 use serde::Serialize;
 use summary::{Block, Table, Tone};
 use upgrade::{Hazard, Occasion, Outcome, Stage};
 
 use super::arguments::ExploreArgs;
 use super::stored_configs::StoredConfigRow;
-use crate::output::join;
 
 #[derive(Serialize)]
 pub(super) struct UpgradeTable {

@@ -7,6 +7,7 @@ use campaign::{Counts, FailureGroup, Summary, ViolationRecord};
 use determinism::Time;
 use engine::describe::counted;
 use invariants::LoggedFault;
+use itertools::join;
 use releases::{Severity, harm};
 use serde::Serialize;
 use summary::{Block, Cell, Table, Tone};
@@ -14,7 +15,6 @@ use summary::{Block, Cell, Table, Tone};
 use super::arguments::ExploreArgs;
 use super::comparison;
 use super::meaning::{NO_INVARIANT, meaning};
-use crate::output::join;
 use crate::problems::{Problem, impact, known_bug_steps, sentence};
 
 /// Without `--verbose`, this many failures are described in full, and the others get a row of a table.

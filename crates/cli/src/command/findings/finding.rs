@@ -4,11 +4,11 @@ use std::cmp::Reverse;
 
 use engine::judge::Judgement;
 use files::scenarios::ScenarioText;
+use itertools::join;
 use releases::Severity;
 use search::Failure;
 use summary::{Block, Summary, Tone};
 
-use crate::output::join;
 use crate::problems::{Problem, impact, sentence};
 
 pub(crate) enum Finding {

@@ -5,6 +5,7 @@
 
 use std::collections::VecDeque;
 
+use itertools::Itertools as _;
 use node_input::config_file::read_referenced_file;
 
 struct ToolOption {
@@ -166,10 +167,7 @@ impl Parser {
             Some((name, _)) => format!("{name}=…"),
             None => token.clone(),
         });
-        format!(
-            "unrecognized arguments: {}",
-            redacted.collect::<Vec<_>>().join(" ")
-        )
+        format!("unrecognized arguments: {}", redacted.join(" "))
     }
 
     /// Parses combined short options, such as `-gs`. The last one may have its value attached, as in `-gcFILE`.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use engine::describe::counted;
 use engine::judge::Batch;
+use itertools::join;
 use rehearse::PhaseVerdict;
 use scenario::action::QuorumKind;
 use summary::{Block, Summary};
@@ -15,7 +16,6 @@ use super::grid::Matrix;
 use super::table::{Grid, Wording};
 use super::verdicts::Verdicts;
 use crate::command::checks::skip_blocks;
-use crate::output::join;
 use crate::problems::{Problem, acceptance_steps};
 use crate::verdict::headline;
 

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use engine::observer::{JournalEntry, JournalEvent};
 use invariants::SourceKind;
+use itertools::join;
 use rayon::prelude::*;
 use rehearse::PhaseVerdict;
 use releases::{Release, RuleSet};
@@ -19,7 +20,7 @@ use super::table::written_records;
 use super::verdicts::{CellVerdict, Verdicts};
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::report::RunReport;
-use crate::output::{join, strings};
+use crate::output::strings;
 
 const GRID_NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
                     come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";

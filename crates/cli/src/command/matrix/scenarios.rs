@@ -65,7 +65,7 @@ impl CellScenario {
         let lines = text
             .lines()
             .filter(|line| !line.is_empty() && !line.starts_with("title "));
-        let text = format!("title \"{name}\"\n{}\n", crate::output::join(lines, "\n"));
+        let text = format!("title \"{name}\"\n{}\n", itertools::join(lines, "\n"));
         CellScenario { name, text }
     }
 

@@ -5,6 +5,7 @@ use std::io;
 use engine::describe::counted;
 use engine::judge::RunResult;
 use invariants::SourceKind;
+use itertools::join;
 use rehearse::PhaseVerdict;
 use releases::Release;
 use scenario::action::QuorumKind;
@@ -14,7 +15,6 @@ use super::cell::{Cell, CellOutcome, WriteMode};
 use super::fixture::DirectoryState;
 use super::grid::Matrix;
 use super::verdicts::{CellVerdict, Verdicts};
-use crate::output::join;
 
 const LOST: &str = "LOST";
 

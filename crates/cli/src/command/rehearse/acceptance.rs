@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::judge::RunResult;
+use itertools::join;
 use node_input::rehearsal::LoadedCluster;
 use rehearse::diagnose::Assumption;
 use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
@@ -10,7 +11,6 @@ use summary::{Block, Summary, Tone};
 
 use super::cluster;
 use super::issues::TO_DO;
-use crate::output::join;
 use crate::problems::known_bug_steps;
 
 /// The first line. Its label follows from the result and the exit status.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use itertools::join;
 use node_input::rehearsal::LoadedCluster;
 use rehearse::Runs;
 use rehearse::diagnose::Cause;
@@ -12,7 +13,6 @@ use summary::{Block, Summary};
 
 use super::issues::{self, Issue, in_step, is_symptom};
 use super::{acceptance, cluster, phases};
-use crate::output::join;
 
 /// How many facts of the worst problem may come before its action, and how many characters they may have together.
 const OPENING_FACTS: usize = 2;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::nodes;
+use itertools::join;
 use node_input::given::InputNode;
 use node_input::rehearsal::{ClusterFiles, LoadedCluster};
 use records::NodeId;
@@ -12,7 +13,7 @@ use summary::Block;
 use terminal::{CommandError, Console, Diagnosis};
 
 use super::args::CopiesArgs;
-use crate::output::{join, node_numbers};
+use crate::output::node_numbers;
 
 /// Reads the nodes, and builds the plans that start them and then apply `steps`. `warnings` may explain an error, too.
 pub(in crate::command) fn read(

@@ -1,9 +1,8 @@
 //! Describes the phases of a rehearsal. A phase is the initial start of the cluster, or one upgrade step.
 
 use engine::describe::nodes;
-use rehearse::{
-    CrashPoint, PhaseOutcome, Plan, QuorumFacts, Step, describe_releases, join_ids, level_name,
-};
+use itertools::join;
+use rehearse::{CrashPoint, PhaseOutcome, Plan, QuorumFacts, Step, describe_releases, level_name};
 
 /// Describes a phase by its step. `step` is `None` for the initial start.
 pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
@@ -77,8 +76,8 @@ pub(in crate::command) fn quorum_changes(
     }
     push_change(
         "voters",
-        previous.map(|facts| join_ids(&facts.voters)),
-        join_ids(&current.voters),
+        previous.map(|facts| join(&facts.voters, ", ")),
+        join(&current.voters, ", "),
     );
     Some(parts.join("; "))
 }

@@ -1,5 +1,6 @@
 //! What both `rehearse` and `diagnose` say about a verdict: its status, its problems, and its limits.
 
+use itertools::join;
 use releases::with_commands;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -12,7 +13,6 @@ use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Unavailable, Verdi
 use releases::{Severity, harm};
 use summary::{Block, Summary, Tone};
 
-use crate::output::join;
 use crate::problems::{impact, known_bug_steps};
 
 pub(in crate::command) const TO_DO: &str = "what to do";

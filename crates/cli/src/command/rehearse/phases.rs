@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::observer::ResponseCode;
+use itertools::join;
 use records::NodeId;
 use rehearse::diagnose::deduplicate;
 use rehearse::verdict::{
@@ -14,7 +15,6 @@ use terminal::Exit;
 
 use super::descriptions;
 use super::issues::{COUNTS_NOTE, tone};
-use crate::output::join;
 use crate::verdict::junit::Case;
 
 /// The problems of a phase, the most severe first. One without a step is attributed to the first start.

@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use clap::{Arg, Args as _, Command, FromArgMatches as _};
+use itertools::join;
 use scenario::rule_file::is_rule_file;
 use terminal::Diagnosis;
 
 use super::args::{CopiesArgs, RehearseArgs};
 use super::steps::{PATH, is_step};
-use crate::output::join;
 
 /// The options whose values are files. In a path file, they are relative to its folder.
 pub(super) const FILE_OPTIONS: [&str; 3] = ["config", "then-config", "data"];

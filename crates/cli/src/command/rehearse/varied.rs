@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
+use itertools::join;
 use rehearse::verdict::{Problem, ProblemKind, Status, Verdict};
 use summary::Block;
 use terminal::{CommandError, Console, Diagnosis, Exit};
@@ -14,7 +15,6 @@ use super::steps::Source;
 use super::{RehearseArgs, answer};
 use crate::command::run::html::repeat_command;
 use crate::command::run::table::{Cell, FORMAT_REFUSED, Table};
-use crate::output::join;
 use crate::vary::{Variant, VaryArgs};
 
 /// The options that the command for one combination lacks, each with whether it takes a value.

@@ -3,6 +3,7 @@
 use campaign::ResultCounts;
 use engine::describe::{counted, nodes};
 use engine::judge::{Batch, Checks, KnownBugsHit, RunResult, stop_warnings};
+use itertools::join;
 use summary::{Block, Cell, Summary, Table, Tone, whole};
 use terminal::Exit;
 
@@ -14,7 +15,6 @@ use super::notes::{real_node_notes, seed_outcomes, warnings};
 use super::release_notes;
 use super::report::{Change, RunReport, all_runs, hash};
 use crate::command::{checks, outcomes};
-use crate::output::join;
 use crate::problems::{ClusterState, acceptance_steps, impact, known_bug_steps, sentence};
 use crate::verdict::junit::Case;
 use crate::verdict::{exit_status, headline, qualify};

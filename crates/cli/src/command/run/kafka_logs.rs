@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use engine::describe::escape_unprintable;
 use engine::playback::IneffectiveCommand;
 use invariants::LoggedFault;
+use itertools::Itertools as _;
 use jvm::{LogEntry, Logs};
 use terminal::Diagnosis;
 
@@ -83,10 +84,9 @@ impl KafkaLogs {
             self.logs.entries.iter().filter(|(_, entry)| {
                 entry.is_fault && (self.is_tool_at_fault || !entry.is_of_tool)
             });
-        let traces: Vec<String> = faults
+        faults
             .map(|(node, entry)| format_entry(&format!("node {node}: "), entry))
-            .collect();
-        traces.join("\n")
+            .join("\n")
     }
 
     /// The files to write, by name: one log per node, and the stack traces if there are any.

@@ -8,6 +8,7 @@ use disk::Disk as _;
 use engine::playback::FinalNodeState;
 use files::new_folder::{Access, NewFolder, WriteError};
 use files::scenarios::{ScenarioText, access_for};
+use itertools::Itertools as _;
 use terminal::Diagnosis;
 
 use super::report::RunReport;
@@ -133,8 +134,7 @@ pub(crate) fn write_node(
     let mut properties = Properties::default();
     for (key, value) in &state.properties {
         let value = if LOG_DIR_KEYS.contains(&key.as_str()) {
-            let dirs: Vec<String> = value.split(',').map(|dir| relocate(dir.trim())).collect();
-            dirs.join(",")
+            value.split(',').map(|dir| relocate(dir.trim())).join(",")
         } else if key == METADATA_DIR_KEY {
             relocate(value.trim())
         } else {

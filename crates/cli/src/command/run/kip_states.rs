@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::observer::{EventData, JournalEvent};
 use invariants::SourceKind;
+use itertools::join;
 use releases::Release;
 use scenario::Command;
 use scenario::action::Declaration;
 use summary::{Block, Cell, Summary, Table, Tone};
 
 use super::report::RunReport;
-use crate::output::join;
 
 /// The number of each state, whether its zero checkpoint has metadata records, and what is on disk.
 const STATES: [(&str, bool, &str); 5] = [

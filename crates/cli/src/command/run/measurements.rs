@@ -133,7 +133,7 @@ pub(super) fn blocks(report: &RunReport) -> Vec<Block> {
     });
     let mut blocks = vec![Table::new(headings, rows).into()];
     if !unreached.is_empty() {
-        let labels = crate::output::join(unreached.iter().map(|(label, ..)| label), "; ");
+        let labels = itertools::join(unreached.iter().map(|(label, ..)| label), "; ");
         blocks.push(Block::text(format!("No seed has a time for: {labels}")));
     }
     blocks.extend(notes(report, seeds).into_iter().map(Block::text));

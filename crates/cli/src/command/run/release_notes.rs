@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use engine::judge::{RunResult, Status};
 use engine::observer::EventData;
+use itertools::join;
 use releases::Release;
 use scenario::Command;
 use scenario::action::{Action, Declaration, DiskAction};
@@ -11,7 +12,6 @@ use search::ScenarioInputs;
 use summary::{Block, whole};
 
 use super::report::RunReport;
-use crate::output::join;
 use crate::problems::known_bug_steps;
 
 /// The releases and the known bugs behind the violations that a scenario expects. No verdict depends on those bugs, so the reruns

@@ -122,7 +122,7 @@ impl Table<'_> {
         let words = observe::Words::telling_apart(&all);
         let text = |cell: &Cell| {
             let groups = cell.observed.iter();
-            crate::output::join(
+            itertools::join(
                 groups.map(|group| format!("{}: {}", group.count, words.of(group))),
                 "; ",
             )

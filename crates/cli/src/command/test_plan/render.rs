@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use engine::describe::{counted, shell};
 use engine::judge::{Batch, Conclusion};
+use itertools::join;
 use releases::Release;
 use serde::Serialize;
 use summary::{Block, Cell, Summary, Table, Tone};
@@ -11,7 +12,6 @@ use summary::{Block, Cell, Summary, Table, Tone};
 use super::cases::{Part, Search};
 use super::row::{Row, SEEDS};
 use crate::command::outcomes::describe_unused;
-use crate::output::join;
 use crate::problems::acceptance_steps;
 use crate::verdict::{BatchDocument, headline};
 

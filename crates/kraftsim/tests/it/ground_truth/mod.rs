@@ -8,6 +8,7 @@ mod history;
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Rng;
+use itertools::Itertools as _;
 use serde_json::{Value, json};
 
 use self::history::{FREQUENT_SNAPSHOTS, History, KINDS, Kind, SHORT_RETENTION};
@@ -41,7 +42,7 @@ impl<'a> Archives<'a> {
 
     fn json(&self, command: &str, nodes: &[u64]) -> Value {
         let inputs = nodes.iter().map(|id| format!("{id}.tar.gz"));
-        let inputs = inputs.collect::<Vec<_>>().join(" ");
+        let inputs = inputs.join(" ");
         self.folder.json(&format!("{command} {inputs} {OPTIONS}"))
     }
 

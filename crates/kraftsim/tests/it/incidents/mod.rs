@@ -31,6 +31,7 @@ mod unsafe_procedures;
 use std::fs;
 use std::process::Output;
 
+use itertools::Itertools as _;
 use serde_json::Value;
 
 use crate::common::strings_at;
@@ -142,7 +143,7 @@ impl Incident {
             assert!(self.0.run_ok(&line).stdout.is_empty());
             format!("host-{id}.tar.gz")
         });
-        archives.collect::<Vec<_>>().join(" ")
+        archives.join(" ")
     }
 
     fn shell(&self, script: &str) {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::tier;
 use determinism::Rng;
+use itertools::Itertools as _;
 use serde_json::Value;
 
 use super::{Incident, list};
@@ -88,7 +89,7 @@ fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
             steps.push((step, broker));
         }
         let words = steps.iter().map(|(step, id)| format!("--{step} {id}"));
-        let plan = words.collect::<Vec<_>>().join(" ");
+        let plan = words.join(" ");
         let messages = &rehearse(&incident, "4.4.0", &plan)["messages"];
         let is_doubt =
             |it: &Value| it["partition"] == "orders-0" && it["reason"] != "no-clean-shutdown";

@@ -2,6 +2,7 @@
 //! In the JSON output, `procedures` lists the recovery procedures, and `then` is the result after a procedure.
 #![cfg(feature = "full-tests")]
 
+use itertools::Itertools as _;
 use serde_json::{Value, json};
 
 use super::{Incident, causes, list, strings_at};
@@ -42,7 +43,7 @@ fn start_order(procedure: &Value) -> String {
         Some("admin") => Some("E".to_owned()),
         _ => None,
     });
-    labels.collect::<Vec<_>>().join(" ")
+    labels.join(" ")
 }
 
 /// Executes the first procedure except for its elections, which need a running cluster. Returns the diagnosis after its edits.

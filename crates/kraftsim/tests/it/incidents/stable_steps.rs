@@ -1,6 +1,7 @@
 //! Tests that each step of a rehearsal waits until the cluster is stable, and that one which never is counts as unhealthy.
 #![cfg(feature = "full-tests")]
 
+use itertools::Itertools as _;
 use serde_json::Value;
 
 use super::{Workdir, causes, list};
@@ -122,7 +123,7 @@ fn a_step_waits_for_the_voters_to_report_their_endpoints() {
              listener.security.protocol.map=OLD:PLAINTEXT,NEW:PLAINTEXT",
             SERVERS.replace("PORT", listeners[0].1),
             names.join(","),
-            addresses.collect::<Vec<_>>().join(",")
+            addresses.join(",")
         );
         controllers(&dir, name, &lines, option)
     };
@@ -138,7 +139,7 @@ fn a_step_waits_for_the_voters_to_report_their_endpoints() {
         let steps = rolls
             .iter()
             .map(|configs| format!("{configs} --roll {release}"));
-        let steps = steps.collect::<Vec<_>>().join(" ");
+        let steps = steps.join(" ");
         let line = format!("rehearse --new-cluster --on {release} --seeds 4 {nodes} {steps}");
         let verdict = &dir.json(&line)["verdict"];
         assert_eq!(verdict["status"], status, "{release}: {verdict}");

@@ -1,5 +1,6 @@
 //! Tests the exit status of `rehearse` and `diagnose`, what `--accept` changes, and when there is no verdict.
 
+use itertools::Itertools as _;
 use serde_json::{Value, json};
 
 use crate::workdir::{Workdir, assert_contains, list};
@@ -268,9 +269,7 @@ mod recorded {
                 continue;
             }
             let incident = Incident::new(name);
-            let arguments = strings(&recording["arguments"])
-                .collect::<Vec<_>>()
-                .join(" ");
+            let arguments = strings(&recording["arguments"]).join(" ");
             for command in ["rehearse", "diagnose"] {
                 let status = |seeds| {
                     incident.exit_code(&format!("{command} --jobs 1 --seeds {seeds} {arguments}"))

@@ -1,6 +1,7 @@
 //! Tests that `diagnose` offers no procedure that violates an invariant, and names voter sets that allow two leaders.
 #![cfg(feature = "full-tests")]
 
+use itertools::Itertools as _;
 use serde_json::{Value, json};
 
 use super::{Incident, causes, strings_at};
@@ -78,9 +79,7 @@ fn voter_sets_are_named_only_if_both_sides_can_win() {
 #[test]
 fn a_node_that_cannot_start_is_no_second_leader() {
     let recording = super::read_recording("seed-1135").unwrap();
-    let arguments = super::strings(&recording["arguments"])
-        .collect::<Vec<_>>()
-        .join(" ");
+    let arguments = super::strings(&recording["arguments"]).join(" ");
     let document = Incident::new("seed-1135").json(&format!("rehearse --seeds 1 {arguments}"));
     assert_eq!(status_of_voter_sets(&document), None);
 }
@@ -90,9 +89,7 @@ fn a_node_that_cannot_start_is_no_second_leader() {
 fn a_procedure_that_hits_a_known_bug_is_offered_only_if_the_bug_is_accepted() {
     let incident = Incident::new("seed-114");
     let recording = super::read_recording("seed-114").unwrap();
-    let arguments = super::strings(&recording["arguments"])
-        .collect::<Vec<_>>()
-        .join(" ");
+    let arguments = super::strings(&recording["arguments"]).join(" ");
     let diagnose = |options| incident.json(&format!("diagnose --seeds 2 {arguments}{options}"));
     let accepted = diagnose(" --accept KAFKA-18106");
     assert_eq!(accepted["procedures"][0]["kind"], "move-aside");

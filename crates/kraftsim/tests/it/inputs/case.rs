@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
+use itertools::Itertools as _;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -89,7 +90,7 @@ impl Case {
             .unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         assert_eq!(output.status.code(), Some(status), "{script}\n{text}");
-        let normalized_text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let normalized_text = text.split_whitespace().join(" ");
         for part in parts {
             assert!(
                 normalized_text.contains(part),

@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use itertools::Itertools as _;
+
 use super::tools::explained;
 use crate::workdir::{assert_contains, repo_root};
 
@@ -50,7 +52,7 @@ fn files(path: &str) -> Vec<String> {
         let text = fs::read_to_string(path).unwrap();
         let lines = text.lines().take_while(|line| *line != "mod tests {");
         let code = lines.filter(|line| !line.trim_start().starts_with("//"));
-        return vec![code.collect::<Vec<_>>().join("\n")];
+        return vec![code.join("\n")];
     };
     let entries = entries.map(Result::unwrap);
     let entries = entries.filter(|entry| !entry.file_name().to_string_lossy().contains("tests"));

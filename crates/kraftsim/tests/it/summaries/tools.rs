@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use itertools::Itertools as _;
 use kraftsim::{Console, Exit, Style};
 use serde_json::Value;
 
@@ -237,7 +238,7 @@ fn explain_knows_the_message_of_each_typed_refusal() {
         ];
         for format in formats.filter(|format| !frames.contains(format)) {
             let words = format.split_whitespace().filter(|word| *word != "\\");
-            let message = words.collect::<Vec<_>>().join(" ");
+            let message = words.join(" ");
             unknown.extend(explained(&["--", &message]).is_none().then_some(message));
         }
     }

@@ -9,6 +9,7 @@ use std::path::Path;
 use config::environment;
 use config::properties::Properties;
 use disk::path;
+use itertools::Itertools as _;
 use terminal::Diagnosis;
 
 use super::bitnami;
@@ -205,6 +206,6 @@ fn add_default_listeners(service: &Service, properties: &mut NodeProperties) {
         let listeners = advertised
             .split(',')
             .map(|listener| on_all_interfaces(listener).unwrap_or_else(|| listener.to_owned()));
-        properties.set("listeners", &listeners.collect::<Vec<_>>().join(","), None);
+        properties.set("listeners", &listeners.join(","), None);
     }
 }

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use config::meta_properties::{FILE_NAME as META_FILE, MetaProperties};
 use disk::{Disk, path};
+use itertools::Itertools as _;
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG_FOLDER;
 use raft_log::{legacy, quorum_state};
 use records::NodeId;
@@ -154,7 +155,7 @@ impl Script<'_> {
             Some((key, UNKNOWN_CLUSTER_ID)) => format!("{key}={CLUSTER_ID_VARIABLE}"),
             _ => quoted(line),
         });
-        let lines = lines.collect::<Vec<_>>().join(" ");
+        let lines = lines.join(" ");
         // `set -C` refuses to overwrite a file, which protects another node if the command is run on the wrong host.
         let shell = format!(
             "(set -C; printf '%s\\n' {lines} > {})",

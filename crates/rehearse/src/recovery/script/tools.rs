@@ -1,5 +1,6 @@
 //! The commands that call Kafka's own tools.
 
+use itertools::Itertools as _;
 use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::{KafkaCommand, with_commands};
@@ -241,10 +242,7 @@ impl Script<'_> {
         let entries = partitions
             .iter()
             .map(|(topic, number)| format!(r#"{{"topic":{topic:?},"partition":{number}}}"#));
-        let list = quoted(&format!(
-            r#"{{"partitions":[{}]}}"#,
-            entries.collect::<Vec<_>>().join(",")
-        ));
+        let list = quoted(&format!(r#"{{"partitions":[{}]}}"#, entries.join(",")));
         let file = format!("elect-{:08x}-{}.json", self.tag, self.instructions.len());
         let command = KafkaCommand::ElectUncleanLeaders;
         let election = command.with(&[("BROKER", &address), ("FILE", &file)]);

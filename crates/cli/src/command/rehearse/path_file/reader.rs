@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use itertools::join;
 use node_input::rehearsal::of_problem;
 use rehearse::planning::{Entry, PathLine, PathStep, Setup};
 use scenario::rule_file::{is_rule_file, release_words};
@@ -12,7 +13,6 @@ use terminal::Diagnosis;
 use super::super::args::RehearseArgs;
 use super::super::settings::{SettingParser, resolve_files};
 use super::super::steps::{self, Steps, is_step, step_names};
-use crate::output::join;
 
 /// The most commands of a file. Those in a `repeat` count once for each repetition.
 pub(super) const MAX_COMMANDS: usize = 1_000;

@@ -3,6 +3,7 @@
 use campaign::{Count, Counts, DistinctFailure, PathEvent, ViolationRecord};
 use determinism::Time;
 use engine::describe::{counted, escape_unprintable};
+use itertools::join;
 use summary::{Block, Summary, Table};
 
 use super::stored::Stored;
@@ -10,7 +11,6 @@ use crate::command::checks::skip_blocks;
 use crate::command::explore::meaning::meaning;
 use crate::command::explore::verdict::Entry;
 use crate::command::outcomes::describe_unused;
-use crate::output::join;
 use crate::problems::{Problem, acceptance_steps, sentence};
 use crate::verdict::headline;
 use engine::judge::Batch;

@@ -9,11 +9,12 @@ use determinism::Digest;
 use engine::describe::{escape_unprintable, shell};
 use engine::judge::{Acceptance, AcceptedBugs, Batch, Doubt, FailureKey, RunKind, RunResult};
 use files::new_folder::{NewFolder, check_folder};
+use itertools::join;
 use serde_json::Value;
 use terminal::Diagnosis;
 
 use crate::command::explore::jars::seeds_with_real_nodes;
-use crate::output::{join, strings};
+use crate::output::strings;
 
 const SCENARIO_NAME: &str = "original.scenario";
 
