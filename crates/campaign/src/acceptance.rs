@@ -23,7 +23,7 @@ impl Summary {
                 result
                     .violations
                     .iter()
-                    .filter(|it| fails(it))
+                    .filter(|name| fails(name))
                     .cloned()
                     .collect(),
             );

@@ -23,7 +23,8 @@ fn controllers(plan: &Plan) -> impl Iterator<Item = &NodeConfig> {
 fn is_routed(plan: &Plan, endpoint: &HostAndPort) -> bool {
     let address = Address::new(endpoint.host.as_str(), endpoint.port);
     let ids = |kind| {
-        let matching = controllers(plan).filter(|it| it.match_address(&address) == kind);
+        let matching =
+            controllers(plan).filter(|controller| controller.match_address(&address) == kind);
         let ids = matching.map(NodeConfig::node_id);
         ids.collect::<std::collections::BTreeSet<_>>().len()
     };
@@ -71,10 +72,16 @@ impl Plan {
     pub(crate) fn resolve_aliases(&self, config: &NodeConfig) -> NodeConfig {
         let mut server = config.server().clone();
         let list = &mut server.quorum_bootstrap_servers;
-        if list.extract_if(.., |it| self.aliases.contains(it)).count() == 0 {
+        if list
+            .extract_if(.., |alias| self.aliases.contains(alias))
+            .count()
+            == 0
+        {
             return config.clone();
         }
-        for (_, address) in controllers(self).filter_map(|it| it.endpoints().iter().next()) {
+        for (_, address) in
+            controllers(self).filter_map(|controller| controller.endpoints().iter().next())
+        {
             let (host, port) = (address.host.to_string(), address.port);
             let entry = HostAndPort { host, port };
             if !list.contains(&entry) {

@@ -180,7 +180,8 @@ impl BrokerMonitor {
                 .any(|broker| broker.id() == id && run.why_fenced(broker).is_none())
         };
         let machines = run.world().machines();
-        let given = machines.filter(|it| run.has_role(it.id(), config::ProcessRole::Broker));
+        let given =
+            machines.filter(|machine| run.has_role(machine.id(), config::ProcessRole::Broker));
         let outcome = BrokerOutcome {
             not_serving: fenced.chain(exited).chain(slow_heartbeats(run)).collect(),
             warnings: warnings
@@ -198,8 +199,9 @@ impl BrokerMonitor {
                 .chain(given.map(world::Machine::id))
                 .filter(|id| !is_serving(*id))
                 .collect(),
-            has_serving_broker: run.brokers().any(|it| run.why_fenced(it).is_none()),
-            has_partitions: best_informed(run).is_some_and(|it| !it.image().topics().is_empty()),
+            has_serving_broker: run.brokers().any(|broker| run.why_fenced(broker).is_none()),
+            has_partitions: best_informed(run)
+                .is_some_and(|node| !node.image().topics().is_empty()),
             stranded: run
                 .active_process()
                 .map(|leader| self.stranded.end_phase(run, leader))
@@ -215,7 +217,7 @@ fn count_by_candidates<'a>(
 ) -> BTreeMap<BTreeSet<NodeId>, usize> {
     let (node, mut counts) = (best_informed(run), BTreeMap::new());
     for (topic, number) in partitions {
-        let record = node.and_then(|it| it.image().topics().by_name(topic)?.partition(*number));
+        let record = node.and_then(|node| node.image().topics().by_name(topic)?.partition(*number));
         *counts
             .entry(record.into_iter().flat_map(electable).collect())
             .or_default() += 1;

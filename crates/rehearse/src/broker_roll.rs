@@ -53,7 +53,7 @@ impl PlanRunner<'_> {
             self.settle();
         }
         let mut changes = NodeChanges::for_release(ids, release);
-        changes.configs = own.map(|it| it.configs.clone()).unwrap_or_default();
+        changes.configs = own.map(|own| own.configs.clone()).unwrap_or_default();
         self.roll(&changes, &RollOrder::Given(ids.to_vec()));
     }
 
@@ -95,7 +95,7 @@ impl PlanRunner<'_> {
             .plan
             .steps
             .iter()
-            .any(|it| it.broker_release().is_some());
+            .any(|step| step.broker_release().is_some());
         let active = self.run().active_process().filter(|node| {
             supported_range(feature, node.rules()).is_some_and(|range| range.contains(level))
         });

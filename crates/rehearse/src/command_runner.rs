@@ -201,7 +201,7 @@ impl PlanRunner<'_> {
         for id in self.run().select_all(nodes) {
             self.keep_stopped(id);
             self.apply_changes(id, changes);
-            if format.is_none_or(|it| it.formatted == Some(ReformatPolicy::Again)) {
+            if format.is_none_or(|format| format.formatted == Some(ReformatPolicy::Again)) {
                 self.replication.record_wipe(id);
             }
             let Some(format) = format else {

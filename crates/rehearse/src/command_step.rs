@@ -75,7 +75,9 @@ impl From<CommandStep> for Step {
 impl fmt::Display for CommandStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let lines = self.commands.iter();
-        let lines: Vec<String> = lines.map(|it| without_secrets(&it.to_string())).collect();
+        let lines: Vec<String> = lines
+            .map(|line| without_secrets(&line.to_string()))
+            .collect();
         write!(f, "{}{}", self.outcome.prefix(), lines.join(", then "))
     }
 }

@@ -137,21 +137,23 @@ impl fmt::Display for ConfigOverride {
 /// Describes the change to the lowest value, because that endangers messages; `None` if there is no change.
 pub(crate) fn worst_change(overrides: &[ConfigOverride]) -> Option<String> {
     let all = overrides.iter();
-    let worst = all.min_by_key(|one| (one.in_force, one.in_force - one.replaced))?;
+    let worst = all.min_by_key(|config| (config.in_force, config.in_force - config.replaced))?;
     Some(worst.change(worst.if_active.is_empty()))
 }
 
 /// How to get one value that lowers that of no given broker. A cluster that `is_new` takes no request before its bootstrap.
 pub(crate) fn remedy(overrides: &[ConfigOverride], is_new: bool) -> Option<String> {
-    let kept = overrides.iter().max_by_key(|one| one.advised)?;
+    let kept = overrides.iter().max_by_key(|config| config.advised)?;
     let setting = format!("{}={}", kept.key, kept.advised);
     let command = set_for_cluster(&setting);
-    let is_in_force = overrides.iter().all(|one| one.cause != Cause::ElrEnabled);
+    let is_in_force = overrides
+        .iter()
+        .all(|config| config.cause != Cause::ElrEnabled);
     Some(if is_in_force && kept.advised == kept.in_force {
         format!("set {setting}, which is in force, in the files of all brokers")
     } else if overrides
         .iter()
-        .all(|one| one.cause == Cause::UnknownOrigin)
+        .all(|config| config.cause == Cause::UnknownOrigin)
     {
         let in_force = kept.in_force;
         format!(
@@ -159,7 +161,7 @@ pub(crate) fn remedy(overrides: &[ConfigOverride], is_new: bool) -> Option<Strin
         )
     } else if is_in_force {
         format!("run {command}")
-    } else if overrides.iter().any(|one| one.is_dynamic) {
+    } else if overrides.iter().any(|config| config.is_dynamic) {
         format!("before eligible leader replicas are enabled, run {command}")
     } else if is_new {
         format!(
@@ -267,7 +269,7 @@ impl OverrideMonitor {
         let is_set = self
             .requested
             .as_ref()
-            .is_some_and(|it| it.contains_key(&None));
+            .is_some_and(|configs| configs.contains_key(&None));
         self.author.is_some() || is_set || values_of_voters(run, leader).len() == 1
     }
 
@@ -412,7 +414,10 @@ impl Overrides {
         let (mut changes, mut of_other_brokers) = (BTreeSet::new(), BTreeSet::new());
         for phase in phases {
             let all = phase.of_given_brokers.iter();
-            changes.extend(all.filter(|one| one.cause == Cause::ElrEnabled).cloned());
+            changes.extend(
+                all.filter(|config| config.cause == Cause::ElrEnabled)
+                    .cloned(),
+            );
             of_other_brokers.extend(&phase.of_other_brokers);
         }
         Overrides {
@@ -424,13 +429,13 @@ impl Overrides {
 
     /// Adds the change of one broker, merging it with an equal change of others.
     fn add(&mut self, found: ConfigOverride) {
-        let values = |one: &ConfigOverride| {
+        let values = |config: &ConfigOverride| {
             (
-                one.in_file,
-                one.replaced,
-                one.is_dynamic,
-                one.in_force,
-                one.cause,
+                config.in_file,
+                config.replaced,
+                config.is_dynamic,
+                config.in_force,
+                config.cause,
             )
         };
         let mut known = self.of_given_brokers.iter_mut();

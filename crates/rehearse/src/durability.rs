@@ -42,9 +42,15 @@ impl Durability {
         let config = |kind, name: &str, key| image.configs().get(kind, name, key);
         let min_isr = |kind, name: &str| config(kind, name, MIN_ISR)?.trim().parse::<i32>().ok();
         let unclean = |kind, name: &str| Some(is_true(Some(config(kind, name, UNCLEAN_ELECTION)?)));
-        let servers = || run.world().machines().map(|it| it.config().server());
+        let servers = || {
+            run.world()
+                .machines()
+                .map(|machine| machine.config().server())
+        };
         let registered = image.cluster().brokers();
-        let mut files: BTreeMap<_, _> = registered.map(|it| (NodeId(it.broker_id), None)).collect();
+        let mut files: BTreeMap<_, _> = registered
+            .map(|broker| (NodeId(broker.broker_id), None))
+            .collect();
         let given = servers().filter(|server| server.has_role(ProcessRole::Broker));
         files.extend(given.map(|server| (server.node_id, Some(server.min_insync_replicas))));
         let in_force = files.into_iter().filter_map(|(id, in_file)| {
@@ -55,7 +61,9 @@ impl Durability {
         let lowest = brokers.values().copied().min();
         let is_cluster_unclean = unclean(BROKER, "");
         let unclean_nodes: BTreeSet<NodeId> = servers()
-            .filter(|it| is_cluster_unclean.is_none() && is_true(it.lines.get(UNCLEAN_ELECTION)))
+            .filter(|server| {
+                is_cluster_unclean.is_none() && is_true(server.lines.get(UNCLEAN_ELECTION))
+            })
             .map(|server| server.node_id)
             .collect();
         let is_controller = |id: &NodeId| run.has_role(*id, ProcessRole::Controller);
@@ -126,7 +134,9 @@ impl Durability {
 fn worst_fall<T>(changes: impl Iterator<Item = (T, i32, i32)>) -> Option<(Vec<T>, i32, i32)> {
     let falls: Vec<_> = changes.filter(|(_, from, to)| to < from).collect();
     let (to, from) = falls.iter().map(|(_, from, to)| (*to, *from)).min()?;
-    let same = falls.into_iter().filter(|it| (it.1, it.2) == (from, to));
+    let same = falls
+        .into_iter()
+        .filter(|fall| (fall.1, fall.2) == (from, to));
     Some((same.map(|(owner, ..)| owner).collect(), from, to))
 }
 

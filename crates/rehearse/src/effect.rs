@@ -212,7 +212,10 @@ fn starts_node(steps: &[Step], node: NodeId, release: Option<Release>) -> bool {
         Step::Reformat(id) => *id == node,
         Step::Command(step) => {
             let own = step.changes.releases.get(&node);
-            step.started().contains(&node) && own.zip(release).is_none_or(|(own, it)| *own == it)
+            step.started().contains(&node)
+                && own
+                    .zip(release)
+                    .is_none_or(|(own, release)| *own == release)
         }
         _ => false,
     })

@@ -106,8 +106,8 @@ impl PlanRunner<'_> {
         };
         let (image, features) = (active.image(), active.rules().features);
         let version = image.features().metadata_version();
-        let has_registrations =
-            version.is_some_and(|it| features.supports(it, Capability::ControllerRegistration));
+        let has_registrations = version
+            .is_some_and(|version| features.supports(version, Capability::ControllerRegistration));
         let machines = self.run().world().machines();
         let voters = machines
             .filter(|machine| has_registrations && active.voters().voter(machine.id()).is_some());
@@ -116,7 +116,7 @@ impl PlanRunner<'_> {
             let mut registered = image.cluster().controllers();
             active.log_kraft_version() > 0
                 && active.voters().voter(*id).is_none()
-                && !registered.any(|it| it.controller_id == id.0)
+                && !registered.any(|controller| controller.controller_id == id.0)
         };
         listed.map(|(id, _)| *id).filter(is_gone).collect()
     }

@@ -34,7 +34,7 @@ impl PlanRunner<'_> {
 
     pub(super) fn reformat(&mut self, id: NodeId) {
         let format = self.format(id, self.cluster.machine(id).rules().release);
-        self.operate(self.pacing(), |it| it.reformat(id, format));
+        self.operate(self.pacing(), |operator| operator.reformat(id, format));
         self.stopped.remove(&id);
         self.start(&[id], &StartOrder::default());
     }

@@ -197,7 +197,9 @@ impl Step {
     pub(crate) fn node_changes(&self) -> Option<&NodeChanges> {
         match self {
             Step::Restart(changes, _) | Step::Roll(changes, _) => Some(changes),
-            Step::Command(step) => Some(&step.changes).filter(|it| **it != NodeChanges::default()),
+            Step::Command(step) => {
+                Some(&step.changes).filter(|changes| **changes != NodeChanges::default())
+            }
             _ => None,
         }
     }

@@ -242,22 +242,22 @@ impl<'a> PlanRunner<'a> {
                 change,
             } => {
                 let request = update_request(feature, level.to_string(), *change);
-                self.operate(self.retrying(), |it| {
-                    it.update_feature(&request, "NONE", Vec::new())
+                self.operate(self.retrying(), |operator| {
+                    operator.update_feature(&request, "NONE", Vec::new())
                 });
             }
             // Retry, because a controller that has just lost its leader is briefly rejected as not caught up.
             Step::AddVoter(id) => {
-                self.operate(self.retrying(), |it| {
-                    it.change_voters(VoterChange::Add(*id))
+                self.operate(self.retrying(), |operator| {
+                    operator.change_voters(VoterChange::Add(*id))
                 });
             }
             Step::UnregisterController(id) => {
                 self.send(&ClientAction::UnregisterController(selector(*id)));
             }
             Step::RemoveVoter(id) => {
-                self.operate(self.pacing(), |it| {
-                    it.change_voters(VoterChange::Remove(*id))
+                self.operate(self.pacing(), |operator| {
+                    operator.change_voters(VoterChange::Remove(*id))
                 });
             }
             _ => {}
@@ -265,7 +265,7 @@ impl<'a> PlanRunner<'a> {
     }
 
     pub(super) fn stop_brokers_first(&mut self, ids: &[NodeId]) {
-        self.operate(self.pacing(), |it| it.stop_brokers_first(ids));
+        self.operate(self.pacing(), |operator| operator.stop_brokers_first(ids));
     }
 
     /// Starts the nodes among `ids` that are down, except those that the plan keeps stopped. Returns when their ports are open.
@@ -307,7 +307,7 @@ impl<'a> PlanRunner<'a> {
     /// Stops nodes cleanly, and keeps them down.
     pub(super) fn stop(&mut self, ids: &[NodeId]) {
         let nodes = Nodes::from_ids(ids.to_vec());
-        self.operate(self.pacing(), |it| it.stop(&nodes, None));
+        self.operate(self.pacing(), |operator| operator.stop(&nodes, None));
     }
 
     /// Sets the release and the configuration of the node's next process.
@@ -353,12 +353,13 @@ impl<'a> PlanRunner<'a> {
                 ids
             }
         };
-        let stopped_at = self.operate_with(changes, pacing, |it| it.roll(ids, None, None));
+        let stopped_at =
+            self.operate_with(changes, pacing, |operator| operator.roll(ids, None, None));
         self.stopped_after = stopped_at.or(self.stopped_after);
     }
 
     pub(super) fn send(&mut self, request: &ClientAction) {
-        self.operate(self.pacing(), |it| it.request(request));
+        self.operate(self.pacing(), |operator| operator.request(request));
     }
 
     fn kill(&mut self, id: NodeId) {

@@ -52,7 +52,7 @@ pub(super) fn rollbacks<'a>(
         let mut changed = configs.clone();
         changed.retain(|id, config| {
             let present = run.world().machine(*id).map(Machine::config);
-            present.is_some_and(|it| it.server().lines != config.server().lines)
+            present.is_some_and(|present| present.server().lines != config.server().lines)
         });
         let obstacle =
             |configs| rollback_obstacle(clone_cluster(), (release, configs), auditor.clone());

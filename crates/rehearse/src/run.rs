@@ -222,12 +222,12 @@ fn defer_exits(plan: &Plan, first_phase: &mut PhaseOutcome) {
         let has_exited = first_phase
             .nodes
             .get(&id)
-            .is_some_and(|it| it.refusal.is_some());
-        if has_exited && harmed.is_none_or(|it| !it.exited.contains(&id)) {
+            .is_some_and(|outcome| outcome.refusal.is_some());
+        if has_exited && harmed.is_none_or(|harm| !harm.exited.contains(&id)) {
             let own = first_phase
                 .findings
                 .iter_mut()
-                .filter(|it| it.node == Some(id));
+                .filter(|violation| violation.node == Some(id));
             own.for_each(Finding::defer_to_next_start);
         }
     }

@@ -208,7 +208,9 @@ impl Runs {
             verdict
         });
         let mut verdicts: Vec<Verdict> = verdicts.collect();
-        verdicts.sort_by_key(|it| Reverse((it.conclusion(), it.result(), it.status())));
+        verdicts.sort_by_key(|verdict| {
+            Reverse((verdict.conclusion(), verdict.result(), verdict.status()))
+        });
         let occurred = verdicts.iter().flat_map(Verdict::occurring_names).collect();
         verdicts[0].note_unused_names(&occurred);
         verdicts

@@ -37,7 +37,9 @@ impl StrandedMonitor {
         let before = std::mem::take(&mut self.offline_with_isr);
         let mut outlooks = Outlooks::new();
         for topic in image.topics().iter() {
-            let offline = topic.partitions().filter(|it| has_no_fallback(it));
+            let offline = topic
+                .partitions()
+                .filter(|partition| has_no_fallback(partition));
             for partition in offline.filter(|_| !elects_uncleanly(leader, topic.name())) {
                 let name = format!("{}-{}", topic.name(), partition.partition_id);
                 let mut isr = partition.isr.iter().copied().map(NodeId);
@@ -84,7 +86,8 @@ fn stays_in_isr(run: &Run, image: &MetadataImage, id: NodeId) -> bool {
         // A broker that is not given runs only if it was unfenced or a step has started it, and steps stop it cleanly.
         return run.registered_brokers().contains_key(&id);
     };
-    let epoch = image.cluster().broker(id).map(|it| it.broker_epoch);
+    let epoch = image.cluster().broker(id).map(|broker| broker.broker_epoch);
     let dirs = &machine.config().server().log_dirs;
-    run.is_up(id) || epoch.is_some_and(|it| has_clean_shutdown_marker(machine.disk(), dirs, it))
+    run.is_up(id)
+        || epoch.is_some_and(|epoch| has_clean_shutdown_marker(machine.disk(), dirs, epoch))
 }

@@ -107,7 +107,7 @@ impl Gate {
             campaign,
         };
         Comparison::new(&builds, jobs, deadline).conclude(summary);
-        let should_stop = || deadline.is_some_and(|it| Instant::now() >= it);
+        let should_stop = || deadline.is_some_and(|deadline| Instant::now() >= deadline);
         summary.differences = Differences::find(summary, jobs, &should_stop, |seed, hash| {
             let is_same = |baseline_hash| baseline_hash == hash || builds.has_driver_failure();
             if self.cache.get(seed).is_some_and(|run| is_same(run.hash)) {

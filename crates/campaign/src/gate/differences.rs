@@ -82,7 +82,7 @@ impl Differences {
 /// Alternates between the seeds that are known to diverge and those that have not run on the baseline. Among the latter, the ones with
 /// the rarest kinds of outputs come first, because a sample would miss them. Each seed comes with its hash.
 fn seeds_to_examine(summary: &Summary) -> Vec<(u64, u64)> {
-    let mut kinds: Vec<_> = summary.output_kinds.iter().map(|(_, it)| it).collect();
+    let mut kinds: Vec<_> = summary.output_kinds.iter().map(|(_, kind)| kind).collect();
     kinds.sort_by_key(|count| (count.times, count.first_seed));
     let mut seen = BTreeSet::new();
     let rare = kinds.iter().map(|count| count.first_seed);
@@ -156,7 +156,7 @@ mod tests {
         let groups: Vec<_> = found
             .groups
             .iter()
-            .map(|it| (&*it.kind, &*it.seeds))
+            .map(|difference| (&*difference.kind, &*difference.seeds))
             .collect();
         assert_eq!(groups, [("rare", &[3, 31][..])]);
         assert_eq!(found.timing_seeds, [2]);

@@ -45,7 +45,10 @@ impl ObserveArgs {
             let parsed = scenario::parse(&format!("{}\nexpect {condition}\n", source.text));
             let checked = parsed.and_then(|scenario| scenario::check(&scenario).map(drop));
             // The scenario's own errors are reported when it runs.
-            if let Some(problem) = checked.err().filter(|it| it.span.start > source.text.len()) {
+            if let Some(problem) = checked
+                .err()
+                .filter(|problem| problem.span.start > source.text.len())
+            {
                 return Err(Diagnosis::new(problem.to_string())
                     .at("--observe")
                     .found(question.to_string()));

@@ -84,7 +84,10 @@ fn state(run: &Run) -> BTreeMap<&'static str, String> {
         let partitions = topic.partitions();
         partitions.map(|partition| (topic.name(), partition.partition_id, &partition.isr))
     });
-    let running = run.world().machines().filter(|it| run.is_up(it.id()));
+    let running = run
+        .world()
+        .machines()
+        .filter(|machine| run.is_up(machine.id()));
     let followers = running.filter_map(Machine::process).filter(|node| {
         let round_trip = run.world().fetch_round_trip(node.id(), leader.id());
         !run.world().machine(node.id()).unwrap().is_paused()

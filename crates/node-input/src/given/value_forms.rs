@@ -137,7 +137,8 @@ fn is_unlike_a_password(key: &str, item: &str) -> bool {
         // The password of a keystore has at least six characters.
         _ if pattern!(r"^[+-]?[\d.]+[eEdDfF]?\d*$").is_match(item) => return item.len() < 6,
         key => {
-            let is_typed = definitions(key).any(|one| has_type(one, item) == Some(true));
+            let is_typed =
+                definitions(key).any(|definition| has_type(definition, item) == Some(true));
             // An address or an entry of a map has a colon, and then its form decides.
             return is_typed || item.contains(':');
         }

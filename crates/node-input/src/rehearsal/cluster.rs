@@ -132,7 +132,10 @@ impl ClusterFiles {
     }
 
     fn is_stop_confirmed(&self) -> Result<bool, Diagnosis> {
-        let is_confirmed = self.assumptions.iter().any(|it| it == Assumption::STOPPED);
+        let is_confirmed = self
+            .assumptions
+            .iter()
+            .any(|name| name == Assumption::STOPPED);
         if is_confirmed && self.live_copies {
             let error = Diagnosis::new("--live-copies and --assume stopped contradict each other");
             return Err(error.advice(
@@ -264,7 +267,9 @@ fn node_input(
     node.was_stopped = source
         .collection
         .is_some_and(|collection| !collection.was_running);
-    node.was_seen_running = source.collection.is_some_and(|it| it.was_running);
+    node.was_seen_running = source
+        .collection
+        .is_some_and(|collection| collection.was_running);
     node.notes = [source.notes.as_slice(), &source.loaded.notes].concat();
     let service = source.setting("node.id").service;
     node.is_vote_assumed = source.has_idle_command()

@@ -214,8 +214,8 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
     let description = "has no given controller in controller.quorum.bootstrap.servers, and may not find a new leader";
     servers
         .map(|server| Finding::for_node(Cause::OtherAddress, server.node_id, description))
-        .map(|it| it.dismissed_by(Assumption::VOTER_ADDRESSES))
-        .map(|it| it.with_headline("a node may not find the next leader".to_owned()))
+        .map(|finding| finding.dismissed_by(Assumption::VOTER_ADDRESSES))
+        .map(|finding| finding.with_headline("a node may not find the next leader".to_owned()))
         .collect()
 }
 

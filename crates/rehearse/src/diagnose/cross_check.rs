@@ -51,7 +51,11 @@ fn later_address_assumptions(plan: &Plan, quorum: &Quorum<'_>) -> Vec<Assumption
         if let Step::Restart(changes, _) = step {
             assumptions.extend(addresses::before_start(quorum, |id| changes.configs.get(&id)).1);
         }
-        last.extend(step.node_changes().into_iter().flat_map(|it| &it.configs));
+        last.extend(
+            step.node_changes()
+                .into_iter()
+                .flat_map(|changes| &changes.configs),
+        );
     }
     if !last.is_empty() && quorum.facts.values().all(|facts| facts.kraft_version == 0) {
         assumptions.extend(addresses::before_start(quorum, |id| last.get(&id).copied()).1);
@@ -252,7 +256,7 @@ impl Plan {
         let configs = step
             .and_then(Step::node_changes)
             .into_iter()
-            .flat_map(|it| &it.configs);
+            .flat_map(|changes| &changes.configs);
         let former = configs.filter(|(id, config)| {
             !config.server().has_role(ProcessRole::Broker)
                 && !inventory.partition_dirs(**id).is_empty()

@@ -162,12 +162,15 @@ pub(super) fn later_retention(
     for (phase, placement) in Placement::after_steps(plan) {
         let start = BrokerStart::of(&inventory.partitions, &placement, None);
         let effects = start.iter();
-        let effects = effects.filter(|it| matches!(it.0, Effect::Deletes(_) | Effect::Compacts));
+        let effects =
+            effects.filter(|effect| matches!(effect.0, Effect::Deletes(_) | Effect::Compacts));
         let mut new: Vec<_> = effects
             .flat_map(|(effect, node, replicas)| start_findings(effect, node, replicas, inventory))
             .collect();
         new.extend(short_retention(&placement, inventory, &start));
-        new.retain(|it| !known.contains(it) && findings.iter().all(|(_, old)| old != it));
+        new.retain(|finding| {
+            !known.contains(finding) && findings.iter().all(|(_, old)| old != finding)
+        });
         findings.extend(new.into_iter().map(|finding| (phase, finding)));
     }
     findings
@@ -213,7 +216,12 @@ fn folders_without_topic_id<'a>(
     let (current, uncertain): (Vec<Replica<'_>>, _) =
         replicas.partition(|replica| known_topics.contains(&replica.topic_id()));
     let list = |replicas: &[Replica<'_>]| {
-        truncated_list(&replicas.iter().map(|it| it.name()).collect::<Vec<_>>())
+        truncated_list(
+            &replicas
+                .iter()
+                .map(|replica| replica.name())
+                .collect::<Vec<_>>(),
+        )
     };
     let finding = |replicas, doubt| {
         let fact = format!(

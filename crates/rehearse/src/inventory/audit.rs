@@ -161,7 +161,7 @@ impl<'a> Auditor<'a> {
         let (removed_configs, missing) = missing
             .filter(|entity| !is_back(entity))
             .filter(|entity| self.reported_or_changed.insert(entity.clone()))
-            .filter(|entity| !self.requests.iter().any(|it| changes(it, entity)))
+            .filter(|entity| !self.requests.iter().any(|request| changes(request, entity)))
             .filter(|entity| !(enables_elr && is_harmless(entity)))
             .partition(|entity| {
                 enables_elr && min_isr_broker(entity).is_some_and(|broker| !broker.is_empty())
@@ -183,7 +183,9 @@ impl<'a> Auditor<'a> {
         let steps = &self.plan.steps;
         let can_change = |step: &Step| {
             !step.request_items().is_empty()
-                || step.node_changes().is_some_and(|it| !it.configs.is_empty())
+                || step
+                    .node_changes()
+                    .is_some_and(|changes| !changes.configs.is_empty())
         };
         let leader = run.active_process().filter(|leader| leader.has_loaded());
         let Some(leader) = leader.filter(|_| steps.iter().any(can_change)) else {

@@ -125,8 +125,9 @@ impl Inventory {
         !own.is_corrupt()
             && (own.position() == ahead.position() || self.catching_up().contains(&id))
             && self.sources.iter().all(|log| log.end <= ahead.end)
-            && election
-                .is_some_and(|it| (it.leader_id, it.leader_epoch) == (Some(id), ahead.position().0))
+            && election.is_some_and(|state| {
+                (state.leader_id, state.leader_epoch) == (Some(id), ahead.position().0)
+            })
     }
 
     /// The session of an unfenced broker. With another release or other directories than it has registered, it must register again.

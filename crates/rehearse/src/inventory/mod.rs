@@ -385,7 +385,7 @@ impl Inventory {
         let present = self
             .expected
             .iter()
-            .filter(|it| it.1 != Expectation::Deleted);
+            .filter(|entry| entry.1 != Expectation::Deleted);
         present.map(|(entity, _)| entity)
     }
 

@@ -61,7 +61,7 @@ impl Obligation {
 /// The voters in the logs, and those in the configurations unless every log has its own. If all logs are empty, the bootstrap files
 /// take their place.
 pub(super) fn voters(plan: &Plan, logs: &[StoredLog], contents: &[Contents]) -> BTreeSet<NodeId> {
-    let is_static = contents.is_empty() || contents.iter().any(|it| it.voters.is_empty());
+    let is_static = contents.is_empty() || contents.iter().any(|content| content.voters.is_empty());
     let servers = plan.servers().filter(|_| is_static);
     let listed = servers.flat_map(|server| &server.quorum_voters);
     let mut voters: BTreeSet<NodeId> = listed.map(|(id, _)| *id).collect();

@@ -264,7 +264,8 @@ impl BrokerStart {
             .iter()
             .filter(|(effect, ..)| matches!(effect, Effect::Deletes(it) if is_selected(it)));
         let losses = deleting.flat_map(|(_, node, replicas)| {
-            replicas.map(move |it| MessageLoss::new(it.partition, vec![node], None, false))
+            replicas
+                .map(move |replica| MessageLoss::new(replica.partition, vec![node], None, false))
         });
         losses.collect()
     }
@@ -293,7 +294,9 @@ impl Partitions {
         let mut origins = partition
             .replicas()
             .map(|id| self.origin(partition, id, placement));
-        let has_records = partition.files(log).is_some_and(|it| it.log.has_records());
+        let has_records = partition
+            .files(log)
+            .is_some_and(|files| files.log.has_records());
         if has_records || !origins.any(|origin| origin == Origin::Unknown) {
             return None;
         }

@@ -49,7 +49,7 @@ impl Partitions {
             .all
             .iter()
             .filter(has_copy)
-            .filter(|it| names.contains(&it.name()));
+            .filter(|partition| names.contains(&partition.name()));
         selected.flat_map(Partition::unloaded_copies).collect()
     }
 

@@ -234,7 +234,7 @@ impl Log {
     pub(super) fn bounds(&self) -> impl Iterator<Item = i64> {
         let ranges = self.segments.iter().chain(&self.gaps);
         ranges
-            .flat_map(|it| [it.start, it.end])
+            .flat_map(|range| [range.start, range.end])
             .chain([self.high_watermark])
     }
 

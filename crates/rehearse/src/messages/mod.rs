@@ -119,9 +119,9 @@ impl Messages {
 
     /// Whether every message on the given disks is shown to be kept. Killed brokers may have had more, so the state can be unchecked.
     pub fn keeps_given(&self) -> bool {
-        let is_killed = |it: &UnknownReplica| it.reason == UnknownReason::NoCleanShutdown;
-        let killed = self.unknown.iter().filter(|it| is_killed(it));
-        let partitions: BTreeSet<_> = killed.map(|it| &it.partition).collect();
+        let is_killed = |replica: &UnknownReplica| replica.reason == UnknownReason::NoCleanShutdown;
+        let killed = self.unknown.iter().filter(|replica| is_killed(replica));
+        let partitions: BTreeSet<_> = killed.map(|replica| &replica.partition).collect();
         self.losses.is_empty()
             && self.is_compared
             && !self.lacks_broker
@@ -184,11 +184,11 @@ impl MessageLoss {
             let same_holders = joined
                 .iter_mut()
                 .rev()
-                .take_while(|it| it.has_holders_of(&loss));
+                .take_while(|other| other.has_holders_of(&loss));
             let earlier = same_holders
-                .filter(|it| it.certain == loss.certain)
-                .find(|it| {
-                    let gap = loss.first_offset.zip(it.last_offset);
+                .filter(|other| other.certain == loss.certain)
+                .find(|other| {
+                    let gap = loss.first_offset.zip(other.last_offset);
                     gap.is_some_and(|(first, last)| first - 1 <= last)
                 });
             match earlier {
@@ -198,7 +198,10 @@ impl MessageLoss {
         }
         for group in joined.chunk_by(MessageLoss::has_holders_of) {
             let is_new = |loss: &&MessageLoss| {
-                loss.certain || !group.iter().any(|it| it.certain && it.covers(loss))
+                loss.certain
+                    || !group
+                        .iter()
+                        .any(|other| other.certain && other.covers(loss))
             };
             losses.extend(group.iter().filter(is_new).cloned());
         }

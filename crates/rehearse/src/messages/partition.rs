@@ -334,7 +334,7 @@ impl Partition {
     pub(super) fn unloaded_copies(&self) -> impl Iterator<Item = (NodeId, String)> {
         self.strays
             .iter()
-            .filter_map(|it| Some((it.node, it.copy.clone()?)))
+            .filter_map(|replica| Some((replica.node, replica.copy.clone()?)))
     }
 
     pub(super) fn files(&self, origin: Origin) -> Option<&ReplicaFiles> {

@@ -205,7 +205,8 @@ impl Partitions {
     /// The partitions that have no leader in the input, although they have an ISR.
     pub(crate) fn offline_with_isr(&self) -> BTreeSet<String> {
         let all = self.all.iter();
-        let offline = all.filter(|it| it.record.leader < 0 && !it.record.isr.is_empty());
+        let offline =
+            all.filter(|partition| partition.record.leader < 0 && !partition.record.isr.is_empty());
         offline.map(Partition::name).collect()
     }
 

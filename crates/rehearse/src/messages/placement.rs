@@ -67,9 +67,10 @@ impl Placement {
         let (mut placement, mut all) = (Placement::of(plan), Vec::new());
         for (phase, step) in (1..).zip(&plan.steps) {
             let configs = step.node_changes().into_iter();
-            let servers = configs.flat_map(|it| it.configs.values().map(NodeConfig::server));
+            let servers =
+                configs.flat_map(|changes| changes.configs.values().map(NodeConfig::server));
             let brokers: Vec<_> = servers
-                .filter(|it| it.has_role(ProcessRole::Broker))
+                .filter(|server| server.has_role(ProcessRole::Broker))
                 .collect();
             for server in &brokers {
                 placement.add_broker(placement.original_id(server.node_id), server);

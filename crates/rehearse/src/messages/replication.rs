@@ -97,7 +97,8 @@ impl Replication {
                 }) => {
                     let name = format!("{topic}-{partition}");
                     let mut all = self.initial_partitions.all.iter();
-                    self.reassigned.extend(all.position(|it| it.name() == name));
+                    self.reassigned
+                        .extend(all.position(|partition| partition.name() == name));
                     self.update_differing();
                     false
                 }

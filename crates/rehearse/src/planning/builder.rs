@@ -92,15 +92,17 @@ pub(super) struct StepBuilder<'a> {
 impl<'a> StepBuilder<'a> {
     fn new(plan: Plan, next_configs: &'a NextConfigs, rules: &'a [Rules]) -> Built<Self> {
         let nodes = || plan.nodes.iter();
-        let controllers = nodes().filter(|it| it.server().has_role(ProcessRole::Controller));
-        let blank = nodes().filter(|it| it.disk.files_in("").next().is_none());
+        let controllers = nodes().filter(|node| node.server().has_role(ProcessRole::Controller));
+        let blank = nodes().filter(|node| node.disk.files_in("").next().is_none());
         let mut builder = StepBuilder {
             nodes: plan.node_ids().collect(),
             controllers: controllers.map(crate::PlannedNode::id).collect(),
             next_configs,
             rules,
-            node_releases: nodes().map(|it| (it.id(), it.release)).collect(),
-            configs: nodes().map(|it| (it.id(), it.config.clone())).collect(),
+            node_releases: nodes().map(|node| (node.id(), node.release)).collect(),
+            configs: nodes()
+                .map(|node| (node.id(), node.config.clone()))
+                .collect(),
             pending_configs: BTreeMap::new(),
             blank: blank.map(crate::PlannedNode::id).collect(),
             has_unknown_stops: false,

@@ -97,7 +97,9 @@ impl StepBuilder<'_> {
     pub(super) fn take_changes(&mut self, ids: &[NodeId], release: Option<Release>) -> NodeChanges {
         let mut changes = NodeChanges::default();
         for id in ids {
-            changes.releases.extend(release.map(|it| (*id, it)));
+            changes
+                .releases
+                .extend(release.map(|release| (*id, release)));
             if self.pending_configs.remove(id).is_some() {
                 changes.configs.insert(*id, self.configs[id].clone());
             }
@@ -117,7 +119,7 @@ impl StepBuilder<'_> {
     /// Adds the restart of all nodes that a configuration implies if no roll has followed it.
     pub(super) fn restart_for_configs(&mut self) {
         let mut pending = self.pending_configs.values();
-        if pending.any(|it| it.implies_restart && it.first_roll.is_none()) {
+        if pending.any(|change| change.implies_restart && change.first_roll.is_none()) {
             let changes = self.take_changes(&self.nodes.clone(), None);
             let restart = Step::Restart(changes, StartOrder::default());
             self.plan.steps.push(restart);

@@ -219,7 +219,7 @@ fn simple_step(step: &CommandStep, id: NodeId, (old, new): (Release, Release)) -
             format.release.filter(|release| *release == new),
             format
                 .voters
-                .filter(|it| *it == FormatVoters::NoInitialControllers),
+                .filter(|voters| *voters == FormatVoters::NoInitialControllers),
         )
     };
     match format.formatted {

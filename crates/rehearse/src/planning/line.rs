@@ -122,7 +122,10 @@ impl PathLine {
 
     /// Every release that the line names.
     pub fn releases(&self) -> Vec<Release> {
-        self.clone().releases_mut().map(|it| *it).collect()
+        self.clone()
+            .releases_mut()
+            .map(|release| *release)
+            .collect()
     }
 
     pub fn releases_mut(&mut self) -> impl Iterator<Item = &mut Release> {

@@ -79,7 +79,7 @@ impl Setup {
     /// Whether a line can stand before the first start.
     pub fn can_precede_start(line: &PathLine) -> bool {
         matches!(line.entry, Entry::StartOrder(_))
-            || format(line).is_some_and(|it| it.formatted != Some(ReformatPolicy::Again))
+            || format(line).is_some_and(|earlier| earlier.formatted != Some(ReformatPolicy::Again))
             || matches!(
                 command(line),
                 Some(Command::Declaration(
@@ -106,7 +106,7 @@ impl Setup {
             return lines.split_at(count + 1);
         }
         let mut formats = lines[..count].iter().map(format);
-        let last = formats.rposition(|it| it.is_some_and(Self::is_of_cluster));
+        let last = formats.rposition(|format| format.is_some_and(Self::is_of_cluster));
         lines.split_at(last.map_or(0, |index| index + 1))
     }
 
@@ -124,6 +124,6 @@ impl Setup {
             _ => true,
         };
         let mut formats = self.formats.iter().map(|(format, _)| format);
-        formats.find(|format| format.nodes.0.iter().any(|it| is_selected(it.value)))
+        formats.find(|format| format.nodes.0.iter().any(|node| is_selected(node.value)))
     }
 }

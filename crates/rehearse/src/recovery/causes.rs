@@ -55,7 +55,7 @@ pub(super) fn collect(
     };
     findings.extend(
         findings_of(results)
-            .filter(|one| !is_consequence(one))
+            .filter(|cause| !is_consequence(cause))
             .cloned(),
     );
     let file_findings = diagnose::before_start(plan, inventory);

@@ -64,8 +64,10 @@ pub(super) fn remove_unverifiable(
             matches!(edit, Edit::Format(_))
                 && (inputs.inventory.is_new_cluster() || !edit.nodes().iter().all(is_broker_only))
         };
-        let formatting = procedures.extract_if(.., |it| it.procedure.edits.iter().any(is_unsafe));
-        removed.extend(formatting.map(|it| (it, Rejection::SecondQuorum)));
+        let formatting = procedures.extract_if(.., |verified| {
+            verified.procedure.edits.iter().any(is_unsafe)
+        });
+        removed.extend(formatting.map(|verified| (verified, Rejection::SecondQuorum)));
     }
     let mut damaged = Vec::new();
     let unverifiable = procedures.extract_if(.., |verified| {
@@ -96,7 +98,7 @@ pub(super) fn remove_unverifiable(
         }
         !is_verifiable
     });
-    removed.extend(unverifiable.map(|it| (it, Rejection::Unverifiable)));
+    removed.extend(unverifiable.map(|verified| (verified, Rejection::Unverifiable)));
     // Another collection of a stopped node would show no more than this one.
     let unreadable = partitions.unreadable_replicas();
     damaged.extend(

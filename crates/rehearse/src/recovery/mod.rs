@@ -143,7 +143,9 @@ impl<'a> Diagnosis<'a> {
         let offered = |candidate| Procedure::of(candidate, &search, &verdict, commands);
         let procedures = verified.iter().map(offered);
         let procedures: Vec<Procedure> = procedures.collect();
-        let violations = procedures.iter().flat_map(|it| &it.violations);
+        let violations = procedures
+            .iter()
+            .flat_map(|procedure| &procedure.violations);
         let mut occurred = verdict.occurring_names();
         occurred.extend(
             violations
@@ -208,9 +210,9 @@ impl<'a> Diagnosis<'a> {
                 .verdict
                 .problems
                 .iter()
-                .filter_map(|it| match &it.kind {
+                .filter_map(|problem| match &problem.kind {
                     ProblemKind::Damage(file)
-                        if file.node == id && it.kind.status() == Status::Failed =>
+                        if file.node == id && problem.kind.status() == Status::Failed =>
                     {
                         Some(file)
                     }
@@ -223,19 +225,25 @@ impl<'a> Diagnosis<'a> {
             let is_truncated = files.any(|file| {
                 let mut places = facts.damage.iter().map(|(place, _)| place);
                 file.is_in_segment()
-                    && places.any(|it| it.file == file.file && matches!(it.at, Position::Byte(_)))
+                    && places.any(|place| {
+                        place.file == file.file && matches!(place.at, Position::Byte(_))
+                    })
             });
             let mut starts = self.verdict.results().phase_outcomes(0);
-            let effect =
-                if starts.any(|it| it.nodes.get(&id).is_some_and(|node| node.refusal.is_some())) {
-                    "exits"
-                } else if self.now.left_out.contains(&id) {
-                    "starts, but does not work"
-                } else if is_truncated {
-                    "starts, and truncates its log from the damaged batch on"
-                } else {
-                    "starts"
-                };
+            let effect = if starts.any(|start| {
+                start
+                    .nodes
+                    .get(&id)
+                    .is_some_and(|node| node.refusal.is_some())
+            }) {
+                "exits"
+            } else if self.now.left_out.contains(&id) {
+                "starts, but does not work"
+            } else if is_truncated {
+                "starts, and truncates its log from the damaged batch on"
+            } else {
+                "starts"
+            };
             parts.push(format!("node {id} {effect}"));
         }
         parts.first()?;
@@ -399,8 +407,8 @@ impl Procedure {
         let remedy = config_override::remedy(changes, true);
         let unchecked = config_override::describe_unchecked(&self.overrides.of_other_brokers);
         let violations = self.violations.iter().cloned();
-        let violations =
-            violations.flat_map(|(bugs, it)| ProblemKind::KnownBug(bugs, it).details());
+        let violations = violations
+            .flat_map(|(bugs, violation)| ProblemKind::KnownBug(bugs, violation).details());
         violations
             .chain(changes.iter().map(ToString::to_string))
             .chain(remedy.map(|remedy| format!("what to do: {remedy}")))

@@ -140,11 +140,13 @@ impl Search<'_> {
         }
         if verified
             .iter()
-            .all(|it| it.kind() == ProcedureKind::Reformat)
+            .all(|procedure| procedure.kind() == ProcedureKind::Reformat)
         {
             failed.retain(|failure| {
                 let candidate = self.offer_with_second_start(failure);
-                candidate.map(|it| verified.push(it)).is_none()
+                candidate
+                    .map(|procedure| verified.push(procedure))
+                    .is_none()
             });
         }
         // The procedure without a title only repeats a plain start, and an impossible one can name ids that do not exist.
@@ -168,7 +170,7 @@ impl Search<'_> {
     /// Sorts the procedures. If any destroys nothing or stops no running node, those that do are omitted.
     fn least_destructive(&self, mut verified: Vec<VerifiedProcedure>) -> Vec<VerifiedProcedure> {
         let is_any_running = !self.plan().running_nodes().is_empty();
-        let stop_count = |it: &VerifiedProcedure| it.schedule.stopped.len();
+        let stop_count = |procedure: &VerifiedProcedure| procedure.schedule.stopped.len();
         prefer(&mut verified, |candidate| is_harmless(&candidate.trial));
         prefer(&mut verified, |candidate| {
             candidate.procedure.kind() != ProcedureKind::Reformat
@@ -197,7 +199,8 @@ impl Search<'_> {
         for candidate in verified {
             let larger = &candidate.procedure;
             // `first` is the release of the first start.
-            let is_offered = |it: &VerifiedProcedure| it.violations.rejection().is_none();
+            let is_offered =
+                |procedure: &VerifiedProcedure| procedure.violations.rejection().is_none();
             let is_subset = |smaller: &VerifiedProcedure| {
                 let procedure = &smaller.procedure;
                 let is_included = |edit: &Edit| larger.edits.contains(edit);

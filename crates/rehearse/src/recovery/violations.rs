@@ -23,7 +23,11 @@ impl KnownViolations {
     /// Why the procedure is not offered, unless the user accepts every bug.
     pub(super) fn rejection(&self) -> Option<Rejection> {
         let id = self.unaccepted?;
-        let mut bugs: Vec<_> = self.all.iter().flat_map(|it| it.0.clone()).collect();
+        let mut bugs: Vec<_> = self
+            .all
+            .iter()
+            .flat_map(|violation| violation.0.clone())
+            .collect();
         bugs.sort_unstable();
         bugs.dedup();
         Some(Rejection::KnownBugs(id, bugs))
@@ -78,7 +82,7 @@ fn is_expected(inputs: &Inputs, schedule: &Schedule, violation: &Violation) -> b
     };
     // The runs begin after the stop of the running nodes, and so lack the controlled shutdowns that fence their brokers. Only
     // an active controller grants those, and it has fenced the killed brokers already.
-    let is_leader = |node: &PlannedNode| node.running_state().is_some_and(|it| it.is_leader);
+    let is_leader = |node: &PlannedNode| node.running_state().is_some_and(|state| state.is_leader);
     let are_fenced = !schedule.stopped.is_empty() && inputs.plans[0].nodes.iter().any(is_leader);
     violation.id == EXIT && violation.node.is_some_and(exits_once)
         || are_fenced && violation.breach.symptom() == Symptom::ReplacedBrokerStays

@@ -65,7 +65,9 @@ impl Accepted {
         for name in names() {
             if name.eq_ignore_ascii_case("all") {
                 accepted.has_all_bugs = true;
-            } else if let Some(problem) = problem_names().find(|it| it.eq_ignore_ascii_case(name)) {
+            } else if let Some(problem) =
+                problem_names().find(|known| known.eq_ignore_ascii_case(name))
+            {
                 accepted.problems.insert(problem);
             } else if let Some(bug) = canonical_name(name) {
                 accepted.bugs.insert(bug.to_owned());
@@ -112,7 +114,10 @@ impl Accepted {
             occurred.iter().any(|name| only.names(name))
         };
         let bugs = self.bugs.iter().filter(|bug| !is_hit(bug));
-        let problems = self.problems.iter().filter(|it| !occurred.contains(*it));
+        let problems = self
+            .problems
+            .iter()
+            .filter(|name| !occurred.contains(*name));
         let unused = bugs.chain(problems);
         unused.map(String::as_str).collect()
     }

@@ -25,7 +25,7 @@ pub(crate) fn finished_broker_rolls(inputs: &Inputs, plan: &Plan) -> Vec<usize> 
         let has_release = |node| {
             plan.starts(node)
                 .nth(*index)
-                .is_some_and(|(_, it)| it == release)
+                .is_some_and(|(_, other)| other == release)
         };
         let restarts = |step: &Step| step.node_changes().is_some();
         are_combined

@@ -61,7 +61,10 @@ impl Verdict<'_> {
             kind.failures.extend(has_failure.then(FailureKey::default));
         }
         let mut batch = Batch::from(kind);
-        let doubts = self.problems.iter().filter_map(|it| it.kind.doubt());
+        let doubts = self
+            .problems
+            .iter()
+            .filter_map(|problem| problem.kind.doubt());
         batch.doubts.extend(doubts);
         batch.is_incomplete = self.has(|kind| *kind == Kind::Interrupted);
         batch
@@ -149,7 +152,9 @@ impl Verdict<'_> {
     pub fn names_to_accept(&self) -> Option<BTreeSet<String>> {
         let bugs = self.known_bugs();
         if self.attribution.result == RunResult::Failed
-            || bugs.iter().any(|(_, it)| it == Acceptance::Injected)
+            || bugs
+                .iter()
+                .any(|(_, acceptance)| acceptance == Acceptance::Injected)
         {
             return None;
         }

@@ -31,8 +31,9 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan, results: &RunResults)
         .iter()
         .filter_map(|(id, node)| Some(ProblemKind::EntryPoint(*id, node.exit.clone()?)));
     let check = &inputs.check;
-    let is_needless =
-        |it: &Assumption| results.works_without_aliases && matches!(it, Assumption::Aliases { .. });
+    let is_needless = |assumption: &Assumption| {
+        results.works_without_aliases && matches!(assumption, Assumption::Aliases { .. })
+    };
     let unconfirmed = check
         .assumptions
         .iter()
@@ -264,7 +265,7 @@ fn message_loss(results: &RunResults, messages: &Messages, index: usize) -> Opti
         .collect();
     // A loss that is possible after this step is reported only at the step that makes it certain.
     let possible = || messages.losses.iter().filter(|loss| !loss.certain);
-    losses.retain(|loss| loss.certain || possible().any(|it| it.covers(loss)));
+    losses.retain(|loss| loss.certain || possible().any(|other| other.covers(loss)));
     MessageLoss::dedup(&mut losses);
     let is_certain = losses.iter().map(|loss| loss.certain).max()?;
     let runs = results.count_where(|run| {

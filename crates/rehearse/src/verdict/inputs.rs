@@ -203,10 +203,16 @@ impl Inputs {
     fn running_without_log(&self) -> Vec<Finding> {
         let running = self.plans[0].running_nodes();
         let lacking = self.inventory.logs_in_use().filter(|log| {
-            let node = self.original_nodes.iter().find(|it| it.id() == log.node);
+            let node = self
+                .original_nodes
+                .iter()
+                .find(|node| node.id() == log.node);
             running.contains(&log.node)
-                && self.nodes.get(&log.node).is_some_and(|it| it.is_complete)
-                && node.is_some_and(|it| it.disk.files_in(&log.folder()).next().is_none())
+                && self
+                    .nodes
+                    .get(&log.node)
+                    .is_some_and(|given| given.is_complete)
+                && node.is_some_and(|node| node.disk.files_in(&log.folder()).next().is_none())
         });
         let fact = "is running, but its __cluster_metadata-0 is gone: restart it while the other voters have a leader, so that it fetches the log again";
         let headline = "a running node has lost its metadata log";
@@ -234,7 +240,9 @@ impl Inputs {
 
     fn has_unconfirmed_alias(&self) -> bool {
         let mut assumptions = self.check.assumptions.iter();
-        assumptions.any(|it| matches!(it, Assumption::Aliases { .. }) && !self.is_confirmed(it))
+        assumptions.any(|assumption| {
+            matches!(assumption, Assumption::Aliases { .. }) && !self.is_confirmed(assumption)
+        })
     }
 
     /// Whether further runs can tell if an assumption decides the answer.

@@ -164,8 +164,13 @@ impl<'a> Verdict<'a> {
             problem.is_accepted = self.accepted.has_problem(self.plan, &problem.kind);
             self.problems.push(problem);
         }
-        self.problems
-            .sort_by_key(|it| (it.is_accepted, Reverse(it.kind.status()), it.kind.rank()));
+        self.problems.sort_by_key(|problem| {
+            (
+                problem.is_accepted,
+                Reverse(problem.kind.status()),
+                problem.kind.rank(),
+            )
+        });
     }
 
     pub(crate) fn claim(&self) -> Claim {

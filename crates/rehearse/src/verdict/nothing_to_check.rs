@@ -12,10 +12,16 @@ impl Verdict<'_> {
         first: &Rehearsal,
     ) {
         let is_new = inputs.inventory.is_new_cluster()
-            && inputs.nodes.values().any(|it| it.is_formatted_in_memory);
+            && inputs
+                .nodes
+                .values()
+                .any(|node| node.is_formatted_in_memory);
         let is_empty = match requirement {
             Requirement::Available => !self.has_partitions_during_steps(),
-            Requirement::Rollback => first.phases.iter().all(|it| it.rollbacks().is_empty()),
+            Requirement::Rollback => first
+                .phases
+                .iter()
+                .all(|phase| phase.rollbacks().is_empty()),
             Requirement::Messages => {
                 self.messages.state() == MessageState::Kept && !self.messages.has_checked_partition
             }

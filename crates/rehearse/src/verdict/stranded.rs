@@ -27,11 +27,11 @@ impl StrandedPartitions {
         for (name, outlook) in &phases[index].audit.brokers.stranded {
             let outlook_in = |phase: &PhaseOutcome| phase.audit.brokers.stranded.get(name).copied();
             let outlooks = || phases.iter().map(outlook_in);
-            let is_new = outlooks().position(|it| it == Some(*outlook)) == Some(index);
+            let is_new = outlooks().position(|other| other == Some(*outlook)) == Some(index);
             let is_superseded = matches!(outlook, Outlook::AtRisk(_))
-                && outlooks().any(|it| it == Some(Outlook::HitByBug));
+                && outlooks().any(|other| other == Some(Outlook::HitByBug));
             if is_new && !is_superseded {
-                let since = outlooks().position(|it| matches!(it, Some(Outlook::AtRisk(_))));
+                let since = outlooks().position(|other| matches!(other, Some(Outlook::AtRisk(_))));
                 let step = since.filter(|since| *since > 0).map(|since| since + 1);
                 let group = groups.entry((*outlook, step)).or_default();
                 group.push(name.clone());

@@ -164,11 +164,11 @@ fn add_messages(
     let (leaderless, others): (Vec<_>, Vec<_>) = messages
         .unknown
         .iter()
-        .partition(|it| it.reason == UnknownReason::NoLeader);
-    let explained: BTreeSet<_> = others.iter().map(|it| &it.partition).collect();
+        .partition(|replica| replica.reason == UnknownReason::NoLeader);
+    let explained: BTreeSet<_> = others.iter().map(|replica| &replica.partition).collect();
     let leaderless = leaderless
         .into_iter()
-        .filter(|it| !explained.contains(&it.partition));
+        .filter(|replica| !explained.contains(&replica.partition));
     for replica in leaderless.chain(others.iter().copied()) {
         let (names, ids) = by_reason.entry(replica.reason).or_default();
         names.push(replica.partition.clone());

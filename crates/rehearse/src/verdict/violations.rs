@@ -112,10 +112,18 @@ impl Causes {
 
     /// Whether there is a cause, and none is injected, so that the user can accept the violation.
     pub(crate) fn are_known(&self) -> bool {
-        !self.0.is_empty() && self.0.iter().all(|(_, it)| *it != Acceptance::Injected)
+        !self.0.is_empty()
+            && self
+                .0
+                .iter()
+                .all(|(_, acceptance)| *acceptance != Acceptance::Injected)
     }
 
     pub(crate) fn are_accepted(&self) -> bool {
-        !self.0.is_empty() && self.0.iter().all(|(_, it)| it.is_accepted())
+        !self.0.is_empty()
+            && self
+                .0
+                .iter()
+                .all(|(_, acceptance)| acceptance.is_accepted())
     }
 }

@@ -41,7 +41,7 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
         None => opening(cluster, diagnosis, &mut findings, &mut risks),
     };
     summary.extend(acceptance::accept_option(std::slice::from_ref(verdict)));
-    let (losses, others): (Vec<_>, Vec<_>) = risks.iter().partition(|it| it.kind().is_loss());
+    let (losses, others): (Vec<_>, Vec<_>) = risks.iter().partition(|risk| risk.kind().is_loss());
     summary.extend(losses.into_iter().map(Issue::summary));
     summary.extend(other_findings(diagnosis, findings));
     summary.extend(others.into_iter().map(Issue::summary));
@@ -65,21 +65,23 @@ fn opening(
     let verdict = &diagnosis.verdict;
     let (status, stopped) = (verdict.status(), cluster::stopped_nodes(cluster));
     // Neither a mere warning nor a remark on the replicas of fenced brokers explains a cluster that does not work.
-    let is_outage = verdict.worst().is_some_and(|it| it.kind.is_broker_outage());
+    let is_outage = verdict
+        .worst()
+        .is_some_and(|problem| problem.kind.is_broker_outage());
     let deciding = deciding_problems(verdict);
     let cause = findings
         .iter()
-        .position(|it| deciding.is_empty() || explains(diagnosis, it, &deciding));
+        .position(|finding| deciding.is_empty() || explains(diagnosis, finding, &deciding));
     let cause = cause.filter(|_| status > Status::Passed && !is_outage);
     let cause = cause.map(|index| findings.remove(index));
     let lead = risks
         .iter()
-        .position(|it| deciding.is_empty() || is_among(it.problems[0], &deciding));
+        .position(|issue| deciding.is_empty() || is_among(issue.problems[0], &deciding));
     let lead = lead.filter(|_| cause.is_none() && status > Status::Passed);
     let lead = lead.map(|index| risks.remove(index));
     let damage = cause.and_then(|finding| damaged_file(diagnosis, finding));
     let mut problems = verdict.problems.iter();
-    let harmful_start = problems.find(|it| matches!(it.kind, Kind::HarmfulStart(_)));
+    let harmful_start = problems.find(|problem| matches!(problem.kind, Kind::HarmfulStart(_)));
     let harmful_start = harmful_start.filter(|_| cause.is_some());
     let title = match (cause, &lead) {
         _ if let Some(problem) = harmful_start => problem.headline(verdict.results()),
@@ -121,7 +123,7 @@ fn opening(
     summary.extend(
         cause
             .filter(|_| damage.is_some())
-            .map(|it| Block::step("damage", it.description())),
+            .map(|finding| Block::step("damage", finding.description())),
     );
     let nodes = vec![cluster::running_nodes(cluster)];
     let lead = lead.map_or(issues::Lead::None, |issue| {
@@ -147,22 +149,22 @@ fn no_fault_title(stopped: &[records::NodeId]) -> String {
 fn deciding_problems<'a>(verdict: &'a Verdict) -> Vec<&'a Problem> {
     let problems = verdict.problems.iter();
     let mut problems: Vec<_> = problems
-        .filter(|it| it.kind.status() > Status::Passed)
+        .filter(|problem| problem.kind.status() > Status::Passed)
         .collect();
-    let has_failure = problems.iter().any(|it| it.is_failure());
-    problems.retain(|it| it.is_failure() || it.is_accepted && !has_failure);
+    let has_failure = problems.iter().any(|problem| problem.is_failure());
+    problems.retain(|problem| problem.is_failure() || problem.is_accepted && !has_failure);
     problems
 }
 
 fn is_among(problem: &Problem, problems: &[&Problem]) -> bool {
-    problems.iter().any(|it| std::ptr::eq(*it, problem))
+    problems.iter().any(|other| std::ptr::eq(*other, problem))
 }
 
 /// Whether a finding is one of the problems, or can be the reason of one that has none of its own.
 fn explains(diagnosis: &Diagnosis, finding: &Finding, problems: &[&Problem]) -> bool {
-    let has_reason = |it: &&Problem| {
+    let has_reason = |problem: &&Problem| {
         matches!(
-            it.kind,
+            problem.kind,
             Kind::Irregularity(_) | Kind::OverriddenConfigs { .. } | Kind::Assumption(_)
         )
     };
@@ -193,8 +195,10 @@ fn damaged_file<'a>(diagnosis: &'a Diagnosis, finding: &Finding) -> Option<&'a F
         .verdict
         .problems
         .iter()
-        .find_map(|it| match &it.kind {
-            Kind::Damage(file) if it.kind.status() == Status::Failed && place.file == file.file => {
+        .find_map(|problem| match &problem.kind {
+            Kind::Damage(file)
+                if problem.kind.status() == Status::Failed && place.file == file.file =>
+            {
                 Some(file)
             }
             _ => None,
@@ -203,7 +207,7 @@ fn damaged_file<'a>(diagnosis: &'a Diagnosis, finding: &Finding) -> Option<&'a F
 
 /// What deletes a metadata segment often takes those of the topics too, and then one line tells both.
 fn damage_title(file: &FileDamage, findings: &mut Vec<&Finding>) -> String {
-    let mut same_node = findings.extract_if(.., |it| it.is_fetched_again_by(file.node));
+    let mut same_node = findings.extract_if(.., |finding| finding.is_fetched_again_by(file.node));
     match same_node.next() {
         Some(finding) => format!("{}, and {finding}", file.title()),
         None => file.title(),
@@ -211,21 +215,21 @@ fn damage_title(file: &FileDamage, findings: &mut Vec<&Finding>) -> String {
 }
 
 fn is_warning(diagnosis: &Diagnosis, finding: &Finding) -> bool {
-    problem_of(diagnosis, finding).is_some_and(|it| it.kind.status() == Status::Warning)
+    problem_of(diagnosis, finding).is_some_and(|problem| problem.kind.status() == Status::Warning)
 }
 
 fn problem_of<'a>(diagnosis: &'a Diagnosis, finding: &Finding) -> Option<&'a Problem> {
-    let is_same = |it: &&Problem| matches!(&it.kind, Kind::Irregularity(other) | Kind::Fault(other) if other.description() == finding.description());
+    let is_same = |problem: &&Problem| matches!(&problem.kind, Kind::Irregularity(other) | Kind::Fault(other) if other.description() == finding.description());
     diagnosis.verdict.problems.iter().find(is_same)
 }
 
 fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary> {
     let (warnings, causes): (Vec<_>, Vec<_>) = findings
         .into_iter()
-        .partition(|it| is_warning(diagnosis, it));
+        .partition(|finding| is_warning(diagnosis, finding));
     let mut causes: Vec<Block> = causes
         .iter()
-        .map(|it| Block::step("-", it.description()))
+        .map(|finding| Block::step("-", finding.description()))
         .collect();
     if causes.len() > MAX_OTHER_CAUSES {
         let rest = causes.split_off(MAX_OTHER_CAUSES);
@@ -234,9 +238,9 @@ fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary
             rest,
         ));
     }
-    let warnings = warnings.iter().map(|it| {
-        let name = issues::name_step(problem_of(diagnosis, it).into_iter());
-        Summary::new(Tone::Warning, "warning", it.description()).with_all(name)
+    let warnings = warnings.iter().map(|finding| {
+        let name = issues::name_step(problem_of(diagnosis, finding).into_iter());
+        Summary::new(Tone::Warning, "warning", finding.description()).with_all(name)
     });
     let causes = Summary::section("Other findings").with_all(causes);
     [causes].into_iter().chain(warnings).collect()
@@ -252,7 +256,12 @@ fn risks<'a>(diagnosis: &'a Diagnosis) -> Vec<Issue<'a>> {
         }
         Kind::Fault(_) | Kind::Irregularity(_) | Kind::EntryPoint(..) => false,
         Kind::Violation(_) | Kind::HarmfulStart(_) => !has_findings,
-        Kind::MajorityBehind(_) if diagnosis.verdict.worst().is_some_and(|it| it.kind == *kind) => {
+        Kind::MajorityBehind(_)
+            if diagnosis
+                .verdict
+                .worst()
+                .is_some_and(|problem| problem.kind == *kind) =>
+        {
             !has_findings
         }
         Kind::Damage(_) => {
@@ -326,8 +335,8 @@ fn other_procedures(diagnosis: &Diagnosis) -> Summary {
 /// What was tried: everything if nothing works, and otherwise what violates an invariant, because it can look like a repair.
 fn rejected_procedures(diagnosis: &Diagnosis) -> Summary {
     let mut rejected = Vec::from_iter(&diagnosis.rejected);
-    rejected.retain(|it| diagnosis.procedures.is_empty() || it.reason.is_unsafe());
-    rejected.sort_by_key(|it| !matches!(it.reason, Rejection::KnownBugs(..)));
+    rejected.retain(|rejected| diagnosis.procedures.is_empty() || rejected.reason.is_unsafe());
+    rejected.sort_by_key(|rejected| !matches!(rejected.reason, Rejection::KnownBugs(..)));
     let pairs = rejected.iter().map(|procedure| {
         [
             Block::step("tried", &procedure.title),
@@ -344,10 +353,13 @@ fn rejected_procedures(diagnosis: &Diagnosis) -> Summary {
 
 /// The known bugs that rule out the least destructive procedure which has no other fault.
 fn blocking_bugs<'a>(diagnosis: &'a Diagnosis) -> Option<&'a [&'static str]> {
-    diagnosis.rejected.iter().find_map(|it| match &it.reason {
-        Rejection::KnownBugs(_, bugs) => Some(bugs.as_slice()),
-        _ => None,
-    })
+    diagnosis
+        .rejected
+        .iter()
+        .find_map(|rejected| match &rejected.reason {
+            Rejection::KnownBugs(_, bugs) => Some(bugs.as_slice()),
+            _ => None,
+        })
 }
 
 fn details(diagnosis: &Diagnosis) -> [Block; 2] {

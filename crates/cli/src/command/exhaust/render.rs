@@ -182,8 +182,9 @@ fn fault_bounds(bounds: Bounds) -> String {
         (bounds.timeouts, "early timeout", "early timeouts"),
     ];
     let allowed = counts.into_iter().filter(|(count, ..)| *count > 0);
-    let allowed = allowed
-        .map(|(count, one, many)| format!("{count} {}", if count == 1 { one } else { many }));
+    let allowed = allowed.map(|(count, singular, many)| {
+        format!("{count} {}", if count == 1 { singular } else { many })
+    });
     match allowed.join(" and ") {
         none if none.is_empty() => "no fault".to_owned(),
         faults => format!("up to {faults}"),

@@ -39,7 +39,7 @@ fn add_guards(changes: &mut ChangedLines, guards: PatchCoverage) {
         if let Some(line) = changes.lines.iter_mut().find(is_same) {
             let first = line.places;
             line.reached
-                .extend(guard.reached.iter().map(|it| first + it));
+                .extend(guard.reached.iter().map(|place| first + place));
             (line.places, line.guard_places) = (first + guard.places, guard.places);
         }
     }

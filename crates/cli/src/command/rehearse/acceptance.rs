@@ -51,10 +51,12 @@ pub(in crate::command) fn unknown_state(
     cluster: &LoadedCluster,
     verdict: &Verdict,
 ) -> Option<Summary> {
-    let nodes = verdict.assumptions().find_map(|it| match it {
-        Assumption::Stopped { nodes, .. } => Some(engine::describe::nodes(nodes)),
-        _ => None,
-    })?;
+    let nodes = verdict
+        .assumptions()
+        .find_map(|assumption| match assumption {
+            Assumption::Stopped { nodes, .. } => Some(engine::describe::nodes(nodes)),
+            _ => None,
+        })?;
     let title =
         format!("the answer depends on whether Kafka was running on {nodes} during the copy");
     let summary = if verdict.conclusion() == Conclusion::Incomplete {
@@ -84,8 +86,13 @@ pub(in crate::command) fn accept_option(verdicts: &[Verdict]) -> Option<Block> {
 
 /// The option that accepts the remaining warnings of a rehearsal that has not failed.
 pub(in crate::command) fn accept_warnings(verdict: &Verdict) -> Option<Block> {
-    let open = verdict.problems.iter().filter(|it| !it.is_accepted);
-    let names: BTreeSet<String> = open.filter_map(|it| it.kind.accept_name()).collect();
+    let open = verdict
+        .problems
+        .iter()
+        .filter(|problem| !problem.is_accepted);
+    let names: BTreeSet<String> = open
+        .filter_map(|problem| problem.kind.accept_name())
+        .collect();
     let has_warnings = !names.is_empty() && verdict.conclusion() == Conclusion::Success;
     has_warnings.then(|| Block::command("to accept", format!("--accept {}", join(names, ","))))
 }

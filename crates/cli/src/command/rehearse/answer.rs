@@ -47,7 +47,10 @@ fn of_first(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]) -> Summa
     let verdict = &verdicts[0];
     let mut all = issues(cluster, verdict);
     let question = acceptance::open_question(verdict);
-    let is_broken = question.is_none() && all.first().is_some_and(|it| it.problems[0].is_failure());
+    let is_broken = question.is_none()
+        && all
+            .first()
+            .is_some_and(|issue| issue.problems[0].is_failure());
     let mut summary = question
         .unwrap_or_else(|| acceptance::headline(verdict, headline(verdict, &all, is_broken)));
     let lead = all.first().filter(|_| is_broken);
@@ -70,9 +73,10 @@ fn of_first(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]) -> Summa
             verdict.problems.iter(),
             lead.problems[0].headline(verdict.results()),
         );
-        let unmet = unmet.filter(|it| matches!(&it.kind, Kind::Unmet(_, why) if *why != shown));
+        let unmet =
+            unmet.filter(|problem| matches!(&problem.kind, Kind::Unmet(_, why) if *why != shown));
         lead.facts
-            .extend(unmet.map(|it| ("also", it.kind.details().concat())));
+            .extend(unmet.map(|problem| ("also", problem.kind.details().concat())));
         let [facts, actions] = lead.blocks();
         summary.extend([actions, vec![nodes], causes, facts].concat());
         let has_own_line = acceptance::accept_option(verdicts).is_some();
@@ -134,13 +138,20 @@ fn headline(verdict: &Verdict, all: &[Issue], is_broken: bool) -> String {
     let no_rollback = no_rollback.unwrap_or_default();
     let unmet = verdict.problems.iter();
     let unmet: Vec<_> = unmet
-        .filter(|it| matches!(it.kind, Kind::Unmet(..)))
+        .filter(|problem| matches!(problem.kind, Kind::Unmet(..)))
         .collect();
     if is_broken {
-        parts.extend(unmet.iter().map(|it| it.headline(verdict.results())));
+        parts.extend(
+            unmet
+                .iter()
+                .map(|problem| problem.headline(verdict.results())),
+        );
         parts.join("; ")
     } else if !unmet.is_empty() {
-        join(unmet.iter().flat_map(|it| it.kind.details()), "; ")
+        join(
+            unmet.iter().flat_map(|problem| problem.kind.details()),
+            "; ",
+        )
     } else if parts.is_empty() {
         verdict.headline() + &no_rollback
     } else if verdict.status() == Status::Warning {
@@ -243,8 +254,10 @@ fn advice(cluster: &LoadedCluster, verdict: &Verdict, issue: &Issue) -> Option<S
                 Kind::Fault(finding) => finding.procedures().first(),
                 _ => None,
             };
-            let correction =
-                procedure.map_or("correct the configuration or the format", |it| it.title());
+            let correction = procedure
+                .map_or("correct the configuration or the format", |procedure| {
+                    procedure.title()
+                });
             format!("{correction}, and rehearse again")
         }
         Kind::Violation(_) => format!("{BACKUP} before any change; `--report FILE` shows the run"),
@@ -284,12 +297,16 @@ fn dropped_role(
 
 /// The title and the action, if the first failing step returns to a release that an earlier step has ruled out.
 fn barred_rollback(verdict: &Verdict, issue: &Issue) -> Option<(String, String)> {
-    let symptoms = issue.problems.iter().filter(|it| is_symptom(&it.kind));
-    let index = symptoms.filter_map(|it| it.step).min()?;
+    let symptoms = issue
+        .problems
+        .iter()
+        .filter(|problem| is_symptom(&problem.kind));
+    let index = symptoms.filter_map(|problem| problem.step).min()?;
     let targets = verdict.plan.steps[index.checked_sub(1)?].releases();
     let (release, since) = targets.into_iter().find_map(|release| {
         let is_barred = |earlier: &usize| {
-            phases::problems(verdict, *earlier).any(|it| it.kind == Kind::NoRollback(release))
+            phases::problems(verdict, *earlier)
+                .any(|problem| problem.kind == Kind::NoRollback(release))
         };
         Some((release, (1..index).rev().take_while(is_barred).last()?))
     })?;
@@ -324,7 +341,8 @@ fn no_rollback(verdict: &Verdict) -> Option<(usize, Release)> {
 pub(super) fn rollback_advice(verdict: &Verdict, runs: &Runs) -> Option<String> {
     let (index, release) = no_rollback(verdict)?;
     let mut tried = runs.first.phases[index].rollbacks().iter();
-    let obstacle = tried.find_map(|it| it.obstacle().filter(|_| it.release == release));
+    let obstacle =
+        tried.find_map(|rollback| rollback.obstacle().filter(|_| rollback.release == release));
     let obstacle = obstacle
         .map(|text| format!(" ({text})"))
         .unwrap_or_default();

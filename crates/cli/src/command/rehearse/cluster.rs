@@ -54,7 +54,11 @@ pub(in crate::command) fn with_warnings<T>(
 /// The nodes whose archives record that Kafka was not running.
 pub(in crate::command) fn stopped_nodes(cluster: &LoadedCluster) -> Vec<NodeId> {
     let sources = cluster.sources.iter();
-    let stopped = sources.filter(|source| source.collection.is_some_and(|it| !it.was_running));
+    let stopped = sources.filter(|source| {
+        source
+            .collection
+            .is_some_and(|collection| !collection.was_running)
+    });
     let ids: BTreeSet<NodeId> = stopped.map(InputNode::node).collect();
     Vec::from_iter(ids)
 }

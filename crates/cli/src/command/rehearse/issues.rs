@@ -56,16 +56,23 @@ pub(super) fn is_empty_leader(problem: &Problem) -> bool {
 
 /// Whether all that stays unavailable is stranded. That problem has other advice than to bring the brokers back.
 fn is_stranded(verdict: &Verdict, unavailable: &Unavailable) -> bool {
-    let stranded = verdict.problems.iter().filter_map(|it| match &it.kind {
-        Kind::Stranded(it) => Some(&it.partitions),
-        _ => None,
-    });
+    let stranded = verdict
+        .problems
+        .iter()
+        .filter_map(|problem| match &problem.kind {
+            Kind::Stranded(problem) => Some(&problem.partitions),
+            _ => None,
+        });
     let stranded: BTreeSet<&String> = stranded.flatten().collect();
     let lists = unavailable.partitions();
     unavailable.is_lasting()
         && lists.under_min_isr.count == 0
         && lists.offline.count <= stranded.len()
-        && lists.offline.first.iter().all(|it| stranded.contains(it))
+        && lists
+            .offline
+            .first
+            .iter()
+            .all(|partition| stranded.contains(partition))
 }
 
 /// Sorts by status, the accepted problems last. Among warnings, an outage and an irreversible change come first.
@@ -96,7 +103,7 @@ impl<'a> Issue<'a> {
             Kind::Partitions(it) if !problem.is_failure() && is_stranded(verdict, it) => false,
             _ if verdict
                 .open_question()
-                .is_some_and(|it| std::ptr::eq(it, *problem)) =>
+                .is_some_and(|other| std::ptr::eq(other, *problem)) =>
             {
                 false
             }
@@ -212,7 +219,9 @@ impl<'a> Issue<'a> {
 pub(in crate::command) fn name_step<'a>(
     problems: impl Iterator<Item = &'a Problem>,
 ) -> Option<Block> {
-    let names: BTreeSet<String> = problems.filter_map(|it| it.kind.accept_name()).collect();
+    let names: BTreeSet<String> = problems
+        .filter_map(|problem| problem.kind.accept_name())
+        .collect();
     (!names.is_empty()).then(|| Block::step("name", join(names, ", ")))
 }
 
@@ -280,7 +289,7 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
     };
     let stopped = || {
         let running = verdict.plan.running_nodes();
-        let given = verdict.plan.nodes.iter().map(|it| it.config.node_id());
+        let given = verdict.plan.nodes.iter().map(|node| node.config.node_id());
         given.filter(|id| !running.contains(id)).collect::<Vec<_>>()
     };
     let voter_count = || {
@@ -297,7 +306,9 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
             return None;
         }
         Kind::Partitions(_) if verdict.has(Kind::is_loss) => return None,
-        Kind::OfflineNow(_) if verdict.has(|it| matches!(it, Kind::Stranded(_))) => return None,
+        Kind::OfflineNow(_) if verdict.has(|kind| matches!(kind, Kind::Stranded(_))) => {
+            return None;
+        }
         Kind::OfflineNow(_) if !stopped().is_empty() && !verdict.has(stays_offline) => {
             return Some(format!("start {}", nodes(&stopped())));
         }
@@ -429,7 +440,11 @@ pub(in crate::command) fn limits(verdict: &Verdict) -> Vec<Block> {
     for part in &verdict.not_checked {
         add(!part.is_general(), "not checked", part.to_string());
     }
-    for problem in verdict.problems.iter().filter(|it| it.kind.is_violation()) {
+    for problem in verdict
+        .problems
+        .iter()
+        .filter(|problem| problem.kind.is_violation())
+    {
         add(false, "violation", problem.kind.details().concat());
     }
     if verdict.results().count() > 1 {

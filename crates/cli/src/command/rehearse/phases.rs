@@ -45,13 +45,13 @@ pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
     let columns = 4 + usize::from(has_rollbacks);
     let row = |index: usize| {
         // Only a fault of the input is known to belong to the first start.
-        let own = problems(verdict, index).filter(|it| {
-            it.step.is_some()
+        let own = problems(verdict, index).filter(|problem| {
+            problem.step.is_some()
                 || count == 1
-                || it.kind.status() >= Status::Unhealthy && !it.kind.is_violation()
+                || problem.kind.status() >= Status::Unhealthy && !problem.kind.is_violation()
         });
-        let mut own = own.filter(|it| it.kind.status() > Status::Passed);
-        let result = match own.next().map(|it| (it, it.kind.status())) {
+        let mut own = own.filter(|problem| problem.kind.status() > Status::Passed);
+        let result = match own.next().map(|problem| (problem, problem.kind.status())) {
             Some((it, _)) if it.is_accepted => Cell::new(Tone::Warning, "accepted"),
             Some((it, Status::Failed)) if it.kind.is_loss() => Cell::new(Tone::Bad, "LOSS"),
             Some((_, status)) => Cell::new(tone(status), status.name()),
@@ -68,7 +68,9 @@ pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
             verdict.results().active[index].len().saturating_sub(2),
         );
         let tried = rollbacks(verdict, runs, index);
-        let possible = tried.iter().filter(|it| it.obstacle().is_none());
+        let possible = tried
+            .iter()
+            .filter(|rollback| rollback.obstacle().is_none());
         let rollback = match join(possible, ", ") {
             releases if releases.is_empty() && !tried.is_empty() => {
                 Cell::new(Tone::Warning, "impossible")
@@ -127,14 +129,12 @@ pub(super) fn lines(verdict: &Verdict, runs: &Runs, index: usize) -> Vec<String>
             lines.push(line);
         }
     }
-    lines.extend(
-        rollbacks(verdict, runs, index)
-            .iter()
-            .map(|it| match it.obstacle() {
-                None => format!("can roll back to {it}"),
-                Some(reason) => format!("cannot roll back to {}: {reason}", it.release),
-            }),
-    );
+    lines.extend(rollbacks(verdict, runs, index).iter().map(
+        |rollback| match rollback.obstacle() {
+            None => format!("can roll back to {rollback}"),
+            Some(reason) => format!("cannot roll back to {}: {reason}", rollback.release),
+        },
+    ));
     lines
 }
 
@@ -177,9 +177,9 @@ fn reasons_of_run(phase: &PhaseOutcome) -> impl Iterator<Item = (Option<NodeId>,
         _ => Some(format!("`{command}` is refused: {response}")),
     });
     let findings = deduplicate(&phase.findings).into_iter();
-    let findings = findings.map(|it| match it.node_and_fact() {
+    let findings = findings.map(|finding| match finding.node_and_fact() {
         Some((node, fact)) => (Some(node), fact.to_owned()),
-        None => (None, it.to_string()),
+        None => (None, finding.to_string()),
     });
     let stop = phase.stopped_after.filter(|_| phase.findings.is_empty());
     let fact = "stops the roll: it does not run, it stays fenced, or no controller is active";

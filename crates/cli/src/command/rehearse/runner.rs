@@ -108,7 +108,7 @@ fn find_unused_changes(inputs: &Inputs, runs: &mut Runs, releases: Vec<Release>)
         };
         let changes = changed_rules([], &alone);
         let (count, ids) = (changes.len(), revertible_ids(changes, &alone.with));
-        ids.len() >= count.max(1) && ids.iter().all(|id| unused.iter().any(|it| it == id))
+        ids.len() >= count.max(1) && ids.iter().all(|id| unused.iter().any(|other| other == id))
     };
     let ineffective = overrides.with.iter().filter(has_no_effect);
     runs.add_unused_changes(&ineffective.map(String::as_str).collect::<Vec<_>>());
@@ -136,7 +136,9 @@ fn changes_a_run(inputs: &Inputs, runs: &Runs, id: &str) -> bool {
         let nodes = run.phases.iter().flat_map(|phase| phase.nodes.values());
         let file_counts: Vec<_> = nodes.map(|node| node.disk.files_in("").count()).collect();
         let rollbacks = run.phases.iter().flat_map(PhaseOutcome::rollbacks);
-        let rollbacks: Vec<_> = rollbacks.map(|it| it.obstacle().is_some()).collect();
+        let rollbacks: Vec<_> = rollbacks
+            .map(|rollback| rollback.obstacle().is_some())
+            .collect();
         (run.hash, file_counts, rollbacks, run.violations.len())
     };
     plans.any(|mut plan| {

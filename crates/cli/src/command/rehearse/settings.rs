@@ -43,7 +43,9 @@ impl SettingParser {
             "" => format!("--{name}"),
             // A scenario's `accept` line separates the names with spaces.
             _ if name == "accept" => {
-                let names = value.split([',', ' ', '\t']).filter(|it| !it.is_empty());
+                let names = value
+                    .split([',', ' ', '\t'])
+                    .filter(|name| !name.is_empty());
                 format!("--{name}={}", join(names, ","))
             }
             _ => format!("--{name}={value}"),
@@ -76,7 +78,10 @@ pub(super) fn resolve_files(name: &str, value: &str, folder: &Path) -> String {
     if FILE_OPTIONS.contains(&name) {
         resolve(value, |file| !file.is_empty())
     } else if ["on", "then", "roll", "roll-brokers", "start", "with"].contains(&name) {
-        join(value.split(',').map(|it| resolve(it, is_rule_file)), ",")
+        join(
+            value.split(',').map(|part| resolve(part, is_rule_file)),
+            ",",
+        )
     } else {
         value.to_owned()
     }
@@ -127,7 +132,7 @@ impl CopiesArgs {
             Diagnosis::new("no release is given").advice("add a line `on RELEASE`, or --on RELEASE")
         } else if nodes.new_cluster && !(nodes.data.is_empty() && nodes.unformatted.is_empty()) {
             conflict("--new-cluster", "--data or --unformatted")
-        } else if self.seed.is_some() && self.seeds.is_some_and(|it| it.first.is_some()) {
+        } else if self.seed.is_some() && self.seeds.is_some_and(|seeds| seeds.first.is_some()) {
             Diagnosis::new("a range of seeds names the first seed already")
                 .advice("leave out --seed")
         } else {

@@ -118,7 +118,12 @@ fn cause(verdict: &Verdict) -> String {
             .problems
             .iter()
             .filter(|problem| is_selected(problem));
-        let names = problems.map(|it| it.kind.accept_name().unwrap_or(it.kind.name().to_owned()));
+        let names = problems.map(|problem| {
+            problem
+                .kind
+                .accept_name()
+                .unwrap_or(problem.kind.name().to_owned())
+        });
         join(names.collect::<BTreeSet<_>>(), ", ")
     };
     let failures = names(|problem| problem.is_failure() || problem.kind.prevents_verdict());

@@ -140,7 +140,10 @@ impl Answer<'_> {
         if let [report] = reports {
             mark_outage(&mut summary, report);
         }
-        Likeness::mark(&mut summary, reports.iter().flat_map(|it| &it.likeness));
+        Likeness::mark(
+            &mut summary,
+            reports.iter().flat_map(|report| &report.likeness),
+        );
         summary
     }
 

@@ -90,7 +90,11 @@ pub(crate) fn of(
             first.summary.blocks.insert(0, repeat);
             // The failed lines after the first finding are mostly its consequences, and the repeated run shows them.
             let kept = findings.into_iter().enumerate();
-            all.extend(kept.filter_map(|(at, one)| (at == 0 || one.is_violation).then_some(one)));
+            all.extend(
+                kept.filter_map(|(at, finding)| {
+                    (at == 0 || finding.is_violation).then_some(finding)
+                }),
+            );
         }
     }
     all.extend(own);

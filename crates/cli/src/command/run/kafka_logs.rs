@@ -70,7 +70,7 @@ impl KafkaLogs {
                 .outcome
                 .violations
                 .iter()
-                .any(|it| TOOL_INVARIANTS.contains(&it.id));
+                .any(|invariant| TOOL_INVARIANTS.contains(&invariant.id));
         Ok(KafkaLogs {
             logs,
             run_diverged,

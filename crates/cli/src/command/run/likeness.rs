@@ -40,8 +40,10 @@ impl Likeness {
 
     /// Adds the caveat of these comparisons to the label of a verdict that has not failed. A difference precedes a missing comparison.
     pub(super) fn mark<'a>(verdict: &mut Summary, all: impl IntoIterator<Item = &'a Likeness>) {
-        let all = all.into_iter().filter(|it| it.caveat().is_some());
-        let worst = all.max_by_key(|it| matches!(it, Likeness::Different(_)));
+        let all = all
+            .into_iter()
+            .filter(|likeness| likeness.caveat().is_some());
+        let worst = all.max_by_key(|likeness| matches!(likeness, Likeness::Different(_)));
         if let Some(caveat) = worst.and_then(Likeness::caveat)
             && verdict.tone != Tone::Bad
         {

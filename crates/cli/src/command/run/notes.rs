@@ -64,7 +64,7 @@ pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
         Block::text(format!("{name}:{line}: note: {}", note.message))
     }));
     blocks.extend(release_notes::of_forced_release(report));
-    blocks.extend(report.likeness.iter().map(|it| it.block(&name)));
+    blocks.extend(report.likeness.iter().map(|likeness| likeness.block(&name)));
     if report.change == Some(Change::Introduced) && !outcome.bootstrap.exited.is_empty() {
         let exited = nodes(&outcome.bootstrap.exited);
         blocks.push(Block::text(format!(

@@ -102,13 +102,13 @@ impl Table<'_> {
     fn rows(&self) -> Vec<Row> {
         let (lines, cells) = (self.columns(), &self.cells);
         let observed = self.observed();
-        let are_alike = |one: usize, other: usize| {
-            let (Some(first), Some(second)) = (cells.get(one), cells.get(other)) else {
-                return one.min(other) >= cells.len();
+        let are_alike = |index: usize, other: usize| {
+            let (Some(first), Some(second)) = (cells.get(index), cells.get(other)) else {
+                return index.min(other) >= cells.len();
             };
             let is_close = |wait: &&Wait| are_close(first.time(wait.line), second.time(wait.line));
             first.verdict() == second.verdict()
-                && observed[one] == observed[other]
+                && observed[index] == observed[other]
                 && lines.iter().all(is_close)
         };
         let mut rows = rows::merge(&self.lengths(), &are_alike);

@@ -262,9 +262,13 @@ fn kip_states([fixed, dynamic]: [Scripts; 2], search: Search) -> Vec<Test> {
         (4, "metadata in both files", &[fixed, dynamic]),
     ];
     let tests = states.into_iter().flat_map(|(state, files, quorums)| {
-        quorums
-            .iter()
-            .map(move |it| it.test(&format!("state {state}: {files}"), search, it.state(state)))
+        quorums.iter().map(move |quorum| {
+            quorum.test(
+                &format!("state {state}: {files}"),
+                search,
+                quorum.state(state),
+            )
+        })
     });
     tests.collect()
 }
@@ -297,18 +301,18 @@ fn crashes(quorums: [Scripts; 2]) -> Vec<Test> {
 }
 
 fn upgrades(quorums: [Scripts; 2], earlier: &[Release]) -> Vec<Test> {
-    let upgrade = |it: Scripts, old, search| {
-        it.test(
+    let upgrade = |quorum: Scripts, old, search| {
+        quorum.test(
             &format!("from {old}, back, and up again"),
             search,
-            it.upgrade(old),
+            quorum.upgrade(old),
         )
     };
     let mut tests = Vec::new();
     for &old in earlier {
-        tests.extend(quorums.map(|it| upgrade(it, old, Seeds)));
+        tests.extend(quorums.map(|quorum| upgrade(quorum, old, Seeds)));
         let title = format!("a new cluster back to {old}");
-        tests.extend(quorums.map(|it| it.test(&title, Seeds, it.rollback(old))));
+        tests.extend(quorums.map(|quorum| quorum.test(&title, Seeds, quorum.rollback(old))));
     }
     let [_, dynamic] = quorums;
     tests.push(upgrade(dynamic, dynamic.previous, CrashPoints));
@@ -326,12 +330,12 @@ fn controls(scripts: Scripts) -> Vec<Test> {
         (
             "state 3, and the drafts' literal text: written records are written again",
             Seeds,
-            scripts.with_rule(|it| it.state(3), "rewrite=EvenIfWritten"),
+            scripts.with_rule(|quorum| quorum.state(3), "rewrite=EvenIfWritten"),
         ),
         (
             "state 4, and bootstrap.checkpoint wins",
             Seeds,
-            scripts.with_rule(|it| it.state(4), "both_files=LegacyFile"),
+            scripts.with_rule(|quorum| quorum.state(4), "both_files=LegacyFile"),
         ),
         (
             "state 3, and a server of the previous release",

@@ -121,7 +121,8 @@ mod signals {
 
     #[test]
     fn explore_exits_on_a_signal_with_every_profile() {
-        let profiles = Profile::all().map(|it| format!("--profile {} --kafka 4.4.0", it.name()));
+        let profiles =
+            Profile::all().map(|profile| format!("--profile {} --kafka 4.4.0", profile.name()));
         for profile in profiles.chain(["--from 4.3.1".to_owned()]) {
             let explore = format!("explore {profile} --new-only --seeds 1..1000000");
             let summary = run_and_interrupt(&Workdir::new(), &explore);

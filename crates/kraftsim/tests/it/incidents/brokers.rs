@@ -143,9 +143,10 @@ fn a_partition_only_on_a_restored_disk_is_unchecked() {
     assert_eq!(messages["state"], "unchecked");
     // The other brokers were killed, so their disks may be as old, unless they have more records.
     let unknown = list(&messages["unknown"]).iter();
-    let restored = unknown.filter(|it| it["reason"] != "no-clean-shutdown");
-    let names: std::collections::BTreeSet<_> =
-        restored.map(|it| it["partition"].as_str()).collect();
+    let restored = unknown.filter(|replica| replica["reason"] != "no-clean-shutdown");
+    let names: std::collections::BTreeSet<_> = restored
+        .map(|replica| replica["partition"].as_str())
+        .collect();
     assert_eq!(names.len(), 5);
 }
 
@@ -162,7 +163,7 @@ fn brokers_that_cannot_replicate_are_unhealthy() {
         let incident = cluster_after(script);
         let document = incident.json(&format!("diagnose {OPTIONS}"));
         assert!(causes(&document).contains(&"configuration"), "{script}");
-        let accepts = |it| satisfies(&incident, &format!("{it} --accept configuration"));
+        let accepts = |options| satisfies(&incident, &format!("{options} --accept configuration"));
         assert!(
             !satisfies(&incident, "active") && !accepts("available") && accepts("active"),
             "{script}"

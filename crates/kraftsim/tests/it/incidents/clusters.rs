@@ -25,8 +25,14 @@ fn write_properties(dir: &Workdir, id: i32, more: &str) {
     dir.shell(&format!("tar -xzf host-{id}.tar.gz manifest.json"));
     let manifest: Value = serde_json::from_str(&dir.read("manifest.json")).unwrap();
     let properties = list(&manifest["configuration"]["properties"]).iter();
-    let lines =
-        properties.filter_map(|it| Some([it["key"].as_str()?, "=", it["value"].as_str()?, "\n"]));
+    let lines = properties.filter_map(|property| {
+        Some([
+            property["key"].as_str()?,
+            "=",
+            property["value"].as_str()?,
+            "\n",
+        ])
+    });
     dir.write(
         "new.properties",
         lines.flatten().chain([more]).collect::<String>(),
@@ -44,8 +50,8 @@ fn kinds(document: &Value) -> Vec<&str> {
 /// The nodes that the first procedure stops or starts; null stands for all.
 fn nodes_with(action: &str, diagnosis: &Value) -> Value {
     let commands = list(&diagnosis["procedures"][0]["commands"]).iter();
-    let selected = commands.filter(|it| it["action"] == action);
-    selected.map(|it| it["node"].clone()).collect()
+    let selected = commands.filter(|command| command["action"] == action);
+    selected.map(|command| command["node"].clone()).collect()
 }
 
 #[test]
@@ -92,7 +98,7 @@ fn a_start_that_crashes_running_nodes_is_predicted_and_repaired_without_them() {
         ["start-later", "unhealthy"]
     );
     assert_eq!(
-        ["stop", "start"].map(|it| nodes_with(it, &diagnosis)),
+        ["stop", "start"].map(|action| nodes_with(action, &diagnosis)),
         [json!([1]), json!([1])]
     );
 }
@@ -130,8 +136,10 @@ fn the_gate_fails_at_the_step_that_gives_any_broker_a_deleting_retention() {
         let steps = "--then-config 1=new.properties --roll 4.4.0";
         let rehearsal = dir.json(&format!("rehearse {ALL} --seeds 1 {steps} {GATE}"));
         let problems = list(&rehearsal["verdict"]["problems"]).iter();
-        let failures = problems.filter(|it| it["status"] == "unhealthy");
-        failures.map(|it| it["step"].clone()).collect::<Value>()
+        let failures = problems.filter(|problem| problem["status"] == "unhealthy");
+        failures
+            .map(|problem| problem["step"].clone())
+            .collect::<Value>()
     };
     assert_eq!(
         [168, 168 * 3_600_000].map(failing_steps),
@@ -147,11 +155,11 @@ fn a_replaced_disk_needs_neither_an_outage_nor_an_election() {
     dir.run_ok("collect -c new.properties -o host-2.tar.gz");
     let diagnosis = dir.json(&format!("diagnose {ALL} --seeds 2 --now 2027-01-04"));
     assert_eq!(
-        ["stop", "start"].map(|it| nodes_with(it, &diagnosis)),
+        ["stop", "start"].map(|action| nodes_with(action, &diagnosis)),
         [json!([2]), json!([2])]
     );
     let mut commands = list(&diagnosis["procedures"][0]["commands"]).iter();
-    assert!(commands.all(|it| it["until"] != "partition-leaders"));
+    assert!(commands.all(|command| command["until"] != "partition-leaders"));
 }
 
 /// Node 1 is outside the ISRs. Its log may be stale, so the age of its records shows nothing.
@@ -208,8 +216,8 @@ fn lost_ranges_name_only_the_nodes_that_have_them() {
     let diagnosis = diagnose("power-cut");
     let losses = list(&diagnosis["verdict"]["messages"]["losses"]).iter();
     let ranges = losses
-        .filter(|it| it["partition"] == "clicks-2" && it["certain"] == true)
-        .map(|it| json!([it["first_offset"], it["last_offset"], it["held_by"]]));
+        .filter(|loss| loss["partition"] == "clicks-2" && loss["certain"] == true)
+        .map(|loss| json!([loss["first_offset"], loss["last_offset"], loss["held_by"]]));
     assert_eq!(
         ranges.collect::<Value>(),
         json!([[201, 214, []], [193, 200, [2]]])
@@ -222,9 +230,9 @@ fn a_survivor_that_has_voted_for_itself_is_started_twice() {
         .json("diagnose host-1.tar.gz --on 3.9.2 --seeds 2 --jobs 1 --accept KAFKA-18106");
     assert_eq!(diagnosis["procedures"][0]["kind"], "shrink-quorum");
     let commands = list(&diagnosis["procedures"][0]["commands"]).iter();
-    let starts = commands.filter(|it| it["action"] == "start");
+    let starts = commands.filter(|command| command["action"] == "start");
     let starts: Value = starts
-        .map(|it| json!([it["node"], it["after_exit"]]))
+        .map(|command| json!([command["node"], command["after_exit"]]))
         .collect();
     assert_eq!(starts, json!([[1, null], [1, true]]));
 }

@@ -226,7 +226,9 @@ fn a_killed_broker_is_doubted_if_the_disk_of_another_is_too_old() {
     let is_doubted = || {
         let verdict = cluster.verdict("");
         let mut unknown = super::list(&verdict["messages"]["unknown"]).iter();
-        unknown.any(|one| one["partition"] == "alone-0" && one["reason"] == "restored-disks")
+        unknown.any(|replica| {
+            replica["partition"] == "alone-0" && replica["reason"] == "restored-disks"
+        })
     };
     assert!(!is_doubted());
     cluster.0.shell("rm k/c/node-11/data/.kafka_cleanshutdown");

@@ -112,8 +112,10 @@ fn the_library_accepts_a_known_bug_by_name() {
     let status = |names: &[&str]| {
         let request = names
             .iter()
-            .fold(request.clone(), |it, name| it.accept(name));
-        rehearse(&request).ok().map(|it| it.verdict().exit_status())
+            .fold(request.clone(), |request, name| request.accept(name));
+        rehearse(&request)
+            .ok()
+            .map(|report| report.verdict().exit_status())
     };
     assert_eq!(status(&[BUG]), Some(0));
     for names in [&[][..], &["none"], &["KAFKA-18106"]] {

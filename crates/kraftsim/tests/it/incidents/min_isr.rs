@@ -102,7 +102,8 @@ impl Cluster {
         }
         for problem in of_kind(&verdict["problems"]) {
             let mut overrides = list(&problem["overrides"]).iter();
-            let lowers = overrides.any(|it| it["in_force"].as_i64() < it["replaced"].as_i64());
+            let lowers =
+                overrides.any(|config| config["in_force"].as_i64() < config["replaced"].as_i64());
             assert_eq!(
                 problem["status"],
                 if lowers { "unhealthy" } else { "warning" }

@@ -91,8 +91,9 @@ fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
         let words = steps.iter().map(|(step, id)| format!("--{step} {id}"));
         let plan = words.join(" ");
         let messages = &rehearse(&incident, "4.4.0", &plan)["messages"];
-        let is_doubt =
-            |it: &Value| it["partition"] == "orders-0" && it["reason"] != "no-clean-shutdown";
+        let is_doubt = |replica: &Value| {
+            replica["partition"] == "orders-0" && replica["reason"] != "no-clean-shutdown"
+        };
         let mentions = |key: &str| list(&messages[key]).iter().any(is_doubt);
         let is_kept = !mentions("losses") && !mentions("unknown");
         let is_served = !holders.running.is_disjoint(&holders.with_records);

@@ -240,7 +240,11 @@ fn a_disk_without_the_shutdown_of_its_broker_is_too_old() {
     let document = Incident::new("seed-70017")
         .json("diagnose --on 4.3.1 --now 2027-01-02T03:00:00Z --seeds 1");
     let unknown = list(&document["verdict"]["messages"]["unknown"]);
-    assert!(unknown.iter().any(|one| one["partition"] == "logs-0"));
+    assert!(
+        unknown
+            .iter()
+            .any(|replica| replica["partition"] == "logs-0")
+    );
 }
 
 /// Both brokers got `log.cleanup.policy=compact`, and real Kafka removed the first five messages of these partitions.
@@ -251,9 +255,9 @@ fn messages_that_a_setting_can_clean_away_are_unknown() {
     let unknown = || {
         let document = incident.json("diagnose --on 4.3.1 --now 2027-01-02T05:30:00Z --seeds 1");
         let replicas = list(&document["verdict"]["messages"]["unknown"]).iter();
-        let replicas = replicas.filter(|one| one["reason"] == "retention-changes");
+        let replicas = replicas.filter(|replica| replica["reason"] == "retention-changes");
         replicas
-            .map(|one| one["partition"].as_str().unwrap().to_owned())
+            .map(|replica| replica["partition"].as_str().unwrap().to_owned())
             .collect::<Vec<_>>()
     };
     let gate = "rehearse --on 4.3.1 --now 2027-01-02T05:30:00Z --seeds 1 --require no-loss";
@@ -285,7 +289,10 @@ fn the_disk_of_a_leader_without_its_epoch_is_too_old() {
         .json("diagnose --on 4.4.0 --now 2027-01-02T03:00:00Z --seeds 1");
     let unknown = list(&document["verdict"]["messages"]["unknown"]);
     for name in ["orders-0", "logs-0", "logs-1", "logs-2"] {
-        assert!(unknown.iter().any(|one| one["partition"] == name), "{name}");
+        assert!(
+            unknown.iter().any(|replica| replica["partition"] == name),
+            "{name}"
+        );
     }
 }
 

@@ -35,8 +35,10 @@ fn an_offline_partition_waits_only_for_a_broker_that_can_lead_it() {
     let fenced = |commands: &str| {
         let verdict = verdict(&cluster(commands), "diagnose", &[1]);
         let problems = list(&verdict["problems"]).iter();
-        let fenced = problems.filter(|it| it["kind"] == "fenced-brokers");
-        fenced.map(|it| it["text"].clone()).collect::<Value>()
+        let fenced = problems.filter(|problem| problem["kind"] == "fenced-brokers");
+        fenced
+            .map(|problem| problem["text"].clone())
+            .collect::<Value>()
     };
     let (awaited, other) = (
         "1 partition is offline until broker 11 returns",

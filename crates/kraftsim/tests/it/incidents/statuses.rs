@@ -42,7 +42,7 @@ pub(super) fn check(dir: &Workdir, line: &str, label: &str) -> (String, Value) {
 
 /// The option that the output offers.
 fn offered(text: &str) -> &str {
-    let option = text.lines().find_map(|it| it.strip_prefix("to accept"));
+    let option = text.lines().find_map(|line| line.strip_prefix("to accept"));
     option.unwrap_or_else(|| panic!("{text}")).trim()
 }
 
@@ -251,7 +251,7 @@ mod recorded {
         let lost = run["lost"].as_object().unwrap().values();
         let mut lists = lost.chain([&run["offline"], &held["gone"], &held["diminished"]]);
         nodes.any(|state| state != "serving")
-            || lists.any(|it| *it != json!([]) && *it != json!({}))
+            || lists.any(|list| *list != json!([]) && *list != json!({}))
     }
 
     /// Outside the long tier, this takes only the incidents without a mistake, and every tenth other.

@@ -49,7 +49,7 @@ fn warnings(report: &Value) -> usize {
     let kinds = strings_at(&report["verdict"]["problems"], "kind");
     kinds
         .iter()
-        .filter(|it| **it == "stranded-partitions")
+        .filter(|kind| **kind == "stranded-partitions")
         .count()
 }
 

@@ -34,7 +34,7 @@ fn mixed(new: &[i32], old: &[i32]) -> String {
 
 fn status_of_voter_sets(document: &Value) -> Option<&str> {
     let mut problems = list(&document["verdict"]["problems"]).iter();
-    problems.find(|it| it["text"] == "the voter sets of the nodes allow two leaders")?["status"]
+    problems.find(|problem| problem["text"] == "the voter sets of the nodes allow two leaders")?["status"]
         .as_str()
 }
 
@@ -50,8 +50,9 @@ fn the_former_voters_join_the_survivor_one_at_a_time() {
     let procedure = &document["procedures"][0];
     assert_eq!(procedure["lossless"], true, "{procedure}");
     let steps = list(&procedure["commands"]).iter();
-    let steps = steps.filter(|it| !["stop", "backup"].contains(&it["action"].as_str().unwrap()));
-    let steps: Vec<_> = steps.map(|it| it["action"].as_str().unwrap()).collect();
+    let steps =
+        steps.filter(|step| !["stop", "backup"].contains(&step["action"].as_str().unwrap()));
+    let steps: Vec<_> = steps.map(|step| step["action"].as_str().unwrap()).collect();
     assert_eq!(steps[..10], ["start", "wait"].repeat(5), "{procedure}");
     assert_eq!(steps.len(), 14, "four voters are added: {procedure}");
     for procedure in list(&document["procedures"]) {
@@ -107,6 +108,9 @@ fn a_procedure_that_hits_a_known_bug_is_offered_only_if_the_bug_is_accepted() {
         let document = diagnose(options);
         assert_eq!(document["procedures"], json!([]), "{options}");
         let reasons = strings_at(&document["rejected_procedures"], "description");
-        assert!(reasons.iter().any(|it| it.ends_with(advice)), "{reasons:?}");
+        assert!(
+            reasons.iter().any(|reason| reason.ends_with(advice)),
+            "{reasons:?}"
+        );
     }
 }

@@ -94,5 +94,9 @@ impl Masker {
 /// A renamed copy, such as `meta.properties.bak`, has the kind of its original.
 fn kind_of(name: &str) -> FileKind {
     let mut originals = [config::meta_properties::FILE_NAME, legacy::FILE_NAME].into_iter();
-    FileKind::from_name(originals.find(|one| name.starts_with(one)).unwrap_or(name))
+    FileKind::from_name(
+        originals
+            .find(|original| name.starts_with(original))
+            .unwrap_or(name),
+    )
 }

@@ -151,12 +151,12 @@ impl Script<'_> {
     fn cluster_check(&self, id: NodeId, meta_file: &str) -> Option<String> {
         let accepted = self.accepted_cluster_ids(id);
         // The awk program reads only printable ASCII exactly.
-        let is_known = |one: &String| {
-            one != UNKNOWN_CLUSTER_ID && one.bytes().all(|byte| byte.is_ascii_graphic())
+        let is_known = |path: &String| {
+            path != UNKNOWN_CLUSTER_ID && path.bytes().all(|byte| byte.is_ascii_graphic())
         };
         let named: Vec<_> = accepted
             .iter()
-            .filter(|one| !one.is_empty())
+            .filter(|part| !part.is_empty())
             .cloned()
             .collect();
         if named.is_empty() || !named.iter().all(is_known) {
@@ -165,7 +165,7 @@ impl Script<'_> {
         // The prefix keeps an id from being a reserved word of the shell.
         let patterns: Vec<_> = accepted
             .iter()
-            .map(|one| format!("/{}", quoted(one)))
+            .map(|part| format!("/{}", quoted(part)))
             .collect();
         let message = quoted(&format!(
             "nothing was changed: this block is for the host of node {id}, with the cluster id {}, which {meta_file} does not have",

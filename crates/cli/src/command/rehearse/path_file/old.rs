@@ -31,7 +31,7 @@ pub(super) fn read_line(reader: &mut Reader<'_>, line: &str) -> Result<(), Diagn
         let Err(reason) = read_option(reader, name, value) else {
             return Ok(());
         };
-        let is_only_option = !SHARED_NAMES.split_whitespace().any(|it| it == name)
+        let is_only_option = !SHARED_NAMES.split_whitespace().any(|shared| shared == name)
             || name == "roll" && begins_with_ids;
         let resembles_option =
             rest.is_empty() || first.contains('=') || name == "roll" && first.contains('.');

@@ -159,8 +159,8 @@ impl Reader<'_> {
         let step = PathStep::parse(&text).map_err(|problem| {
             let (name, _) = name_and_rest(line);
             let options = self.parser.names.iter().map(String::as_str);
-            let option = nearest(name, options.chain(step_names().map(|it| it as &str)));
-            match option.filter(|it| problem.span == (0..name.len()) && *it != name) {
+            let option = nearest(name, options.chain(step_names().map(|step| step as &str)));
+            match option.filter(|option| problem.span == (0..name.len()) && *option != name) {
                 Some(option) => {
                     Diagnosis::new(format!("`{name}` is neither an option nor a command"))
                         .advice(format!("did you mean `{option}`?"))

@@ -75,7 +75,7 @@ mod tests {
     #[test]
     fn neighbours_merge_along_every_axis() {
         let answers = b"aabaabcba";
-        let rows = merge(&[3, 3], &|one, other| answers[one] == answers[other]);
+        let rows = merge(&[3, 3], &|first, other| answers[first] == answers[other]);
         let members: Vec<_> = rows.iter().map(|row| &row.members[..]).collect();
         assert_eq!(members, [&[0, 1, 3, 4][..], &[2, 5], &[6], &[7], &[8]]);
         assert_eq!(rows[0].ranges, [0..=1, 0..=1]);
