@@ -2,6 +2,7 @@
 
 mod answer;
 mod deployment;
+mod details;
 mod script;
 
 use std::collections::BTreeSet;
