@@ -6,7 +6,7 @@ use disk::{Disk, EntryKind, path};
 use engine::observer::LogBatches;
 use raft_log::batch::{Batch, read_batches};
 use raft_log::log::METADATA_LOG_DIR_NAME;
-use raft_log::{legacy, partition_metadata};
+use raft_log::partition_metadata;
 use world::SimDisk;
 
 const MAX_PRINTED_TEXT_BYTES: usize = 4096;
@@ -30,11 +30,6 @@ pub struct NodeFile {
 impl NodeFile {
     pub fn is_meta_properties(&self) -> bool {
         path::file_name(&self.name) == meta_properties::FILE_NAME
-    }
-
-    /// Whether this is `bootstrap.checkpoint`, from which releases up to 4.3 read their bootstrap records.
-    pub fn is_legacy_file(&self) -> bool {
-        path::file_name(&self.name) == legacy::FILE_NAME
     }
 
     /// The content, if this is one of Kafka's small text files; otherwise `None`.

@@ -27,11 +27,6 @@ impl Setting {
         }
     }
 
-    /// Formats an assignment to this setting as `NAME=value`.
-    pub fn assignment(&self, value: &str) -> String {
-        format!("{}={value}", self.name)
-    }
-
     /// Whether `name` is a key in a Java properties file, as opposed to an environment variable.
     pub fn is_property(&self) -> bool {
         self.is_property

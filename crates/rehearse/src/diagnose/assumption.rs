@@ -104,11 +104,6 @@ impl Assumption {
             )
     }
 
-    /// An alias for [`Self::is_needed_for_quorum`].
-    pub fn decides_leader(&self) -> bool {
-        self.is_needed_for_quorum()
-    }
-
     /// Whether no leader can be elected if the assumption is wrong.
     pub fn is_needed_for_quorum(&self) -> bool {
         match self {
