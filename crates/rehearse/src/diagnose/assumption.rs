@@ -3,6 +3,7 @@
 use std::fmt;
 
 use engine::describe::nodes;
+use itertools::Itertools as _;
 use records::NodeId;
 use releases::Release;
 
@@ -103,11 +104,6 @@ impl Assumption {
             )
     }
 
-    /// An alias for [`Self::is_needed_for_quorum`].
-    pub fn decides_leader(&self) -> bool {
-        self.is_needed_for_quorum()
-    }
-
     /// Whether no leader can be elected if the assumption is wrong.
     pub fn is_needed_for_quorum(&self) -> bool {
         match self {
@@ -141,7 +137,7 @@ impl fmt::Display for Assumption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let list = |role: &str, addresses: &[(NodeId, String)]| {
             let entry = |(id, address): &(NodeId, String)| format!("{role} {id} at {address}");
-            addresses.iter().map(entry).collect::<Vec<_>>().join(", ")
+            addresses.iter().map(entry).join(", ")
         };
         match self {
             Self::VoterAddresses { addresses, .. } => {

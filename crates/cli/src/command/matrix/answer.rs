@@ -5,15 +5,17 @@ use std::collections::BTreeMap;
 
 use engine::describe::counted;
 use engine::judge::Batch;
+use itertools::join;
 use rehearse::PhaseVerdict;
 use scenario::action::QuorumKind;
 use summary::{Block, Summary};
-use upgrade::matrix::{CellOutcome, DirectoryState, Matrix};
 
+use super::cell::CellOutcome;
+use super::fixture::DirectoryState;
+use super::grid::Matrix;
 use super::table::{Grid, Wording};
 use super::verdicts::Verdicts;
 use crate::command::checks::skip_blocks;
-use crate::output::join;
 use crate::problems::{ProblemDescription, acceptance_steps};
 use crate::verdict::headline;
 

@@ -4,20 +4,23 @@ use std::path::Path;
 
 use engine::observer::{JournalEntry, JournalEvent};
 use invariants::SourceKind;
+use itertools::join;
 use rayon::prelude::*;
 use rehearse::PhaseVerdict;
 use releases::{Release, RuleSet};
 use scenario::action::QuorumKind;
 use terminal::Diagnosis;
-use upgrade::matrix::{Cell, CellOutcome, DirectoryState, Matrix, releases_supporting};
 use viewer::{Grid, GridCell, GridRow};
 
+use super::cell::{Cell, CellOutcome};
+use super::fixture::DirectoryState;
+use super::grid::{Matrix, releases_supporting};
 use super::scenarios::Row;
 use super::table::written_records;
 use super::verdicts::{CellVerdict, Verdicts};
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::report::RunReport;
-use crate::output::{join, strings};
+use crate::output::strings;
 
 const GRID_NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
                     come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::nodes;
+use itertools::join;
 use node_input::given::InputNode;
 use node_input::rehearsal::{ClusterFiles, LoadedCluster};
 use records::NodeId;
@@ -12,7 +13,7 @@ use summary::Block;
 use terminal::{CommandError, Console, Diagnosis};
 
 use super::args::CopiesArgs;
-use crate::output::{join, node_numbers};
+use crate::output::node_numbers;
 
 /// Reads the nodes, and builds the plans that start them and then apply `steps`. `warnings` may explain an error, too.
 pub(in crate::command) fn read(
@@ -53,7 +54,11 @@ pub(in crate::command) fn with_warnings<T>(
 /// The nodes whose archives record that Kafka was not running.
 pub(in crate::command) fn stopped_nodes(cluster: &LoadedCluster) -> Vec<NodeId> {
     let sources = cluster.sources.iter();
-    let stopped = sources.filter(|source| source.collection.is_some_and(|it| !it.was_running));
+    let stopped = sources.filter(|source| {
+        source
+            .collection
+            .is_some_and(|collection| !collection.was_running)
+    });
     let ids: BTreeSet<NodeId> = stopped.map(InputNode::node).collect();
     Vec::from_iter(ids)
 }

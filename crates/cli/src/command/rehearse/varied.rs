@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
+use itertools::join;
 use rehearse::verdict::{Problem, ProblemKind, Status, Verdict};
 use summary::Block;
 use terminal::{CommandError, Console, Diagnosis, Exit};
@@ -14,7 +15,6 @@ use super::steps::Source;
 use super::{RehearseArgs, answer};
 use crate::command::run::html::repeat_command;
 use crate::command::run::table::{Cell, FORMAT_REFUSED, Table};
-use crate::output::join;
 use crate::vary::{Variant, VaryArgs};
 
 /// The options that the command for one combination lacks, each with whether it takes a value.
@@ -118,7 +118,12 @@ fn cause(verdict: &Verdict) -> String {
             .problems
             .iter()
             .filter(|problem| is_selected(problem));
-        let names = problems.map(|it| it.kind.accept_name().unwrap_or(it.kind.name().to_owned()));
+        let names = problems.map(|problem| {
+            problem
+                .kind
+                .accept_name()
+                .unwrap_or(problem.kind.name().to_owned())
+        });
         join(names.collect::<BTreeSet<_>>(), ", ")
     };
     let failures = names(|problem| problem.is_failure() || problem.kind.prevents_verdict());

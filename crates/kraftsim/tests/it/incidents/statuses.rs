@@ -1,5 +1,6 @@
 //! Tests the exit status of `rehearse` and `diagnose`, what `--accept` changes, and when there is no verdict.
 
+use itertools::Itertools as _;
 use serde_json::{Value, json};
 
 use crate::workdir::{Workdir, assert_contains, list};
@@ -41,7 +42,7 @@ pub(super) fn check(dir: &Workdir, line: &str, label: &str) -> (String, Value) {
 
 /// The option that the output offers.
 fn offered(text: &str) -> &str {
-    let option = text.lines().find_map(|it| it.strip_prefix("to accept"));
+    let option = text.lines().find_map(|line| line.strip_prefix("to accept"));
     option.unwrap_or_else(|| panic!("{text}")).trim()
 }
 
@@ -250,7 +251,7 @@ mod recorded {
         let lost = run["lost"].as_object().unwrap().values();
         let mut lists = lost.chain([&run["offline"], &held["gone"], &held["diminished"]]);
         nodes.any(|state| state != "serving")
-            || lists.any(|it| *it != json!([]) && *it != json!({}))
+            || lists.any(|list| *list != json!([]) && *list != json!({}))
     }
 
     /// Outside the long tier, this takes only the incidents without a mistake, and every tenth other.
@@ -268,9 +269,7 @@ mod recorded {
                 continue;
             }
             let incident = Incident::new(name);
-            let arguments = strings(&recording["arguments"])
-                .collect::<Vec<_>>()
-                .join(" ");
+            let arguments = strings(&recording["arguments"]).join(" ");
             for command in ["rehearse", "diagnose"] {
                 let status = |seeds| {
                     incident.exit_code(&format!("{command} --jobs 1 --seeds {seeds} {arguments}"))

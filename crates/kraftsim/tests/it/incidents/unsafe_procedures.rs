@@ -1,6 +1,7 @@
 //! Tests that `diagnose` offers no procedure that violates an invariant, and names voter sets that allow two leaders.
 #![cfg(feature = "full-tests")]
 
+use itertools::Itertools as _;
 use serde_json::{Value, json};
 
 use super::{Incident, causes, strings_at};
@@ -33,7 +34,7 @@ fn mixed(new: &[i32], old: &[i32]) -> String {
 
 fn status_of_voter_sets(document: &Value) -> Option<&str> {
     let mut problems = list(&document["verdict"]["problems"]).iter();
-    problems.find(|it| it["text"] == "the voter sets of the nodes allow two leaders")?["status"]
+    problems.find(|problem| problem["text"] == "the voter sets of the nodes allow two leaders")?["status"]
         .as_str()
 }
 
@@ -49,8 +50,9 @@ fn the_former_voters_join_the_survivor_one_at_a_time() {
     let procedure = &document["procedures"][0];
     assert_eq!(procedure["lossless"], true, "{procedure}");
     let steps = list(&procedure["commands"]).iter();
-    let steps = steps.filter(|it| !["stop", "backup"].contains(&it["action"].as_str().unwrap()));
-    let steps: Vec<_> = steps.map(|it| it["action"].as_str().unwrap()).collect();
+    let steps =
+        steps.filter(|step| !["stop", "backup"].contains(&step["action"].as_str().unwrap()));
+    let steps: Vec<_> = steps.map(|step| step["action"].as_str().unwrap()).collect();
     assert_eq!(steps[..10], ["start", "wait"].repeat(5), "{procedure}");
     assert_eq!(steps.len(), 14, "four voters are added: {procedure}");
     for procedure in list(&document["procedures"]) {
@@ -78,9 +80,7 @@ fn voter_sets_are_named_only_if_both_sides_can_win() {
 #[test]
 fn a_node_that_cannot_start_is_no_second_leader() {
     let recording = super::read_recording("seed-1135").unwrap();
-    let arguments = super::strings(&recording["arguments"])
-        .collect::<Vec<_>>()
-        .join(" ");
+    let arguments = super::strings(&recording["arguments"]).join(" ");
     let document = Incident::new("seed-1135").json(&format!("rehearse --seeds 1 {arguments}"));
     assert_eq!(status_of_voter_sets(&document), None);
 }
@@ -90,9 +90,7 @@ fn a_node_that_cannot_start_is_no_second_leader() {
 fn a_procedure_that_hits_a_known_bug_is_offered_only_if_the_bug_is_accepted() {
     let incident = Incident::new("seed-114");
     let recording = super::read_recording("seed-114").unwrap();
-    let arguments = super::strings(&recording["arguments"])
-        .collect::<Vec<_>>()
-        .join(" ");
+    let arguments = super::strings(&recording["arguments"]).join(" ");
     let diagnose = |options| incident.json(&format!("diagnose --seeds 2 {arguments}{options}"));
     let accepted = diagnose(" --accept KAFKA-18106");
     assert_eq!(accepted["procedures"][0]["kind"], "move-aside");
@@ -110,6 +108,9 @@ fn a_procedure_that_hits_a_known_bug_is_offered_only_if_the_bug_is_accepted() {
         let document = diagnose(options);
         assert_eq!(document["procedures"], json!([]), "{options}");
         let reasons = strings_at(&document["rejected_procedures"], "description");
-        assert!(reasons.iter().any(|it| it.ends_with(advice)), "{reasons:?}");
+        assert!(
+            reasons.iter().any(|reason| reason.ends_with(advice)),
+            "{reasons:?}"
+        );
     }
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use itertools::join;
 use node_input::rehearsal::of_problem;
 use rehearse::planning::{Entry, PathLine, PathStep, Setup};
 use scenario::rule_file::{is_rule_file, release_words};
@@ -12,7 +13,6 @@ use terminal::Diagnosis;
 use super::super::args::RehearseArgs;
 use super::super::settings::{SettingParser, resolve_files};
 use super::super::steps::{self, Steps, is_step, step_names};
-use crate::output::join;
 
 /// The most commands of a file. Those in a `repeat` count once for each repetition.
 pub(super) const MAX_COMMANDS: usize = 1_000;
@@ -159,8 +159,8 @@ impl Reader<'_> {
         let step = PathStep::parse(&text).map_err(|problem| {
             let (name, _) = name_and_rest(line);
             let options = self.parser.names.iter().map(String::as_str);
-            let option = nearest(name, options.chain(step_names().map(|it| it as &str)));
-            match option.filter(|it| problem.span == (0..name.len()) && *it != name) {
+            let option = nearest(name, options.chain(step_names().map(|step| step as &str)));
+            match option.filter(|option| problem.span == (0..name.len()) && *option != name) {
                 Some(option) => {
                     Diagnosis::new(format!("`{name}` is neither an option nor a command"))
                         .advice(format!("did you mean `{option}`?"))
