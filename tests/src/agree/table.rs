@@ -122,7 +122,7 @@ const INTRODUCTION: &str = "\
 # Agreement: golden cases
 
 Each case in `tests/golden` is a set of log directories, with the recorded behaviour of Kafka's servers and tools on it.
-[Validation](../validation.md#golden-cases) describes the comparison. This page is generated, and a test checks that it is current:
+[Comparisons](../../oracle/COMPARISONS.md#golden-cases) describes the comparison. This page is generated, and a test checks that it is current:
 
     cargo xtask agree --table tests/golden
 ";

@@ -103,7 +103,7 @@ const INTRODUCTION: &str = "\
 # Agreement: cluster histories
 
 Each case in `tests/lived` is the recorded history of a real Kafka cluster. kraftsim replays it, and is compared after every action.
-[Validation](../validation.md#cluster-histories) describes the method. This page is generated, and a test checks that it is current:
+[Comparisons](../../oracle/COMPARISONS.md#cluster-histories) describes the method. This page is generated, and a test checks that it is current:
 
     cargo xtask agree --lived --table tests/lived
 

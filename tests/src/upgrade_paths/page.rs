@@ -85,7 +85,7 @@ const INTRODUCTION: &str = "\
 # Agreement: upgrade paths
 
 Three real controllers ran each path below, and `kraftsim rehearse` must predict the outcome. The last column is the first simulated
-schedule that matches. [Validation](../validation.md#upgrade-paths) describes the method. This page is generated, and a test checks
+schedule that matches. [Comparisons](../../oracle/COMPARISONS.md#upgrade-paths) describes the method. This page is generated, and a test checks
 that it is current:
 
     cargo xtask paths --table tests/paths

@@ -1,11 +1,12 @@
-//! Tests that each hex dump in `docs/formats.md` matches the recorded file that the dump cites.
+//! Tests that each hex dump in `oracle/COMPARISONS.md` matches the recorded file that the dump cites.
 
 use kraftsim_tests::kafka_files::read_archive;
 use kraftsim_tests::repository::root;
 
 #[test]
 fn documented_bytes_match_the_files() {
-    let page = std::fs::read_to_string(root().join("docs/formats.md")).expect("the page is there");
+    let path = root().join("oracle/COMPARISONS.md");
+    let page = std::fs::read_to_string(path).expect("the page is there");
     let mut block_count = 0;
     for block in page.split("\n```bytes ").skip(1) {
         let (location, rest) = block

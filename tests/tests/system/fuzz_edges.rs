@@ -3,7 +3,7 @@
 //!
 //! `cargo test-full` runs each target with a limited number of random inputs. `BOLERO_RANDOM_TEST_TIME_MS=3600000
 //! BOLERO_RANDOM_ITERATIONS=1000000000 cargo test-full fuzz_edges::TARGET` runs one
-//! target for an hour. docs/validation.md#fuzzing contains the results.
+//! target for an hour. `oracle/COMPARISONS.md#fuzzing` has the command.
 #![cfg(feature = "full-tests")]
 
 use std::fs;

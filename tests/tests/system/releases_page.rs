@@ -1,5 +1,5 @@
-//! Tests that `docs/generated/releases.md` and `docs/invariants.md` match the output of `kraftsim explain`. To regenerate the
-//! former, run `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- releases_page`.
+//! Tests that `docs/generated/releases.md` and `docs/generated/invariants.md` match the output of `kraftsim explain`. To
+//! regenerate them, run `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- releases_page`.
 
 use invariants::{CheckKind, Invariants};
 use kraftsim::Exit;
@@ -7,6 +7,13 @@ use kraftsim_tests::repository;
 use snapbox::{Data, assert_data_eq};
 
 use crate::support::run_captured;
+
+const INVARIANTS_INTRODUCTION: &str = "\
+# Invariants
+
+`kraftsim explain LOG-1` prints one of these, with its source. [Invariants and fault model](../invariants.md) says where they are checked.
+This page is generated, and a test checks that it is current.
+";
 
 #[test]
 fn releases_md_matches_the_output_of_explain() {
@@ -22,9 +29,12 @@ fn releases_md_matches_the_output_of_explain() {
 fn the_manual_defines_every_invariant_as_explain_does() {
     let (exit, out, err) = run_captured(&["explain", "invariants", "--json"]);
     assert_eq!(exit, Exit::Success, "{err}");
-    let page = std::fs::read_to_string(repository::root().join("docs/invariants.md")).unwrap();
-    for kind in [CheckKind::Promise, CheckKind::Conformance] {
-        let document: serde_json::Value = serde_json::from_str(&out).unwrap();
+    let document: serde_json::Value = serde_json::from_str(&out).unwrap();
+    let mut page = INVARIANTS_INTRODUCTION.to_owned();
+    for (kind, heading) in [
+        (CheckKind::Promise, "Promises"),
+        (CheckKind::Conformance, "Conformance checks"),
+    ] {
         let entries = document["invariants"].as_array().unwrap().iter();
         let entries =
             entries.map(|entry| ["invariant", "sentence"].map(|key| entry[key].as_str().unwrap()));
@@ -32,7 +42,9 @@ fn the_manual_defines_every_invariant_as_explain_does() {
             .filter(|[id, _]| Invariants::kind(id) == Some(kind))
             .map(|[id, definition]| ["| ", id, " | ", definition, " |\n"].concat())
             .collect();
-        let table = format!("|---|---|\n{rows}\n");
-        assert!(page.contains(&table), "docs/invariants.md lacks\n{rows}");
+        page.extend(["\n## ", heading, "\n\n| id | definition |\n|---|---|\n"]);
+        page.push_str(&rows);
     }
+    let path = repository::root().join("docs/generated/invariants.md");
+    assert_data_eq!(page, Data::read_from(&path, None).raw());
 }

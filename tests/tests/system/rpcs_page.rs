@@ -43,7 +43,7 @@ fn the_table_has_exactly_the_apis_of_the_code() {
 fn a_wrong_row_is_detected() {
     for (correct_row, wrong_row) in [
         ("| 30 | controller | yes", "| 30 | controller | no"),
-        ("| 32 | controller | no", "| 32 | controller | yes"),
+        ("| 58 | controller | live", "| 58 | controller | yes"),
         ("| 52 | raft", "| 25 | raft"),
     ] {
         assert_ne!(

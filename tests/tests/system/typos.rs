@@ -122,7 +122,7 @@ fn an_unsupported_voter_count_lists_the_valid_counts() {
 }
 
 /// A schedule is a list of JSON commands for `kraftsim drive`. The driver that runs schedules on real Kafka classes accepts most
-/// of these mistakes (see `docs/validation.md#lockstep-comparison`).
+/// of these mistakes (see `oracle/COMPARISONS.md#lockstep-comparison`).
 #[test]
 fn typos_in_a_schedule_are_refused() {
     let init = r#"{"cmd":"init","nodes":[1],"quorum":"static"}"#;

@@ -1,4 +1,4 @@
-//! Checks the table in docs/activation.md that shows what happens when any subset of three voters loses its metadata log.
+//! Checks the table in docs/findings/README.md that shows what happens when any subset of three voters loses its metadata log.
 #![cfg(feature = "full-tests")]
 
 use std::fs;
@@ -137,7 +137,7 @@ fn simulate_loss(
 
 #[test]
 fn the_manual_lists_the_worst_impact_for_every_subset() {
-    let manual = read("docs/activation.md");
+    let manual = read("docs/findings/README.md");
     let seed_count = crate::tier::by_tier(1, 1, 10);
     let releases = [
         Release::V4_4_0,

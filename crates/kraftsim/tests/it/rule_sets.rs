@@ -322,7 +322,7 @@ fn explain_lists_only_the_rules_that_differ() {
     assert_eq!(rules("explain activation").len(), 16);
 }
 
-/// Checks the table on legacy file deletion in docs/activation.md, except for its crash cases.
+/// Checks the table on legacy file deletion in docs/findings/README.md, except for its crash cases.
 #[test]
 fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
     let folder = Folder::new(&[]);

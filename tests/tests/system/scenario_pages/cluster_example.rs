@@ -1,4 +1,4 @@
-//! The first example of `docs/library.md`.
+//! The example of `docs/library.md`.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The second example of `docs/library.md`.
+//! A short outage keeps the leader in a cluster that the library starts in `lan`.
 
 use std::time::Duration;
 
