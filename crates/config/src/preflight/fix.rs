@@ -107,7 +107,8 @@ fn automatic_change<'a>(
             )
         }
         Cause::ListenerStartsLate { listener } => {
-            let listeners = items(property(config, EARLY_START)?, ',').chain([listener.as_str()]);
+            let mut listeners =
+                items(property(config, EARLY_START)?, ',').chain([listener.as_str()]);
             (EARLY_START, listeners.join(","))
         }
         Cause::AuthorizerBlocksVotes { .. } | Cause::ClusterActionDenied { .. } => {
