@@ -83,7 +83,7 @@ pub fn describe_releases(releases: &BTreeMap<NodeId, Release>) -> String {
         return common.to_string();
     }
     let entries = releases.iter();
-    let entries = entries.map(|(id, release)| format!("{release} (node {id})"));
+    let mut entries = entries.map(|(id, release)| format!("{release} (node {id})"));
     entries.join(", ")
 }
 

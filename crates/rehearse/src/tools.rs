@@ -78,7 +78,7 @@ fn status(run: &Run, response: &DescribeQuorumResponse) -> Option<Vec<String>> {
 }
 
 fn replicas_json(replicas: &[ReplicaStateInfo], nodes: &[VoterListeners]) -> String {
-    let rows = replicas.iter().map(|state| {
+    let mut rows = replicas.iter().map(|state| {
         let id = state.replica.id;
         let directory = match directory_id(state) {
             Some(directory) => format!("\"{directory}\""),

@@ -165,8 +165,8 @@ pub(crate) fn insert_argument(insertions: &[(Option<usize>, &[Command])]) -> Str
     let insertions = insertions
         .iter()
         .filter(|(_, commands)| !commands.is_empty());
-    let parts = insertions.map(|(line, commands)| {
-        let lines = commands.iter().map(|command| {
+    let mut parts = insertions.map(|(line, commands)| {
+        let mut lines = commands.iter().map(|command| {
             format!(
                 "{}{command}",
                 if command.allows_try() { "try " } else { "" }

@@ -242,7 +242,7 @@ impl Decoder<'_> {
             Opcode::Tableswitch(table) => hash(&(kind, table.low, table.high)),
             Opcode::Lookupswitch(table) => {
                 let keys = table.match_offsets.iter().map(|(key, _)| key);
-                hash(&(kind, Vec::from_iter(keys)))
+                hash(&(kind, keys.collect::<Vec<_>>()))
             }
             Invokevirtual(method) | Invokeinterface(method, _)
                 if is_object_method(&method.name_and_type) =>
@@ -290,7 +290,12 @@ impl Decoder<'_> {
         let NameAndType { name, descriptor } = &call.name_and_type;
         // The type of a lambda's call lists what it captures, which the preceding instructions show.
         let descriptor = lambda.is_none().then_some(descriptor);
-        let operation = hash(&(&bootstrap.method, Vec::from_iter(others), name, descriptor));
+        let operation = hash(&(
+            &bootstrap.method,
+            others.collect::<Vec<_>>(),
+            name,
+            descriptor,
+        ));
         Some((operation, lambda))
     }
 }

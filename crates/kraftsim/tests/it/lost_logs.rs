@@ -67,7 +67,7 @@ fn simulate_loss(
     } else {
         "initial-controllers"
     };
-    let losses = lost_ids.split(' ').map(|id| match quorum {
+    let mut losses = lost_ids.split(' ').map(|id| match quorum {
         Quorum::Static | Quorum::Dynamic => format!("remove {id}:{LOG}"),
         Quorum::DynamicWithVoters => format!(
             "copy {id}:{ZERO_CHECKPOINT} as zero{id}\nremove {id}:{LOG}\nput zero{id} at {id}:{ZERO_CHECKPOINT}"

@@ -65,7 +65,7 @@ fn is_kept(key: &str) -> bool {
 
 /// Kafka refuses an entry without a colon, so its replacement has none either.
 fn redact_super_users(users: &str) -> String {
-    let entries = users.split(';').map(|entry| match entry {
+    let mut entries = users.split(';').map(|entry| match entry {
         _ if is_principal(entry) => entry,
         _ if entry.contains(':') => UNKNOWN,
         _ => placeholder(entry),

@@ -212,7 +212,7 @@ fn replace_unknown_broker_hosts(values: &mut BTreeMap<String, String>) {
             .then(|| format!("{name}://unresolved.invalid:{port}"))
     };
     if let Some(value) = values.get_mut("advertised.listeners") {
-        let listeners = value
+        let mut listeners = value
             .split(',')
             .map(|listener| replace_host(listener).unwrap_or_else(|| listener.to_owned()));
         *value = listeners.join(",");

@@ -57,7 +57,7 @@ pub(super) fn listeners_with_address(
 ) -> Option<String> {
     let name = server.controller_listener_names.first()?;
     let listeners = server.lines.get(key)?.split(',');
-    let moved = listeners.map(|listener| match listener.trim().split_once("://") {
+    let mut moved = listeners.map(|listener| match listener.trim().split_once("://") {
         Some((listener_name, _)) if listener_name == name => format!("{name}://{address}"),
         _ => listener.to_owned(),
     });

@@ -74,12 +74,12 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
             .any(|(id, _)| old.contains_key(id))
         {
             let voters = server.quorum_voters.iter();
-            let voters = voters.map(|(id, at)| format!("{}@{at}", old.get(id).unwrap_or(id)));
+            let mut voters = voters.map(|(id, at)| format!("{}@{at}", old.get(id).unwrap_or(id)));
             let value = voters.join(",");
             list_edits.push(Edit::set(node, VOTERS, Some(value)));
         }
     }
-    let changes = old
+    let mut changes = old
         .iter()
         .map(|(configured, old)| format!("to {old} in the configuration that has {configured}"));
     let title = format!("set {NODE_ID} back {}", changes.join(", "));

@@ -250,7 +250,7 @@ fn too_few_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
         Some(_) => "running under another directory id",
     };
     let states: BTreeSet<&str> = missing.iter().map(state).collect();
-    let states = states.into_iter().map(|label| {
+    let mut states = states.into_iter().map(|label| {
         let mut ids = missing.clone();
         ids.retain(|id| state(id) == label);
         format!("{} {} {label}", nodes(&ids), verb(ids.len()))

@@ -39,7 +39,7 @@ pub(super) fn recreate_voters(
     });
     let created: Vec<CreatedNode> = created.collect::<Option<_>>()?;
     let first = created.first()?;
-    let ids = created.iter().map(|node| {
+    let mut ids = created.iter().map(|node| {
         format!(
             "node.id={} and directory.id={} at {}",
             node.node, node.directory, node.address

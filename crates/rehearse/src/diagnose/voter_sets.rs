@@ -116,7 +116,7 @@ impl Election<'_> {
 
     fn finding(&self, newer: &NodeFacts, older: &NodeFacts) -> Finding {
         let describe = |facts: &NodeFacts| {
-            let (side, voters) = (self.side_of(facts), join(&facts.voter_ids(), ", "));
+            let (side, voters) = (self.side_of(facts), join(facts.voter_ids(), ", "));
             let verb = if side.len() == 1 { "has" } else { "have" };
             format!("{} {verb} the voters {{{voters}}}", nodes(&side))
         };

@@ -161,7 +161,7 @@ const MAX_LISTED: usize = 6;
 /// Summarizes entities by kind, for example `topic orders; 3 ACLs; the SCRAM user alice`.
 pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
     let all: Vec<&Entity> = entities.iter().collect();
-    let kinds = all.chunk_by(|a, b| a.kind() == b.kind()).map(|kind| {
+    let mut kinds = all.chunk_by(|a, b| a.kind() == b.kind()).map(|kind| {
         let (_, singular, plural) = kind[0].kind_labels();
         let mut names: Vec<String> = kind.iter().map(|entity| entity.name()).collect();
         names.dedup();

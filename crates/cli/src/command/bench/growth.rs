@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
 use engine::playback::{self, InputFiles, Options};
+use itertools::Itertools as _;
 use search::ScenarioInputs;
 use serde::Serialize;
 use summary::Table;
@@ -98,7 +99,7 @@ pub(super) struct Growth {
 
 impl Dimension {
     fn scenario(&self, size: u64) -> String {
-        let ids = crate::output::join((101..).take(size as usize), " ");
+        let ids = (101..).take(size as usize).join(" ");
         let mut text = format!(
             "version 5\n{}\nformat all\nstart all\nrun until stable\n",
             self.header.replace("IDS", &ids)
@@ -126,7 +127,7 @@ impl Dimension {
                 &text,
             )?;
         }
-        let values = crate::output::join((1..=size).map(|number| format!("{number}ms")), ",");
+        let values = (1..=size).map(|number| format!("{number}ms")).join(",");
         let arguments = arguments
             .replace(" N", &format!(" {size}"))
             .replace("VALUES", &values);

@@ -182,7 +182,7 @@ fn fault_bounds(bounds: Bounds) -> String {
         (bounds.timeouts, "early timeout", "early timeouts"),
     ];
     let allowed = counts.into_iter().filter(|(count, ..)| *count > 0);
-    let allowed = allowed.map(|(count, singular, many)| {
+    let mut allowed = allowed.map(|(count, singular, many)| {
         format!("{count} {}", if count == 1 { singular } else { many })
     });
     match allowed.join(" and ") {

@@ -163,7 +163,7 @@ impl Parser {
                 "unrecognized arguments: {count} after --add-scram, not shown: put a credential in quotes"
             );
         }
-        let redacted = tokens.iter().map(|token| match token.split_once('=') {
+        let mut redacted = tokens.iter().map(|token| match token.split_once('=') {
             Some((name, _)) => format!("{name}=…"),
             None => token.clone(),
         });

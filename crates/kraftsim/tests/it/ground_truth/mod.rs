@@ -41,7 +41,7 @@ impl<'a> Archives<'a> {
     }
 
     fn json(&self, command: &str, nodes: &[u64]) -> Value {
-        let inputs = nodes.iter().map(|id| format!("{id}.tar.gz"));
+        let mut inputs = nodes.iter().map(|id| format!("{id}.tar.gz"));
         let inputs = inputs.join(" ");
         self.folder.json(&format!("{command} {inputs} {OPTIONS}"))
     }

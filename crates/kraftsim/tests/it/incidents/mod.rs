@@ -138,7 +138,7 @@ impl Incident {
 
     /// Collects each node into `host-ID.tar.gz`, and returns these names as arguments.
     fn collect(&self, nodes: &[i32]) -> String {
-        let archives = nodes.iter().map(|id| {
+        let mut archives = nodes.iter().map(|id| {
             let line = format!("collect -c {id}.properties -o host-{id}.tar.gz");
             assert!(self.0.run_ok(&line).stdout.is_empty());
             format!("host-{id}.tar.gz")

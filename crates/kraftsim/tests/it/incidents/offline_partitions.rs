@@ -88,7 +88,7 @@ fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
             holders.apply(step, broker);
             steps.push((step, broker));
         }
-        let words = steps.iter().map(|(step, id)| format!("--{step} {id}"));
+        let mut words = steps.iter().map(|(step, id)| format!("--{step} {id}"));
         let plan = words.join(" ");
         let messages = &rehearse(&incident, "4.4.0", &plan)["messages"];
         let is_doubt = |replica: &Value| {

@@ -38,7 +38,7 @@ fn lost_partitions(result: &Value) -> Vec<&str> {
 /// The ids of the nodes that a procedure starts, in order, with an `E` for each partition leader election.
 fn start_order(procedure: &Value) -> String {
     let commands = list(&procedure["commands"]).iter();
-    let labels = commands.filter_map(|command| match command["action"].as_str() {
+    let mut labels = commands.filter_map(|command| match command["action"].as_str() {
         Some("start") => Some(command["node"].to_string()),
         Some("admin") => Some("E".to_owned()),
         _ => None,

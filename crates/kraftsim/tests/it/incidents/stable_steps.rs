@@ -115,7 +115,7 @@ fn a_step_waits_for_the_voters_to_report_their_endpoints() {
     let dir = Workdir::new();
     let stage = |name: &str, listeners: &[(&str, &str)], option: &str| {
         let names: Vec<&str> = listeners.iter().map(|(name, _)| *name).collect();
-        let addresses = listeners
+        let mut addresses = listeners
             .iter()
             .map(|(name, port)| format!("{name}://cID:{port}"));
         let lines = format!(
@@ -136,7 +136,7 @@ fn a_step_waits_for_the_voters_to_report_their_endpoints() {
         ("4.0.2", "warning"),
         ("4.4.0", "passed"),
     ] {
-        let steps = rolls
+        let mut steps = rolls
             .iter()
             .map(|configs| format!("{configs} --roll {release}"));
         let steps = steps.join(" ");

@@ -51,7 +51,7 @@ fn files(path: &str) -> Vec<String> {
     let Ok(entries) = fs::read_dir(&path) else {
         let text = fs::read_to_string(path).unwrap();
         let lines = text.lines().take_while(|line| *line != "mod tests {");
-        let code = lines.filter(|line| !line.trim_start().starts_with("//"));
+        let mut code = lines.filter(|line| !line.trim_start().starts_with("//"));
         return vec![code.join("\n")];
     };
     let entries = entries.map(Result::unwrap);

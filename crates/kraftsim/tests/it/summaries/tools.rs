@@ -237,7 +237,7 @@ fn explain_knows_the_message_of_each_typed_refusal() {
             "{key} contains `{found}`: {expected}",
         ];
         for format in formats.filter(|format| !frames.contains(format)) {
-            let words = format.split_whitespace().filter(|word| *word != "\\");
+            let mut words = format.split_whitespace().filter(|word| *word != "\\");
             let message = words.join(" ");
             unknown.extend(explained(&["--", &message]).is_none().then_some(message));
         }

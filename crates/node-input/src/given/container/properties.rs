@@ -203,7 +203,7 @@ fn add_default_listeners(service: &Service, properties: &mut NodeProperties) {
             let (name, address) = listener.split_once("://")?;
             Some(format!("{name}://0.0.0.0:{}", address.split_once(':')?.1))
         };
-        let listeners = advertised
+        let mut listeners = advertised
             .split(',')
             .map(|listener| on_all_interfaces(listener).unwrap_or_else(|| listener.to_owned()));
         properties.set("listeners", &listeners.join(","), None);

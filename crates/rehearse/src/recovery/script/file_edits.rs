@@ -151,7 +151,7 @@ impl Script<'_> {
         self.create_dir(id, path::parent(file));
         let text = String::from_utf8_lossy(content);
         let lines = text.lines().filter(|line| !line.starts_with('#'));
-        let lines = lines.map(|line| match line.split_once('=') {
+        let mut lines = lines.map(|line| match line.split_once('=') {
             Some((key, UNKNOWN_CLUSTER_ID)) => format!("{key}={CLUSTER_ID_VARIABLE}"),
             _ => quoted(line),
         });

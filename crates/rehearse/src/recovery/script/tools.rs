@@ -239,7 +239,7 @@ impl Script<'_> {
         let address = broker.and_then(|id| client_address(&self.server(id)));
         let address = address.map_or(BROKER_VARIABLE.to_owned(), |address| quoted(&address));
         // A legal topic name needs no escaping in JSON.
-        let entries = partitions
+        let mut entries = partitions
             .iter()
             .map(|(topic, number)| format!(r#"{{"topic":{topic:?},"partition":{number}}}"#));
         let list = quoted(&format!(r#"{{"partitions":[{}]}}"#, entries.join(",")));
