@@ -64,7 +64,9 @@ fn failures_of_bug(scenario: &Scenario, release: Option<Release>, bug: &KnownBug
             &options,
             StopRule::Stuck(determinism::Time::MAX),
             &mut |_| Err(String::new()),
-        )?;
+        )
+        .ok()?
+        .run;
         let summary = run.check_summary();
         let exits = summary.process_exits.iter().map(|exit| &exit.violation);
         let all = summary.violations().iter().chain(exits);
@@ -197,7 +199,7 @@ fn a_stale_bootstrap_file_is_not_taken_for_an_old_record_in_the_log() {
         let text = format!(
             "on 3.9.2; level 4; voters 1; history {history}; no-clients; upgrade metadata.version=3.9-IV0; roll 4.4.0"
         );
-        let path = UpgradePath::parse(1, &text).unwrap().run;
+        let path = UpgradePath::parse(1, &text).unwrap();
         assert_eq!(
             judge_path(&path, BugOverrides::default()).result(),
             without_regression,

@@ -182,7 +182,7 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
         let rows = growth::measure(names)?;
         match args.output.format() {
             OutputFormat::Json => {
-                writeln!(console.out, "{}", serde_json::json!({ "growth": rows }))?
+                writeln!(console.out, "{}", serde_json::json!({ "growth": rows }))?;
             }
             OutputFormat::Text => console.print_blocks(&[growth::table(&rows).into()])?,
         }
