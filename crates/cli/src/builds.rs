@@ -6,8 +6,8 @@ use engine::describe::shell;
 use jvm::Jars;
 use releases::Release;
 use serde::Serialize;
-use summary::Block;
 use terminal::{Console, Diagnosis};
+use viewer::summary::Block;
 
 use crate::jars_args::{self, JvmGuard, PREFIX};
 

@@ -15,6 +15,7 @@ pub mod cli;
 pub mod command;
 mod command_line;
 mod defaulted_args;
+pub mod drive;
 mod help;
 pub mod jars_args;
 pub mod log_args;
@@ -24,6 +25,7 @@ mod problems;
 pub mod release_args;
 mod report_file;
 pub mod trace_args;
+pub mod tui;
 pub mod vary;
 mod verdict;
 

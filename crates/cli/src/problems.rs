@@ -14,7 +14,7 @@ use engine::judge::{Acceptance, JudgedViolation, Judgement, KnownBugsHit, Status
 use invariants::Breach;
 use itertools::join;
 use releases::{Severity, harm};
-use summary::{Block, Summary, Tone};
+use viewer::summary::{Block, Summary, Tone};
 
 pub(crate) use self::cluster_state::ClusterState;
 use self::impact::exit_remedy;

@@ -11,8 +11,8 @@ use engine::judge::{AcceptedBugs, Batch, Conclusion, Doubt, ResultCounts, RunRes
 use files::new_folder::check_different;
 use itertools::join;
 use serde::Serialize;
-use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
+use viewer::summary::{Block, Summary, Tone};
 
 use self::junit::Case;
 use crate::accept::{KnownBugDocument, known_bugs_document};

@@ -24,7 +24,7 @@
 //! ```
 
 #[doc(inline)]
-pub use node_input::rehearsal::{Report, Request, rehearse};
+pub use rehearse::input::rehearsal::{Report, Request, rehearse};
 #[doc(inline)]
 pub use rehearse::verdict::{
     Conclusion, MetadataState, Problem, ProblemKind, Requirement, Status, Verdict,

@@ -12,7 +12,7 @@ pub mod rehearse {
         crash_points, describe_releases, diagnose, differences, entity_list, first_leader,
         level_name, recovery, rehearse, rehearse_against, verdict,
     };
-    pub use node_input::{EntryFilter, LoadedNode, ScannedDirectory, load};
+    pub use rehearse::input::{EntryFilter, LoadedNode, ScannedDirectory, load};
 }
 
 /// The scenario language.

@@ -5,20 +5,20 @@ use std::fs::File;
 use std::io;
 use std::time::{Duration, SystemTime};
 
+use crate::server::{Input, Output, Server};
 use bytes::Bytes;
 use config::ServerConfig;
 use determinism::Time;
 use disk::DiskError;
 use node::{Node, StartError, Termination};
 use releases::Rules;
-use server::{Input, Output, Server};
 use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Runtime};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep, sleep_until};
-use tracing::{debug, info, trace};
+use tracing::{info, trace};
 
 use crate::directory::Directory;
 use crate::error::LiveError;
@@ -261,7 +261,6 @@ impl Driver {
                     task.abort();
                 }
             }
-            other => debug!(?other, "ignores an unknown output"),
         }
     }
 }

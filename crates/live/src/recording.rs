@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{self, BufRead, Read as _, Write as _};
 use std::sync::Arc;
 
+use crate::server::Input;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
@@ -16,7 +17,6 @@ use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use releases::Rules;
 use serde::{Deserialize, Serialize};
-use server::Input;
 
 use crate::directory::LOCK_FILE;
 use crate::error::LiveError;
@@ -105,7 +105,7 @@ impl Start {
     }
 }
 
-/// An input with its time, and the hash of its result ([`server::Step::hash`]).
+/// An input with its time, and the hash of its result ([`crate::server::Step::hash`]).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RecordedStep {

@@ -3,10 +3,10 @@
 use std::io;
 use std::sync::Arc;
 
+use crate::server::{Input, Rejection};
 use bytes::{Bytes, BytesMut};
 use protocol::Address;
 use protocol::wire::frame::FrameLimit;
-use server::{Input, Rejection};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc, oneshot};

@@ -12,6 +12,7 @@ use determinism::Time;
 use disk::{Disk as _, MemDisk};
 use flate2::read::GzDecoder;
 use live::recording::Start;
+use live::server::{Input, Output, Server};
 use node::Node;
 use protocol::message::ApiKey;
 use protocol::wire::frame::RequestPrefix;
@@ -20,7 +21,6 @@ use records::Uuid;
 use records::visit::{Secrecy, Visitor};
 use records::wire::{Path, Reader};
 use serde_json::Value;
-use server::{Input, Output, Server};
 
 const UNSUPPORTED_VERSION: i16 = 35;
 const ENVELOPE: i16 = 58;

@@ -20,6 +20,7 @@ mod expectations;
 mod facts;
 mod feature_update;
 mod host;
+pub mod input;
 mod inventory;
 mod leftover;
 mod log_differences;

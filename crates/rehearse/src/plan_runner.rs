@@ -11,7 +11,7 @@ use node::NodeConfig;
 use records::NodeId;
 use scenario::action::{ClientAction, DiskPoint, Nodes, ProcessAction};
 use scenario::{Command, Spanned};
-use workload::{Cluster, Faults, Supervision, selector};
+use search::workload::{Cluster, Faults, Supervision, selector};
 use world::{Machine, World};
 
 use super::broker_outcome::BrokerMonitor;

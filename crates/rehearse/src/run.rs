@@ -6,7 +6,7 @@ use engine::observer::{EventData, JournalEvent};
 use node::NodeView;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
-use workload::Cluster;
+use search::workload::Cluster;
 use world::{DownReason, Machine, SimDisk, World};
 
 use super::diagnose::{

@@ -52,6 +52,7 @@ mod sweep;
 #[cfg(test)]
 mod tests;
 mod timeouts;
+pub mod workload;
 
 pub use cause::cause_of_violation;
 pub use engine::playback::InputFiles;

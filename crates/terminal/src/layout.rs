@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer};
 use determinism::escape_unprintable;
-use summary::{Block, GLUE, Snippet, Summary, Tone};
+use viewer::summary::{Block, GLUE, Snippet, Summary, Tone};
 
 use self::wrap::{width_of, wrap};
 use crate::Style;

@@ -2,7 +2,7 @@
 
 use std::ffi::OsStr;
 
-use summary::Tone;
+use viewer::summary::Tone;
 
 /// Whether escape codes can be printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,7 +6,7 @@ use releases::Release;
 use releases::topic_configs::TopicConfig;
 use scenario::Spanned;
 use scenario::action::{EnvironmentKind, QuorumKind, RELEASE_VERSION};
-use workload::Fault;
+use search::workload::Fault;
 
 use crate::error::Error;
 use crate::expected::{ExpectedState, finalization};

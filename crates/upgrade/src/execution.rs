@@ -13,7 +13,7 @@ use crate::operator::Operator;
 use crate::path::{PlannedStep, UpgradePath};
 use crate::preamble;
 use crate::unsupported_step::Aftermath;
-use workload::{Cluster, Fault};
+use search::workload::{Cluster, Fault};
 
 /// A finished run. It ends with the first step that cannot be completed.
 pub(crate) struct Execution<'a> {

@@ -27,7 +27,7 @@ use crate::stage::Stage;
 use crate::step::{FeatureLevel, Mistake, RollOrder, Step, UnsupportedStep};
 use crate::unsupported::{MAX_BROKERS, MAX_CONTROLLERS, Unsupported};
 use crate::unsupported_step::UnsupportedOperation;
-use workload::supports;
+use search::workload::supports;
 
 /// The state of a cluster in which every step so far had its documented effect.
 #[derive(Clone, Debug, PartialEq, Eq)]

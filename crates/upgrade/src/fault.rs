@@ -9,7 +9,7 @@ use engine::run::Run;
 use records::NodeId;
 use scenario::action::{NetworkAction, Nodes, ProcessAction};
 use scenario::duration;
-use workload::{Cluster, Fault, Faults, Placement};
+use search::workload::{Cluster, Fault, Faults, Placement};
 
 use crate::expected::ExpectedState;
 use crate::step::Step;

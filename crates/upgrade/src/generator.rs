@@ -17,7 +17,9 @@ use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::Step;
 use crate::stored_config::{Scope, differing_configs, differing_properties};
-use workload::{Fault, random_environment, random_start_time, random_zone_latency, supports};
+use search::workload::{
+    Fault, random_environment, random_start_time, random_zone_latency, supports,
+};
 
 /// How many supported paths are searched for a point at which one kind of unsupported step applies.
 const PATHS_PER_UNSUPPORTED_STEP: usize = 30;

@@ -28,6 +28,7 @@ mod path;
 mod path_text;
 mod preamble;
 mod precaution;
+mod requests;
 mod shrink;
 mod stage;
 mod step;
@@ -36,9 +37,7 @@ mod stored_config;
 mod unsupported;
 mod unsupported_step;
 mod verdict;
-mod workload;
 
-pub use ::workload::Fault;
 pub use builder::UpgradePathBuilder;
 pub use checker::Checker;
 pub use error::Error;
@@ -50,6 +49,7 @@ pub use invariants::known_failures::Occasion;
 pub use path::{Brokers, History, Setup, UpgradePath};
 #[doc(hidden)]
 pub use precaution::Precaution;
+pub use search::workload::Fault;
 pub use stage::Stage;
 pub use step::{FeatureLevel, Mistake, NodeList, RollOrder, Step, UnsupportedStep};
 pub use stored_config::{ConfigFate, endangered_configs};

@@ -1,6 +1,6 @@
 //! Reads the spellings of steps and faults that earlier releases have printed for `explore --steps`. Users keep such texts as tests.
 
-use workload::Fault;
+use search::workload::Fault;
 
 use crate::expected::ExpectedState;
 use crate::path::UpgradePath;

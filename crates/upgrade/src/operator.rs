@@ -28,8 +28,8 @@ use crate::precaution::Precaution;
 use crate::step::{FeatureLevel, NodeList, RollOrder, Step, UnsupportedStep};
 use crate::stored_config::StoredConfig;
 use crate::unsupported_step::Aftermath;
-use crate::{preamble, workload};
-use ::workload::{Cluster, selector, update_feature};
+use crate::{preamble, requests};
+use search::workload::{Cluster, selector, update_feature};
 
 const TIMEOUT: Time = Pacing::UPGRADE_PATH.timeout;
 /// The limit of each wait after an unsupported step. It outlasts every fault.
@@ -89,7 +89,7 @@ impl Operator<'_> {
 
     /// Lets the scripted brokers support the features of the leader's release.
     fn reregister_brokers(&mut self) -> Option<()> {
-        for registration in workload::broker_reregistrations(&self.cluster.run) {
+        for registration in requests::broker_reregistrations(&self.cluster.run) {
             self.cluster.perform(registration);
         }
         self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)
@@ -184,7 +184,7 @@ impl Operator<'_> {
             return Some(());
         }
         self.verify()?;
-        for request in workload::initial_requests(self.goal, has_jars) {
+        for request in requests::initial_requests(self.goal, has_jars) {
             self.commit(&request)?;
         }
         self.store_configs(configs)?;
@@ -362,7 +362,7 @@ impl Operator<'_> {
 
     fn commit_probe(&mut self) -> Option<()> {
         self.wait_for([Fact::Writable], Purpose::Quorum)?;
-        self.commit(&workload::probe_write(&self.cluster.run))
+        self.commit(&requests::probe_write(&self.cluster.run))
     }
 
     fn commit(&mut self, request: &ClientAction) -> Option<()> {
@@ -374,7 +374,7 @@ impl Operator<'_> {
     fn send_client_request(&mut self) {
         if self.goal.setup.has_clients
             && self.aftermath.is_none()
-            && let Some(request) = workload::random_request(&self.cluster.run, &mut self.rng)
+            && let Some(request) = requests::random_request(&self.cluster.run, &mut self.rng)
         {
             self.cluster.perform(request);
             self.cluster.run_for(Time::from_millis(self.rng.below(50)));

@@ -14,7 +14,7 @@ use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::precaution::Precaution;
 use crate::step::{Step, UnsupportedStep};
 use crate::stored_config::StoredConfig;
-use workload::{FIRST_BROKER, Fault};
+use search::workload::{FIRST_BROKER, Fault};
 
 /// A cluster and the steps of its upgrade. It includes its seed, so the same path always has the same run.
 #[derive(Clone, PartialEq, Eq)]

@@ -10,7 +10,7 @@ use releases::definitions::Default;
 use releases::{Definitions, Release};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 use scenario::{Command, parse_command};
-use workload::Fault;
+use search::workload::Fault;
 
 use crate::builder::UpgradePathBuilder;
 use crate::error::Error;

@@ -17,7 +17,7 @@ use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::precaution::Precaution;
 use crate::step::Step;
 use crate::stored_config::Scope;
-use workload::{
+use search::workload::{
     Cluster, Fault, Supervision, parse_action, set_config, time_after_format, timing_declaration,
 };
 
@@ -215,7 +215,7 @@ pub(crate) fn cluster(
     );
     let nodes: std::collections::BTreeSet<NodeId> =
         controllers.iter().chain(&brokers).copied().collect();
-    declarations.extend(workload::zone_declarations(
+    declarations.extend(search::workload::zone_declarations(
         &Vec::from_iter(nodes),
         setup.zone_latency,
     ));

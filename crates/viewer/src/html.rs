@@ -2,8 +2,8 @@
 
 use std::fmt::{self, Write};
 
+use crate::summary::{Block, GLUE, Summary, Table, Tone};
 use determinism::escape_unprintable;
-use summary::{Block, GLUE, Summary, Table, Tone};
 
 use crate::ResultSection;
 
@@ -95,7 +95,6 @@ fn write_block(out: &mut impl Write, block: &Block, level: usize) -> fmt::Result
             write_blocks(out, &section.blocks, level)?;
             out.write_str("</details>")
         }
-        _ => Ok(()),
     }
 }
 
@@ -155,7 +154,7 @@ pub(crate) fn escape_html(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use summary::Cell;
+    use crate::summary::Cell;
 
     use super::*;
 

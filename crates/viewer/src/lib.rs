@@ -27,6 +27,7 @@ mod report;
 mod request;
 mod result_section;
 mod saved;
+pub mod summary;
 
 use std::io::{self, BufWriter, Write};
 
@@ -256,7 +257,7 @@ mod tests {
     fn a_playground_is_not_a_report() {
         let (mut playground, mut report) = (Vec::new(), Vec::new());
         write_playground(&mut playground, &[]).expect("memory can be written");
-        let verdict = ResultSection::from(summary::Summary::section(""));
+        let verdict = ResultSection::from(crate::summary::Summary::section(""));
         let with_verdict = Report {
             verdict: Some(&verdict),
             ..Report::default()

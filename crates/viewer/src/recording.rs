@@ -41,7 +41,7 @@ impl<'a> Recording<'a> {
     pub(crate) fn to_report_run(self, report: &Report<'_>, run_count: usize) -> ReportRun<'a> {
         // The scenario of a rehearsal expects nothing, so only its command can say that it failed.
         let command_failed = report.verdict.is_some_and(|verdict| {
-            verdict.summary.tone == summary::Tone::Bad
+            verdict.summary.tone == crate::summary::Tone::Bad
                 && (verdict.is_of_only_run || !self.loaded.is_empty())
         });
         let judgement = self.judgement();

@@ -1,6 +1,6 @@
 //! The answer of a command, with which its HTML report begins.
 
-use summary::Summary;
+use crate::summary::Summary;
 
 /// The summary that the command printed. It displays as the element `#result`.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,22 +5,22 @@ use crate::workspace::{Package, packages, root};
 
 /// The crates in layers. A crate may use those of earlier layers only.
 const LAYERS: &[&[&str]] = &[
-    &["determinism", "simulations", "summary"],
+    &["determinism", "simulations"],
     &["disk", "records"],
-    &["raft-log", "releases", "terminal"],
+    &["raft-log", "releases"],
     &["config", "listener", "protocol"],
     &["image", "raft", "storage-tool", "scenario"],
     &["quorum-controller"],
     &["node"],
-    &["world", "invariants", "server"],
-    &["engine", "live"],
-    &["workload", "files", "jvm"],
-    &["search"],
+    &["world", "invariants", "live"],
+    &["engine"],
+    &["search", "jvm"],
     &["upgrade", "viewer"],
-    &["drive", "campaign", "tui"],
+    &["terminal"],
+    &["files"],
+    &["campaign"],
     // The tools for real clusters are a leaf: only the program and the library use them.
     &["rehearse"],
-    &["node-input"],
     &["cli"],
     &["kraftsim"],
 ];
@@ -29,8 +29,7 @@ const LAYERS: &[&[&str]] = &[
 const ALLOWED: &[(&str, &str)] = &[
     ("determinism", ""),
     ("disk", "determinism"),
-    ("summary", ""),
-    ("terminal", "determinism disk summary"),
+    ("terminal", "determinism disk viewer"),
     ("records", "determinism"),
     ("raft-log", "determinism disk records"),
     ("releases", "records"),
@@ -54,10 +53,9 @@ const ALLOWED: &[(&str, &str)] = &[
         "node",
         "config determinism disk image listener protocol quorum-controller raft raft-log records releases",
     ),
-    ("server", "determinism disk node protocol records releases"),
     (
         "live",
-        "config determinism disk node protocol raft raft-log releases server",
+        "config determinism disk node protocol raft raft-log records releases",
     ),
     (
         "world",
@@ -73,52 +71,22 @@ const ALLOWED: &[(&str, &str)] = &[
     ),
 ];
 
-/// (crate, dependency) pairs that are forbidden although the layers would allow them.
-const FORBIDDEN: &[(&str, &str)] = &[
-    ("engine", "terminal"),
-    ("workload", "terminal"),
-    ("search", "terminal"),
-    ("search", "files"),
-    ("rehearse", "terminal"),
-    ("rehearse", "files"),
-    ("upgrade", "terminal"),
-    ("upgrade", "files"),
-    ("viewer", "terminal"),
-    ("viewer", "files"),
-];
-
 /// External libraries, each with the only crates that may depend on it.
 const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
     ("kafka-protocol", &[]),
-    ("clap", &["node-input", "cli"]),
+    ("clap", &["rehearse", "cli"]),
     ("comfy-table", &["terminal"]),
-    ("ratatui", &["tui"]),
+    ("ratatui", &["cli"]),
     (
         "serde",
         &[
-            "raft-log",
-            "engine",
-            "rehearse",
-            "viewer",
-            "files",
-            "node-input",
-            "drive",
-            "campaign",
-            "cli",
-            "live",
+            "raft-log", "engine", "rehearse", "viewer", "files", "campaign", "cli", "live",
         ],
     ),
     (
         "serde_json",
         &[
-            "raft-log",
-            "viewer",
-            "files",
-            "node-input",
-            "drive",
-            "campaign",
-            "cli",
-            "live",
+            "raft-log", "viewer", "files", "rehearse", "campaign", "cli", "live",
         ],
     ),
     ("rayon", &["campaign", "cli"]),
@@ -140,9 +108,7 @@ fn forbidden_dependencies(packages: &[Package]) -> Vec<String> {
         let is_forbidden = |dependency: &&String| {
             let is_listed =
                 allowed.is_none_or(|(_, all)| all.split(' ').any(|name| name == *dependency));
-            layer(dependency) >= layer(name)
-                || layer(dependency).is_some() && !is_listed
-                || FORBIDDEN.contains(&(name, dependency))
+            layer(dependency) >= layer(name) || layer(dependency).is_some() && !is_listed
         };
         violations.extend(
             dependencies

@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::Path;
 
 use kraftsim::{Console, Style};
-use node_input::given::NodesArgs;
+use rehearse::input::given::NodesArgs;
 use rehearse::{Plan, PlannedNode, rehearse};
 use releases::Release;
 

@@ -1,7 +1,7 @@
 //! Generates random schedules: lists of JSON commands for `kraftsim drive` and for the driver of real Kafka classes.
 
+use cli::drive::schedule::ScheduleSession;
 use determinism::Rng;
-use drive::schedule::ScheduleSession;
 use releases::{Release, Rules};
 use serde_json::{Value, json};
 

@@ -25,8 +25,8 @@ mod settings;
 mod shrink;
 mod view;
 
+use cli::drive::schedule::ScheduleSession;
 pub use compare::{Difference, first_difference};
-use drive::schedule::ScheduleSession;
 pub use generator::Generator;
 pub use kafka::{Kafka, KafkaError, ScheduleOutput, Termination, reports_infinite_loop};
 pub use profile::{ConfigKind, EventKind, Profile, StepMode};

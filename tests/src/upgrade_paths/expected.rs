@@ -9,7 +9,7 @@ use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
 use releases::storage::BootstrapFile;
 use scenario::action::QuorumKind;
-use workload::supports;
+use search::workload::supports;
 
 use super::path::Path;
 

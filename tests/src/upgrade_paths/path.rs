@@ -15,7 +15,7 @@ use scenario::action::{
     Declaration, DiskAction, EnvironmentKind, Format, FormatVoters, QuorumKind,
 };
 use scenario::{Command, Spanned};
-use workload::{Cluster, FIRST_BROKER, set_config};
+use search::workload::{Cluster, FIRST_BROKER, set_config};
 
 const PHASE_LIMIT: Time = Time::from_secs(30);
 /// A leader accepts kraft.version 1 only after every voter has reported its supported range, which takes a few seconds.

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use drive::schedule::{ScheduleLine, ScheduleSession};
+use cli::drive::schedule::{ScheduleLine, ScheduleSession};
 use kraftsim_tests::repository;
 use kraftsim_tests::schedules::{
     Recording, first_difference, is_unsupported_command, simulate_schedule,

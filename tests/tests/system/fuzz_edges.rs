@@ -9,7 +9,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use drive::schedule::{ScheduleLine, ScheduleSession};
+use cli::drive::schedule::{ScheduleLine, ScheduleSession};
 use files::archive;
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::hostile::{self, Sampler};

@@ -12,10 +12,10 @@ use kafka_protocol::protocol::{
 use kraftsim_tests::hostile::Sampler;
 use kraftsim_tests::tier::by_tier;
 use live::recording::Start;
+use live::server::{Input, Output, Rejection, Server, served_apis};
 use node::Node;
 use protocol::wire::frame::FrameLimit;
 use releases::Release;
-use server::{Input, Output, Rejection, Server, served_apis};
 
 const CLUSTER_ID: &str = "a3JhZnRzaW0tdGVzdHMtMQ";
 

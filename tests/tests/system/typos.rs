@@ -1,6 +1,6 @@
 //! Tests that typos and ineffective input cause an error or a warning with an explanation.
 
-use drive::schedule::{ScheduleLine, ScheduleSession};
+use cli::drive::schedule::{ScheduleLine, ScheduleSession};
 use kraftsim_tests::cli::{run_cli, run_line};
 use releases::Release;
 

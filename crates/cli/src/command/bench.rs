@@ -11,9 +11,9 @@ use engine::describe::counted;
 use releases::Release;
 use search::explore::{BugOverrides, DEFAULT_VOTERS, Exploration, RunMetrics, Workload};
 use serde::Serialize;
-use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Exit};
 use upgrade::{Brokers, Generator};
+use viewer::summary::{Block, Summary, Tone};
 
 use crate::output_args::{OutputArgs, OutputFormat};
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::judge::{CheckResult, Checks, omission_notes, stop_warnings};
 use invariants::{Period, Subject};
 use serde::Serialize;
-use summary::Block;
+use viewer::summary::Block;
 
 use crate::output::strings;
 

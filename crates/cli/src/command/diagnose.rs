@@ -13,8 +13,8 @@ use engine::describe::counted;
 use rehearse::Workers as _;
 use rehearse::recovery::Diagnosis;
 use rehearse::verdict::ProblemKind;
-use summary::Block;
 use terminal::{CommandError, Console, Exit};
+use viewer::summary::Block;
 
 use self::deployment::NodeFiles;
 use super::rehearse::path_file::{PathFile, read_text};

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::io;
 
+use crate::drive::schedule::{MAX_LINE_BYTES, ScheduleLines, ScheduleSession};
 use clap::Args;
-use drive::schedule::{MAX_LINE_BYTES, ScheduleLines, ScheduleSession};
 use engine::judge::{Batch, Exits, Judgement, Policy, stop_warnings};
 use itertools::join;
 use releases::Release;
-use summary::{Block, Summary};
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
+use viewer::summary::{Block, Summary};
 
 use crate::accept::AcceptArgs;
 use crate::log_args::LogArgs;

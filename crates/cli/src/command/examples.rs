@@ -10,8 +10,8 @@ use files::new_folder::NewFolder;
 use files::scenarios;
 use scenario::nearest;
 use serde::Serialize;
-use summary::{Block, Summary, Table, Tone, whole};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
+use viewer::summary::{Block, Summary, Table, Tone, whole};
 
 use super::run::{RunArgs, run_sources};
 use crate::output::strings;

@@ -19,8 +19,8 @@ use clap::Args;
 use invariants::known_failures::findings;
 use invariants::{Invariants, Skip};
 use releases::{KnownBug, Mutant, Release, RuleRow};
-use summary::Summary;
 use terminal::{CommandError, Console, Diagnosis, Exit};
+use viewer::summary::Summary;
 
 use self::document::{Description, Name};
 use self::index::Kind;

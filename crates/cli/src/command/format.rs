@@ -10,10 +10,10 @@ use clap::Args;
 use disk::{Disk as _, StdDisk};
 use files::json::Secrets;
 use itertools::join;
-use node_input::config_file::read_config;
-use node_input::system_draws::SystemEntropy;
 use records::Uuid;
 use records::metadata::MetadataRecord;
+use rehearse::input::config_file::read_config;
+use rehearse::input::system_draws::SystemEntropy;
 use releases::Rules;
 use releases::storage::BootstrapListing;
 use serde::Serialize;
@@ -22,8 +22,8 @@ use storage_tool::{
     AlreadyFormatted, FormatError, FormatPlan, FormatRequest, PlannedDirectory, PresetValues,
     QuorumFlag, ValueSource, plan,
 };
-use summary::{Summary, Tone};
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
+use viewer::summary::{Summary, Tone};
 
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::ReleaseArgs;
@@ -250,7 +250,7 @@ fn print(
     for (directory, problem) in &plan.unreadable {
         console.notify(&format!(
             "{} is left alone: {problem}",
-            summary::whole(directory)
+            viewer::summary::whole(directory)
         ))?;
     }
     match args.output.format() {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::Args;
 use disk::StdDisk;
 use itertools::join;
-use node_input::config_file::read_config;
+use rehearse::input::config_file::read_config;
 use serde::Serialize;
 use storage_tool::{DirectoryInfo, info};
 use terminal::{CommandError, Console, Diagnosis, Exit};

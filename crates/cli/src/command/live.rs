@@ -10,12 +10,12 @@ use files::new_folder::Access;
 use live::recording::Start;
 use live::{IgnoredProperties, LiveError, LiveNode, Options};
 use node::Termination;
-use node_input::config_file::read_config;
-use node_input::system_draws::random_uuid;
+use rehearse::input::config_file::read_config;
+use rehearse::input::system_draws::random_uuid;
 use releases::Release;
-use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 use tracing::level_filters::LevelFilter;
+use viewer::summary::{Block, Summary, Tone};
 
 use crate::output::check_output_file;
 

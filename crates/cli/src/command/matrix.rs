@@ -16,8 +16,8 @@ use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use rayon::prelude::*;
 use releases::{Release, RuleChange};
-use summary::Block;
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style, with_progress};
+use viewer::summary::Block;
 
 use self::cell::CellOutcome;
 use self::grid::Matrix;

@@ -14,8 +14,8 @@ use files::problems::LocatedProblem;
 use files::scenarios::{self, ScenarioText};
 use scenario::action::Declaration;
 use scenario::{LineColumn, Scenario, Statement, VERSION, old};
-use summary::{Block, Summary, Tone, whole};
 use terminal::{CommandError, Console, Detail, Exit};
+use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::run::report::{RunReport, with_text};
 use super::run::{findings, run_scenario};

@@ -11,8 +11,8 @@ use records::feature::{METADATA_VERSION, MetadataVersion};
 use scenario::Problem;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
-use summary::{Block, Summary};
 use terminal::Diagnosis;
+use viewer::summary::{Block, Summary};
 
 use crate::output::node_numbers;
 

@@ -1,7 +1,7 @@
 //! `kraftsim random-uuid`: prints a random UUID in Kafka's base64 format.
 
 use clap::Args;
-use node_input::system_draws::random_uuid;
+use rehearse::input::system_draws::random_uuid;
 use releases::Release;
 use serde::Serialize;
 use terminal::{CommandError, Console, Exit};

@@ -22,12 +22,12 @@ pub(super) mod verbose;
 use engine::judge::Batch;
 use files::json::Secrets;
 use files::new_folder::{check_different, check_new_folder};
-use node_input::rehearsal::LoadedCluster;
 use rehearse::Runs;
+use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::verdict::{Conclusion, ProblemKind};
 use scenario::moment;
-use summary::Summary;
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
+use viewer::summary::Summary;
 
 pub use self::args::{CopiesArgs, RehearseArgs};
 use self::prepared::{Judged, Prepared};

@@ -17,8 +17,8 @@ use releases::Release;
 use scenario::secrets::{is_same_output, output_without_secrets};
 use serde::{Deserialize, Serialize};
 use serde_json::error::Category;
-use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Diagnosis, Exit};
+use viewer::summary::{Block, Summary, Tone};
 use world::TraceOptions;
 
 use self::trace::{LineMessage, RunTrace, TraceEvent};

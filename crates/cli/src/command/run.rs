@@ -32,10 +32,10 @@ use files::new_folder::Access;
 use files::scenarios;
 use files::scenarios::ScenarioText;
 use releases::Release;
-use summary::Summary;
 use terminal::{
     CommandError, Console, Diagnosis, Exit, catch_interrupt, progress_bar, with_progress,
 };
+use viewer::summary::Summary;
 
 use self::answer::Answer;
 pub use self::args::RunArgs;

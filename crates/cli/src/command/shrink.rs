@@ -18,8 +18,8 @@ use files::scenarios::{ScenarioText, rebase_paths, write_new};
 use releases::Release;
 use scenario::without_secrets;
 use search::{DEFAULT_EVENT_BUDGET, ShrunkScenario};
-use summary::{Block, Summary};
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style, catch_interrupt};
+use viewer::summary::{Block, Summary};
 
 use self::result::{ShrinkResult, shrink, with_violation_comment, without_try};
 pub(crate) use self::shrinker::{Shrinker, filter_for};

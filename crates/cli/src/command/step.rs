@@ -32,5 +32,5 @@ pub fn run(args: &StepArgs, console: &mut Console) -> Result<Exit, CommandError>
         return Err(Diagnosis::new(message).advice(advice).into());
     }
     let (source, _) = rerun.apply(files::scenarios::find_one(&args.file)?)?;
-    tui::run(&source, secrets, console)
+    crate::tui::run(&source, secrets, console)
 }

@@ -55,8 +55,7 @@ pub enum Call {
 }
 
 /// A summary of a record batch that a listener has read.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "schedule", derive(serde::Serialize))]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct ReadBatch {
     /// Offset of the first record.
     pub base: i64,

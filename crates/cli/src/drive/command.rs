@@ -7,7 +7,7 @@ use records::metadata::VersionedRecord;
 
 use super::CommandRefusal;
 
-/// A command for [`Drive`](crate::Drive), which runs a cluster one step at a time.
+/// A command for [`Drive`](crate::drive::Drive), which runs a cluster one step at a time.
 #[derive(Clone, Debug)]
 pub enum DriveCommand {
     /// Advances the clock in one step, then runs background tasks and due controller events. It polls no replica.

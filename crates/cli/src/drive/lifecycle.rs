@@ -9,8 +9,8 @@ use raft::RaftFault;
 use records::NodeId;
 use world::{DownReason, Machine};
 
-use super::drive::process_of;
 use super::driver_node::ProcessStatus;
+use super::state_machine::process_of;
 use super::{
     CommandRefusal, CommandResult, Drive, ListenerKind, RestartDirectory, after_crash, directories,
 };

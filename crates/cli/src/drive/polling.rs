@@ -5,8 +5,8 @@ use quorum_controller::{Controller, ControllerRng, IdSource};
 use records::NodeId;
 
 use super::call_recorder::CallRecorder;
-use super::drive::process_of;
 use super::driver_node::{DriverNode, InboxItem};
+use super::state_machine::process_of;
 use super::{CommandRefusal, CommandResult, Drive, RandomPurpose};
 
 impl Drive {

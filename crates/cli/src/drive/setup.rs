@@ -4,7 +4,7 @@ use records::NodeId;
 use releases::Rules;
 use scenario::action::QuorumKind;
 
-/// The initial configuration of the cluster that a [`Drive`](crate::Drive) runs.
+/// The initial configuration of the cluster that a [`Drive`](crate::drive::Drive) runs.
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// The rules of the release that all nodes run.

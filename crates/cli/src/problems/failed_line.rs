@@ -12,7 +12,7 @@ use scenario::condition::{Clause, Fact};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Statement, duration};
-use summary::Block;
+use viewer::summary::Block;
 
 use super::cluster_state::ClusterState;
 use super::open_fault::open_faults;

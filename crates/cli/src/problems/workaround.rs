@@ -3,8 +3,8 @@
 use invariants::Violation;
 use releases::{KnownBug, Release, harm};
 use search::{Remedy, RemedyEffect, ScenarioInputs};
-use summary::Block;
 use upgrade::Hazard;
+use viewer::summary::Block;
 
 use super::ProblemDescription;
 

@@ -24,8 +24,8 @@ use ratatui::DefaultTerminal;
 use ratatui::crossterm::event::{self, Event, KeyEventKind};
 use terminal::{CommandError, Console, Diagnosis, Exit, Interrupt};
 
-use crate::keys::handle_key;
-use crate::stepper::Stepper;
+use crate::tui::keys::handle_key;
+use crate::tui::stepper::Stepper;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 

@@ -3,8 +3,8 @@
 use engine::describe::escape_unprintable;
 use engine::judge::RunResult;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
-use summary::{GLUE, Summary};
 use terminal::{Exit, Layout, Style};
+use viewer::summary::{GLUE, Summary};
 
 /// A part of a verdict, such as one scenario or one step of a rehearsal.
 pub(crate) struct Case {

@@ -1,7 +1,7 @@
 //! Renders a summary as Markdown. Its details are folded.
 
 use itertools::join;
-use summary::{Block, Cell, GLUE, Summary, Tone};
+use viewer::summary::{Block, Cell, GLUE, Summary, Tone};
 
 pub(super) fn render(summary: &Summary) -> String {
     format!("### {}\n\n{}", headline(summary), blocks(&summary.blocks))

@@ -26,7 +26,10 @@ pub(crate) struct InjectedFaults {
 
 /// Everything that the observer has collected in a run: the journal, the activations and the violations.
 #[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "each is switched on by itself")]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is switched on by itself"
+)]
 pub(super) struct Results {
     pub(super) invariants: Invariants,
     pub(super) journal: Vec<JournalEntry>,

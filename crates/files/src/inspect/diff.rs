@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use engine::describe::counted;
 use serde::Serialize;
 use serde_json::Value;
-use summary::{Block, Summary, Tone, whole};
 use terminal::{CommandError, Console, Detail};
+use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::document::{batch_json, content, damage_json, skipped_entries_json};
 use super::file_report::{Content, PositionedBatch};

@@ -5,9 +5,9 @@ use engine::describe::{batch_lines, counted, escape_unprintable};
 use raft_log::FileKind;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
-use summary::{Block, Summary, Tone, whole};
 use terminal::diagnosis::list_unreadable;
 use terminal::{CommandError, Console, Detail, Layout, Style};
+use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::InspectReport;
 use super::document::content;

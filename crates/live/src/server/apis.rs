@@ -14,8 +14,8 @@ use records::wire::{Described as _, Layout, message};
 use releases::controller::KRaftVersionFeatureRecord;
 use releases::{Rules, controller_api_versions};
 
-use crate::io::Rejection;
-use crate::{cluster, envelope, lenient};
+use crate::server::io::Rejection;
+use crate::server::{cluster, envelope, lenient};
 
 message! {
     /// The request of `API_VERSIONS`.

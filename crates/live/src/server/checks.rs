@@ -10,8 +10,8 @@ use protocol::wire::{Api, DecodeError, Message};
 use records::Uuid;
 use records::wire::{Layout, message};
 
-use crate::io::Rejection;
-use crate::lenient::NormalizedRequest;
+use crate::server::io::Rejection;
+use crate::server::lenient::NormalizedRequest;
 
 /// The last version of `Fetch` without topic ids. Raft identifies the metadata topic by id, so it refuses this version and older ones.
 const LAST_TOPIC_NAME_VERSION: i16 = 12;

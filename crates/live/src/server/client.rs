@@ -12,8 +12,8 @@ use protocol::{Address, transit};
 use records::NodeId;
 use records::wire::{Described as _, Path, Reader, Wire as _};
 
-use crate::apis;
-use crate::io::{Output, Step};
+use crate::server::apis;
+use crate::server::io::{Output, Step};
 
 /// A version of `ApiVersions` that every modelled Kafka release supports.
 const HANDSHAKE_VERSION: i16 = 3;

@@ -7,7 +7,7 @@ use protocol::wire::frame::RequestPrefix;
 use records::feature::Capability;
 use records::wire::{Layout, message};
 
-use crate::io::Rejection;
+use crate::server::io::Rejection;
 
 pub(crate) const API_KEY: i16 = 60;
 const BROKER_ENDPOINT: i8 = 1;

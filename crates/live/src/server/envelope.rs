@@ -11,8 +11,8 @@ use protocol::wire::controller_rpc::ControllerApi;
 use protocol::wire::frame::{RequestPrefix, SIZE_BYTES};
 use records::wire::{Described as _, Layout, message};
 
-use crate::io::Rejection;
-use crate::lenient;
+use crate::server::io::Rejection;
+use crate::server::lenient;
 
 pub(crate) const API_KEY: i16 = 58;
 /// The API keys of Kafka 4.4. Keys 4 to 7 were for `ZooKeeper` clusters.

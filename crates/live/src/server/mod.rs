@@ -13,8 +13,8 @@ mod envelope;
 mod io;
 mod lenient;
 mod requests;
-mod server;
+mod state;
 
 pub use apis::served_apis;
 pub use io::{Input, Output, Rejection, Step, Traffic};
-pub use server::Server;
+pub use state::Server;

@@ -12,9 +12,9 @@ use protocol::wire::frame::{Frame, RequestHeader, RequestPrefix};
 use protocol::wire::{Api, Message};
 use records::NodeId;
 
-use crate::envelope::EnvelopeRequest;
-use crate::io::{Output, Rejection, Step};
-use crate::{apis, checks, cluster, envelope, lenient};
+use crate::server::envelope::EnvelopeRequest;
+use crate::server::io::{Output, Rejection, Step};
+use crate::server::{apis, checks, cluster, envelope, lenient};
 
 /// The incoming requests that await a response from the node, by request id.
 #[derive(Debug, Default)]

@@ -3,6 +3,11 @@
 //! Reading order: `given` (the input nodes, from configurations, directories, archives and Compose files), `config_file`,
 //! [`load()`] (copies a node's directories onto a simulated disk), `collect`, `rehearsal` (from files to a verdict).
 //! All but [`load()`] need the feature `files`.
+#![allow(
+    clippy::disallowed_types,
+    clippy::disallowed_methods,
+    reason = "this is where the crate reads real files"
+)]
 
 #[cfg(feature = "files")]
 pub mod config_file;
@@ -21,8 +26,8 @@ pub use load::{EntryFilter, LoadedNode, ScannedDirectory, load};
 /// Writes the archives of `kraftsim collect`, which [`given`] reads.
 #[cfg(feature = "files")]
 pub mod collect {
-    pub use crate::given::collect::{Checksums, Collector, Report};
-    pub use crate::given::collect_format::Collection;
-    pub use crate::given::masking::Masking;
-    pub use crate::segment_end::UnreadableReason;
+    pub use crate::input::given::collect::{Checksums, Collector, Report};
+    pub use crate::input::given::collect_format::Collection;
+    pub use crate::input::given::masking::Masking;
+    pub use crate::input::segment_end::UnreadableReason;
 }

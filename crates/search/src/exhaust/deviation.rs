@@ -16,7 +16,7 @@ use scenario::verbs::network::MESSAGE_KINDS;
 use world::{Machine, TraceEvent, TraceOptions};
 
 use super::bounds::{Budget, Kind};
-use workload::{Cluster, selector};
+use crate::workload::{Cluster, selector};
 
 /// The maximum delay of a message. After this time, its request has timed out as if it were lost.
 const MAX_DELAY: Time = Time::from_secs(2);

@@ -20,7 +20,7 @@ use super::walk::{Reductions, State, Violations, Walk};
 use crate::InputFiles;
 use crate::shrink::file_loader;
 use crate::timeouts::ALL_TIMEOUTS;
-use workload::{Cluster, Supervision};
+use crate::workload::{Cluster, Supervision};
 
 /// The number of steps between two stored states. A long path has too many states to keep them all.
 const STORED_STATE_INTERVAL: usize = 32;

@@ -19,7 +19,7 @@ use super::inputs::{Causes, Inputs};
 use super::result::{Counterexample, PathEnd, SearchResult};
 use crate::explore::LIVENESS_BOUND;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
-use workload::Cluster;
+use crate::workload::Cluster;
 
 /// Whether the search prunes equivalent paths, by sleep sets and state fingerprints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

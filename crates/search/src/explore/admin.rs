@@ -8,7 +8,9 @@ use scenario::condition::Fact;
 
 use super::liveness::{self, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
-use workload::{Clients, Cluster, ClusterShape, Faults, Supervision, any_request, set_config};
+use crate::workload::{
+    Clients, Cluster, ClusterShape, Faults, Supervision, any_request, set_config,
+};
 
 /// The faults and their weights. None of them loses data, so any voter may be removed.
 const FAULTS: [(&str, u32); 8] = [

@@ -14,7 +14,7 @@ use scenario::{Condition, Spanned};
 use super::fault_weights::FaultMix;
 use super::liveness::{self, CLUSTER_RECOVERS, PROMPTNESS};
 use super::outcome::SeedOutcome;
-use workload::{
+use crate::workload::{
     Cluster, ClusterShape, FaultTiming, Faults, Supervision, has_segment_key, upgrade_request,
 };
 
@@ -251,7 +251,7 @@ mod tests {
     use scenario::{Command, parse_command};
 
     use super::*;
-    use workload::FIRST_BROKER;
+    use crate::workload::FIRST_BROKER;
 
     /// The first invariant that `check` reports after these commands, in a cluster with one broker. `B` stands for its id.
     fn first_violation(commands: &str, check: fn(&mut Cluster)) -> Option<&'static str> {

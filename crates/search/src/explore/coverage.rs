@@ -11,7 +11,7 @@ use releases::raft::PreVote;
 use releases::{ActiveRule, Rules};
 use scenario::verbs::network::MESSAGE_KINDS;
 
-use workload::Cluster;
+use crate::workload::Cluster;
 
 /// A coverage point: something that happened at least once in a run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

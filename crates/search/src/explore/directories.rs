@@ -8,7 +8,7 @@ use releases::Release;
 use releases::storage::BootstrapFile;
 use scenario::action::{DiskAction, Format, FormatVoters, QuorumKind, ReformatPolicy};
 
-use workload::{Cluster, ClusterShape, parse_action};
+use crate::workload::{Cluster, ClusterShape, parse_action};
 
 const VERSIONS: [&str; 5] = ["3.7-IV4", "3.9-IV0", "4.0-IV3", "4.1-IV1", "4.3-IV0"];
 
@@ -145,7 +145,7 @@ mod tests {
     use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 
     use super::*;
-    use workload::Supervision;
+    use crate::workload::Supervision;
 
     #[test]
     fn seeds_cover_all_five_states_and_mixed_clusters() {

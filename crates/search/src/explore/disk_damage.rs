@@ -9,7 +9,7 @@ use scenario::condition::Fact;
 
 use super::liveness::CLUSTER_RECOVERS;
 use super::situation_runner::{await_log_past, lose_disk, new_disk};
-use workload::Cluster;
+use crate::workload::Cluster;
 
 /// The smallest quorum in which one voter can lose acknowledged data.
 const MIN_VOTERS: usize = 3;

@@ -17,7 +17,7 @@ use super::{
     admin, brokers, directories, idle_leaders, interrupted_bootstrap, large_log, limits, liveness,
     membership, metadata, setup, step_run, storage, troubled_start, voters,
 };
-use workload::{
+use crate::workload::{
     Administration, Cluster, ClusterShape, FaultPlan, FaultTiming, Faults, Supervision,
 };
 
@@ -159,7 +159,7 @@ impl Exploration {
             }
             RunSource::Profile(Profile::Limits)
                 if has_majority_without_leader
-                    && !workload::has_only_static_voters(&self.rules)
+                    && !crate::workload::has_only_static_voters(&self.rules)
                     && is_drawn("large log", 24) =>
             {
                 large_log::run_seed(seed, self.shape(seed, &[3]), &self.rules[0])

@@ -1,4 +1,4 @@
-//! The faults of the profiles that inject them through [`Faults::random`](workload::Faults::random). A kind of weight 4 occurs in half
+//! The faults of the profiles that inject them through [`Faults::random`](crate::workload::Faults::random). A kind of weight 4 occurs in half
 //! of the seeds, and one of weight 1 in an eighth.
 
 /// The columns of [`WEIGHTS`].

@@ -1,9 +1,9 @@
 //! Runs the storage tool with the mistakes that operators make. TOOL-2 checks each result.
 
+use crate::workload::{Cluster, parse_action, set_config};
 use determinism::{Rng, Time};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::action::{DiskAction, Format, FormatVoters, Nodes, ReformatPolicy, VoterListFlaw};
-use workload::{Cluster, parse_action, set_config};
 
 pub(super) const OTHER_CLUSTER_ID: &str = "b3RoZXItY2x1c3Rlci1pZA";
 

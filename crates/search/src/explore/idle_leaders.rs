@@ -1,11 +1,11 @@
 //! A run in which an idle quorum loses its leaders in turn. Each keeps records that nobody else has. Without no-op records,
 //! a snapshot can end in an old epoch and remain the latest one while the log before it is deleted.
 
+use crate::workload::{Cluster, ClusterShape, Supervision, parse_action};
 use determinism::{Rng, Time};
 use engine::run::Run;
 use node::NodeView;
 use scenario::action::{NetworkAction, Nodes};
-use workload::{Cluster, ClusterShape, Supervision, parse_action};
 
 use super::liveness;
 use super::metadata::CLEANING_INTERVAL;

@@ -3,6 +3,7 @@
 //! Kafka splits that transaction only if it is very large, and `small appends` needs the model. So the run cuts the batch that holds
 //! it, which leaves the log that an interruption between two batches would.
 
+use crate::workload::{Cluster, ClusterShape, LIVENESS_BOUND, Supervision};
 use determinism::{Rng, Time};
 use raft_log::batch::read_batches;
 use raft_log::legacy;
@@ -13,7 +14,6 @@ use releases::{KnownBug, Release, Rules};
 use scenario::Spanned;
 use scenario::action::{DiskAction, FileRef, NodeSelector, TruncateTo};
 use scenario::condition::Fact;
-use workload::{Cluster, ClusterShape, LIVENESS_BOUND, Supervision};
 use world::Machine;
 
 use super::liveness::{self, CLUSTER_RECOVERS};

@@ -1,9 +1,9 @@
 //! A run in which a node restarts with more log than one read of Kafka holds, while the leader cannot commit.
 
+use crate::workload::{Cluster, ClusterShape, Supervision, parse_action};
 use determinism::{Rng, Time};
 use releases::Rules;
 use scenario::action::{NetworkAction, Nodes, ProcessAction};
-use workload::{Cluster, ClusterShape, Supervision, parse_action};
 
 use super::liveness::{self, send_and_wait};
 use super::outcome::SeedOutcome;

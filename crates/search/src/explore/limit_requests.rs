@@ -4,7 +4,7 @@
 use determinism::Rng;
 use scenario::Action;
 
-use workload::parse_action;
+use crate::workload::parse_action;
 
 /// Each group creates, changes, deletes and recreates one kind of entity. There are few names, so that the requests interact.
 pub(super) const LIFE_CYCLES: &[&[&str]] = &[

@@ -12,7 +12,7 @@ use super::limit_requests::{
 use super::liveness::{self, send_and_wait};
 use super::metadata::{CLEANING_INTERVAL, register_brokers};
 use super::outcome::SeedOutcome;
-use workload::{Cluster, ClusterShape, SCRIPTED_BROKERS, Supervision};
+use crate::workload::{Cluster, ClusterShape, SCRIPTED_BROKERS, Supervision};
 
 /// The duration of a fault, which exceeds the fetch timeout.
 const FAULT_DURATION: Time = Time::from_secs(4);

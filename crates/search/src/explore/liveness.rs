@@ -11,9 +11,9 @@ use scenario::condition::{Count, Fact};
 use scenario::{Condition, Spanned};
 
 use super::outcome::SeedOutcome;
-pub(super) use workload::CLUSTER_RECOVERS;
-pub use workload::LIVENESS_BOUND;
-use workload::{Cluster, leader_voters, supports};
+pub(super) use crate::workload::CLUSTER_RECOVERS;
+pub use crate::workload::LIVENESS_BOUND;
+use crate::workload::{Cluster, leader_voters, supports};
 
 pub(super) const ALL_CATCH_UP: &str = "LIVE-3";
 pub(super) const PROMPTNESS: &str = "LIVE-4";
@@ -218,7 +218,7 @@ mod tests {
     use scenario::action::QuorumKind;
 
     use super::*;
-    use workload::{ClusterShape, Supervision, parse_action};
+    use crate::workload::{ClusterShape, Supervision, parse_action};
 
     #[test]
     fn a_node_without_a_process_is_stranded_if_its_bootstrap_servers_are_gone() {
@@ -227,7 +227,7 @@ mod tests {
             let shape = ClusterShape::plain(1, QuorumKind::Dynamic, 1, &rules).with_observer(rules);
             let mut cluster = shape.cluster(Supervision::RestartAll);
             let key = "controller.quorum.bootstrap.servers";
-            cluster.declare(workload::set_config(Some(NodeId(2)), key, servers));
+            cluster.declare(crate::workload::set_config(Some(NodeId(2)), key, servers));
             cluster.act(parse_action("start 1"));
             assert!(cluster.try_wait(Fact::Ready, Time::from_secs(5)));
             assert!(cluster.machine(NodeId(2)).last_process().is_none());

@@ -1,12 +1,12 @@
 //! What the profile `setup` does to a cluster after an unusual format: it changes what the format has created, and restarts the nodes the way
 //! a container's start script does. No later activation or run of the tool may bring the original back.
 
+use crate::workload::{Cluster, maintenance, parse_action};
 use determinism::{Rng, Time};
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::Action;
 use scenario::action::RELEASE_VERSION;
-use workload::{Cluster, maintenance, parse_action};
 
 use super::liveness::{self, send_and_wait};
 

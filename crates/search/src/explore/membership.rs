@@ -11,7 +11,7 @@ use scenario::condition::Fact;
 use world::Machine;
 
 use super::liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND};
-use workload::{Cluster, add_voter, leader_voters, non_voters, remove_voter, set_config};
+use crate::workload::{Cluster, add_voter, leader_voters, non_voters, remove_voter, set_config};
 
 const RETRY_INTERVAL: Time = Time::from_secs(2);
 

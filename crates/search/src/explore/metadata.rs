@@ -12,7 +12,7 @@ use scenario::action::{
 use super::limit_requests::{FLAWED_REQUESTS, GUARD_REQUESTS, OVERLONG_CONFIG, expand_template};
 use super::liveness::{self, send_and_wait};
 use super::outcome::SeedOutcome;
-use workload::{
+use crate::workload::{
     Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, Supervision, update_feature,
 };
 

@@ -76,4 +76,4 @@ pub use scenario::action::QuorumKind;
 pub use selection::Selection;
 pub use situation::{Situation, UnknownSituation};
 
-pub use ::workload::{FaultContract, UnknownFault};
+pub use crate::workload::{FaultContract, UnknownFault};

@@ -8,7 +8,7 @@ use scenario::document::Scenario;
 
 use super::coverage::{self, CoverageEvent};
 use crate::judge::generated_verdict;
-use workload::Cluster;
+use crate::workload::Cluster;
 
 /// The result of one seed: its violations, random parameters, counters and hash.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use scenario::action::QuorumKind;
 use super::disk_damage::PlannedDamage;
 use super::outcome::SeedOutcome;
 use super::{liveness, rejoin};
-use workload::{
+use crate::workload::{
     Administration, Clients, ClusterShape, FaultContract, FaultPlan, FaultTiming, Faults,
     Supervision, UnknownFault,
 };

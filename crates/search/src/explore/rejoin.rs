@@ -8,7 +8,7 @@ use scenario::condition::Fact;
 
 use super::liveness::ALL_CATCH_UP;
 use super::situation_runner::{STABLE_LEADER, skips_stable_leader};
-use workload::{Cluster, leader_voters};
+use crate::workload::{Cluster, leader_voters};
 
 /// The minimum duration of the partition, which exceeds the fetch timeout of 2 s.
 const MIN_PARTITION_MS: u64 = 2_500;

@@ -16,7 +16,7 @@ use super::limit_requests::{GUARD_REQUESTS, expand_template};
 use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS};
 use super::maintenance;
 use super::outcome::SeedOutcome;
-use workload::{Cluster, ClusterShape, Supervision, selector, supports, upgrade_request};
+use crate::workload::{Cluster, ClusterShape, Supervision, selector, supports, upgrade_request};
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("setup");

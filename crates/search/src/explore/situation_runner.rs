@@ -14,7 +14,7 @@ use world::Machine;
 
 use super::liveness::{CLUSTER_RECOVERS, greater_than};
 use super::situation::Situation;
-use workload::{Cluster, selector};
+use crate::workload::{Cluster, selector};
 
 /// The invariant that is violated by a needless leader change.
 pub(super) const STABLE_LEADER: &str = "LDR-3";

@@ -1,6 +1,10 @@
 //! One step of a [step run](super::step_run): a fault or a request, and a wait. It picks its nodes by their roles, and often waits for a condition,
 //! so it has the same meaning if the timing differs.
 
+use crate::workload::{
+    Cluster, Faults, MetadataRequests, SCRIPTED_BROKERS, add_voter, any_request, leader_voters,
+    non_voters, random_thread_pause, remove_voter, supports, upgrade_request,
+};
 use config::ProcessRole;
 use determinism::{Rng, Time};
 use disk::Operation;
@@ -14,10 +18,6 @@ use scenario::Action;
 use scenario::action::{
     ClientAction, ClockChange, DiskPoint, MachineAction, NetworkAction, Nodes, PowerLoss,
     ProcessAction,
-};
-use workload::{
-    Cluster, Faults, MetadataRequests, SCRIPTED_BROKERS, add_voter, any_request, leader_voters,
-    non_voters, random_thread_pause, remove_voter, supports, upgrade_request,
 };
 use world::{Direction, LinkState, Machine};
 

@@ -1,12 +1,12 @@
 //! Step runs: a sequence of faults and requests that pick their nodes by role. The cluster draws its properties
 //! independently, so it has the combinations that no other run has.
 
+use crate::workload::{Cluster, ClusterShape, Supervision};
 use determinism::{Rng, Time};
 use releases::raft::RequestTracking;
 use releases::{Release, Rules};
 use scenario::action::Nodes;
 use scenario::condition::Fact;
-use workload::{Cluster, ClusterShape, Supervision};
 
 use super::admin::set_bootstrap_servers;
 use super::brokers::{BROKER_LIVENESS, SETTINGS as BROKER_SETTINGS};

@@ -16,7 +16,7 @@ use super::disk_damage::{back_up, restore, run_temporarily};
 use super::liveness::{self, ALL_CATCH_UP};
 use super::outcome::SeedOutcome;
 use super::situation_runner::lose_disk;
-use workload::{Clients, Cluster, ClusterShape, Supervision, leader_voters};
+use crate::workload::{Clients, Cluster, ClusterShape, Supervision, leader_voters};
 
 /// Alternative snapshot and retention settings: snapshots by size, frequent snapshots by time, and rare snapshots.
 const SETTINGS: [[(&str, &str); 3]; 3] = [

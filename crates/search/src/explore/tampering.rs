@@ -11,7 +11,7 @@ use scenario::action::{Nodes, ProcessAction, QuorumKind};
 use scenario::condition::Fact;
 use world::SimDisk;
 
-use workload::{Cluster, ClusterShape, Supervision};
+use crate::workload::{Cluster, ClusterShape, Supervision};
 
 const LOG_DIR: &str = "/data/__cluster_metadata-0";
 const FIRST_SEGMENT: &str = "00000000000000000000.log";

@@ -1,13 +1,13 @@
 //! A first start with the faults that random timing rarely gives: the storage tool is interrupted, and a container's start script runs
 //! it again. Then the first active controller loses its leadership before the bootstrap is committed, and leads again.
 
+use crate::workload::{Cluster, ClusterShape, Supervision, parse_action};
 use determinism::{Rng, Time};
 use engine::run::Run;
 use records::NodeId;
 use releases::{KnownBug, Release};
 use scenario::action::{DiskAction, Format, FormatVoters, QuorumKind, ReformatPolicy};
 use scenario::condition::Fact;
-use workload::{Cluster, ClusterShape, Supervision, parse_action};
 
 use super::outcome::SeedOutcome;
 use super::{liveness, maintenance};

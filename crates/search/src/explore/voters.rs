@@ -15,7 +15,7 @@ use super::admin::set_bootstrap_servers;
 use super::liveness;
 use super::outcome::SeedOutcome;
 use super::situation_runner::lose_disk;
-use workload::{
+use crate::workload::{
     Cluster, ClusterShape, Supervision, add_voter, leader_voters, non_voters, remove_voter,
 };
 

@@ -6,7 +6,7 @@ use scenario::condition::Fact;
 
 use super::outcome::SeedOutcome;
 use super::situation::Situation;
-use workload::{Cluster, ClusterShape, Supervision};
+use crate::workload::{Cluster, ClusterShape, Supervision};
 
 /// The default number of controllers in a workload, except for [`Workload::Rig`].
 pub const DEFAULT_VOTERS: u64 = 3;

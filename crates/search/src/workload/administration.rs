@@ -9,7 +9,7 @@ use records::{NodeId, ReplicaKey};
 use releases::{Release, Rules};
 use scenario::action::{ClientAction, UpgradeType};
 
-use crate::{Faults, selector, update_feature};
+use crate::workload::{Faults, selector, update_feature};
 
 /// A simulated administrator that takes random actions at random intervals.
 #[derive(Clone, Debug)]

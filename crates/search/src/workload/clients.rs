@@ -7,8 +7,8 @@ use records::NodeId;
 use scenario::Spanned;
 use scenario::action::ClientAction;
 
-use crate::requests::any_request;
-use crate::selector;
+use crate::workload::requests::any_request;
+use crate::workload::selector;
 
 /// Brokers without a simulated process. They only register and send heartbeats.
 const BROKERS: [NodeId; 2] = [NodeId(101), NodeId(102)];

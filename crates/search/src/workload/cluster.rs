@@ -11,8 +11,8 @@ use scenario::verbs::time::{ElseInvariant, Timing};
 use scenario::{Command, Condition, Spanned};
 use world::Machine;
 
-use crate::custom_invariant::BoxedInvariant;
-use crate::director::{Director, Supervision};
+use crate::workload::custom_invariant::BoxedInvariant;
+use crate::workload::director::{Director, Supervision};
 
 /// A simulated cluster with the `Director` that schedules its actions and faults. Every action is recorded, so [`Cluster::into_script`]
 /// returns a scenario with the same events and the same hash.

@@ -11,10 +11,10 @@ use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Problem};
 use world::{DiskState, DownReason, Machine};
 
-use crate::administration::{AdminAction, Administration};
-use crate::clients::Clients;
-use crate::fault_effects::FaultEffects;
-use crate::faults::Faults;
+use crate::workload::administration::{AdminAction, Administration};
+use crate::workload::clients::Clients;
+use crate::workload::fault_effects::FaultEffects;
+use crate::workload::faults::Faults;
 
 #[derive(Clone, Debug)]
 enum Task {

@@ -82,7 +82,7 @@ const NAMES: [(Fault, &str); 24] = [
     (Fault::LeaderIsolation, "leader-isolation"),
 ];
 
-/// The kinds that a profile can list. It gets the last one from its [timing](crate::FaultTiming).
+/// The kinds that a profile can list. It gets the last one from its [timing](crate::workload::FaultTiming).
 pub(crate) const PROFILE_KINDS: &[Fault] = Fault::ALL.split_at(Fault::LeaderIsolation as usize).0;
 
 impl Fault {

@@ -7,7 +7,7 @@ use scenario::Action;
 use scenario::action::{MachineAction, NetworkAction, NodeSelector, Nodes, ProcessAction};
 use world::{Direction, Machine};
 
-use crate::fault::Fault;
+use crate::workload::fault::Fault;
 
 /// The effects of scheduled faults for which the world has no counter.
 #[derive(Clone, Debug, Default)]

@@ -4,7 +4,7 @@ use std::fmt;
 use determinism::{Rng, Time};
 use records::NodeId;
 
-use crate::fault::{Fault, PROFILE_KINDS, UnknownFault, names, parse_kind};
+use crate::workload::fault::{Fault, PROFILE_KINDS, UnknownFault, names, parse_kind};
 
 /// When faults happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -13,9 +13,9 @@ use scenario::action::{
 };
 use world::{DiskState, Machine};
 
-use crate::fault::Fault;
-use crate::faults::{FaultContract, Faults};
-use crate::selector;
+use crate::workload::fault::Fault;
+use crate::workload::faults::{FaultContract, Faults};
+use crate::workload::selector;
 
 /// A random crash happens within this number of disk operations. The first start of a node performs about forty.
 const MAX_DISK_OPS: u64 = 60;

@@ -4,7 +4,7 @@ use determinism::Time;
 use scenario::Condition;
 use scenario::condition::Fact;
 
-use crate::Cluster;
+use crate::workload::Cluster;
 
 /// The invariant that is violated if the cluster does not recover in time.
 pub const CLUSTER_RECOVERS: &str = "LIVE-1";

@@ -7,7 +7,7 @@ use releases::Release;
 use scenario::Action;
 use scenario::action::{DiskAction, Format, FormatVoters, ReformatPolicy};
 
-use crate::{Cluster, parse_action, set_config};
+use crate::workload::{Cluster, parse_action, set_config};
 
 /// Some requests that delete or change the users and the config that a bootstrap writes. Each may be refused.
 pub fn changes_of_bootstrap_entities(cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {

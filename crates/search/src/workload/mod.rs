@@ -1,4 +1,4 @@
-//! Drives a simulated cluster, and records its actions as a scenario. Random runs, upgrade paths and rehearsals build on this crate.
+//! Drives a simulated cluster, and records its actions as a scenario. Random runs, upgrade paths and rehearsals build on this module.
 //!
 //! Reading order: [`ClusterShape`] (nodes and their configuration), [`Cluster`] (the running cluster), [`Director`] (schedules actions
 //! and restarts), [`Fault`] (the catalogue), [`Faults`] (random faults), [`Administration`] (random admin requests).

@@ -14,11 +14,11 @@ use scenario::action::{
 };
 use scenario::{Action, Command, Spanned};
 
-use crate::cluster::Cluster;
-use crate::commands::set_config;
-use crate::director::Supervision;
-use crate::environment::{timing_declaration, zone_declarations};
-use crate::shape::ClusterShape;
+use crate::workload::cluster::Cluster;
+use crate::workload::commands::set_config;
+use crate::workload::director::Supervision;
+use crate::workload::environment::{timing_declaration, zone_declarations};
+use crate::workload::shape::ClusterShape;
 
 /// After this time, the kernel has written back all that the storage tool left unsynced.
 const WRITEBACK_TIME: Time = Time::from_secs(40);

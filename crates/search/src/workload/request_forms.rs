@@ -6,7 +6,7 @@ use determinism::Rng;
 use quorum_controller::request::ConfigOperation;
 use scenario::action::{ClientAction, CompoundRequest, MetadataRequest, RegistrationFlaw};
 
-use crate::metadata_requests::MetadataRequests;
+use crate::workload::metadata_requests::MetadataRequests;
 
 const FLAWS: [RegistrationFlaw; 6] = [
     RegistrationFlaw::ReservedDirectory,

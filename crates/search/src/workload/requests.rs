@@ -8,10 +8,10 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::Spanned;
 use scenario::action::{ClientAction, CompoundRequest, RELEASE_VERSION, UpgradeType};
 
-use crate::administration::{add_voter, remove_voter, supports};
-use crate::metadata_requests::{MetadataRequests, TOPICS};
-use crate::request_forms::add_items;
-use crate::selector;
+use crate::workload::administration::{add_voter, remove_voter, supports};
+use crate::workload::metadata_requests::{MetadataRequests, TOPICS};
+use crate::workload::request_forms::add_items;
+use crate::workload::selector;
 
 const CONFIGS: [&str; 5] = [
     "min.insync.replicas",

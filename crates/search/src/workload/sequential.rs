@@ -10,7 +10,7 @@ use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Condition, Spanned};
 use world::STOP_TIMEOUT;
 
-use crate::cluster::Cluster;
+use crate::workload::cluster::Cluster;
 
 /// Whether a process exit would fail a scenario. Only a justified exit after a disk fault or at startup is tolerated.
 fn has_unexpected_exit(run: &Run) -> bool {

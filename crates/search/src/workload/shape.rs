@@ -8,7 +8,7 @@ use releases::raft::VoterRecords;
 use releases::{BugProperty, Definitions, KnownBug, Release, Rules};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
-use crate::environment::{random_environment, random_start_time, random_zone_latency};
+use crate::workload::environment::{random_environment, random_start_time, random_zone_latency};
 
 /// The topology and configuration of a generated cluster: its quorum, its nodes and their releases.
 #[derive(Clone, Debug)]

@@ -1,5 +1,5 @@
 use expect_test::expect;
-use summary::{Cell, Table, whole};
+use viewer::summary::{Cell, Table, whole};
 
 use super::*;
 

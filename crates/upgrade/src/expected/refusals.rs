@@ -2,7 +2,7 @@
 
 use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION};
 use scenario::action::RELEASE_VERSION;
-use workload::supports;
+use search::workload::supports;
 
 use super::{ExpectedState, check_level};
 use crate::step::{FeatureLevel, Mistake};

@@ -2,7 +2,7 @@
 
 use records::feature::KRAFT_VERSION;
 use releases::Release;
-use workload::supports;
+use search::workload::supports;
 
 use super::{ExpectedState, require};
 use crate::path::{Brokers, History, Setup};

@@ -5,7 +5,7 @@ use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
 use scenario::action::RELEASE_VERSION;
-use workload::{Fault, supports};
+use search::workload::{Fault, supports};
 
 use crate::expected::{ExpectedState, finalization};
 use crate::path::{Brokers, UpgradePath};

@@ -2,7 +2,7 @@
 
 use determinism::Rng;
 use records::feature::METADATA_VERSION;
-use workload::Fault;
+use search::workload::Fault;
 
 use crate::path::{Brokers, UpgradePath};
 use crate::step::Step;

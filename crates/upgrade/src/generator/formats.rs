@@ -5,7 +5,7 @@ use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVers
 use releases::Release;
 use releases::storage::BootstrapFile;
 use scenario::action::QuorumKind;
-use workload::supports;
+use search::workload::supports;
 
 use super::draft::pick;
 use crate::format::{EarlyUpgrade, FormatOptions};

@@ -3,7 +3,7 @@
 use determinism::Rng;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
-use workload::{Fault, supports};
+use search::workload::{Fault, supports};
 
 use super::draft::pick;
 use crate::expected::ExpectedState;

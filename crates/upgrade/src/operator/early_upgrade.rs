@@ -7,7 +7,7 @@ use records::feature::METADATA_VERSION;
 use releases::Release;
 use scenario::action::{Nodes, ProcessAction, UpgradeType};
 use scenario::condition::Fact;
-use workload::{parse_action, supports, update_feature};
+use search::workload::{parse_action, supports, update_feature};
 
 use super::Operator;
 use crate::format::EarlyUpgrade;

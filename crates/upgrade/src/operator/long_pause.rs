@@ -8,7 +8,7 @@ use records::NodeId;
 use releases::Release;
 use scenario::action::{Nodes, ProcessAction, UpgradeType};
 use scenario::condition::Fact;
-use workload::{Fault, update_feature};
+use search::workload::{Fault, update_feature};
 
 use super::{Operator, TIMEOUT};
 use crate::step::FeatureLevel;

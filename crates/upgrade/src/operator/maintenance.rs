@@ -9,7 +9,7 @@ use releases::Release;
 use scenario::Action;
 use scenario::action::{Nodes, UpgradeType};
 use scenario::condition::Fact;
-use workload::{maintenance, parse_action};
+use search::workload::{maintenance, parse_action};
 
 use super::Operator;
 use crate::step::{FeatureLevel, Mistake, Step};

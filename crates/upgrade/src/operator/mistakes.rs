@@ -3,7 +3,7 @@
 use config::ProcessRole;
 use records::NodeId;
 use scenario::action::{ClientAction, Nodes, UpgradeType};
-use workload::{add_voter, remove_voter, supports};
+use search::workload::{add_voter, remove_voter, supports};
 
 use super::Operator;
 use crate::expected::INVALID_UPDATE;

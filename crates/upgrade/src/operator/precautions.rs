@@ -7,7 +7,7 @@ use records::NodeId;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use scenario::action::Nodes;
 use scenario::condition::Fact;
-use workload::supports;
+use search::workload::supports;
 
 use super::{Operator, TIMEOUT};
 use crate::precaution::Precaution;

@@ -13,13 +13,13 @@ use scenario::condition::Fact;
 
 use super::Operator;
 use crate::expected::ExpectedState;
+use crate::requests;
 use crate::stored_config::{Scope, StoredConfig};
-use crate::workload;
-use ::workload::{MetadataRequests, selector};
+use search::workload::{MetadataRequests, selector};
 
 const OTHER_REQUESTS: usize = 12;
 
-/// The topic of [`workload::initial_requests`] that gets the stored configs.
+/// The topic of [`requests::initial_requests`] that gets the stored configs.
 const TOPIC: &str = "orders";
 
 fn record_version(state: &ExpectedState, kind: RecordKind) -> Option<i16> {
@@ -39,7 +39,7 @@ impl Operator<'_> {
         };
         let kinds = RecordKind::ALL.iter().filter(differs);
         let mut requests: Vec<u64> = kinds
-            .flat_map(|kind| workload::kinds_that_write(*kind))
+            .flat_map(|kind| requests::kinds_that_write(*kind))
             .copied()
             .collect();
         // Code that depends on a level can also write the same records differently.
@@ -60,7 +60,7 @@ impl Operator<'_> {
         }
         for kind in requests {
             self.wait_for([Fact::Writable], Purpose::Quorum)?;
-            if let Some(request) = workload::request_of_kind(&self.cluster.run, &mut self.rng, kind)
+            if let Some(request) = requests::request_of_kind(&self.cluster.run, &mut self.rng, kind)
             {
                 self.send_alone(request)?;
             }

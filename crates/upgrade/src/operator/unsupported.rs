@@ -12,7 +12,7 @@ use scenario::action::{
 };
 use scenario::condition::Fact;
 use scenario::verbs::assertion::Assertion;
-use workload::{remove_voter, update_feature};
+use search::workload::{remove_voter, update_feature};
 
 use super::Operator;
 use crate::expected::ExpectedState;

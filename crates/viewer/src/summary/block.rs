@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::{Summary, Table, Tone};
+use crate::summary::{Summary, Table, Tone};
 
 /// One part of a [`Summary`].
 #[derive(Clone, Debug, PartialEq, Eq)]

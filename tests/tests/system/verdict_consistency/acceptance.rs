@@ -146,7 +146,7 @@ fn shrink_and_step_honour_what_is_accepted() {
             assert_eq!(status, 1, "{shrunk}");
         }
         let source = files::scenarios::find_one(&file.folder.path().join("input.scenario"));
-        let judgement = tui::verdict(&source.unwrap()).unwrap();
+        let judgement = cli::tui::verdict(&source.unwrap()).unwrap();
         assert_eq!(
             (judgement.result(), judgement.passed()),
             (RunResult::KnownBug, !header.is_empty())

@@ -112,7 +112,7 @@ impl ScenarioFile {
         let (status, run) = self.run_json("run");
         compare("run", status == 0, json_results(&run["scenarios"][0]));
         let step_judgement =
-            tui::verdict(&files::scenarios::find_one(&self.path()).unwrap()).unwrap();
+            cli::tui::verdict(&files::scenarios::find_one(&self.path()).unwrap()).unwrap();
         compare(
             "step",
             step_judgement.passed(),

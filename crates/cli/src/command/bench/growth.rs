@@ -9,7 +9,7 @@ use engine::playback::{self, InputFiles, Options};
 use itertools::Itertools as _;
 use search::ScenarioInputs;
 use serde::Serialize;
-use summary::Table;
+use viewer::summary::Table;
 use wait4::Wait4;
 
 /// One kind of work.

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::{self, counted};
 use engine::judge::RunResult;
-use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::FileDamage;
 use rehearse::diagnose::{Cause, Finding};
+use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::recovery::{Diagnosis, Rejection};
 use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Verdict};
-use summary::{Block, Summary, Tone};
+use viewer::summary::{Block, Summary, Tone};
 
 use super::details::details;
 use super::script;

@@ -1,7 +1,7 @@
 //! Maps settings and paths to the user's files, for the commands of a recovery procedure.
 
-use node_input::given::InputNode;
 use records::NodeId;
+use rehearse::input::given::InputNode;
 use rehearse::recovery::{Deployment, Setting, Syntax};
 
 pub(super) struct NodeFiles<'a>(pub(super) &'a [InputNode]);

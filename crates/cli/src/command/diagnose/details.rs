@@ -6,7 +6,7 @@ use rehearse::diagnose::NodeFacts;
 use rehearse::level_name;
 use rehearse::recovery::Diagnosis;
 use rehearse::verdict::Status;
-use summary::{Block, Summary};
+use viewer::summary::{Block, Summary};
 
 use super::script;
 use crate::command::rehearse::verbose;

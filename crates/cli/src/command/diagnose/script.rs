@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use engine::describe;
 use rehearse::recovery::{Action, Diagnosis, Instruction, Procedure};
-use summary::{Block, Tone};
+use viewer::summary::{Block, Tone};
 
 type Line = (Option<Tone>, String);
 

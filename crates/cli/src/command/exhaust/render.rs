@@ -7,7 +7,7 @@ use scenario::action::{Declaration, MachineAction, MessageFault, NetworkAction, 
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Scenario};
 use search::exhaust::{Bounds, Counterexample};
-use summary::{Block, Summary};
+use viewer::summary::{Block, Summary};
 
 use super::reproduce::Reproducer;
 use super::results::{Limit, ScenarioChanges, SearchSummary, line_numbers};

@@ -7,8 +7,8 @@ use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, LineColumn, Scenario, ScenarioLine, Statement};
 use search::exhaust::{ExhaustiveSearch, Start, StartError};
-use summary::{Block, Summary, Tone, whole};
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
+use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::reproduce::Reproducer;
 use crate::command::run::report::with_text;

@@ -1,7 +1,7 @@
 //! Explains the commands of scenarios, from the tables of `docs/scenarios.md`.
 
 use serde::Serialize;
-use summary::{Block, Summary, Table};
+use viewer::summary::{Block, Summary, Table};
 
 use super::parts::{combined, titled};
 use crate::problems::sentence;

@@ -7,8 +7,8 @@ use engine::describe::counted;
 use itertools::join;
 use releases::{Harm, KNOWN_BUGS, Release, RuleRow, Rules};
 use serde::Serialize;
-use summary::{Block, Summary, Table};
 use upgrade::Hazard;
+use viewer::summary::{Block, Summary, Table};
 
 use super::harms::HarmDocument;
 use super::parts::{behaviour_step, titled};

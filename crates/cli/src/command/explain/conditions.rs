@@ -2,7 +2,7 @@
 
 use scenario::condition_table::{CONDITIONS, OLDER_NAMES, standard_name};
 use serde::Serialize;
-use summary::{Block, Summary};
+use viewer::summary::{Block, Summary};
 
 use super::parts::{List, combined, titled};
 

@@ -4,7 +4,7 @@ use files::symptom::Symptom;
 use protocol::message::Errors;
 use rehearse::diagnose::Cause;
 use serde::Serialize;
-use summary::{Block, Summary, Table};
+use viewer::summary::{Block, Summary, Table};
 
 use super::parts::{combined, titled};
 use super::refusals::{self, Refusal};

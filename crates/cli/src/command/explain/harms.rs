@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use releases::Harm;
 use serde::Serialize;
-use summary::Block;
 use upgrade::Hazard;
+use viewer::summary::Block;
 
 use crate::problems::known_bug_steps;
 

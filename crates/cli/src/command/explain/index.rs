@@ -3,7 +3,7 @@
 use invariants::{Invariants, Skip};
 use releases::{KNOWN_BUGS, Release, RuleRow};
 use scenario::condition_table::CONDITIONS;
-use summary::{Block, Summary, Table};
+use viewer::summary::{Block, Summary, Table};
 
 use super::pages::harm_table;
 use super::parts::{reference_rules, titled};

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use engine::describe::counted;
 use invariants::Invariants;
 use releases::{KNOWN_BUGS, KnownBug, Release, RuleRow, history};
-use summary::{Block, Summary, Table};
+use viewer::summary::{Block, Summary, Table};
 
 use super::document::{Description, Name, releases_with};
 use super::parts::{InvariantEntry, behaviour_step, titled};

@@ -2,7 +2,7 @@
 
 use releases::{Behaviour, Release, Rules};
 use serde::Serialize;
-use summary::{Block, Summary, Tone};
+use viewer::summary::{Block, Summary, Tone};
 
 /// The id, description and source of an invariant.
 pub(super) type InvariantEntry = (&'static str, &'static str, &'static str);

@@ -3,8 +3,8 @@
 use rehearse::UnknownReason;
 use rehearse::diagnose::ProcedureKind;
 use serde::Serialize;
-use summary::{Block, Summary};
 use upgrade::Hazard;
+use viewer::summary::{Block, Summary};
 
 use super::harms::{self, HarmDocument};
 use super::parts::titled;

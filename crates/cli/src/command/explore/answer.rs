@@ -9,8 +9,8 @@ use engine::playback::Options;
 use invariants::Violation;
 use itertools::join;
 use search::{InputFiles, ScenarioInputs};
-use summary::Block;
 use terminal::catch_interrupt;
+use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
 use super::checklist::{Checklist, loses_data};
@@ -46,7 +46,7 @@ pub(super) struct Findings<'a> {
 
 impl Findings<'_> {
     /// The summary. `single_run` is the run of the only seed.
-    pub(super) fn answer(&self, single_run: Option<&Replay>) -> summary::Summary {
+    pub(super) fn answer(&self, single_run: Option<&Replay>) -> viewer::summary::Summary {
         let Findings { args, summary, .. } = *self;
         let releases = args.upgrade.sources_and_targets();
         let table = releases.as_ref().map(|_| UpgradeTable::new(args, summary));
@@ -111,7 +111,7 @@ impl Findings<'_> {
             .with(details::block(args, summary))
     }
 
-    fn headline(&self, has_precautions: bool) -> summary::Summary {
+    fn headline(&self, has_precautions: bool) -> viewer::summary::Summary {
         let Findings { args, summary, .. } = *self;
         let subject = match (args.upgrade.sources_and_targets(), args.kafka_argument()) {
             (Some((from, to)), _) => format!("{from} to {to}"),

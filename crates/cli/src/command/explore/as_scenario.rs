@@ -7,8 +7,8 @@ use engine::describe::escape_unprintable;
 use engine::playback::Options;
 use files::scenarios::{ScenarioText, write_new};
 use scenario::action::Declaration;
-use summary::Summary;
 use terminal::{Diagnosis, Exit};
+use viewer::summary::Summary;
 
 use super::arguments::ExploreArgs;
 use crate::command::run::report::RunReport;

@@ -6,8 +6,8 @@ use std::cmp::Reverse;
 
 use engine::describe::counted;
 use releases::{KnownBug, Release, Severity, harm};
-use summary::{Block, Summary, Table};
 use upgrade::{Hazard, Occasion, Precaution};
+use viewer::summary::{Block, Summary, Table};
 
 use super::precaution::Action;
 use super::stored_configs;

@@ -3,7 +3,7 @@
 use campaign::{Change, ComparedFailure, Summary};
 use engine::describe::counted;
 use itertools::join;
-use summary::{Block, Tone};
+use viewer::summary::{Block, Tone};
 
 use super::arguments::ExploreArgs;
 use super::meaning::meaning;
@@ -168,7 +168,7 @@ fn entry(args: &ExploreArgs, summary: &Summary, failure: &ComparedFailure) -> Bl
         ", ",
     );
     facts.extend((!later.is_empty()).then(|| format!("followed by {later}")));
-    let mut section = summary::Summary::new(tone, label, signature)
+    let mut section = viewer::summary::Summary::new(tone, label, signature)
         .with(Block::text(sentence(&facts.join("; "))));
     if failure.needs_baseline_seeds {
         let text = "It seems more frequent, but too few seeds ran on the baseline. Repeat these seeds without --for.";

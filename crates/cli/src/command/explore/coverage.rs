@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use campaign::coverage::MIN_SEEDS;
 use campaign::{CoveragePoint, Ledger, Summary};
 use serde::Serialize;
-use summary::{Block, Tone};
+use viewer::summary::{Block, Tone};
 
 const MIN_SEEDS_TO_REPORT_UNREACHED: u64 = 100;
 
@@ -71,7 +71,7 @@ pub(super) fn blocks(summary: &Summary, ledger: &Ledger) -> Vec<Block> {
         ("never reached", never),
     ];
     let lists = lists.map(|(label, points)| {
-        let section = summary::Summary::new(Tone::Strong, label, points.len().to_string());
+        let section = viewer::summary::Summary::new(Tone::Strong, label, points.len().to_string());
         section
             .with_all(points.into_iter().map(|(point, _)| describe(point)))
             .into()

@@ -13,8 +13,8 @@ use releases::KNOWN_BUGS;
 use search::{InputFiles, ShrunkScenario};
 use serde::Serialize;
 use serde_json::Value;
-use summary::Block;
 use terminal::Diagnosis;
+use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;

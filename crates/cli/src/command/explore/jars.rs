@@ -8,8 +8,8 @@ use invariants::Skip;
 use releases::Release;
 use search::explore::Profile;
 use serde::Serialize;
-use summary::{Block, Tone};
 use terminal::Diagnosis;
+use viewer::summary::{Block, Tone};
 
 use super::arguments::ExploreArgs;
 use super::{changed_lines, comparison, signatures, verdict};
@@ -119,9 +119,9 @@ pub(super) fn blocks(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
         let cause = comparison::describe_likely_causes(&fault.violation.likely_causes);
         let cause = cause.map(|cause| format!("; {cause}")).unwrap_or_default();
         let headline = format!("Kafka logs {signature} in {seeds}, such as {seed}{cause}");
-        let warning = summary::Summary::new(Tone::Warning, "warning", headline).with(Block::lines(
-            printable(&fault.violation.stack_trace).lines(),
-        ));
+        let warning = viewer::summary::Summary::new(Tone::Warning, "warning", headline).with(
+            Block::lines(printable(&fault.violation.stack_trace).lines()),
+        );
         // A fault that the baseline shares is already listed as such.
         let is_shared = |failure: &ComparedFailure| {
             failure.signature == *signature && failure.result == Change::Shared

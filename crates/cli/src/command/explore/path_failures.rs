@@ -7,8 +7,8 @@ use campaign::{Campaign, PathFailure, Replay, Runner, Summary, ViolationRecord};
 use files::format_version;
 use invariants::LoggedFault;
 use serde::Serialize;
-use summary::Block;
 use terminal::Diagnosis;
+use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_causes};

@@ -134,7 +134,7 @@ enum DistinctFailures<'a> {
 fn print(
     findings: &Findings<'_>,
     console: &mut Console,
-) -> Result<(summary::Summary, Exit), CommandError> {
+) -> Result<(viewer::summary::Summary, Exit), CommandError> {
     let Findings {
         args,
         campaign,

@@ -3,8 +3,8 @@
 use campaign::{Control, Summary};
 use engine::describe::counted;
 use search::explore::NOT_AS_FORMATTED;
-use summary::Block;
 use terminal::{CommandError, Console, Diagnosis, Layout, Style};
+use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
 use crate::command::outcomes;

@@ -9,8 +9,8 @@ use engine::judge::{Batch, RunResult};
 use releases::Release;
 use search::explore::{QuorumKind, Selection, Situation};
 use serde::Serialize;
-use summary::{Block, Table};
 use terminal::{CommandError, Console, Exit};
+use viewer::summary::{Block, Table};
 
 use super::arguments::ExploreArgs;
 use super::document::seeds_by_invariant;
@@ -168,7 +168,7 @@ impl Total {
     }
 }
 
-fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> summary::Summary {
+fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> viewer::summary::Summary {
     let (seeds, planned) = (
         counted(total.seed_count, "seed"),
         counted(total.planned_cells as u64, "cell"),

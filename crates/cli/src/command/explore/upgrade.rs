@@ -6,8 +6,8 @@ use campaign::{Campaign, Seeds, StopReason, Summary};
 use itertools::join;
 use releases::Release;
 use serde::Serialize;
-use summary::{Block, Table};
 use terminal::Diagnosis;
+use viewer::summary::{Block, Table};
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::run_as_scenario;
@@ -33,7 +33,7 @@ pub(super) fn outcome_table(summary: &Summary) -> Option<Block> {
         [step, row.outcome, &row.paths.to_string()].map(str::to_owned)
     });
     let table = Table::new(["the operator", "outcome", "paths"], rows);
-    let section = summary::Summary::section("Unsupported steps").with(table);
+    let section = viewer::summary::Summary::section("Unsupported steps").with(table);
     outcomes(summary).next().map(|_| section.into())
 }
 

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use campaign::{Count, PathEvent, PathOutcome, Summary};
 use itertools::join;
 use serde::Serialize;
-use summary::{Block, Table, Tone};
 use upgrade::{Hazard, Occasion, Outcome, Stage};
+use viewer::summary::{Block, Table, Tone};
 
 use super::arguments::ExploreArgs;
 use super::stored_configs::StoredConfigRow;

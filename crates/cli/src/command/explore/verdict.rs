@@ -10,7 +10,7 @@ use invariants::LoggedFault;
 use itertools::join;
 use releases::{Severity, harm};
 use serde::Serialize;
-use summary::{Block, Cell, Table, Tone};
+use viewer::summary::{Block, Cell, Table, Tone};
 
 use super::arguments::ExploreArgs;
 use super::comparison;
@@ -193,9 +193,10 @@ fn list(mut entries: Vec<Entry>, in_full: usize, noun: &str) -> Vec<Block> {
     let cells = |row: &Entry| [row.cell(), row.severity.name().into(), (&row.text).into()];
     let names = join(others.iter().map(|entry| &entry.name), "; ");
     let more = if in_full > 0 { "more " } else { "" };
-    let table = summary::Summary::section(counted(rest.len() as u64, &format!("{more}{noun}")))
-        .with(Table::of_rows(rows.iter().map(cells)))
-        .with_all((!others.is_empty()).then(|| Block::text(format!("Also: {names}"))));
+    let table =
+        viewer::summary::Summary::section(counted(rest.len() as u64, &format!("{more}{noun}")))
+            .with(Table::of_rows(rows.iter().map(cells)))
+            .with_all((!others.is_empty()).then(|| Block::text(format!("Also: {names}"))));
     let rest = rest.into_iter().map(|entry| entry.section);
     let details = Block::details(format!("each {noun} in full"), rest);
     let first = entries.into_iter().map(|entry| entry.section.into());
@@ -207,7 +208,7 @@ pub(super) struct Entry {
     name: String,
     severity: Severity,
     pub(super) text: String,
-    pub(super) section: summary::Summary,
+    pub(super) section: viewer::summary::Summary,
 }
 
 impl Entry {
@@ -219,7 +220,7 @@ impl Entry {
         let text = harm.map_or_else(|| sentence(meaning(id)), |harm| harm.sentence.to_owned());
         let label = format!("{status}, {severity} severity");
         let headline = format!("{name}, in {}", counted(seeds, "seed"));
-        let section = summary::Summary::new(Tone::Warning, label, headline)
+        let section = viewer::summary::Summary::new(Tone::Warning, label, headline)
             .with(Block::text(&text))
             .with_all(known_bug_steps(name).skip(1).filter(|_| harm.is_some()))
             .with(Block::command("repeat", command))

@@ -7,7 +7,7 @@ use files::scenarios::ScenarioText;
 use itertools::join;
 use releases::Severity;
 use search::Failure;
-use summary::{Block, Summary, Tone};
+use viewer::summary::{Block, Summary, Tone};
 
 use crate::problems::{ProblemDescription, impact, sentence};
 

@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 
 use itertools::Itertools as _;
-use node_input::config_file::read_referenced_file;
+use rehearse::input::config_file::read_referenced_file;
 
 struct ToolOption {
     long: &'static str,

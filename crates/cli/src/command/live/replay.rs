@@ -11,11 +11,11 @@ use engine::playback::{ExternalRun, Files, Options, ScenarioOutcome};
 use engine::run::BugOverrides;
 use files::new_folder::Access;
 use live::recording::{MODEL_REVISION, Reader, RecordedStep, RecordingError, Start};
+use live::server::{Input, Server};
 use node::{NodeStart, Termination};
 use scenario::Scenario;
-use server::{Input, Server};
-use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
+use viewer::summary::{Block, Summary, Tone};
 use viewer::{Recording, Report, ResultSection};
 
 use super::args::LiveArgs;

@@ -8,7 +8,7 @@ use engine::judge::Batch;
 use itertools::join;
 use rehearse::PhaseVerdict;
 use scenario::action::QuorumKind;
-use summary::{Block, Summary};
+use viewer::summary::{Block, Summary};
 
 use super::cell::CellOutcome;
 use super::fixture::DirectoryState;

@@ -9,7 +9,7 @@ use itertools::join;
 use rehearse::PhaseVerdict;
 use releases::Release;
 use scenario::action::QuorumKind;
-use summary::{Block, Summary, Table, Tone};
+use viewer::summary::{Block, Summary, Table, Tone};
 
 use super::cell::{Cell, CellOutcome, WriteMode};
 use super::fixture::DirectoryState;
@@ -69,7 +69,7 @@ pub(super) struct Grid<'a> {
     /// The words before the label of each row.
     heading: &'static str,
     servers: &'a [Release],
-    rows: Vec<(String, Vec<summary::Cell>)>,
+    rows: Vec<(String, Vec<viewer::summary::Cell>)>,
 }
 
 impl<'a> Grid<'a> {
@@ -101,7 +101,7 @@ impl<'a> Grid<'a> {
     }
 
     /// Adds one row if the kind of the quorum makes no difference, and otherwise two.
-    fn add(&mut self, label: &str, [fixed, dynamic]: [Vec<summary::Cell>; 2]) {
+    fn add(&mut self, label: &str, [fixed, dynamic]: [Vec<viewer::summary::Cell>; 2]) {
         let mut pairs = fixed.iter().zip(&dynamic);
         if pairs.all(|(fixed, dynamic)| dynamic.tone.is_none() || fixed == dynamic) {
             self.rows.push((label.to_owned(), fixed));
@@ -192,7 +192,7 @@ fn row_of<T: PartialEq>(
     servers: &[Release],
     (cells, verdicts): (&[Cell<T>], &[CellVerdict]),
     wording: Wording,
-) -> [Vec<summary::Cell>; 2] {
+) -> [Vec<viewer::summary::Cell>; 2] {
     [QuorumKind::Static, QuorumKind::Dynamic].map(|quorum| {
         let cell_of = |server: &Release| {
             let mut cells = cells.iter().zip(verdicts);
@@ -207,13 +207,17 @@ fn row_of<T: PartialEq>(
     })
 }
 
-fn describe(outcome: &CellOutcome, verdict: &CellVerdict, wording: Wording) -> summary::Cell {
+fn describe(
+    outcome: &CellOutcome,
+    verdict: &CellVerdict,
+    wording: Wording,
+) -> viewer::summary::Cell {
     let (is_lost, is_active) = (
         outcome.loses_formatted_records,
         outcome.verdict == PhaseVerdict::Active,
     );
     if wording == Wording::Loss {
-        return summary::Cell::new(if is_lost { Tone::Bad } else { Tone::Good }, "");
+        return viewer::summary::Cell::new(if is_lost { Tone::Bad } else { Tone::Good }, "");
     }
     let label = match (outcome.verdict, outcome.source) {
         (PhaseVerdict::NoLeader, _) => "no active controller",
@@ -246,7 +250,7 @@ fn describe(outcome: &CellOutcome, verdict: &CellVerdict, wording: Wording) -> s
         _ => (Tone::Warning, ""),
     };
     let mark = if wording == Wording::Full { "" } else { mark };
-    summary::Cell::new(tone, parts.join(", ") + mark)
+    viewer::summary::Cell::new(tone, parts.join(", ") + mark)
 }
 
 /// How many bootstrap records the controller wrote, and how; `None` if it wrote none.

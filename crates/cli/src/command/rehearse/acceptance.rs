@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use engine::judge::RunResult;
 use itertools::join;
-use node_input::rehearsal::LoadedCluster;
 use rehearse::diagnose::Assumption;
+use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
-use summary::{Block, Summary, Tone};
+use viewer::summary::{Block, Summary, Tone};
 
 use super::cluster;
 use super::issues::TO_DO;

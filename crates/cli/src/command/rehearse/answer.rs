@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use itertools::join;
-use node_input::rehearsal::LoadedCluster;
 use rehearse::Runs;
 use rehearse::diagnose::Cause;
+use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
 use releases::Release;
 use scenario::moment;
-use summary::{Block, Summary};
+use viewer::summary::{Block, Summary};
 
 use super::issues::{self, Issue, in_step, is_symptom};
 use super::{acceptance, cluster, phases};

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use campaign::Seeds;
 use campaign::jobs::MAX_JOBS;
 use clap::{Args, ValueEnum};
-use node_input::given::NodesArgs;
 use rehearse::diagnose::Assumption;
+use rehearse::input::given::NodesArgs;
 use rehearse::planning::Assignment;
 use rehearse::{MAX_SEEDS, RunSettings, verdict};
 

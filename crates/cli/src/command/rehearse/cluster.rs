@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::nodes;
 use itertools::join;
-use node_input::given::InputNode;
-use node_input::rehearsal::{ClusterFiles, LoadedCluster};
 use records::NodeId;
+use rehearse::input::given::InputNode;
+use rehearse::input::rehearsal::{ClusterFiles, LoadedCluster};
 use rehearse::planning::PathLine;
 use serde::Serialize;
-use summary::Block;
 use terminal::{CommandError, Console, Diagnosis};
+use viewer::summary::Block;
 
 use super::args::CopiesArgs;
 use crate::output::node_numbers;

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use files::json;
 use files::json::Secrets;
-use node_input::given::node_files::{indexed_log, list, shown_batches};
-use node_input::given::subject::InputNode;
-use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::Runs;
 use rehearse::diagnose::deduplicate;
+use rehearse::input::given::node_files::{indexed_log, list, shown_batches};
+use rehearse::input::given::subject::InputNode;
+use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::verdict::{Verdict, VerdictReport};
 use rehearse::{
     Audit, Availability, Loss, NodeOutcome, PartitionList, PhaseEnd, PhaseOutcome, Plan,

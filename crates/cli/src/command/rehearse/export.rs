@@ -9,14 +9,14 @@ use files::json::Secrets;
 use files::loader::Loader;
 use files::new_folder::{Access, NewFolder, WriteError};
 use files::scenarios::ScenarioText;
-use node_input::given::DataLocation;
 use records::NodeId;
 use rehearse::Runs;
+use rehearse::input::given::DataLocation;
 use rehearse::{Plan, PlannedNode, Rehearsal, RunGroup};
 use scenario::action::DiskAction;
 use scenario::{Command, Scenario, Spanned};
-use summary::{Block, Summary};
 use terminal::{Console, Diagnosis};
+use viewer::summary::{Block, Summary};
 
 use super::descriptions;
 use crate::command::run;

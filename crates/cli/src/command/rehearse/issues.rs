@@ -11,7 +11,7 @@ use rehearse::diagnose::{Cause, Finding};
 use rehearse::entity_list;
 use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Unavailable, Verdict};
 use releases::{Severity, harm};
-use summary::{Block, Summary, Tone};
+use viewer::summary::{Block, Summary, Tone};
 
 use crate::problems::{impact, known_bug_steps};
 

@@ -2,9 +2,9 @@
 
 use engine::describe;
 use engine::observer::LogBatches;
-use node_input::given::node_files::{indexed_log, shown_batches};
-use node_input::given::subject::InputNode;
 use rehearse::PhaseOutcome;
+use rehearse::input::given::node_files::{indexed_log, shown_batches};
+use rehearse::input::given::subject::InputNode;
 
 /// A node's log before and after a phase (the first start, or one upgrade step).
 struct Log<'a> {

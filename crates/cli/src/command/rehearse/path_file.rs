@@ -9,7 +9,7 @@ use super::settings::SettingParser;
 use super::steps::Steps;
 use files::limits::MAX_CONFIG_BYTES;
 use files::text_file;
-use node_input::rehearsal::of_problem;
+use rehearse::input::rehearsal::of_problem;
 use std::path::Path;
 use terminal::Diagnosis;
 

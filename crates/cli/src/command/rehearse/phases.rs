@@ -10,8 +10,8 @@ use rehearse::verdict::{
     Conclusion, Problem, ProblemKind, Status, Verdict, named_brokers, run_noun,
 };
 use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, Rollback, RunResults, Runs};
-use summary::{Block, Cell, Summary, Table, Tone};
 use terminal::Exit;
+use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
 use super::descriptions;
 use super::issues::{COUNTS_NOTE, tone};

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use node_input::given::{InputNode, no_such_node};
-use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
+use rehearse::input::given::{InputNode, no_such_node};
+use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::planning::PathLine;
 use rehearse::verdict::Verdict;
 use rehearse::{RunSettings, Runs, Workers as _};

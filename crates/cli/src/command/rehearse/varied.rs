@@ -6,8 +6,8 @@ use files::json::Secrets;
 use files::scenarios::ScenarioText;
 use itertools::join;
 use rehearse::verdict::{Problem, ProblemKind, Status, Verdict};
-use summary::Block;
 use terminal::{CommandError, Console, Diagnosis, Exit};
+use viewer::summary::Block;
 
 use super::path_file::{self, PathFile};
 use super::prepared::{Judged, Prepared};

@@ -2,11 +2,11 @@
 
 use engine::describe;
 use invariants::SourceKind;
-use node_input::given::node_files::{NodeFile, files};
-use node_input::given::subject::InputNode;
 use records::NodeId;
+use rehearse::input::given::node_files::{NodeFile, files};
+use rehearse::input::given::subject::InputNode;
 use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, Rehearsal, ToolOutput};
-use summary::{Block, Summary, Tone, whole};
+use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::logs;
 

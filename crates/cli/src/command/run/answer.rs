@@ -4,8 +4,8 @@ use campaign::ResultCounts;
 use engine::describe::{counted, nodes};
 use engine::judge::{Batch, Checks, KnownBugsHit, RunResult, stop_warnings};
 use itertools::join;
-use summary::{Block, Cell, Summary, Table, Tone, whole};
 use terminal::Exit;
+use viewer::summary::{Block, Cell, Summary, Table, Tone, whole};
 
 use super::findings::{self, Finding, bootstrap_loss};
 use super::kip_states::KipStates;

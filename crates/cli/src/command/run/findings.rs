@@ -13,7 +13,7 @@ use scenario::condition::{Clause, Entity, Fact};
 use scenario::{Command, LineColumn, Span, old};
 use search::ScenarioInputs;
 use similar::{Algorithm, ChangeTag, capture_diff_slices, group_diff_ops};
-use summary::{Block, Summary, Tone, whole};
+use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::report::{RunReport, all_runs};
 use crate::problems::{FailedLine, ProblemDescription, known_bug_steps, sentence};

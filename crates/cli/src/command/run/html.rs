@@ -32,7 +32,7 @@ impl HtmlOptions<'_> {
     }
 
     /// The options for a report that begins with the answer that the terminal shows.
-    pub(crate) fn answering(summary: &summary::Summary) -> Self {
+    pub(crate) fn answering(summary: &viewer::summary::Summary) -> Self {
         Self::with_verdict(Some(summary.clone().into()))
     }
 

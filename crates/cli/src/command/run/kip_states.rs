@@ -8,7 +8,7 @@ use itertools::join;
 use releases::Release;
 use scenario::Command;
 use scenario::action::Declaration;
-use summary::{Block, Cell, Summary, Table, Tone};
+use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
 use super::report::RunReport;
 

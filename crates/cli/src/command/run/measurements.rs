@@ -3,7 +3,7 @@
 use engine::describe::counted;
 use scenario::action::EnvironmentKind;
 use serde::Serialize;
-use summary::{Block, Table};
+use viewer::summary::{Block, Table};
 use viewer::{Bin, DistributionRow, DistributionTable};
 
 use super::distribution::Distribution;

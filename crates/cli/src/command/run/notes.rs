@@ -3,7 +3,7 @@
 use engine::describe::{counted, nodes};
 use engine::judge::stop_warnings;
 use scenario::Problem;
-use summary::{Block, Summary, Tone, whole};
+use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::findings::bootstrap_loss;
 use super::insertion::FileLines;

@@ -9,7 +9,7 @@ use releases::Release;
 use scenario::Command;
 use scenario::action::{Action, Declaration, DiskAction};
 use search::ScenarioInputs;
-use summary::{Block, whole};
+use viewer::summary::{Block, whole};
 
 use super::report::RunReport;
 use crate::problems::known_bug_steps;

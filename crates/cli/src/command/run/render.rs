@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use engine::describe::escape_unprintable;
 use files::scenarios::ScenarioText;
 use scenario::Problem;
-use summary::Summary;
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Exit};
+use viewer::summary::Summary;
 
 use super::answer::Answer;
 use super::insertion::FileLines;
@@ -61,7 +61,7 @@ pub(crate) fn print_warnings(
     source: &ScenarioText,
     warnings: &[Problem],
 ) -> std::io::Result<()> {
-    let (name, text) = (summary::whole(&source.name), source.masked_text());
+    let (name, text) = (viewer::summary::whole(&source.name), source.masked_text());
     let mut warnings = warnings.iter();
     warnings.try_for_each(|warning| {
         console.notify(&warning_text(

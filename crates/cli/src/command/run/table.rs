@@ -11,8 +11,8 @@ use std::path::Path;
 use engine::describe::counted;
 use engine::judge::Batch;
 use files::json::Secrets;
-use summary::{Block, Summary, whole};
 use terminal::{CommandError, Console, Exit};
+use viewer::summary::{Block, Summary, whole};
 
 pub(crate) use self::cell::{Cell, Wait};
 use self::rows::Row;
@@ -147,7 +147,7 @@ impl Table<'_> {
         let rows = rows.iter().map(|row| {
             let (first, ranges) = (row.members[0], axes.iter().zip(&row.ranges));
             let verdict = self.cells[first].verdict();
-            let mut result = summary::Cell::new(verdict.tone, whole(verdict.label));
+            let mut result = viewer::summary::Cell::new(verdict.tone, whole(verdict.label));
             result.run = run(first);
             let time = |wait: &&Wait| {
                 let times = row
@@ -166,7 +166,7 @@ impl Table<'_> {
             values
                 .chain([result])
                 .chain(others.map(Into::into))
-                .collect::<Vec<summary::Cell>>()
+                .collect::<Vec<viewer::summary::Cell>>()
         });
         let is_timed = |cell: &Cell| waits.iter().any(|wait| cell.time(wait.line).is_some());
         let is_after_failure = self
@@ -179,7 +179,7 @@ impl Table<'_> {
                 wait.line, wait.command
             ))
         });
-        std::iter::once(summary::Table::new(headings, rows).into())
+        std::iter::once(viewer::summary::Table::new(headings, rows).into())
             .chain(legend)
             .chain(
                 is_after_failure

@@ -5,8 +5,8 @@ use engine::describe::shell;
 use engine::playback::Options;
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
-use summary::Block;
 use terminal::{CommandError, Console, Exit, Style, catch_interrupt, progress_bar};
+use viewer::summary::Block;
 
 use super::report::RunReport;
 use super::seed_measurements::SeedMeasurements;

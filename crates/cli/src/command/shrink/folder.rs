@@ -7,8 +7,8 @@ use campaign::jobs::Jobs;
 use engine::describe::counted;
 use files::scenarios;
 use serde::Serialize;
-use summary::{Block, Summary, Table, Tone};
 use terminal::{CommandError, Console, Detail, Exit};
+use viewer::summary::{Block, Summary, Table, Tone};
 
 use super::result::shrink;
 use crate::command::rerun_args::RerunArgs;

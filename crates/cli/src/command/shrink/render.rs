@@ -5,7 +5,7 @@ use engine::judge::{JudgedViolation, Judgement, RunResult};
 use engine::playback::Options;
 use serde::Serialize;
 use serde_json::Value;
-use summary::{Block, Summary, Tone, whole};
+use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::result::ShrinkResult;
 use crate::accept::{KnownBugDocument, known_bugs_document};

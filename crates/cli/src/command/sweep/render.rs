@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::describe::counted;
 use engine::judge::RunResult;
 use serde::Serialize;
-use summary::{Block, Summary, Table};
+use viewer::summary::{Block, Summary, Table};
 
 use super::results::{Group, Results};
 use crate::builds::JarsCaveats;

@@ -9,8 +9,8 @@ use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::{LineColumn, Problem, Scenario, Span};
 use search::{Sweep, SweepOutcome, SweepPoint, SweepTrial};
-use summary::Block;
 use terminal::progress_bar;
+use viewer::summary::Block;
 
 use crate::command::findings::{Finding, Findings, Trigger};
 use crate::command::outcomes::{self, Tally};

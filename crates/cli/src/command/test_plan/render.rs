@@ -7,7 +7,7 @@ use engine::judge::{Batch, Conclusion};
 use itertools::join;
 use releases::Release;
 use serde::Serialize;
-use summary::{Block, Cell, Summary, Table, Tone};
+use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
 use super::cases::{Part, Search};
 use super::row::{Row, SEEDS};

@@ -7,8 +7,8 @@ use engine::judge::{AcceptedBugs, Batch, Doubt, FailureKey, RunKind, RunResult};
 use engine::playback::{self, Options, ScenarioOutcome};
 use scenario::Scenario;
 use search::{InputFiles, ScenarioInputs, Sweep, SweepPoint, file_loader};
-use summary::{Block, Summary, Tone};
 use terminal::catch_interrupt;
+use viewer::summary::{Block, Summary, Tone};
 
 use super::cases::{Case, Part, Search};
 use crate::problems::{ProblemDescription, sentence};

@@ -15,7 +15,7 @@ use releases::controller_api_versions;
 use serde_json::{Map, Value};
 
 use super::exceptions::Exception;
-use crate::{CommandRefusal, ControllerOperation};
+use crate::drive::{CommandRefusal, ControllerOperation};
 
 // The codes for `ANY` and `MATCH`, which are valid in ACL filters but not in ACL bindings.
 const ANY: i8 = 1;

@@ -10,7 +10,7 @@ use records::metadata::VersionedRecord;
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::{Call, ReadBatch};
+use crate::drive::{Call, ReadBatch};
 
 /// A [`Call`] in the format of the Java harness, which runs real Kafka classes.
 #[derive(Serialize)]

@@ -15,7 +15,7 @@ use serde_json::Value;
 use super::bodies::{TOPIC, TOPIC_ID};
 use super::exceptions::Exception;
 use super::fields::as_i32;
-use crate::ClientRequest;
+use crate::drive::ClientRequest;
 
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exception> {
     let name = command.get("api").ok_or(Exception::NullPointer("api"))?;

@@ -6,7 +6,7 @@ use super::context::ScheduleContext;
 use super::exceptions::Exception;
 use super::fields::{Fields, as_i32, spelling_hint};
 use super::{client_requests, json_records, operations};
-use crate::{
+use crate::drive::{
     DriveCommand, DropFilter, LogBytes, MessageSide, RestartDirectory, RunPlan, StopCondition,
 };
 

@@ -1,4 +1,4 @@
-use crate::CommandRefusal;
+use crate::drive::CommandRefusal;
 
 const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
 const NUMBER_FORMAT: &str = "java.lang.NumberFormatException";

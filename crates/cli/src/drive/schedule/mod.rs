@@ -1,4 +1,4 @@
-//! A schedule is a list of commands for [`Drive`](crate::Drive), one JSON object per line. Our Java harness, which runs real
+//! A schedule is a list of commands for [`Drive`](crate::drive::Drive), one JSON object per line. Our Java harness, which runs real
 //! Kafka classes, reads the same format.
 //!
 //! [`ScheduleSession`] executes a command and returns its response. `setup` and `commands` parse the commands, using `operations`,

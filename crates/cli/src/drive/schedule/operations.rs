@@ -12,8 +12,8 @@ use super::admin_requests;
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
 use super::fields::{Fields, spelling_hint, type_error};
-use crate::directories::uuid;
-use crate::{CommandRefusal, ControllerOperation};
+use crate::drive::directories::uuid;
+use crate::drive::{CommandRefusal, ControllerOperation};
 
 /// The operations whose arguments are fields of the command. All others take a Kafka request as JSON in `request`.
 const SHORTHAND_OPERATIONS: [&str; 7] = [

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
 use super::{bodies, calls, states};
-use crate::{
+use crate::drive::{
     CommandResponse, CommandResult, LogBytes, MessagePayload, MessageSide, MessageSummary,
     SentMessage,
 };

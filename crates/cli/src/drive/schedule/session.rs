@@ -8,7 +8,7 @@ use super::exceptions::Exception;
 use super::limits::MAX_LINE_BYTES;
 use super::lines::ScheduleLine;
 use super::{commands, responses, setup};
-use crate::{CommandResponse, CommandResult, Drive, DriveCommand, RunPlan};
+use crate::drive::{CommandResponse, CommandResult, Drive, DriveCommand, RunPlan};
 
 /// Executes a schedule, a sequence of JSON commands, and returns a JSON response for each command.
 #[derive(Clone, Debug)]

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 use super::exceptions::Exception;
 use super::fields::{Fields, as_i32, type_error};
 use super::limits;
-use crate::{ListenerKind, QuorumKind, Setup, StartKind, Trace};
+use crate::drive::{ListenerKind, QuorumKind, Setup, StartKind, Trace};
 
 /// Parses the `init` command, which creates the cluster.
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> {

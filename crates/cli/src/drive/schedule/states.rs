@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::context::ScheduleContext;
 use super::{bodies, calls, results};
-use crate::{NodeState, OperationOutcome, RandomPurpose, ReplicaState};
+use crate::drive::{NodeState, OperationOutcome, RandomPurpose, ReplicaState};
 
 #[derive(Serialize)]
 struct Node<'a> {

@@ -8,8 +8,8 @@ use std::io;
 
 use clap::Parser;
 use kraftsim::{NodeId, Release};
-use node_input::given::NodesArgs;
 use rehearse::diagnose::{ProcedureKind, Trial};
+use rehearse::input::given::NodesArgs;
 use rehearse::recovery::{Condition, Diagnosis, Procedure, ProcedureStep, Sequential, replay};
 use rehearse::verdict::{Inputs, NodeInput, Status};
 use rehearse::{Edit, Entity, Plan, PlannedNode, RunResults, UnknownReason, rehearse_against};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::{EntryFilter, ScannedDirectory};
+use crate::input::{EntryFilter, ScannedDirectory};
 use bytes::Bytes;
 use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents};
 use disk::{EntryKind, Via, path};

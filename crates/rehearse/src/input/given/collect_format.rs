@@ -9,7 +9,7 @@ use raft_log::SegmentOffsets;
 use serde::{Deserialize, Serialize};
 
 use super::masking::Masking;
-use crate::segment_end::UnreadableReason;
+use crate::input::segment_end::UnreadableReason;
 
 pub(super) const VERSION: u64 = 1;
 /// The first member, which holds the version as a decimal number.

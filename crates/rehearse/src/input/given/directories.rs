@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::{EntryFilter, ScannedDirectory};
+use crate::input::{EntryFilter, ScannedDirectory};
 use config::ServerConfig;
 use disk::tree::{Budget, SkippedEntry, read_tree};
 use disk::{ReadOnlyDisk, StdDisk, path};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::{EntryFilter, ScannedDirectory};
+use crate::input::{EntryFilter, ScannedDirectory};
 use config::meta_properties;
 use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents, read_tree};
 use disk::{DiskError, EntryKind, Operation, ReadOnlyDisk, StdDisk, Via, path};

@@ -39,11 +39,11 @@ mod value_forms;
 
 use std::str::FromStr;
 
+use crate::planning::Setup;
 use clap::Args;
 use config::meta_properties::{self, MetaProperties};
 use disk::tree::{Budget, SkippedEntry};
 use records::NodeId;
-use rehearse::planning::Setup;
 use releases::Rules;
 use scenario::limits::MAX_NODES;
 use scenario::moment;
@@ -58,7 +58,7 @@ use self::node_source::{NodeSource, Participation};
 pub use self::not_checked::UncheckedInput;
 pub use self::setting::Setting;
 pub use self::subject::InputNode;
-use crate::system_draws::SystemEntropy;
+use crate::input::system_draws::SystemEntropy;
 
 /// The arguments that select the nodes and their data.
 #[derive(Clone, Debug, Args)]

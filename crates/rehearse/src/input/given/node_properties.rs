@@ -6,7 +6,7 @@ use std::path::Path;
 use terminal::Diagnosis;
 
 use super::setting::Setting;
-use crate::config_file::{byte_order_mark_problem, read_properties};
+use crate::input::config_file::{byte_order_mark_problem, read_properties};
 
 /// Property values by key, each with the [`Setting`] that locates it in the user's files. A container image's defaults have none.
 #[derive(Clone, Debug, Default)]

@@ -15,7 +15,7 @@ use super::container::{bitnami, properties};
 use super::node_properties::NodeProperties;
 use super::not_checked::UncheckedInput;
 use super::setting::Setting;
-use crate::config_file::read_referenced_file;
+use crate::input::config_file::read_referenced_file;
 use files::misplaced_secret::{has_secret_key, masked_name};
 
 /// Properties that are not yet validated against a Kafka release, and where they came from.

@@ -4,14 +4,14 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::ScannedDirectory;
+use crate::input::ScannedDirectory;
 use disk::tree::Candidate;
 use disk::{EntryKind, path};
 use raft_log::{FileKind, SegmentOffsets};
 
 use super::directories::Directories;
 use super::log_recovery::LogRecovery;
-use crate::segment_end::{self, Batches, SegmentEnd, UnreadableReason};
+use crate::input::segment_end::{self, Batches, SegmentEnd, UnreadableReason};
 use files::archive;
 use files::topic_data::is_partition_file_name;
 

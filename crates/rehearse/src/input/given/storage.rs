@@ -2,11 +2,11 @@
 
 use std::fmt;
 
+use crate::planning::Setup;
 use config::meta_properties::{self, MetaProperties};
 use config::{ProcessRole, ServerConfig};
 use determinism::Rng;
 use disk::{Disk as _, path};
-use rehearse::planning::Setup;
 use scenario::action::{Format, FormatVoters};
 use storage_tool::{
     AlreadyFormatted, FormatRequest, QuorumFlag, SeededValues, ValueSource as _, plan,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::{LoadedNode, load};
+use crate::input::{LoadedNode, load};
 use config::ServerConfig;
 use disk::tree::{Budget, Candidate};
 use disk::{EntryKind, Via};
@@ -25,7 +25,7 @@ use super::not_checked::UncheckedInput;
 use super::segments::SegmentCollector;
 use super::setting::Setting;
 use super::{entry_point, formats, subfolders, validation};
-use crate::segment_end::UnreadableReason;
+use crate::input::segment_end::UnreadableReason;
 
 /// A node with its user-supplied configuration and files.
 pub struct InputNode {
@@ -83,7 +83,7 @@ impl InputNode {
                 }
                 copies.extend(copies_in_entry(directories, dir, entry));
                 lock_notes.extend(
-                    (entry.path == ".lock").then(|| crate::load::lock_note(dir, entry.path)),
+                    (entry.path == ".lock").then(|| crate::input::load::lock_note(dir, entry.path)),
                 );
                 has_links |= entry.via == Via::Link;
                 select(dir, entry)

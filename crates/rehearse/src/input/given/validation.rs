@@ -16,7 +16,9 @@ use super::container::mounts::Mount;
 use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
 use super::redaction;
-use crate::config_file::{RealSources, parse_with_first_accepting_release, read_referenced_file};
+use crate::input::config_file::{
+    RealSources, parse_with_first_accepting_release, read_referenced_file,
+};
 use files::misplaced_secret::{check_joined_lines, masked_name};
 
 /// Properties that must be resolved, because falling back to their defaults would change the cluster.

@@ -1,20 +1,20 @@
 //! Loads the user's node files, and builds the plans (sequences of upgrade steps) to simulate on them.
 
+use crate::diagnose::{Assumption, Cause};
+use crate::planning::{self, Assignment, Entry, NextConfigs, PathLine, Setup};
+use crate::verdict::{AcceptError, Accepted, EarlyExit, Inputs, NodeInput};
+use crate::{Plan, PlannedNode, UnreadFolder};
 use config::ProcessRole;
 use engine::run::BugOverrides;
 use node::{AdvertisedRouting, NodeConfig};
 use records::NodeId;
-use rehearse::diagnose::{Assumption, Cause};
-use rehearse::planning::{self, Assignment, Entry, NextConfigs, PathLine, Setup};
-use rehearse::verdict::{AcceptError, Accepted, EarlyExit, Inputs, NodeInput};
-use rehearse::{Plan, PlannedNode, UnreadFolder};
 use releases::{Release, Rules};
 use terminal::Diagnosis;
 
 use super::plan_error::diagnosis;
-use crate::given::node_files::NodeFile;
-use crate::given::{EntryPointExit, InputNode, NodesArgs, UncheckedInput};
-use crate::segment_end::UnreadableReason;
+use crate::input::given::node_files::NodeFile;
+use crate::input::given::{EntryPointExit, InputNode, NodesArgs, UncheckedInput};
+use crate::input::segment_end::UnreadableReason;
 
 /// The files of a cluster's nodes, what is known about them, and the steps to rehearse.
 #[derive(Clone, Debug)]
@@ -254,28 +254,27 @@ fn node_input(
     unverified_services: &[String],
     now_ms: Option<i64>,
 ) -> NodeInput {
-    let mut node = NodeInput::default();
-    node.start_ms = now_ms.or(source.collection.map(|collection| collection.time_ms));
-    node.segments = std::mem::take(&mut source.segments);
     let unreadable = std::mem::take(&mut source.unreadable_folders).into_iter();
-    node.unread_folders = unreadable
-        .map(|(folder, reason)| (folder, to_unread_folder(reason)))
-        .collect();
-    node.unloaded_copies = std::mem::take(&mut source.unloaded_copies);
-    // A copy with a leftover lock file counts as complete: an unclean stop, not a partial copy, explains its missing clean-shutdown marker.
-    node.is_complete = source.collection.is_some() || source.has_lock_file;
-    node.was_stopped = source
-        .collection
-        .is_some_and(|collection| !collection.was_running);
-    node.was_seen_running = source
-        .collection
-        .is_some_and(|collection| collection.was_running);
-    node.notes = [source.notes.as_slice(), &source.loaded.notes].concat();
+    let was_running = source.collection.map(|collection| collection.was_running);
     let service = source.setting("node.id").service;
-    node.is_vote_assumed = source.has_idle_command()
-        || service
-            .as_ref()
-            .is_some_and(|name| unverified_services.contains(name));
+    let mut node = NodeInput {
+        start_ms: now_ms.or(source.collection.map(|collection| collection.time_ms)),
+        segments: std::mem::take(&mut source.segments),
+        unread_folders: unreadable
+            .map(|(folder, reason)| (folder, to_unread_folder(reason)))
+            .collect(),
+        unloaded_copies: std::mem::take(&mut source.unloaded_copies),
+        // A copy with a leftover lock file counts as complete: an unclean stop, not a partial copy, explains its missing clean-shutdown marker.
+        is_complete: source.collection.is_some() || source.has_lock_file,
+        was_stopped: was_running == Some(false),
+        was_seen_running: was_running == Some(true),
+        notes: [source.notes.as_slice(), &source.loaded.notes].concat(),
+        is_vote_assumed: source.has_idle_command()
+            || service
+                .as_ref()
+                .is_some_and(|name| unverified_services.contains(name)),
+        ..NodeInput::default()
+    };
     for unchecked in &source.not_checked {
         node.not_checked
             .push((unchecked.name(), unchecked.to_string()));

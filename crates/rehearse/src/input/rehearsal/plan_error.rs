@@ -1,12 +1,12 @@
 //! Words the mistakes in the steps of a rehearsal.
 
+use crate::planning::{MAX_PERMUTED_NODES, MAX_WAIT, PlanError, PlanErrorKind as Kind};
 use records::NodeId;
-use rehearse::planning::{MAX_PERMUTED_NODES, MAX_WAIT, PlanError, PlanErrorKind as Kind};
 use releases::Release;
 use scenario::{Problem, duration};
 use terminal::Diagnosis;
 
-use crate::given::no_such_node;
+use crate::input::given::no_such_node;
 
 const ANOTHER_THEN: &str = "for a release after a restart, add another --then";
 

@@ -2,19 +2,19 @@
 
 use std::path::Path;
 
+use crate::diagnose::Assumption;
+use crate::planning::{Assignment, PathLine, PathStep};
+use crate::recovery::Sequential;
+use crate::verdict::{Inputs, Requirement, Verdict};
+use crate::{MAX_SEEDS, RunSettings, Runs};
 use engine::run::BugOverrides;
 use records::NodeId;
-use rehearse::diagnose::Assumption;
-use rehearse::planning::{Assignment, PathLine, PathStep};
-use rehearse::recovery::Sequential;
-use rehearse::verdict::{Inputs, Requirement, Verdict};
-use rehearse::{MAX_SEEDS, RunSettings, Runs};
 use releases::Release;
 use terminal::Diagnosis;
 
 use super::cluster::{ClusterFiles, LoadedCluster};
 use super::plan_error::of_problem;
-use crate::given::{DataLocation, NodesArgs, Timestamp};
+use crate::input::given::{DataLocation, NodesArgs, Timestamp};
 
 /// The nodes and the steps of a rehearsal. The methods correspond to options of `kraftsim rehearse`, and have the same defaults.
 #[derive(Clone, Debug)]

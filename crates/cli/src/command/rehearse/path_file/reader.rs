@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use itertools::join;
-use node_input::rehearsal::of_problem;
+use rehearse::input::rehearsal::of_problem;
 use rehearse::planning::{Entry, PathLine, PathStep, Setup};
 use scenario::rule_file::{is_rule_file, release_words};
 use scenario::verbs::time::Timing;

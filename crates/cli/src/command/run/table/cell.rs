@@ -6,7 +6,7 @@ use crate::verdict::headline;
 use engine::judge::{Batch, Conclusion};
 use scenario::axis::Combination;
 use std::collections::BTreeSet;
-use summary::{Summary, Tone};
+use viewer::summary::{Summary, Tone};
 
 /// How long a line has waited.
 pub(crate) struct Wait {

@@ -5,7 +5,7 @@ use engine::judge::{Batch, FailureKey, RunKind, RunResult};
 use engine::playback::{Options, SetUpRefusal, set_up_refusal};
 use files::loader::Loader;
 use scenario::LineColumn;
-use summary::{Block, Summary, Tone};
+use viewer::summary::{Block, Summary, Tone};
 
 use super::cell::Cell;
 use crate::problems::{impact, sentence};

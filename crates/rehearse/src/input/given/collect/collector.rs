@@ -25,16 +25,16 @@ use super::configuration;
 use super::folder::{self, Scan};
 use super::member::{ZeroPaddingReader, append_member, read_failure, stored_content};
 use super::open_files::{OpenFiles, is_metadata_log};
-use crate::given::collect_format::{
+use crate::input::given::collect_format::{
     self as format, Collection, Configuration, Directory, Log, Manifest,
 };
-use crate::given::directories::Directories;
-use crate::given::log_recovery::LogRecovery;
-use crate::given::masking::{Masker, Masking};
-use crate::given::neighbours;
-use crate::given::node_source::NodeSource;
-use crate::given::redaction::{self, Checksums};
-use crate::system_draws::SystemEntropy;
+use crate::input::given::directories::Directories;
+use crate::input::given::log_recovery::LogRecovery;
+use crate::input::given::masking::{Masker, Masking};
+use crate::input::given::neighbours;
+use crate::input::given::node_source::NodeSource;
+use crate::input::given::redaction::{self, Checksums};
+use crate::input::system_draws::SystemEntropy;
 
 const SECRETS_NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";
 const MASKED_NOTICE: &str =

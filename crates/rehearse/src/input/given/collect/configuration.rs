@@ -11,12 +11,12 @@ use files::misplaced_secret::check_joined_lines;
 use releases::Release;
 use terminal::Diagnosis;
 
-use crate::config_file::read_properties;
-use crate::given::collect_format::{Configuration, Property};
-use crate::given::node_source::NodeSource;
-use crate::given::redaction::{self, Checksums};
-use crate::given::value_forms::{DIRECTORY_KEYS, continued_from, has_only_paths, is_read};
-use crate::given::{formats, validation};
+use crate::input::config_file::read_properties;
+use crate::input::given::collect_format::{Configuration, Property};
+use crate::input::given::node_source::NodeSource;
+use crate::input::given::redaction::{self, Checksums};
+use crate::input::given::value_forms::{DIRECTORY_KEYS, continued_from, has_only_paths, is_read};
+use crate::input::given::{formats, validation};
 
 const LINE_ADVICE: &str =
     "give each property and comment a line of its own, without a backslash at its end";

@@ -7,11 +7,11 @@ use std::{fs, io};
 use disk::regular;
 use world::unloaded_copies::copy_of;
 
-use crate::given::collect_format::{Folder, Log};
-use crate::given::log_recovery::LogRecovery;
-use crate::given::segments::PartitionFiles;
-use crate::given::subfolders::unloaded_copies;
-use crate::segment_end::UnreadableReason;
+use crate::input::given::collect_format::{Folder, Log};
+use crate::input::given::log_recovery::LogRecovery;
+use crate::input::given::segments::PartitionFiles;
+use crate::input::given::subfolders::unloaded_copies;
+use crate::input::segment_end::UnreadableReason;
 use files::limits::MAX_CONFIG_BYTES;
 
 pub(super) const MAX_READ_ATTEMPTS: usize = 5;

@@ -5,8 +5,8 @@ use std::io::{self, Read, Seek as _, Write};
 use disk::regular::RegularFile;
 use storage_tool::ValueSource as _;
 
-use crate::given::masking::Masker;
-use crate::system_draws::SystemEntropy;
+use crate::input::given::masking::Masker;
+use crate::input::system_draws::SystemEntropy;
 
 pub(super) fn append_member(
     tar: &mut tar::Builder<impl Write>,

@@ -10,8 +10,8 @@ use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use super::folder::MAX_READ_ATTEMPTS;
-use crate::given::old::COPY_MARKER;
-use crate::given::subfolders::unloaded_copies;
+use crate::input::given::old::COPY_MARKER;
+use crate::input::given::subfolders::unloaded_copies;
 use files::limits::MAX_CONFIG_BYTES;
 
 const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";

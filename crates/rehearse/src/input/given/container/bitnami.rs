@@ -1,7 +1,7 @@
 //! How Bitnami's image generates properties (`bitnami/containers`: `bitnami/kafka/4.1/…/scripts/{libkafka,kafka-env}.sh`).
 
 use super::variables::Environment;
-use crate::given::node_properties::NodeProperties;
+use crate::input::given::node_properties::NodeProperties;
 
 pub(crate) const PREFIX: &str = "KAFKA_CFG_";
 pub(crate) const DATA_DIR: &str = "/bitnami/kafka/data";

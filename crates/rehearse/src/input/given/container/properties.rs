@@ -16,8 +16,8 @@ use super::bitnami;
 use super::image::Image;
 use super::interpolation::{Dialect, Interpolation};
 use super::service::{Service, Startup};
-use crate::given::node_properties::NodeProperties;
-use crate::given::setting::Setting;
+use crate::input::given::node_properties::NodeProperties;
+use crate::input::given::setting::Setting;
 
 /// The single-node defaults common to Apache's image (`4.4:docker/server.properties`) and `confluent-local`.
 const SINGLE_NODE_DEFAULTS: [(&str, &str); 5] = [

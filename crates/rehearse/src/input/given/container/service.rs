@@ -8,7 +8,7 @@ use disk::path;
 use super::image::Image;
 use super::mounts::{Mount, Mounts};
 use super::variables::Environment;
-use crate::given::setting::Setting;
+use crate::input::given::setting::Setting;
 
 /// A service of a Compose file. If the input is an environment file, only `file` and `environment` are set.
 #[derive(Clone, Debug, Default)]

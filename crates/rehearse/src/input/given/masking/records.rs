@@ -12,7 +12,7 @@ use records::wire::{FieldTrace, Path, Reader};
 use sha2::{Digest as _, Sha256};
 
 use super::erase::{MASK, erase};
-use crate::given::redaction::checksum_digits;
+use crate::input::given::redaction::checksum_digits;
 
 /// The version and the type of a control record.
 const CONTROL_KEY_BYTES: usize = 4;

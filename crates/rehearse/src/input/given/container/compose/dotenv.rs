@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use terminal::Diagnosis;
 
-use crate::given::container::interpolation::{Dialect, Interpolation, printable_names};
-use crate::given::container::variables::{Environment, Lookup};
+use crate::input::given::container::interpolation::{Dialect, Interpolation, printable_names};
+use crate::input::given::container::variables::{Environment, Lookup};
 
 /// The `format` of an `env_file`.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -12,7 +12,7 @@ use super::dotenv::{self, Format};
 use super::expansion::Expansion;
 use super::merge::{apply_tags, merge};
 use super::yaml::{self, Node, Origin, Value};
-use crate::given::container::variables::{Environment, Lookup};
+use crate::input::given::container::variables::{Environment, Lookup};
 use files::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH, MAX_SERVICES};
 use files::text_file;
 

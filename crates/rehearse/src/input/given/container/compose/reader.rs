@@ -12,9 +12,9 @@ use super::expansion::Expansion;
 use super::merge::repeats_overridden_value;
 use super::project::{Project, read_text};
 use super::yaml::{Node, Value};
-use crate::given::container::mounts::Mount;
-use crate::given::container::service::Service;
-use crate::given::container::variables::Environment;
+use crate::input::given::container::mounts::Mount;
+use crate::input::given::container::service::Service;
+use crate::input::given::container::variables::Environment;
 
 /// Keys that change neither the configuration nor the files of a node, nor whether it starts or is reachable.
 const IGNORED_KEYS: &str = "annotations attach cap_add cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_shares \

@@ -6,8 +6,8 @@ use std::fs;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::given::container::mounts::Mount;
-use crate::given::container::service::Service;
+use crate::input::given::container::mounts::Mount;
+use crate::input::given::container::service::Service;
 
 /// Placeholder for the parent directory of the project.
 const ROOT: &str = "/ROOT";

@@ -5,7 +5,7 @@ use disk::path;
 use super::merge::MAX_HISTORY;
 use super::reader::Reader;
 use super::yaml::Node;
-use crate::given::container::mounts::Mount;
+use crate::input::given::container::mounts::Mount;
 
 struct MountSpec {
     kind: String,

@@ -10,7 +10,7 @@ use scenario::{Action, Command, parse_command};
 
 use crate::expected::ExpectedState;
 use crate::path::Brokers;
-use workload::{MetadataRequests, SCRIPTED_BROKERS};
+use search::workload::{MetadataRequests, SCRIPTED_BROKERS};
 
 const ENTITY_COMMANDS: [&str; 8] = [
     "create-topic orders partitions 2 config retention.ms 86400000 config cleanup.policy compact",

@@ -4,9 +4,9 @@ use determinism::{Digest, Time};
 use disk::Disk;
 use node::{Destination, Lifecycle, Node, RaftEvent, Termination, Thread};
 
-use crate::client::Client;
-use crate::io::{Input, Step};
-use crate::requests::Requests;
+use crate::server::client::Client;
+use crate::server::io::{Input, Step};
+use crate::server::requests::Requests;
 
 /// The connections and open requests of one node. The caller owns the node, and passes it to each method.
 #[derive(Debug, Default)]
