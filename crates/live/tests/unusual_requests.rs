@@ -1,6 +1,7 @@
 //! Replays edge-case requests that `oracle/kafka-oracle unusual-requests` sent to a real Kafka controller, and compares the responses.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+#![allow(clippy::disallowed_types, reason = "the recording is a real file")]
 
 use std::collections::BTreeMap;
 use std::fs::File;

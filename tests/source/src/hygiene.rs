@@ -191,17 +191,7 @@ fn only_the_releases_crate_matches_on_releases() {
 }
 
 /// Only these crates may use clocks, the environment and threads. The others are the deterministic core.
-const IO_CRATES: [&str; 9] = [
-    "terminal",
-    "files",
-    "node-input",
-    "campaign",
-    "live",
-    "jvm",
-    "tui",
-    "cli",
-    "kraftsim",
-];
+const IO_CRATES: [&str; 6] = ["terminal", "files", "campaign", "jvm", "cli", "kraftsim"];
 
 /// Core crates must inherit `crates/clippy.toml`, which forbids nondeterminism. Only the I/O crates override it.
 #[test]
