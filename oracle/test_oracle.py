@@ -201,7 +201,7 @@ class DirectoriesOfJars(unittest.TestCase):
 
 class ExploredPaths(unittest.TestCase):
     def test_each_change_of_a_recording_is_a_difference(self) -> None:
-        file = home.HERE.parent / "tests/fixtures/explored-paths/1002-3.9.2-to-4.4.0.scenario"
+        file = home.HERE.parent / "tests/kafka-recordings/samples/explored-paths/1002-3.9.2-to-4.4.0.scenario"
         path, recording = UpgradePath(file), json.loads(file.with_suffix(".json").read_text())
         steps = recording["steps"]
         model = {step["line"]: {1: set(step["facts"])} for step in steps}
@@ -277,7 +277,7 @@ class BranchCoverage(unittest.TestCase):
 
 class Timing(unittest.TestCase):
     def test_each_question_has_a_scenario_with_its_setup(self):
-        folder, asked = home.HERE.parent / "tests/fixtures/timing", questions.select(list(questions.GROUPS))
+        folder, asked = home.HERE.parent / "tests/kafka-recordings/samples/timing", questions.select(list(questions.GROUPS))
         self.assertEqual({question.name for question in asked}, {path.stem for path in folder.glob("*.scenario")})
         for question in asked:
             setup, text = question.setup, (folder / f"{question.name}.scenario").read_text()

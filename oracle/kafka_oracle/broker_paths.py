@@ -17,7 +17,7 @@ from .driver import Driver
 from .patience import patiently
 from .servers import Servers, format_storage, free_ports, wait_until, write_properties
 
-RECORDINGS = home.HERE.parent / "tests" / "broker-paths"
+RECORDINGS = home.HERE.parent / "tests/kafka-recordings/broker-upgrades"
 BOTH = "broker,controller"
 LAYOUTS = {
     "combined": {1: BOTH},

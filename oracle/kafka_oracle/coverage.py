@@ -6,7 +6,7 @@ from pathlib import Path
 from . import home
 
 MIXED = "mixed"
-TABLE = home.HERE.parent / "tests" / "facts" / "metadata_records.tsv"
+TABLE = home.HERE.parent / "tests/kafka-recordings/tables" / "metadata_records.tsv"
 
 
 def covered(records: list[dict]) -> dict[str, dict[str, int]]:

@@ -122,11 +122,11 @@ def run(parser: ArgumentParser, args: Namespace) -> int:
 
 
 def register(add_parser: Callable[..., ArgumentParser]) -> None:
-    parser = add_parser("failover", help="print tests/fixtures/chance/failover.json, or with --ask a recording for tests/fixtures/timing")
+    parser = add_parser("failover", help="print tests/kafka-recordings/samples/chance/failover.json, or with --ask a recording for tests/kafka-recordings/samples/timing")
     parser.add_argument("release", nargs="?", help="default: 4.4.0")
     parser.add_argument("--times", type=positive, default=20, help="trials of each fault (default: %(default)s)")
     groups = ", ".join([*GROUPS, starts.NAME])
-    parser.add_argument("--ask", nargs="+", metavar="QUESTION", help=f"scenarios of tests/fixtures/timing, or groups: {groups}")
+    parser.add_argument("--ask", nargs="+", metavar="QUESTION", help=f"scenarios of tests/kafka-recordings/samples/timing, or groups: {groups}")
     parser.add_argument("--quorums", type=positive, metavar="N", help="share the trials of a configuration among up to N quorums")
     parser.add_argument("--wait", action="store_true", help="once the JVMs are warm, wait for a line on standard input")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the logs and data directories in this new folder")

@@ -46,6 +46,6 @@ def record(starts: int) -> int:
 
 
 def register(add_parser: Callable[..., ArgumentParser]) -> None:
-    parser = add_parser("fatal-record", help="print tests/fixtures/chance/fatal-record.json")
+    parser = add_parser("fatal-record", help="print tests/kafka-recordings/samples/chance/fatal-record.json")
     parser.add_argument("--starts", type=int, default=8, help="of the three controllers (default: %(default)s)")
     parser.set_defaults(run=lambda args: record(args.starts))

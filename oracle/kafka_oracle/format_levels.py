@@ -16,7 +16,7 @@ from .cell import CLUSTER_ID
 from .driver import Driver
 from .dump import ZERO_CHECKPOINT
 
-FACTS = home.HERE.parent / "tests" / "facts"
+FACTS = home.HERE.parent / "tests/kafka-recordings/tables"
 PROPERTIES = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://localhost:9093\n"
 QUORUMS = {"voters": "controller.quorum.voters=1@localhost:9093", "servers": "controller.quorum.bootstrap.servers=localhost:9093"}
 FLAGS = {
@@ -122,6 +122,6 @@ def record(releases: list[str]) -> int:
 
 
 def register(add_parser: Callable[..., ArgumentParser]) -> None:
-    parser = add_parser("format-levels", help="print tests/fixtures/format-levels.tsv")
+    parser = add_parser("format-levels", help="print tests/kafka-recordings/samples/format-levels.tsv")
     parser.add_argument("releases", nargs="+", metavar="RELEASE")
     parser.set_defaults(run=lambda args: record(args.releases))

@@ -10,7 +10,7 @@ from typing import Any
 
 from . import home, release_tables
 
-GOLDEN = home.HERE.parent / "tests" / "golden"
+GOLDEN = home.HERE.parent / "tests/kafka-recordings/restarts"
 RELEASE = re.compile(r"(?<![\d.])\d\.\d+\.\d+(?![\d.])")
 # A release with fewer cases is only a sample of its line, and does not cover the groups.
 MIN_TEMPLATE_CASES = 20

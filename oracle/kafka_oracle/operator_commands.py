@@ -34,7 +34,7 @@ def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser.add_argument("versions", nargs="+")
     parser.set_defaults(run=lambda args: plugins.print_table(args.versions))
 
-    parser = add_parser("preflight", help="record what real controllers do with tests/fixtures/preflight.json")
+    parser = add_parser("preflight", help="record what real controllers do with tests/kafka-recordings/samples/preflight.json")
     parser.add_argument("cases", nargs="*", help="default: all")
     parser.set_defaults(run=lambda args: preflight.record(args.cases))
 
@@ -44,14 +44,14 @@ def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser.add_argument("--jobs", type=int, default=3)
     parser.set_defaults(run=lambda args: edge_values.compare(args.kraftsim, args.versions, args.jobs))
 
-    parser = add_parser("recover", help="carry out the procedures of diagnose on real Kafka; write tests/recoveries")
+    parser = add_parser("recover", help="carry out the procedures of diagnose on real Kafka; write tests/kafka-recordings/recoveries")
     parser.add_argument("kraftsim", type=Path)
     parser.add_argument("mistakes", nargs="*", help="default: all")
     parser.set_defaults(run=lambda args: recovery.record(args.kraftsim, args.mistakes))
 
     incidents.register(add_parser)
 
-    parser = add_parser("broker-paths", help="run upgrades with brokers on real Kafka; write tests/broker-paths")
+    parser = add_parser("broker-paths", help="run upgrades with brokers on real Kafka; write tests/kafka-recordings/broker-upgrades")
     parser.add_argument("cases", nargs="*", help="names of startup cases, or numbers of random paths; default: all")
     parser.set_defaults(run=lambda args: broker_paths.record(args.cases))
 

@@ -1,4 +1,4 @@
-"""Starts real controllers with the configurations of tests/fixtures/preflight.json, and records the outcome."""
+"""Starts real controllers with the configurations of tests/kafka-recordings/samples/preflight.json, and records the outcome."""
 
 import json
 import re
@@ -10,7 +10,7 @@ from typing import Any
 from . import home
 from .servers import Servers, format_storage, free_ports, write_properties
 
-FIXTURE = home.HERE.parent / "tests" / "fixtures" / "preflight.json"
+FIXTURE = home.HERE.parent / "tests/kafka-recordings/samples" / "preflight.json"
 ELECTION_SECONDS = 30
 # A single voter catches up before the rest of its startup has had the chance to fail.
 STARTUP_SECONDS = 5

@@ -16,7 +16,7 @@ from .mistakes import MISTAKES, Mistake
 from .nodes import Nodes
 from .procedure import CommandError, Executor, run_shell
 
-RECORDINGS = home.HERE.parent / "tests" / "recoveries"
+RECORDINGS = home.HERE.parent / "tests/kafka-recordings/recoveries"
 
 
 class RecoveryError(Exception):

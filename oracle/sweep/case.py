@@ -130,7 +130,7 @@ ELSEWHERE = re.compile(r"=\s*(?:rel|\./|~/|\.$)|SWEEP_ID|/proc/self|/tmp/kafka-l
 
 
 def recorded(place, case, kafka, kind, by_name_alone):
-    """A case and the real tool's answer, for tests/fixtures/format-sweep; None where the answer hangs on the place."""
+    """A case and the real tool's answer, for tests/kafka-recordings/samples/format-sweep; None where the answer hangs on the place."""
     written = [os.path.join(place.work, name) for name in re.findall(WRITTEN, kafka["output"], re.M)]
     if kind == "disk" and re.search(r"^log\.dirs?=.*,", case["properties"], re.M):
         return None  # which directories came before the one that failed hangs on their paths

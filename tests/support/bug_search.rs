@@ -225,7 +225,7 @@ pub fn exploration(profile: &str, releases: &[Release], overrides: BugOverrides)
 
 /// Whether violating this invariant counts as detecting a mutant. The liveness checks LIVE-3 and LIVE-4 and the opt-in strict
 /// properties do not: they fire for most mutants, and would mask a broken basic check. Like every invariant, they have a stored input
-/// that violates them (`tests/tests/system/failing_inputs.rs`). TOOL-4 counts, because no basic check sees an interrupted tool.
+/// that violates them (`tests/system/failing_inputs.rs`). TOOL-4 counts, because no basic check sees an interrupted tool.
 pub fn is_tested_by_mutants(id: &str) -> bool {
     !["LIVE-3", "LIVE-4"].contains(&id) && (id == "TOOL-4" || !Invariants::needs_strict(id))
 }

@@ -12,7 +12,7 @@ use crate::kafka_files::read_archive;
 use crate::repository::{golden, root};
 pub use crate::words::unwrapped;
 
-/// The log directories of a golden case (a recording of real Kafka in `tests/golden`), unpacked in a temporary folder.
+/// The log directories of a golden case (a recording of real Kafka in `tests/kafka-recordings/restarts`), unpacked in a temporary folder.
 pub struct GoldenDir {
     case: UnpackedCase,
 }
@@ -29,7 +29,10 @@ pub fn unpack_golden(id: &str) -> GoldenDir {
 /// Unpacks the controller directories that a recorded cluster history saved under `label`. Returns the temporary folder and the
 /// path of each `server.properties`.
 pub fn unpack_history(case: &str, label: &str) -> (TempDir, Vec<String>) {
-    unpack_saved(&root().join("tests/lived").join(case), label)
+    unpack_saved(
+        &root().join("tests/kafka-recordings/histories").join(case),
+        label,
+    )
 }
 
 /// Like [`unpack_history`], for a cluster history in any folder.

@@ -27,11 +27,11 @@ const TAMPERED_PREFIXES: [&str; 9] = [
     "e-boot-", "e-zero-", "e-log-", "e-state-", "e-left-", "e-meta-", "g-empty-", "g-torn-", "x-",
 ];
 
-/// All files of the recorded restarts (`tests/golden`) and cluster histories (`tests/lived`), once for each name and content.
+/// All files of the recorded restarts (`tests/kafka-recordings/restarts`) and cluster histories (`tests/kafka-recordings/histories`), once for each name and content.
 pub fn distinct_files() -> Vec<KafkaFile> {
-    let tests = root().join("tests");
-    let mut archives = files(&tests.join("golden"), &["input.tar.gz"]);
-    archives.extend(files(&tests.join("lived"), &["controllers.tar.xz"]));
+    let tests = root().join("tests/kafka-recordings");
+    let mut archives = files(&tests.join("restarts"), &["input.tar.gz"]);
+    archives.extend(files(&tests.join("histories"), &["controllers.tar.xz"]));
     let files_by_archive: Vec<Vec<KafkaFile>> =
         archives.par_iter().map(|path| files_of(path)).collect();
     let mut distinct: BTreeMap<(String, Bytes), KafkaFile> = BTreeMap::new();

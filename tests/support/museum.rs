@@ -14,7 +14,7 @@ use search::{Failure, InputFiles, ScenarioInputs};
 use crate::bug_search::{Bug, Searches, seeds_until_found};
 
 /// The file that records how many seeds random runs needed to find each bug.
-pub const RESULTS: &str = "tests/museum-seeds.jsonl";
+pub const RESULTS: &str = "tests/scenarios/museum-seeds.jsonl";
 
 /// The table is between this heading and the next one.
 const HEADING: &str = "## Injectable bugs\n";

@@ -8,7 +8,7 @@ use releases::{Mutant, Release};
 use crate::bug_search::{Bug, Searches, seeds_until_found};
 
 /// The file that records how many seeds random runs needed to detect each mutant.
-pub const RESULTS: &str = "tests/mutant-seeds.jsonl";
+pub const RESULTS: &str = "tests/scenarios/mutant-seeds.jsonl";
 
 /// Whether a mutant takes effect only during a release or feature upgrade. Such mutants are tested by upgrade paths, not by random runs.
 pub fn needs_upgrade(mutant: Mutant) -> bool {
@@ -37,7 +37,7 @@ No release has a mutant; `--with` [adds one](../random-testing.md#injecting-bugs
 
     kraftsim explore --profile quorum --seeds 1..101 --kafka 4.4.0 --with MUTANT-VOTE-NOT-STORED
 
-`cargo xtask mutants` generates this page from `tests/mutant-seeds.jsonl`. `--search N` first renews that file, with up to N runs per
+`cargo xtask mutants` generates this page from `tests/scenarios/mutant-seeds.jsonl`. `--search N` first renews that file, with up to N runs per
 mutant and seed range. The runs use 4.4.0, and with brokers also 4.3.1, without their known bugs. A seed counts if it fails with the mutant and passes without it. The
 first profile that detects a mutant is searched in `--ranges` seed ranges.
 

@@ -12,7 +12,7 @@ pub fn root() -> PathBuf {
 
 /// The folder with the test cases recorded from real Kafka.
 pub fn golden() -> PathBuf {
-    root().join("tests").join("golden")
+    root().join("tests/kafka-recordings/restarts")
 }
 
 /// The files below `folder` whose names end in one of `suffixes`, sorted by name. Build output and hidden folders are left out.

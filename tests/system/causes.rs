@@ -11,14 +11,14 @@ use kraftsim_tests::tier;
 use rayon::prelude::*;
 
 fn cases(folder: &str) -> Vec<RecordedCase> {
-    cases_in(&root().join("tests").join(folder)).unwrap()
+    cases_in(&root().join("tests/kafka-recordings").join(folder)).unwrap()
 }
 
 #[test]
 #[cfg(feature = "full-tests")]
 fn causes_md_lists_the_cause_of_every_outage() {
     // The recordings of startup cases, of long cluster histories, and of recovery procedures.
-    let cases: Vec<RecordedCase> = ["golden", "lived", "ways-out"]
+    let cases: Vec<RecordedCase> = ["restarts", "histories", "repairs"]
         .into_iter()
         .flat_map(cases)
         .collect();
@@ -41,11 +41,11 @@ fn causes_md_lists_the_cause_of_every_outage() {
     );
 }
 
-/// `tests/ways-out` holds recordings of recovery procedures on real Kafka. In each case, the last phase follows the recovery.
+/// `tests/kafka-recordings/repairs` holds recordings of recovery procedures on real Kafka. In each case, the last phase follows the recovery.
 #[test]
 fn procedures_that_recovered_real_kafka_are_offered_and_work() {
     let kraftsim = Kraftsim::in_process();
-    let cases = cases("ways-out");
+    let cases = cases("repairs");
     assert!(cases.len() >= 10);
     tier::sample(1, cases).par_iter().for_each(|case| {
         let unpacked = case.unpack().unwrap();

@@ -1,4 +1,4 @@
-//! Compares the complete output of commands with the expected output in `tests/cli` (test snapshots, not Raft snapshots).
+//! Compares the complete output of commands with the expected output in `tests/expected-output/cli` (test snapshots, not Raft snapshots).
 //! `unpack_golden` extracts the node directories of a case that was recorded from real Kafka.
 //! `SNAPSHOTS=overwrite cargo test-full command_line` regenerates the files.
 

@@ -44,7 +44,7 @@ fn oracle_schedules_match_their_recorded_responses() {
 
 #[test]
 fn random_schedules_match_their_recorded_responses() {
-    let folder: PathBuf = repository::root().join("tests/fixtures/schedules");
+    let folder: PathBuf = repository::root().join("tests/kafka-recordings/samples/schedules");
     let files = repository::files(&folder, &[".jsonl.gz"]);
     assert!(files.len() >= 10, "recordings are missing");
     // A few very long recordings take half of the time, so only the long tier replays them.
@@ -66,7 +66,7 @@ fn random_schedules_match_their_recorded_responses() {
 
 #[test]
 fn one_changed_number_is_detected() {
-    let path = repository::root().join("tests/fixtures/schedules/five@4.4.0.jsonl.gz");
+    let path = repository::root().join("tests/kafka-recordings/samples/schedules/five@4.4.0.jsonl.gz");
     let mut recording = Recording::read(&path).unwrap();
     let actual = simulate_schedule(recording.release, &recording.schedule);
     assert!(first_difference(&recording.responses, &actual).is_none());

@@ -17,7 +17,7 @@ fn checks_of(path: &str) -> Value {
 
 #[test]
 fn each_exemption_is_counted_in_a_scenario_that_needs_it() {
-    let table = read_repo_file("tests/exemptions.tsv");
+    let table = read_repo_file("tests/expected-output/exemptions.tsv");
     for row in table.lines().skip(1) {
         let [name, count, path] = row.split('\t').collect::<Vec<_>>()[..] else {
             panic!("a row has three columns: {row}");
@@ -47,7 +47,7 @@ fn a_search_counts_its_exemptions_apart_from_its_other_skips() {
 
 #[test]
 fn a_voter_change_after_a_snapshot_needs_no_exemption() {
-    let checks = checks_of("tests/regressions/exemptions/unknown-voters.scenario");
+    let checks = checks_of("tests/scenarios/regressions/exemptions/unknown-voters.scenario");
     assert_eq!(checks["Q-1"]["result"], "passed", "{}", checks["Q-1"]);
 }
 

@@ -58,7 +58,7 @@ fn known_bugs_are_not_reported_as_new() {
 
 #[test]
 fn topic_creation_may_fail_during_an_unrecorded_controlled_shutdown() {
-    let text = include_str!("../../regressions/topic-during-an-unrecorded-shutdown.scenario");
+    let text = include_str!("../scenarios/regressions/topic-during-an-unrecorded-shutdown.scenario");
     assert_eq!(violated_invariants(text), [""; 0]);
     let upgrade = "admin upgrade-feature metadata.version 3.9-IV0\nrefused admin create-topic c\n";
     assert_eq!(violated_invariants(&format!("{text}{upgrade}")), [""; 0]);
@@ -153,7 +153,7 @@ fn violated_invariants(text: &str) -> Vec<&'static str> {
 
 #[test]
 fn a_snapshot_that_no_node_has_loaded_is_checked() {
-    let scenario = include_str!("../../../simulations/findings/elr-not-in-snapshot.scenario");
+    let scenario = include_str!("../../simulations/findings/elr-not-in-snapshot.scenario");
     let (before_the_restart, _) = scenario.split_once("\nrestart 1").unwrap();
     assert_eq!(violated_invariants(before_the_restart), ["SNAP-3"]);
     assert_eq!(
@@ -228,7 +228,7 @@ fn a_format_during_an_outage_does_not_excuse_an_injected_bug() {
 
 #[test]
 fn a_format_during_an_outage_explains_later_symptoms_too() {
-    let text = include_str!("../../../simulations/findings/formatted-during-an-outage.scenario");
+    let text = include_str!("../../simulations/findings/formatted-during-an-outage.scenario");
     let commands = text
         .lines()
         .filter(|line| !line.starts_with('|') && !line.starts_with("expect"));

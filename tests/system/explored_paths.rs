@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::support::{Workdir, files};
 
-const FIXTURES: &str = "tests/fixtures/explored-paths";
+const FIXTURES: &str = "tests/kafka-recordings/samples/explored-paths";
 
 #[derive(Deserialize)]
 struct Recording {

@@ -21,7 +21,7 @@ use crate::stored::{checkers_after, replay_text};
 /// The scenarios that can serve as an input, in the order of preference.
 fn stored_scenarios() -> Vec<String> {
     let folders = [
-        "tests/regressions",
+        "tests/scenarios/regressions",
         "simulations/museum",
         "simulations/findings",
     ];
@@ -146,7 +146,7 @@ fn right_and_wrong_record(id: &str, checkers: &Invariants) -> [VersionedRecord; 
         "PART-1" => [(12, &[12][..]), (13, &[13])].map(change),
         "PART-2" => [(12, &[12][..]), (-1, &[12])].map(change),
         _ => panic!(
-            "no input violates {id}: store a scenario with `expect violation {id}` in tests/regressions"
+            "no input violates {id}: store a scenario with `expect violation {id}` in tests/scenarios/regressions"
         ),
     }
 }

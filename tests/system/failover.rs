@@ -1,6 +1,6 @@
 //! Compares the model's answers to questions about time with those of real controllers, which `kafka-oracle failover` has recorded.
 //!
-//! A question is a scenario in `tests/fixtures/timing`. Its empty line separates the setup from the experiment. `questions.tsv` says
+//! A question is a scenario in `tests/kafka-recordings/samples/timing`. Its empty line separates the setup from the experiment. `questions.tsv` says
 //! how the answers compare: the model `agrees`, it `differs`, or the outcome is a `race` that the model must be able to win and to lose.
 //! With the feature `full-tests`, `--nocapture` shows both answers to each question of the recording `connections` as a table row.
 
@@ -118,7 +118,7 @@ fn binomial(n: usize, k: usize) -> u128 {
 }
 
 fn recording(name: &str) -> Recording {
-    let text = read_repo_file(&format!("tests/fixtures/timing/{name}.json"));
+    let text = read_repo_file(&format!("tests/kafka-recordings/samples/timing/{name}.json"));
     serde_json::from_str(&text).unwrap()
 }
 
@@ -131,7 +131,7 @@ fn question(name: &str) -> String {
         "environment lan link {}us..{}us sync {}us..{}us\n",
         link_us.0, link_us.1, sync_us.0, sync_us.1
     );
-    let text = read_repo_file(&format!("tests/fixtures/timing/{name}.scenario"));
+    let text = read_repo_file(&format!("tests/kafka-recordings/samples/timing/{name}.scenario"));
     assert!(text.contains(&environment), "{name} lacks {environment}");
     text
 }
@@ -231,7 +231,7 @@ fn assert_same_race(name: &str, model: &[Trial], real: &[Trial], event: Event) {
 
 #[test]
 fn the_model_answers_questions_about_time_as_the_manual_says() {
-    let table = read_repo_file("tests/fixtures/timing/questions.tsv");
+    let table = read_repo_file("tests/kafka-recordings/samples/timing/questions.tsv");
     let mut surprises = Vec::new();
     for row in table.lines().skip(1) {
         let cells: Vec<&str> = row.split('\t').collect();
@@ -295,7 +295,7 @@ fn the_default_start_time_is_the_recorded_range() {
     struct Starts {
         start_ms: (u64, u64),
     }
-    let text = read_repo_file("tests/fixtures/timing/starts.json");
+    let text = read_repo_file("tests/kafka-recordings/samples/timing/starts.json");
     let Starts { start_ms } = serde_json::from_str(&text).unwrap();
     let recorded = (Time::from_millis(start_ms.0), Time::from_millis(start_ms.1));
     assert_eq!(Environment::LAN.start(), recorded);
@@ -328,7 +328,7 @@ fn a_clean_stop_waits_for_no_timeout() {
     struct Signals {
         stop: Vec<Trial>,
     }
-    let text = read_repo_file("tests/fixtures/chance/failover.json");
+    let text = read_repo_file("tests/kafka-recordings/samples/chance/failover.json");
     let Signals { stop } = serde_json::from_str(&text).unwrap();
     let real = Answer::new(&stop, Event::SplitVote);
     let scenario = question("failover-4.4.0").replace("pause leader", "stop leader");

@@ -221,10 +221,10 @@ fn reencode_legacy(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
         .expect("decoded records can be encoded"))
 }
 
-/// kraftsim must accept the same unusual `quorum-state` contents as Kafka (recorded by `tests/quorum-state-texts`).
+/// kraftsim must accept the same unusual `quorum-state` contents as Kafka (recorded by `oracle/quorum-state-texts`).
 #[test]
 fn unusual_quorum_state_files_are_parsed_as_in_kafka() {
-    let fixture = repository::root().join("tests/fixtures/quorum-state.jsonl");
+    let fixture = repository::root().join("tests/kafka-recordings/samples/quorum-state.jsonl");
     let mut counts = [0, 0]; // [rejected files, parsed files]
     for line in std::fs::read_to_string(fixture).unwrap().lines() {
         let kafka_result: Value = serde_json::from_str(line).unwrap();

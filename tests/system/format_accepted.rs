@@ -1,6 +1,6 @@
 //! Tests that real Kafka starts on directories that kraftsim formatted, and that kraftsim writes the same bytes
-//! as real kafka-storage. `tests/format-accepted` recorded the results in `tests/fixtures/format-accepted`. This test
-//! compares them with the recorded cases in `tests/golden` and with the current kraftsim.
+//! as real kafka-storage. `oracle/format-accepted` recorded the results in `tests/kafka-recordings/samples/format-accepted`. This test
+//! compares them with the recorded cases in `tests/kafka-recordings/restarts` and with the current kraftsim.
 
 use std::fs;
 

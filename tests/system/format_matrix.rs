@@ -1,4 +1,4 @@
-//! Repeats each `kafka-storage format` run in `tests/facts/format_matrix.tsv`. The outcome, the metadata.version, the kinds of
+//! Repeats each `kafka-storage format` run in `tests/kafka-recordings/tables/format_matrix.tsv`. The outcome, the metadata.version, the kinds of
 //! directories, the files with their sizes, and the reason for a refusal must be the same.
 
 use std::fmt::Write as _;
@@ -72,7 +72,7 @@ const REASONS: [(&str, &str); 18] = [
 
 #[test]
 fn every_case_matches_its_recorded_result() {
-    let table = read_repo_file("tests/facts/format_matrix.tsv");
+    let table = read_repo_file("tests/kafka-recordings/tables/format_matrix.tsv");
     let mut work_dir = None;
     let mut differences = String::new();
     let mut count = 0;

@@ -1,5 +1,5 @@
 //! Compares `kraftsim format` with each release's real `kafka-storage`, on random configurations, arguments and directories.
-//! `tests/format-sweep` recorded the real results in `tests/fixtures/format-sweep`.
+//! `oracle/format-sweep` recorded the real results in `tests/kafka-recordings/samples/format-sweep`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -29,7 +29,7 @@ struct Case {
     #[serde(rename = "given")]
     replay_options: Vec<String>,
     exit: i32,
-    /// The kind of refusal, from `tests/sweep/kinds.tsv`.
+    /// The kind of refusal, from `oracle/sweep/kinds.tsv`.
     kind: Option<String>,
     /// The created or changed files, in base64. A value is `None` if the bytes depend on random numbers.
     files: BTreeMap<String, Option<String>>,
@@ -46,14 +46,14 @@ enum SetupStep {
     Link { link: String, to: String },
 }
 
-/// A row of `tests/sweep/kinds.tsv`: a class of errors, and the pattern of kraftsim's message for it.
+/// A row of `oracle/sweep/kinds.tsv`: a class of errors, and the pattern of kraftsim's message for it.
 struct RefusalKind {
     name: String,
     pattern: Regex,
 }
 
 fn read_kinds() -> Vec<RefusalKind> {
-    let table = fs::read_to_string(repository::root().join("tests/sweep/kinds.tsv")).unwrap();
+    let table = fs::read_to_string(repository::root().join("oracle/sweep/kinds.tsv")).unwrap();
     let rows = table.lines().skip(1);
     let rows = rows.map(|row| row.split('\t').collect::<Vec<_>>());
     rows.filter(|row| row[2] != "-")
@@ -219,7 +219,7 @@ fn compare(kinds: &[RefusalKind], release: &str, case: &Case) -> Result<(), Stri
 #[test]
 fn kraftsim_formats_and_refuses_as_the_releases_do() {
     let kinds = read_kinds();
-    let folder = repository::root().join("tests/fixtures/format-sweep");
+    let folder = repository::root().join("tests/kafka-recordings/samples/format-sweep");
     let fixtures = files(&folder, "");
     assert_eq!(fixtures.len(), 6, "one file for each minor version");
     let mut cases = Vec::new();

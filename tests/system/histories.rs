@@ -1,4 +1,4 @@
-//! Replays the histories (recorded actions and results) of real clusters in `tests/lived`, and compares the results. The generated
+//! Replays the histories (recorded actions and results) of real clusters in `tests/kafka-recordings/histories`, and compares the results. The generated
 //! Markdown page and scenarios must be up to date, and a change to a recording must be detected.
 
 use std::fs;
@@ -19,7 +19,7 @@ use serde_json::json;
 fn verdicts() -> &'static [(String, HistoryVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, HistoryVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
-        let cases = cases_in(&root().join("tests/lived")).expect("the recordings exist");
+        let cases = cases_in(&root().join("tests/kafka-recordings/histories")).expect("the recordings exist");
         tier::sample(2, cases)
             .par_iter()
             .map(|case| (case.id(), compare_history(&recording(&case.id()))))
@@ -28,7 +28,7 @@ fn verdicts() -> &'static [(String, HistoryVerdict)] {
 }
 
 fn recording(id: &str) -> Recording {
-    let folder = root().join("tests/lived").join(id);
+    let folder = root().join("tests/kafka-recordings/histories").join(id);
     Recording::read(&folder).expect("the recording can be read")
 }
 

@@ -1,4 +1,4 @@
-//! Tests the run data that `--report` embeds in an HTML report. `tests/page` tests the report's JavaScript.
+//! Tests the run data that `--report` embeds in an HTML report. `tests/system/page` tests the report's JavaScript.
 #![cfg(feature = "full-tests")]
 
 use std::fs;

@@ -80,7 +80,7 @@ const BUGS_WITHOUT_SEED: &str =
     "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 KAFKA-18907 KAFKA-20914 LATE-REGISTRATION
     OLD-LEADER-ADDRESS REFUSED-UPGRADE TIMED-OUT-REMOVAL";
 
-/// A museum scenario can show a bug by its effect alone. Then one in `tests/regressions/known-bugs` shows that a check notices it.
+/// A museum scenario can show a bug by its effect alone. Then one in `tests/scenarios/regressions/known-bugs` shows that a check notices it.
 #[test]
 #[cfg(feature = "full-tests")]
 fn every_bug_that_random_runs_find_has_a_scenario_in_which_it_violates_an_invariant() {
@@ -99,7 +99,7 @@ fn every_bug_that_random_runs_find_has_a_scenario_in_which_it_violates_an_invari
             bugs_without_seed.extend(is_searched.then_some(id));
             continue;
         }
-        let path = format!("tests/regressions/known-bugs/{id}.scenario");
+        let path = format!("tests/scenarios/regressions/known-bugs/{id}.scenario");
         let Ok(text) = fs::read_to_string(repository::root().join(path)) else {
             let text = read_repo_file(bug.scenario.expect(id));
             assert!(text.contains("\nexpect violation "), "{id}");

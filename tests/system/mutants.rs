@@ -55,7 +55,7 @@ fn every_invariant_is_the_only_one_violated_in_the_scenario_of_some_mutant() {
         .collect();
     for folder in ["mutants", "invariants"] {
         for path in files(
-            &root().join("tests/regressions").join(folder),
+            &root().join("tests/scenarios/regressions").join(folder),
             &[".scenario"],
         ) {
             let text = std::fs::read_to_string(path).unwrap();

@@ -1,4 +1,4 @@
-//! Compares kraftsim with the cases in `tests/releases`: samples of the releases that `tests/golden` does not cover,
+//! Compares kraftsim with the cases in `tests/kafka-recordings/more-restarts`: samples of the releases that `tests/kafka-recordings/restarts` does not cover,
 //! and restarts on directories of releases that are not modelled.
 
 use std::fs;
@@ -12,7 +12,7 @@ use kraftsim_tests::repository;
 use crate::support::Workdir;
 
 fn cases(folder: &str) -> Vec<RecordedCase> {
-    cases_in(&repository::root().join("tests/releases").join(folder)).unwrap()
+    cases_in(&repository::root().join("tests/kafka-recordings/more-restarts").join(folder)).unwrap()
 }
 
 #[test]

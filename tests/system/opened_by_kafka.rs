@@ -1,5 +1,5 @@
-//! Tests that real Kafka can start on the directories of three simulated controllers. `tests/opened-by-kafka/record` recorded the
-//! results in `tests/fixtures/opened-by-kafka`. This test compares them with the current kraftsim.
+//! Tests that real Kafka can start on the directories of three simulated controllers. `tests/kafka-recordings/opened-by-kafka/record` recorded the
+//! results in `tests/kafka-recordings/samples/opened-by-kafka`. This test compares them with the current kraftsim.
 //! In a fixture, `dumped` counts what Kafka's `DumpLogSegments` read from the simulated files.
 
 use std::collections::BTreeMap;
@@ -18,10 +18,10 @@ use serde_json::{Value, json};
 use crate::support::{Workdir, json_fixtures, run_captured, text};
 
 const RERECORD_HINT: &str = "real Kafka has not seen these bytes: let it open them, which needs Java, by \
-     `cargo build --release -p kraftsim && tests/opened-by-kafka/record target/release/kraftsim --write`";
+     `cargo build --release -p kraftsim && tests/kafka-recordings/opened-by-kafka/record target/release/kraftsim --write`";
 
 fn tests_dir() -> PathBuf {
-    repository::root().join("tests")
+    repository::root().join("tests/kafka-recordings")
 }
 
 fn fixtures() -> Vec<Value> {

@@ -1,4 +1,4 @@
-//! Tests failures that the configuration causes. The simulation must match real controllers (`tests/fixtures/preflight.json`,
+//! Tests failures that the configuration causes. The simulation must match real controllers (`tests/kafka-recordings/samples/preflight.json`,
 //! recorded by `oracle/kafka-oracle preflight`), proposed fixes must work, and valid secure setups must not be reported.
 
 use std::collections::BTreeMap;
@@ -37,7 +37,7 @@ struct KafkaOutcome {
 }
 
 fn cases() -> Vec<Case> {
-    let text = read_repo_file("tests/fixtures/preflight.json");
+    let text = read_repo_file("tests/kafka-recordings/samples/preflight.json");
     let text = (1..=3).fold(text, |text, id| {
         text.replace(&format!("<port-{id}>"), &format!("910{id}"))
     });

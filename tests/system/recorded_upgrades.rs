@@ -17,7 +17,7 @@ const SEED_COUNT: u64 = 64;
 fn verdicts() -> &'static [(String, PathVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, PathVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
-        let cases = cases_in(&root().join("tests/paths")).unwrap();
+        let cases = cases_in(&root().join("tests/kafka-recordings/upgrades")).unwrap();
         let cases = tier::sample(6, cases);
         let verdicts = cases.par_iter().map(|case| {
             let recording = Recording::read(case.folder()).unwrap();

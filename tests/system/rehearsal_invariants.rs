@@ -92,10 +92,10 @@ fn recorded_problem(case: &str, label: &str) -> &'static str {
     }
 }
 
-/// `tests/lived` has labelled copies of real clusters' directories. Rehearses a start from each copy, on the release of its recording.
+/// `tests/kafka-recordings/histories` has labelled copies of real clusters' directories. Rehearses a start from each copy, on the release of its recording.
 #[test]
 fn directories_of_healthy_clusters_violate_nothing() {
-    let cases = cases_in(&root().join("tests/lived")).unwrap();
+    let cases = cases_in(&root().join("tests/kafka-recordings/histories")).unwrap();
     let saved_states: Vec<(&RecordedCase, String)> = cases
         .iter()
         .flat_map(|case| {

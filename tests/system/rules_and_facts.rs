@@ -1,4 +1,4 @@
-//! Compares the rules (modelled behaviours) of each release with the tables in `tests/facts`, which come from the released jars.
+//! Compares the rules (modelled behaviours) of each release with the tables in `tests/kafka-recordings/tables`, which come from the released jars.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -218,7 +218,7 @@ fn storage_tool_rules_match_the_facts() {
     }
 }
 
-/// The rules must predict the bootstrap source that real servers logged in the cases `b0-*` and `b3-*` of `tests/golden`.
+/// The rules must predict the bootstrap source that real servers logged in the cases `b0-*` and `b3-*` of `tests/kafka-recordings/restarts`.
 #[test]
 fn rules_match_the_golden_cases() {
     let mut source_count = 0;

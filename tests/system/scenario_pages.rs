@@ -1,4 +1,4 @@
-//! Runs all examples in `README.md`, in `tests/scenario-commands.md` and on the pages of `docs/`. The output must match.
+//! Runs all examples in `README.md`, in `tests/scenarios/commands.md` and on the pages of `docs/`. The output must match.
 //!
 //! A ```` ```scenario ```` block is a scenario, with or without its output. A ```` ```console ```` block
 //! contains command lines after `$ kraftsim`, each with its standard output. A line `…` stands for any number of
@@ -21,7 +21,7 @@ use regex_lite::Regex;
 
 use crate::support::run_captured;
 
-const SCENARIO_LANGUAGE_PAGES: [&str; 2] = ["tests/scenario-commands.md", "docs/brokers.md"];
+const SCENARIO_LANGUAGE_PAGES: [&str; 2] = ["tests/scenarios/commands.md", "docs/brokers.md"];
 
 /// The first words of every scenario command. Each must have an example in `SCENARIO_LANGUAGE_PAGES`.
 const COMMANDS: [&str; 88] = [
@@ -245,7 +245,7 @@ fn every_example_prints_what_its_page_shows() {
     let mut errors = Vec::new();
     let mut pages = repository::files(&repository::root().join("docs"), &[".md"]);
     pages.push(repository::root().join("README.md"));
-    pages.push(repository::root().join("tests/scenario-commands.md"));
+    pages.push(repository::root().join("tests/scenarios/commands.md"));
     for (index, path) in pages.into_iter().enumerate() {
         let name = path.display();
         let page = fs::read_to_string(&path).unwrap();
@@ -288,7 +288,7 @@ fn the_rust_examples_are_code_that_runs() {
         + &read("docs/upgrade-properties.md")
         + &read("docs/guides/upgrade-properties.md");
     let sources = [
-        "tests/tests/system/scenario_pages/cluster_example.rs",
+        "tests/system/scenario_pages/cluster_example.rs",
         "crates/kraftsim/tests/it/first_property.rs",
         "crates/kraftsim/examples/upgrade_property.rs",
     ];

@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::support::run_captured;
 
 /// The folders and scenarios that the default tier leaves out, one in each line.
-const LONG_SCENARIOS: &str = include_str!("../../long-scenarios.txt");
+const LONG_SCENARIOS: &str = include_str!("../scenarios/long-scenarios.txt");
 /// The most events that a scenario of the default tier may have. That tier is not optimised.
 const MAX_SHORT_EVENTS: u64 = 4_000;
 
@@ -55,7 +55,7 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
             return Some(format!("{name} fails: {encoded_run:#}"));
         }
         if !is_long(path) && encoded_run["events"].as_u64().unwrap() > MAX_SHORT_EVENTS {
-            return Some(format!("add {name} to tests/long-scenarios.txt"));
+            return Some(format!("add {name} to tests/scenarios/long-scenarios.txt"));
         }
         let compare_without_encoding = index.is_multiple_of(by_tier(16, 4, 1));
         (compare_without_encoding && encoded_run != run(path, &["--wire", "off"]).1)
@@ -85,7 +85,7 @@ fn every_scenario_has_a_description_a_source_and_a_title() {
         );
         assert!(text.contains("# Source: "), "{name}: no source");
         assert!(text.contains("\ntitle \""), "{name}: no title");
-        for case in text.split("tests/golden/").skip(1) {
+        for case in text.split("tests/kafka-recordings/restarts/").skip(1) {
             let end = case.find(|c: char| !(c.is_alphanumeric() || "-.".contains(c)));
             let case = case[..end.unwrap_or(case.len())].trim_end_matches(['.', '-']);
             assert!(

@@ -54,7 +54,7 @@ fn unknown_properties_are_redacted_in_every_output() {
 /// Replays a recorded config record that was changed to set a broker password, and prints the log and the image.
 #[test]
 fn config_records_are_redacted_in_scenario_output() {
-    let recorded = root().join("tests/lived/l3-autojoin-4.4.0/result.json");
+    let recorded = root().join("tests/kafka-recordings/histories/l3-autojoin-4.4.0/result.json");
     let recorded = fs::read_to_string(recorded).unwrap();
     let metrics_config_record =
         r#""resourceType": 16, "resourceName": "m1-0", "name": "interval.ms", "value": "1000""#;

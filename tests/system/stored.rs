@@ -1,4 +1,4 @@
-//! Reads and runs the scenarios in `tests/regressions`. Unlike a seed, a scenario stays the same when a generator changes.
+//! Reads and runs the scenarios in `tests/scenarios/regressions`. Unlike a seed, a scenario stays the same when a generator changes.
 
 use engine::playback::{Options, ScenarioOutcome, StopRule, run_until};
 use invariants::{Invariants, Symptom};
@@ -6,9 +6,9 @@ use records::metadata::{MetadataRecord, PartitionChangeRecord};
 
 use crate::support::{outcome_of, read_repo_file};
 
-/// The text of `tests/regressions/NAME.scenario`.
+/// The text of `tests/scenarios/regressions/NAME.scenario`.
 pub(crate) fn text_of(name: &str) -> String {
-    read_repo_file(&format!("tests/regressions/{name}.scenario"))
+    read_repo_file(&format!("tests/scenarios/regressions/{name}.scenario"))
 }
 
 /// Runs a scenario. Its expectations must hold, and it must have exactly the violations that it expects.

@@ -76,7 +76,7 @@ fn a_busy_loop_is_paused_and_reported() {
 #[test]
 fn stored_random_runs_raise_no_alarm() {
     let paths = files(
-        &root().join("tests/regressions/random-runs"),
+        &root().join("tests/scenarios/regressions/random-runs"),
         &[".scenario"],
     );
     assert!(!paths.is_empty());

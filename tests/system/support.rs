@@ -45,7 +45,7 @@ pub(crate) fn run_scenario(text: &str, options: &[&str]) -> CliOutput {
     run_cli(&[&["run", &path], options].concat())
 }
 
-/// Asserts that `printed` matches the snapshot file `tests/cli/<name>.txt`.
+/// Asserts that `printed` matches the snapshot file `tests/expected-output/cli/<name>.txt`.
 pub(crate) fn assert_snapshot(name: &str, printed: String) {
     // Where a line breaks depends on the length of the temporary folder's path.
     let may_wrap = printed.contains("<work>");
@@ -54,7 +54,7 @@ pub(crate) fn assert_snapshot(name: &str, printed: String) {
 
 /// Like [`assert_snapshot`]. If the text `may_wrap`, its lines can break elsewhere.
 pub(crate) fn assert_snapshot_wrapped(name: &str, printed: String, may_wrap: bool) {
-    let path = root().join(format!("tests/cli/{name}.txt"));
+    let path = root().join(format!("tests/expected-output/cli/{name}.txt"));
     let words = |text: &str| kraftsim_tests::cli::unwrapped(&text.replace("\nstderr:", "\n"));
     let is_same = |stored: String| words(&stored) == words(&printed);
     if may_wrap && fs::read_to_string(&path).is_ok_and(is_same) {
@@ -68,9 +68,9 @@ pub(crate) fn assert_starts_with(text: &str, prefix: &str) {
     assert!(text.starts_with(prefix), "no leading `{prefix}`:\n{text}");
 }
 
-/// Reads a TSV file in `tests/facts`, which holds data extracted from Kafka releases. Each row maps column names to values.
+/// Reads a TSV file in `tests/kafka-recordings/tables`, which holds data extracted from Kafka releases. Each row maps column names to values.
 pub(crate) fn fact_table(name: &str) -> Vec<BTreeMap<String, String>> {
-    let text = fs::read_to_string(root().join("tests/facts").join(name)).unwrap();
+    let text = fs::read_to_string(root().join("tests/kafka-recordings/tables").join(name)).unwrap();
     let mut rows = text.lines().map(|line| line.split('\t').map(str::to_owned));
     let header = rows.next().unwrap();
     rows.map(|row| header.clone().zip(row).collect()).collect()
@@ -161,7 +161,7 @@ pub(crate) fn read_json(path: &Path) -> Value {
 }
 
 pub(crate) fn json_fixtures(folder: &str) -> Vec<Value> {
-    let paths = files(&root().join("tests/fixtures").join(folder), "");
+    let paths = files(&root().join("tests/kafka-recordings/samples").join(folder), "");
     paths.iter().map(|path| read_json(path)).collect()
 }
 

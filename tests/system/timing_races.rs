@@ -52,7 +52,7 @@ fn simulate_start(config: &str, release: &str, seed: u64) -> (Outcome, Vec<u8>) 
 #[test]
 #[cfg(feature = "full-tests")]
 fn activation_races_with_the_exit_after_a_loader_fault() {
-    let recorded = root().join("tests/fixtures/chance/loader-fault.json");
+    let recorded = root().join("tests/kafka-recordings/samples/chance/loader-fault.json");
     let recorded = fs::read_to_string(recorded).expect("the fixture exists");
     let recorded: Vec<RecordedStarts> =
         serde_json::from_str(&recorded).expect("the fixture is valid");
@@ -97,7 +97,7 @@ struct RecordedExits {
 /// A follower survives if the leader exits before sending the new high watermark.
 #[test]
 fn two_or_three_controllers_exit_on_a_record_that_is_fatal_for_all() {
-    let recorded = read_repo_file("tests/fixtures/chance/fatal-record.json");
+    let recorded = read_repo_file("tests/kafka-recordings/samples/chance/fatal-record.json");
     for RecordedExits {
         release,
         level,

@@ -1,5 +1,5 @@
-//! Compares `version-mapping` and `feature-dependencies` with the output of `kafka-storage.sh` in `tests/facts`, and the complete
-//! output of these commands, `format`, `info` and `explain` with the snapshot files in `tests/cli`.
+//! Compares `version-mapping` and `feature-dependencies` with the output of `kafka-storage.sh` in `tests/kafka-recordings/tables`, and the complete
+//! output of these commands, `format`, `info` and `explain` with the snapshot files in `tests/expected-output/cli`.
 
 use std::fs;
 

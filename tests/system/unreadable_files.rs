@@ -454,7 +454,7 @@ fn inspect_and_load_refuse_a_decompression_bomb() {
 #[test]
 fn an_xz_archive_can_be_loaded() {
     let folder = Workdir::new();
-    let archive = golden().with_file_name("lived/l1-old-4.4.0/controllers.tar.xz");
+    let archive = golden().with_file_name("histories/l1-old-4.4.0/controllers.tar.xz");
     let text = format!(
         "controllers 1\nload 1 from {}/final/node-1\nexpect file 1:meta.properties\n",
         archive.display()

@@ -11,7 +11,7 @@ use releases::{Release, SupportedConfigs};
 use crate::support::{Workdir, split_args};
 
 fn fixture_dir() -> PathBuf {
-    root().join("tests/operators/removed-topic-configs")
+    root().join("tests/inputs/misconfigured-clusters/removed-topic-configs")
 }
 
 fn topic_and_config_names_in(checkpoint: &Path) -> BTreeSet<String> {

@@ -6,6 +6,6 @@ use kraftsim_tests::repository::root;
 
 #[test]
 fn every_workaround_passes() {
-    let folder = root().join("tests/workarounds");
+    let folder = root().join("tests/scenarios/workarounds");
     run_cli(&["run", folder.to_str().unwrap()]).assert_code(0);
 }

@@ -19,7 +19,7 @@ use crate::process::lock;
 
 const FIXTURE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/../../tests/fixtures/real-nodes.gz"
+    "/../../tests/kafka-recordings/samples/real-nodes.gz"
 );
 const SCENARIO: &str = "version 5\nenvironment ideal\nstrict\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\nrun until working within 20s
 register-broker 101\nrun until answered within 5s\ncrash all\ntry lose-unsynced all\nstart all\nrun until working within 20s\n";

@@ -309,7 +309,7 @@ fn decode_hex(hex: &Value) -> Option<Bytes> {
 fn find_differences() -> BTreeMap<String, String> {
     let path = concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "/../../tests/fixtures/unusual-requests.jsonl.gz"
+        "/../../tests/kafka-recordings/samples/unusual-requests.jsonl.gz"
     );
     let lines = BufReader::new(GzDecoder::new(File::open(path).unwrap())).lines();
     let lines: Vec<Value> = lines

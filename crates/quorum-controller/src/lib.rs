@@ -31,7 +31,7 @@
 //! [`registration_manager`] (how a controller registers itself); [`event_queue`] and [`deferred_events`].
 //!
 //! A control manager takes a view and a request, and returns records and a response. The controller depends on the
-//! managers, but they do not depend on the controller. A test in the workspace's `tests/source` enforces this rule.
+//! managers, but they do not depend on the controller. A test in the workspace's `tests/source-checks` enforces this rule.
 //!
 //! ```
 //! use listener::ListenerId;

@@ -43,7 +43,7 @@ known_bugs! {
         sets: raft.own_vote_at_start = OwnVoteAtStart::AlwaysCandidate,
         affects: &Release::ALL,
         source: "raft/src/main/java/org/apache/kafka/raft/QuorumState.java (initialize); Kafka does so: \
-            tests/findings/removed-voter-voted-for-itself",
+            tests/kafka-recordings/findings/removed-voter-voted-for-itself",
         scenario: Some("simulations/findings/removed-voter-voted-for-itself.scenario"),
         workaround: "Move __cluster_metadata-0/quorum-state of that controller away, and start it again.",
     }
@@ -54,7 +54,7 @@ known_bugs! {
         sets: controller.open_transaction_records = OpenTransactionRecords::Counted,
         affects: &Release::ALL,
         source: "metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; Kafka does so: \
-            tests/reproduced/partial-bootstrap-transaction@4.4.0.json",
+            tests/kafka-recordings/experiments/partial-bootstrap-transaction@4.4.0.json",
         properties: [NeedsSplitTransaction],
     }
     /// A controller that loses the leadership within a transaction of several batches forgets which part of it is committed. If it had
@@ -220,7 +220,7 @@ known_bugs! {
         sets: safeguards.log_is_synced_at_start = Safeguard::Missing,
         affects: &Release::ALL,
         source: "storage/src/main/java/org/apache/kafka/storage/internals/log/LogSegment.java (recover); real controllers do so: \
-            tests/findings/unsynced-tail",
+            tests/kafka-recordings/findings/unsynced-tail",
         scenario: Some("simulations/findings/unsynced-tail.scenario"),
         properties: [OutsideFaultModel],
     }
@@ -230,7 +230,7 @@ known_bugs! {
         sets: safeguards.sole_voter_syncs_first = Safeguard::Missing,
         affects: &Release::ALL,
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (flushLeaderLog); a real controller confirms a write \
-            during its sync: tests/fixtures/timing/first.json",
+            during its sync: tests/kafka-recordings/samples/timing/first.json",
         scenario: Some("simulations/museum/COMMIT-BEFORE-SYNC.scenario"),
         properties: [OutsideFaultModel],
         workaround: "Run three voters.",

@@ -3,7 +3,7 @@
 use releases::RuleSet;
 use releases::raft::RaftApiVersions;
 
-const RPC_TABLE: &str = include_str!("../../../tests/facts/kraft_rpcs.tsv");
+const RPC_TABLE: &str = include_str!("../../../tests/kafka-recordings/tables/kraft_rpcs.tsv");
 
 #[test]
 fn rpc_versions_match_the_jars() {

@@ -8,7 +8,7 @@ use super::{
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
 fn failing_scenario() -> Scenario {
     parse(include_str!(
-        "../../../tests/regressions/rare/leader-without-bootstrap-records.scenario"
+        "../../../tests/scenarios/regressions/rare/leader-without-bootstrap-records.scenario"
     ))
     .unwrap()
 }

@@ -12,7 +12,7 @@ use records::metadata::MetadataRecord;
 use releases::Release;
 use storage_tool::{FormatRequest, QuorumFlag, SeededValues, plan};
 
-const TABLE: &str = include_str!("../../../tests/fixtures/format-levels.tsv");
+const TABLE: &str = include_str!("../../../tests/kafka-recordings/samples/format-levels.tsv");
 const FILES: [&str; 2] = [
     "/k/bootstrap.checkpoint",
     "/k/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint",

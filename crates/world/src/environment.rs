@@ -57,7 +57,7 @@ impl Environment {
     pub const LAN: Self = Environment {
         link: TimeRange::new(Time::from_micros(200), Time::from_millis(1)),
         sync: TimeRange::new(Time::from_micros(500), Time::from_millis(5)),
-        // Measured on real controllers: `tests/fixtures/timing/starts.json`.
+        // Measured on real controllers: `tests/kafka-recordings/samples/timing/starts.json`.
         start: TimeRange::new(Time::from_millis(3_600), Time::from_millis(4_400)),
         // Kafka computes a wait from a clock that it has truncated to milliseconds.
         max_wake_up_delay: Time::from_millis(1),

@@ -20,7 +20,7 @@ from .answers import Json, listed
 from .draw import Incident, drawn
 from .judge import Judgement
 
-RECORDINGS = home.HERE.parent / "tests" / "incidents"
+RECORDINGS = home.HERE.parent / "tests/kafka-recordings/incidents"
 ARCHIVE, RESULT, PASTED = "input.tar.gz", "result.json", "pasted.tar.gz"
 
 
@@ -232,7 +232,7 @@ def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser = add_parser("incidents", help="make random operator mistakes on real Kafka, and judge the verdicts of diagnose")
     parser.add_argument("kraftsim", type=Path, nargs="?", help="with --plain-only, it only collects running nodes")
     parser.add_argument("--seeds", type=seeds, help="such as 1-16,20 (default: those that are recorded in --out)")
-    parser.add_argument("--out", type=Path, default=RECORDINGS, help="where recordings are written and reused (default: tests/incidents)")
+    parser.add_argument("--out", type=Path, default=RECORDINGS, help="where recordings are written and reused (default: tests/kafka-recordings/incidents)")
     only = parser.add_mutually_exclusive_group()
     only.add_argument("--plain-only", action="store_true", help="record the plain starts, without diagnose")
     only.add_argument("--verdicts-only", action="store_true", help="paste no procedure; a stored run of the same commands is still judged")

@@ -171,7 +171,7 @@ def cleared_elr(run: Run) -> Observation:
 
 def unsynced_tail(run: Run) -> Observation:
     require(shutil.which("strace"), "strace is not installed")
-    script = home.HERE.parent / "tests" / "findings" / "unsynced-tail" / "record"
+    script = home.HERE.parent / "tests/kafka-recordings/findings" / "unsynced-tail" / "record"
     command = [sys.executable, str(script), run.release, *(["synced"] if run.is_control else [])]
     path = run.folder / "calls.txt"
     with path.open("wb") as sink, subprocess.Popen(command, stdout=sink, stderr=sink, start_new_session=True) as process:

@@ -1,4 +1,4 @@
-"""The questions. Each has a scenario of the same name in tests/fixtures/timing, which puts it to the model."""
+"""The questions. Each has a scenario of the same name in tests/kafka-recordings/samples/timing, which puts it to the model."""
 
 import itertools
 import random

@@ -91,5 +91,5 @@ def record(args: Namespace) -> int:
 
 def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser = add_parser("unusual-requests", help=f"record how a controller of {RELEASE} responds to unusual requests")
-    parser.add_argument("out", type=Path, help="such as tests/fixtures/unusual-requests.jsonl.gz")
+    parser.add_argument("out", type=Path, help="such as tests/kafka-recordings/samples/unusual-requests.jsonl.gz")
     parser.set_defaults(run=record)

@@ -39,7 +39,7 @@ COMMANDS = [
     *(f"collect -c collected/{node}.properties -o host-{node}.tar.gz" for node in (1, 2, 3)),
 ]
 REWRITTEN = ["failures", "resumed", "resumed-paths", "shards", "written", "coverage.tsv", "host-*.tar.gz"]
-FOLDERS = {"simulations": "simulations", "crates/campaign/profiles": "profiles", "tests/regressions": "tests/regressions"}
+FOLDERS = {"simulations": "simulations", "crates/campaign/profiles": "profiles", "tests/scenarios/regressions": "tests/scenarios/regressions"}
 
 
 def run(program: Path, work: Path, line: str) -> None:
@@ -54,7 +54,7 @@ def run(program: Path, work: Path, line: str) -> None:
 
 def record_a_registration(checkout: Path, program: Path, work: Path) -> None:
     """Records a sole controller on localhost while a broker registers with it."""
-    with gzip.open(checkout / "tests/fixtures/unusual-requests.jsonl.gz") as lines:
+    with gzip.open(checkout / "tests/kafka-recordings/samples/unusual-requests.jsonl.gz") as lines:
         header, registration = json.loads(next(lines)), json.loads(next(lines))
     frame = bytes.fromhex(registration["request"])
     with tempfile.TemporaryDirectory() as folder:

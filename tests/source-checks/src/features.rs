@@ -38,7 +38,7 @@ fn running_and_testing_enable_the_same_features() {
     let rebuilt = rebuilt_packages(&selections);
     assert!(
         rebuilt.is_empty(),
-        "add the features of `cargo tree --workspace --format {{p}}[{{f}}]` to tests/features/Cargo.toml:\n{}",
+        "add the features of `cargo tree --workspace --format {{p}}[{{f}}]` to tests/support/features/Cargo.toml:\n{}",
         rebuilt.join("\n")
     );
 }

@@ -18,7 +18,7 @@ const SEED_COUNT: &str = "4";
 #[derive(Clone, Debug)]
 pub struct DiagnosedOutage {
     pub case_id: String,
-    /// When the outage occurred: `phase N` of a case in `tests/golden`, or the `end` of a cluster history in `tests/lived`.
+    /// When the outage occurred: `phase N` of a case in `tests/kafka-recordings/restarts`, or the `end` of a cluster history in `tests/kafka-recordings/histories`.
     pub stage: String,
     /// The outcome in real Kafka: `no leader`, `exited` (all servers), or for example `node 3 exited`.
     pub outcome: String,
@@ -56,7 +56,7 @@ impl DiagnosedOutage {
     }
 }
 
-/// Diagnoses each outage in a case of `tests/golden` (server runs, called phases) or of `tests/lived` (a cluster history).
+/// Diagnoses each outage in a case of `tests/kafka-recordings/restarts` (server runs, called phases) or of `tests/kafka-recordings/histories` (a cluster history).
 pub fn diagnose_outages(
     kraftsim: &Kraftsim,
     case: &RecordedCase,

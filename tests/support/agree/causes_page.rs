@@ -14,7 +14,7 @@ first recovery procedure that `kraftsim diagnose` reports. Each procedure was si
 in every run. The last column marks those that were also applied to real Kafka. The page is generated, and a test checks that it is
 current:
 
-    cargo xtask agree --causes --table tests/golden tests/lived tests/ways-out
+    cargo xtask agree --causes --table tests/kafka-recordings/restarts tests/kafka-recordings/histories tests/kafka-recordings/repairs
 ";
 
 pub fn causes_page(outages: &[DiagnosedOutage]) -> String {

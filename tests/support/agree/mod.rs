@@ -1,7 +1,7 @@
 //! Compares kraftsim with recordings of real Kafka, case by case.
 //!
 //! A case is a folder with `spec.json` (the steps), `result.json` (the results of real Kafka) and `input.tar.gz` (the
-//! log directories before every phase, that is, every run of the servers). `tests/golden/README.md` says which parts must agree.
+//! log directories before every phase, that is, every run of the servers). `tests/kafka-recordings/restarts/README.md` says which parts must agree.
 //! `kraftsim rehearse` simulates each phase from its input. If a case only formats storage, kraftsim repeats the formatting.
 //!
 //! `case` reads a case, and `kraftsim` runs commands. `phases` and `formatting` check the two kinds of cases, using the comparisons in

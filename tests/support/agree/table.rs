@@ -7,9 +7,11 @@ use super::Agreement;
 use crate::recorded::KnownDifferences;
 
 impl KnownDifferences {
-    /// The accepted differences of the cases in `tests/golden`.
+    /// The accepted differences of the cases in `tests/kafka-recordings/restarts`.
     pub fn golden() -> Self {
-        Self::parse(include_str!("../../differences.tsv"))
+        Self::parse(include_str!(
+            "../../kafka-recordings/restart-differences.tsv"
+        ))
     }
 
     /// Fails if an unlisted case differs from Kafka, or if a listed case does not.
@@ -19,7 +21,10 @@ impl KnownDifferences {
                 Ok(())
             }
             (Agreement::Differ(description), None) => Err(description.clone()),
-            (_, Some(_)) => Err("stands in tests/differences.tsv and does not differ".to_owned()),
+            (_, Some(_)) => Err(
+                "stands in tests/kafka-recordings/restart-differences.tsv and does not differ"
+                    .to_owned(),
+            ),
         }
     }
 }
@@ -123,10 +128,10 @@ pub fn page(verdicts: &[(String, Agreement)], differences: &KnownDifferences) ->
 const INTRODUCTION: &str = "\
 # Agreement: golden cases
 
-Each case in `tests/golden` is a set of log directories, with the recorded behaviour of Kafka's servers and tools on it.
+Each case in `tests/kafka-recordings/restarts` is a set of log directories, with the recorded behaviour of Kafka's servers and tools on it.
 [Comparisons](../../oracle/COMPARISONS.md#golden-cases) describes the comparison. This page is generated, and a test checks that it is current:
 
-    cargo xtask agree --table tests/golden
+    cargo xtask agree --table tests/kafka-recordings/restarts
 ";
 
 fn write_row(page: &mut String, group: &str, description: &str, count: VerdictCounts) {

@@ -369,7 +369,9 @@ impl Player<'_, '_, '_> {
             "active and no writable"
         };
         self.run_until(condition, 30, has_active_controller)?;
-        let command = format!("write ../../tests/lived/{id}/result.json/{path}{options}");
+        let command = format!(
+            "write ../../tests/kafka-recordings/histories/{id}/result.json/{path}{options}"
+        );
         for line in self.execute(&command)? {
             if line.starts_with("not written") || line.starts_with("warning") {
                 self.report_difference(line);

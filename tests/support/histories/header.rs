@@ -85,7 +85,7 @@ fn header_comment(recording: &Recording) -> String {
         "# Replays the recorded history of a real Kafka cluster, action by action, and forces the same leaders.\n\
          # `write` injects the records of brokers and admin tools. The simulated controllers produce the rest: elections, voters,\n\
          # checkpoints, bootstrap records, registrations and features. The file is generated from the recording.\n\
-         # Source: tests/lived/{id}, recorded from published releases; `agree --lived` compares.\n"
+         # Source: tests/kafka-recordings/histories/{id}, recorded from published releases; `agree --lived` compares.\n"
     )
 }
 

@@ -1,4 +1,4 @@
-//! Compares kraftsim with cluster histories: long recordings of real clusters (`tests/lived`), which a simulated cluster replays.
+//! Compares kraftsim with cluster histories: long recordings of real clusters (`tests/kafka-recordings/histories`), which a simulated cluster replays.
 //!
 //! Each recorded action is translated into scenario commands, which are executed in a running
 //! [`engine::playback::Session`]. The session's transcript is the scenario in `simulations/lived`. Some results depend on

@@ -6,9 +6,11 @@ use super::judge::HistoryVerdict;
 use crate::recorded::KnownDifferences;
 
 impl KnownDifferences {
-    /// The accepted differences of the histories in `tests/lived`.
+    /// The accepted differences of the histories in `tests/kafka-recordings/histories`.
     pub fn histories() -> Self {
-        Self::parse(include_str!("../../lived-differences.tsv"))
+        Self::parse(include_str!(
+            "../../kafka-recordings/history-differences.tsv"
+        ))
     }
 
     /// Fails if an unlisted case differs from Kafka, or if a listed case does not.
@@ -16,9 +18,10 @@ impl KnownDifferences {
         match (verdict.agrees(), self.reason(id)) {
             (true, None) | (false, Some(_)) => Ok(()),
             (false, None) => Err(verdict.differences().join("\n")),
-            (true, Some(_)) => {
-                Err("stands in tests/lived-differences.tsv and does not differ".to_owned())
-            }
+            (true, Some(_)) => Err(
+                "stands in tests/kafka-recordings/history-differences.tsv and does not differ"
+                    .to_owned(),
+            ),
         }
     }
 }
@@ -102,10 +105,10 @@ fn write_differences(
 const INTRODUCTION: &str = "\
 # Agreement: cluster histories
 
-Each case in `tests/lived` is the recorded history of a real Kafka cluster. kraftsim replays it, and is compared after every action.
+Each case in `tests/kafka-recordings/histories` is the recorded history of a real Kafka cluster. kraftsim replays it, and is compared after every action.
 [Comparisons](../../oracle/COMPARISONS.md#cluster-histories) describes the method. This page is generated, and a test checks that it is current:
 
-    cargo xtask agree --lived --table tests/lived
+    cargo xtask agree --lived --table tests/kafka-recordings/histories
 
 *Generated* records are written by the simulated controllers and compared. *Injected* records are copied from the recording.
 ";

@@ -10,7 +10,10 @@ use crate::repository::{files, root};
 /// The commands of the schedules in the repository: (`init` commands, all other commands).
 static CORPUS: LazyLock<(Vec<Value>, Vec<Value>)> = LazyLock::new(|| {
     let mut paths = files(&root().join("oracle/schedules"), &[".jsonl"]);
-    paths.extend(files(&root().join("tests/fixtures/schedules"), &[".jsonl"]));
+    paths.extend(files(
+        &root().join("tests/kafka-recordings/samples/schedules"),
+        &[".jsonl"],
+    ));
     let texts = paths.iter().map(std::fs::read_to_string);
     let texts = texts.map(|text| text.expect("a schedule can be read"));
     let lines: Vec<Value> = texts

@@ -1,4 +1,4 @@
-//! The JSON format of the golden cases (`tests/golden`), which record how real Kafka servers and tools handle prepared directories.
+//! The JSON format of the golden cases (`tests/kafka-recordings/restarts`), which record how real Kafka servers and tools handle prepared directories.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The format of cluster histories (`tests/lived`): the cluster specification, the actions and their recorded results.
+//! The format of cluster histories (`tests/kafka-recordings/histories`): the cluster specification, the actions and their recorded results.
 
 use std::collections::BTreeMap;
 

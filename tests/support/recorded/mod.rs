@@ -2,7 +2,7 @@
 //! of kraftsim in the same format is read with the same types.
 //!
 //! Reading order: [`batches`] (batches and records, which are the same in all recordings), [`golden`]
-//! (restarts, in `tests/golden`), [`histories`] (sequences of operator actions, in `tests/lived`), [`driver`] (responses of
+//! (restarts, in `tests/kafka-recordings/restarts`), [`histories`] (sequences of operator actions, in `tests/kafka-recordings/histories`), [`driver`] (responses of
 //! `kafka-oracle drive` and `kraftsim drive`), [`json_diff`] (compares two values).
 
 pub mod batches;

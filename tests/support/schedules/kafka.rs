@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::repository;
 
-/// The driver of real Kafka classes. One JVM runs many schedules (`tests/step-by-step/many.py`). If a JVM exits in
+/// The driver of real Kafka classes. One JVM runs many schedules (`oracle/step-by-step/many.py`). If a JVM exits in
 /// the middle of a schedule, a new one is started.
 #[derive(Debug)]
 pub struct Kafka {
@@ -88,7 +88,7 @@ impl Jvm {
     fn start(version: &str) -> Result<Self, KafkaError> {
         let root = repository::root();
         let mut child = Command::new("python3")
-            .arg(root.join("tests/step-by-step/many.py"))
+            .arg(root.join("oracle/step-by-step/many.py"))
             .arg(root.join("oracle"))
             .arg(version)
             .stdin(Stdio::piped())

@@ -10,7 +10,9 @@ use crate::histories::KnownDifferences;
 
 /// The accepted differences from real Kafka.
 pub fn known_differences() -> KnownDifferences {
-    KnownDifferences::parse(include_str!("../../path-differences.tsv"))
+    KnownDifferences::parse(include_str!(
+        "../../kafka-recordings/upgrade-differences.tsv"
+    ))
 }
 
 pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> String {
@@ -88,6 +90,6 @@ Three real controllers ran each path below, and `kraftsim rehearse` must predict
 schedule that matches. [Comparisons](../../oracle/COMPARISONS.md#upgrade-paths) describes the method. This page is generated, and a test checks
 that it is current:
 
-    cargo xtask paths --table tests/paths
+    cargo xtask paths --table tests/kafka-recordings/upgrades
 
 ";

@@ -36,7 +36,7 @@ pub(super) struct Args {
     /// Diagnose each recorded outage, and print those without a cause or a recovery procedure
     #[arg(long)]
     causes: bool,
-    /// The cases are cluster histories: replay them action by action. tests/lived-differences.tsv lists accepted differences
+    /// The cases are cluster histories: replay them action by action. tests/kafka-recordings/history-differences.tsv lists accepted differences
     #[arg(long)]
     lived: bool,
     /// Write the scenarios of --lived to DIR

@@ -12,7 +12,7 @@ use crate::repository::root;
 /// Runs the scenario of every known bug with and without the bug, and prints docs/generated/known-bugs.md
 #[derive(clap::Args)]
 pub(super) struct Args {
-    /// First run up to N seeds for each bug, and write the results to tests/museum-seeds.jsonl
+    /// First run up to N seeds for each bug, and write the results to tests/scenarios/museum-seeds.jsonl
     #[arg(long, value_name = "N")]
     explore: Option<u64>,
     /// With --explore: search only for this bug

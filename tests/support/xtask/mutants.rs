@@ -6,10 +6,10 @@ use super::TaskResult;
 use crate::bug_search::{read_searches, search_all};
 use crate::mutants::{RESULTS, mutant_target, page, searched_mutants};
 
-/// Prints docs/generated/mutants.md from tests/mutant-seeds.jsonl
+/// Prints docs/generated/mutants.md from tests/scenarios/mutant-seeds.jsonl
 #[derive(clap::Args)]
 pub(super) struct Args {
-    /// First run up to N seeds for each mutant, and write the results to tests/mutant-seeds.jsonl
+    /// First run up to N seeds for each mutant, and write the results to tests/scenarios/mutant-seeds.jsonl
     #[arg(long, value_name = "N")]
     search: Option<u64>,
     /// Search N ranges of seeds

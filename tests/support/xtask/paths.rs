@@ -32,7 +32,7 @@ pub(super) struct Args {
     /// Print docs/generated/agreement-paths.md instead
     #[arg(long)]
     table: bool,
-    /// The recordings; tests/path-differences.tsv lists accepted differences
+    /// The recordings; tests/kafka-recordings/upgrade-differences.tsv lists accepted differences
     #[arg(value_name = "DIR")]
     folder: PathBuf,
 }

@@ -1,4 +1,4 @@
-// The page's scripts on a page that was written: PAGE=report.html node --test tests/page
+// The page's scripts on a page that was written: PAGE=report.html node --test tests/system/page
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import test from "node:test";
@@ -9,7 +9,7 @@ const page = readFileSync(process.env.PAGE, "utf8");
 
 // All scripts but those that begin to draw at once.
 const scripts = ["basics", "runs", "state", "shapes", "painter", "timeline", "story", "events", "panels", "files", "activations", "compare", "export", "tla"]
-  .map((name) => readFileSync(new URL(`../../crates/viewer/page/${name}.js`, import.meta.url), "utf8"));
+  .map((name) => readFileSync(new URL(`../../../crates/viewer/page/${name}.js`, import.meta.url), "utf8"));
 const names = `States, freshNode, words, restored, levelsOf, Axis, bandsOf, troublesOf, messagesOf, comparison, differs, aligned, wayOf, storyOf, statesAt, fieldsOf,
   partsOf, partSize, imageDifference, onDiskOf, chromeTrace, mermaid, tlaSteps, RUNS`;
 const document = { getElementById: () => ({ textContent: "{}" }) };

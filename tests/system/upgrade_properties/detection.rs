@@ -21,7 +21,7 @@ struct StoredHazard {
 
 impl StoredHazard {
     fn all() -> impl Iterator<Item = Self> {
-        let lines = include_str!("../../../upgrade-hazards.tsv").lines();
+        let lines = include_str!("../../expected-output/upgrade-hazards.tsv").lines();
         lines.filter(|line| !line.starts_with('#')).map(|line| {
             let cells: Vec<_> = line.split('\t').collect();
             let [name, from, to, seed, text] = cells[..] else {

@@ -1,4 +1,4 @@
-//! Tests `rehearse` with brokers, on the files of real clusters in `tests/broker-paths`.
+//! Tests `rehearse` with brokers, on the files of real clusters in `tests/kafka-recordings/broker-upgrades`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,7 +14,7 @@ use super::env::{TestEnv, VOTERS_KEY, assert_output, files, get_property, list};
 use crate::support::{assert_contains, write_file};
 
 fn recorded_phases(name: &str) -> Vec<Value> {
-    let path = root().join(format!("tests/broker-paths/{name}/result.json"));
+    let path = root().join(format!("tests/kafka-recordings/broker-upgrades/{name}/result.json"));
     let result: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
     list(&result["phases"]).to_vec()
 }
@@ -81,7 +81,7 @@ fn prediction_errors(name: &str, real: &[Value]) -> Vec<String> {
 
 #[test]
 fn real_outcomes_are_predicted() {
-    let folders = files(&root().join("tests/broker-paths"), "");
+    let folders = files(&root().join("tests/kafka-recordings/broker-upgrades"), "");
     let sampled_folders = tier::sample(3, &folders);
     let names = sampled_folders
         .par_iter()

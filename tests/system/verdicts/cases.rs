@@ -1,4 +1,4 @@
-//! Tests the verdicts and recovery procedures for the misconfigured clusters in `tests/operators`.
+//! Tests the verdicts and recovery procedures for the misconfigured clusters in `tests/inputs/misconfigured-clusters`.
 #![cfg(feature = "full-tests")]
 
 use super::env::{TestEnv, VOTERS_KEY, assert_output, get_property, list, strings_at};

@@ -53,13 +53,13 @@ impl TestEnv {
         }
     }
 
-    /// Copies a misconfigured cluster from `tests/operators`. The folder's name has special characters, to test shell quoting.
+    /// Copies a misconfigured cluster from `tests/inputs/misconfigured-clusters`. The folder's name has special characters, to test shell quoting.
     pub(super) fn from_case(name: &str) -> TestEnv {
         let folder = tempfile::Builder::new()
             .prefix("it's $x ")
             .tempdir()
             .unwrap();
-        let from = root().join("tests/operators").join(name).join(".");
+        let from = root().join("tests/inputs/misconfigured-clusters").join(name).join(".");
         let mut copy = Command::new("cp");
         copy.arg("-R").arg(from).arg(folder.path());
         assert!(copy.status().unwrap().success());
@@ -81,10 +81,10 @@ impl TestEnv {
         env
     }
 
-    /// Unpacks the recorded cluster `tests/broker-paths/<name>`.
+    /// Unpacks the recorded cluster `tests/kafka-recordings/broker-upgrades/<name>`.
     pub(super) fn with_brokers(name: &str) -> TestEnv {
         let mut env = TestEnv::new(TempDir::new().unwrap());
-        let archive = root().join(format!("tests/broker-paths/{name}/input.tar.gz"));
+        let archive = root().join(format!("tests/kafka-recordings/broker-upgrades/{name}/input.tar.gz"));
         fs::copy(archive, env.path("input.tar.gz")).unwrap();
         env.shell("tar -xzf input.tar.gz && rm input.tar.gz");
         env.add_configs("");

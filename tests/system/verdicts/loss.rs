@@ -236,7 +236,7 @@ fn stray_folders_are_reported() {
 fn three_hosts() -> TestEnv {
     let mut env = TestEnv::combined();
     let input = kraftsim_tests::repository::root()
-        .join("tests/recoveries/corrupt-checkpoints/input.tar.gz");
+        .join("tests/kafka-recordings/recoveries/corrupt-checkpoints/input.tar.gz");
     env.shell(&format!(
         "rm -r ./* && tar -xzf '{}' && rm data-*/*/*-*.checkpoint",
         input.display()
@@ -399,7 +399,7 @@ fn the_empty_log_of_a_former_leader_is_a_loss() {
 #[test]
 fn the_procedure_for_diverged_logs_repairs_them() {
     let env = TestEnv::from_scenario(include_str!(
-        "../../../../simulations/museum/MISSING-EPOCHS.scenario"
+        "../../../simulations/museum/MISSING-EPOCHS.scenario"
     ));
     let line = "diagnose --on 4.4.0 --seeds 4";
     env.apply_procedure(&env.json(line)["procedures"][0]);

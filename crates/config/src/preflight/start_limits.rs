@@ -1,7 +1,7 @@
 //! Values that pass Kafka's config validation but still make a server fail at startup.
 //!
 //! The command `oracle/kafka-oracle edge-values` finds these values by starting real Kafka servers.
-//! `tests/fixtures/preflight.json` records those with which a controller fails.
+//! `tests/kafka-recordings/samples/preflight.json` records those with which a controller fails.
 
 use super::Cause;
 use super::lines::{is_unresolved, property};

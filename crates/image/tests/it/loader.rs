@@ -345,7 +345,7 @@ fn decode_hex_records(records: &serde_json::Value) -> Vec<VersionedRecord> {
         .collect()
 }
 
-/// Whether our loader builds the same image as Kafka's loader for one case in `tests/fixtures/deltas`.
+/// Whether our loader builds the same image as Kafka's loader for one case in `tests/kafka-recordings/samples/deltas`.
 fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool {
     let config = LoaderConfig {
         listener: ListenerId(0),
@@ -390,22 +390,22 @@ fn multi_record_deltas_produce_the_same_images_as_kafka() {
     for (release, lines, bug) in [
         (
             Release::V3_7_2,
-            include_str!("../../../../tests/fixtures/deltas/3.7.2.jsonl"),
+            include_str!("../../../../tests/kafka-recordings/samples/deltas/3.7.2.jsonl"),
             "LOST-SCRAM-USERS",
         ),
         (
             Release::V3_9_2,
-            include_str!("../../../../tests/fixtures/deltas/3.9.2.jsonl"),
+            include_str!("../../../../tests/kafka-recordings/samples/deltas/3.9.2.jsonl"),
             "CONFIG-OF-A-DELETED-TOPIC",
         ),
         (
             Release::V4_1_2,
-            include_str!("../../../../tests/fixtures/deltas/4.1.2.jsonl"),
+            include_str!("../../../../tests/kafka-recordings/samples/deltas/4.1.2.jsonl"),
             "KAFKA-19497",
         ),
         (
             Release::V4_4_0,
-            include_str!("../../../../tests/fixtures/deltas/4.4.0.jsonl"),
+            include_str!("../../../../tests/kafka-recordings/samples/deltas/4.4.0.jsonl"),
             "CONFIG-OF-A-DELETED-TOPIC",
         ),
     ] {

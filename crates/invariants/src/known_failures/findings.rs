@@ -1,4 +1,4 @@
-//! The failures that kraftsim has discovered in Kafka, and that have a name of their own. `tests/workarounds` shows that the workarounds work.
+//! The failures that kraftsim has discovered in Kafka, and that have a name of their own. `tests/scenarios/workarounds` shows that the workarounds work.
 
 use node::ExitReason as Exit;
 use raft::Assertion;

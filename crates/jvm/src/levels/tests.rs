@@ -21,7 +21,8 @@ use releases::Release;
 use super::listing::Listing;
 
 /// The output of `Versions.java` for the published jars, without the records.
-const PUBLISHED_LISTING: &str = include_str!("../../../../tests/fixtures/levels-4.4.0.txt");
+const PUBLISHED_LISTING: &str =
+    include_str!("../../../../tests/kafka-recordings/samples/levels-4.4.0.txt");
 const ADDED_LINES: &str = "version 35 4.5-IV1 true 18 11\nfeature new.version 1\nlevel 0 N_0 7\nlevel 1 N_1 35 metadata.version 33\n\
     record 77 0 NEW_RECORD - { }\n\
     record 27 1 REGISTER_CONTROLLER_RECORD 35 { zones array nullable { name COMPACT_STRING } controller_id INT32 incarnation_id UUID \

@@ -1,4 +1,4 @@
-//! Test utilities, shared with the system tests in `tests/tests/system`.
+//! Test utilities, shared with the system tests in `tests/system`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 use tempfile::TempDir;
 
-#[path = "../../../../tests/src/words.rs"]
+#[path = "../../../../tests/support/words.rs"]
 #[allow(unreachable_pub, reason = "the system tests export it")]
 mod words;
 

@@ -37,7 +37,7 @@ mod stored_files;
 mod summaries;
 mod terminal_and_signals;
 mod test_plan;
-#[path = "../../../../tests/src/tier.rs"]
+#[path = "../../../../tests/support/tier.rs"]
 #[allow(unreachable_pub, reason = "the system tests export it")]
 mod tier;
 mod traces;

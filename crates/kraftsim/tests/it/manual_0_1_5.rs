@@ -1,24 +1,24 @@
-//! Tests that what the manual of 0.1.5 shows still works: see `tests/manual-0.1.5/README.md`.
+//! Tests that what the manual of 0.1.5 shows still works: see `tests/inputs/manual-0.1.5/README.md`.
 #![cfg(all(unix, feature = "cli", feature = "mutants", feature = "proptest"))]
 #![allow(unreachable_pub, reason = "each program also stands alone")]
 
-#[path = "../../../../tests/manual-0.1.5/programs/clusters.rs"]
+#[path = "../../../../tests/inputs/manual-0.1.5/programs/clusters.rs"]
 mod clusters;
-#[path = "../../../../tests/manual-0.1.5/programs/environments.rs"]
+#[path = "../../../../tests/inputs/manual-0.1.5/programs/environments.rs"]
 mod environments;
 // It runs 256 paths.
 #[cfg(feature = "long-tests")]
-#[path = "../../../../tests/manual-0.1.5/programs/first_property.rs"]
+#[path = "../../../../tests/inputs/manual-0.1.5/programs/first_property.rs"]
 mod first_property;
-#[path = "../../../../tests/manual-0.1.5/programs/names.rs"]
+#[path = "../../../../tests/inputs/manual-0.1.5/programs/names.rs"]
 mod names;
-#[path = "../../../../tests/manual-0.1.5/programs/own_invariant.rs"]
+#[path = "../../../../tests/inputs/manual-0.1.5/programs/own_invariant.rs"]
 mod own_invariant;
-#[path = "../../../../tests/manual-0.1.5/programs/proposal.rs"]
+#[path = "../../../../tests/inputs/manual-0.1.5/programs/proposal.rs"]
 mod proposal;
-#[path = "../../../../tests/manual-0.1.5/programs/scenario.rs"]
+#[path = "../../../../tests/inputs/manual-0.1.5/programs/scenario.rs"]
 mod scenario;
-#[path = "../../../../tests/manual-0.1.5/programs/upgrade_property.rs"]
+#[path = "../../../../tests/inputs/manual-0.1.5/programs/upgrade_property.rs"]
 mod upgrade_property;
 
 use std::fs;
@@ -43,7 +43,7 @@ const PROFILES: &str = "latest bootstrap quorum membership brokers combined setu
     chaos3 swarm disk snapshot tiny calm";
 
 fn read(name: &str) -> String {
-    fs::read_to_string(repo_root().join("tests/manual-0.1.5").join(name)).unwrap()
+    fs::read_to_string(repo_root().join("tests/inputs/manual-0.1.5").join(name)).unwrap()
 }
 
 fn is_break(line: &str) -> bool {
@@ -111,7 +111,7 @@ fn every_name_is_known() {
 /// The files that the manual takes for granted, or tells its reader to save.
 fn readers_files() -> Workdir {
     let files = files_of("0.1.5");
-    let saved = repo_root().join("tests/manual-0.1.5/files");
+    let saved = repo_root().join("tests/inputs/manual-0.1.5/files");
     files.shell(&format!(
         "cp '{}'/* . && rm -r host-?.tar.gz failures small.scenario && for node in 1 2 3; do
              cp simulations/upgrades/three-controllers/node-$node/server.properties $node.properties
@@ -222,6 +222,6 @@ fn each_command_prints_its_json_keys() {
 // Its tests need Java. In a block, they are only compiled.
 #[allow(unnameable_test_items, dead_code, reason = "they are not run")]
 const _: () = {
-    #[path = "../../../../tests/manual-0.1.5/programs/jars.rs"]
+    #[path = "../../../../tests/inputs/manual-0.1.5/programs/jars.rs"]
     mod jars;
 };

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The checks object to Kafka's own classes where they object to the model, and name the same causes. The argument is the program.
 set -euo pipefail
-"$1" run --jobs 1 --jars "4.4.0=$JARS_4_4_0" tests/fixtures/standby-refuses-deletion.scenario \
+"$1" run --jobs 1 --jars "4.4.0=$JARS_4_4_0" tests/kafka-recordings/samples/standby-refuses-deletion.scenario \
     simulations/museum/{CONFIG-OF-A-DELETED-TOPIC,KAFKA-20895,KAFKA-21252,KAFKA-21657}.scenario
 
 work=$(mktemp -d)
@@ -34,7 +34,7 @@ expect none "$causes/stale-config.scenario" 1 {SNAP-3,BRK-1}=CONFIG-OF-A-DELETED
 expect_bug "$(dirname "$0")/transactions/after-the-version" BOOT-1=PARTIAL-BOOTSTRAP
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 
-expect_bug tests/fixtures/standby-refuses-deletion LIN-2=standby-refuses-deletion
+expect_bug tests/kafka-recordings/samples/standby-refuses-deletion LIN-2=standby-refuses-deletion
 expect_bug simulations/museum/KAFKA-21252 LIN-3=KAFKA-21252
 expect_bug simulations/museum/MISSING-EPOCHS {DUR-3,LOG-1,LOG-2}=MISSING-EPOCHS
 expect_bug simulations/museum/VOTERS-AFTER-CHECKPOINT {DUR-3,SNAP-4}=VOTERS-AFTER-CHECKPOINT

@@ -1,4 +1,4 @@
-//! Tests the wire encoding against bytes recorded from Kafka and the schemas in `tests/facts`, with round trips, and
+//! Tests the wire encoding against bytes recorded from Kafka and the schemas in `tests/kafka-recordings/tables`, with round trips, and
 //! with malformed input.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]

@@ -10,7 +10,7 @@ use releases::Release;
 
 use crate::{strategies, versions};
 
-/// Resets the fields that `version` lacks, according to `tests/facts/kraft_rpcs.tsv`.
+/// Resets the fields that `version` lacks, according to `tests/kafka-recordings/tables/kraft_rpcs.tsv`.
 fn downgrade_request(request: &mut Request, version: i16) {
     match request {
         Request::Vote(vote) if version < 1 => {

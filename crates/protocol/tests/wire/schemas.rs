@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use protocol::wire::{Api, Kind, Side, schema};
 use records::{FieldKind, StructSchema};
 
-const JAR_SCHEMAS: &str = include_str!("../../../../tests/facts/kraft_rpcs.tsv");
+const JAR_SCHEMAS: &str = include_str!("../../../../tests/kafka-recordings/tables/kraft_rpcs.tsv");
 
 /// For each message, one row of text per field: `path: type versions nullable tag ignorable`.
 type FieldRows = BTreeMap<Kind, Vec<String>>;

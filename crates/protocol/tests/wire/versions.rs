@@ -47,7 +47,7 @@ fn negotiation_picks_the_newest_common_version() {
     assert_eq!(version(Api::ControllerRegistration, "3.9.2", "4.4.0"), 0);
 }
 
-const JAR_SCHEMAS: &str = include_str!("../../../../tests/facts/kraft_rpcs.tsv");
+const JAR_SCHEMAS: &str = include_str!("../../../../tests/kafka-recordings/tables/kraft_rpcs.tsv");
 
 /// The versions of an API that the released jars support, according to `JAR_SCHEMAS`, a table extracted from them.
 fn released_versions(api: Api, release: Release) -> RangeInclusive<i16> {

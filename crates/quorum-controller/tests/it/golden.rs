@@ -23,9 +23,10 @@ const ADDED_BY_ACTIVATION: [&str; 4] = [
     "CONFIG_RECORD",
 ];
 
-/// The path and content of each `result.json` in `tests/golden`.
+/// The path and content of each `result.json` in `tests/kafka-recordings/restarts`.
 fn recordings() -> Vec<(String, Value)> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/golden");
+    let folder =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/kafka-recordings/restarts");
     let mut paths: Vec<_> = std::fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path().join("result.json"))

@@ -1,4 +1,4 @@
-//! Compares the schemas of records with every row of the TSV files in `tests/facts`, which were extracted from Kafka's releases.
+//! Compares the schemas of records with every row of the TSV files in `tests/kafka-recordings/tables`, which were extracted from Kafka's releases.
 
 use std::collections::BTreeMap;
 

@@ -193,7 +193,7 @@ impl Partitions {
     }
 
     /// The partitions without records that have a replica on a new disk. Kafka elects no leader if that replica's broker is
-    /// unfenced before it has assigned the replica to its new directory, as in `tests/incidents`.
+    /// unfenced before it has assigned the replica to its new directory, as in `tests/kafka-recordings/incidents`.
     pub(crate) fn partitions_on_new_disks(&self, placement: &Placement) -> Vec<(String, i32)> {
         let empty = self.empty_brokers(placement);
         let is_new = |partition: &&Partition| {

@@ -88,7 +88,7 @@ fn a_new_bug_with_the_symptom_of_a_known_one_has_no_cause() {
         ("MUTANT-RENOUNCED-STATE-STAYS", "BOOT-2"),
         ("MUTANT-VERSION-CHANGE-DROPS-USERS", "SNAP-3"),
     ] {
-        let text = read(&format!("tests/regressions/mutants/{mutant}"));
+        let text = read(&format!("tests/scenarios/regressions/mutants/{mutant}"));
         assert_eq!(observed_causes(&text, id).concat(), [""; 0], "{mutant}");
     }
 }

@@ -1,4 +1,4 @@
-//! The three answers, the causes and the procedures for the real clusters in `tests/fixtures/collected`.
+//! The three answers, the causes and the procedures for the real clusters in `tests/kafka-recordings/samples/collected`.
 
 use serde_json::{Value, json};
 
@@ -15,7 +15,9 @@ impl Copies {
     fn new(name: &str, release: &str, inputs: &str) -> Self {
         let (dir, source) = (
             Workdir::new(),
-            repo_root().join("tests/fixtures/collected").join(name),
+            repo_root()
+                .join("tests/kafka-recordings/samples/collected")
+                .join(name),
         );
         dir.shell(&format!(
             "cp '{}'/* . && echo {inputs} >inputs",

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{Incident, incidents_with, read_recording, strings};
 
-/// The broken clusters in `tests/incidents` that are skipped: they have only a Compose file, and `collect` needs a properties file.
+/// The broken clusters in `tests/kafka-recordings/incidents` that are skipped: they have only a Compose file, and `collect` needs a properties file.
 const WITHOUT_PROPERTIES: [&str; 2] = ["invented-cluster-id", "log-dir-on-no-volume"];
 
 /// Returns the properties files of an incident, and the other `diagnose` options as pairs of name and value.

@@ -1,4 +1,4 @@
-//! Tests `diagnose` and `rehearse` on the archives of real clusters in `tests/fixtures/clusters`, whose README says what Kafka did.
+//! Tests `diagnose` and `rehearse` on the archives of real clusters in `tests/inputs/clusters`, whose README says what Kafka did.
 #![cfg(feature = "full-tests")]
 
 use std::fs;
@@ -13,7 +13,7 @@ const GATE: &str = "--require healthy --require quorum --require available --req
 
 fn cluster(name: &str) -> Workdir {
     let dir = Workdir::new();
-    for file in fs::read_dir(repo_root().join("tests/fixtures/clusters").join(name)).unwrap() {
+    for file in fs::read_dir(repo_root().join("tests/inputs/clusters").join(name)).unwrap() {
         let file = file.unwrap();
         fs::copy(file.path(), dir.path().join(file.file_name())).unwrap();
     }

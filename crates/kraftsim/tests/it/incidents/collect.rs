@@ -53,7 +53,7 @@ fn manifest(incident: &Incident, id: i32) -> Value {
 #[test]
 fn version_1_archives_are_read_with_their_collection_time() {
     let temp = Workdir::new();
-    let fixtures = repo_root().join("tests/fixtures/collect-1");
+    let fixtures = repo_root().join("tests/kafka-recordings/samples/collect-1");
     for name in ARCHIVES.split(' ') {
         fs::copy(fixtures.join(name), temp.join(name)).unwrap();
     }

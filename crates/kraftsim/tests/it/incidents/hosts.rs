@@ -33,10 +33,12 @@ fn read_tree(path: &Path, tree: &mut BTreeMap<PathBuf, Option<Vec<u8>>>) {
 }
 
 impl Hosts {
-    /// Moves each node of a cluster in `tests/recoveries` to `host-ID`, with the log directory `data`.
+    /// Moves each node of a cluster in `tests/kafka-recordings/recoveries` to `host-ID`, with the log directory `data`.
     fn new(recovery: &str, release: &str) -> Self {
         let dir = Workdir::new();
-        let input = repo_root().join(format!("tests/recoveries/{recovery}/input.tar.gz"));
+        let input = repo_root().join(format!(
+            "tests/kafka-recordings/recoveries/{recovery}/input.tar.gz"
+        ));
         let decoder = flate2::read::GzDecoder::new(fs::File::open(input).unwrap());
         tar::Archive::new(decoder).unpack(dir.path()).unwrap();
         dir.shell(

@@ -21,7 +21,7 @@ use super::{Incident, incidents_with, read_recording, strings};
 const SEED_COUNT: u64 = 2;
 /// The default of `diagnose`. Two seeds can miss a loss that depends on a race, and so blame it on the incomplete input.
 const USUAL_SEED_COUNT: u64 = 32;
-/// The broken clusters in `tests/incidents` that always run. The others run only in the long tier.
+/// The broken clusters in `tests/kafka-recordings/incidents` that always run. The others run only in the long tier.
 const REGRESSIONS: [&str; 9] = [
     "disk-lost-while-node-down",
     "empty-partitions",

@@ -1,6 +1,6 @@
 //! Tests that the library gives the same verdicts and diagnoses as the commands.
 
-#[path = "../../../../../tests/manual-0.1.5/programs/rehearsals.rs"]
+#[path = "../../../../../tests/inputs/manual-0.1.5/programs/rehearsals.rs"]
 mod as_in_0_1_5;
 
 use kraftsim::rehearsal::{Request, rehearse};

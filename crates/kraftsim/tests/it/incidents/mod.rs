@@ -1,4 +1,4 @@
-//! Runs `diagnose` and `rehearse` on incidents, the broken clusters in `tests/incidents`, and compares the results with real Kafka.
+//! Runs `diagnose` and `rehearse` on incidents, the broken clusters in `tests/kafka-recordings/incidents`, and compares the results with real Kafka.
 #![cfg(feature = "cli")]
 
 mod answers;
@@ -39,7 +39,10 @@ use crate::workdir::{Workdir, list, repo_root};
 
 /// Reads the recorded result of real Kafka for an incident, or returns `None` if the incident has none.
 fn read_recording(name: &str) -> Option<Value> {
-    let bytes = fs::read(repo_root().join(format!("tests/incidents/{name}/result.json"))).ok()?;
+    let bytes = fs::read(repo_root().join(format!(
+        "tests/kafka-recordings/incidents/{name}/result.json"
+    )))
+    .ok()?;
     Some(serde_json::from_slice(&bytes).unwrap())
 }
 
@@ -60,7 +63,7 @@ fn keeps_given_messages(messages: &Value) -> bool {
 }
 
 fn incidents_with(file: &str) -> Vec<String> {
-    let entries = fs::read_dir(repo_root().join("tests/incidents")).unwrap();
+    let entries = fs::read_dir(repo_root().join("tests/kafka-recordings/incidents")).unwrap();
     entries
         .map(Result::unwrap)
         .filter(|folder| folder.path().join(file).exists())
@@ -92,7 +95,9 @@ struct Incident(Workdir);
 impl Incident {
     fn new(name: &str) -> Self {
         let dir = Workdir::new();
-        let path = repo_root().join(format!("tests/incidents/{name}/input.tar.gz"));
+        let path = repo_root().join(format!(
+            "tests/kafka-recordings/incidents/{name}/input.tar.gz"
+        ));
         let decoder = flate2::read::GzDecoder::new(fs::File::open(path).unwrap());
         tar::Archive::new(decoder).unpack(dir.path()).unwrap();
         Incident(dir)

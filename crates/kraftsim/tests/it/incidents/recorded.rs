@@ -160,7 +160,7 @@ fn check_incident(name: &str) -> Option<bool> {
 
 #[test]
 fn no_incident_passes_wrongly_or_loses_more_than_reported() {
-    let folders = fs::read_dir(repo_root().join("tests/incidents")).unwrap();
+    let folders = fs::read_dir(repo_root().join("tests/kafka-recordings/incidents")).unwrap();
     let names = folders.map(|entry| entry.unwrap().file_name().into_string().unwrap());
     // Outside the long tier, only the three-digit seeds and these regression cases run.
     let regressions =
@@ -186,7 +186,9 @@ fn a_partition_can_stay_offline_if_a_killed_broker_has_lost_its_directory() {
     let name = "seed-150016";
     let document =
         Incident::new(name).json("diagnose --on 4.4.0 --now 2027-01-02T12:37:40Z --seeds 2");
-    let file = repo_root().join(format!("tests/incidents/{name}/result.json"));
+    let file = repo_root().join(format!(
+        "tests/kafka-recordings/incidents/{name}/result.json"
+    ));
     let recording: Value = serde_json::from_slice(&fs::read(file).unwrap()).unwrap();
     assert_eq!(
         document["verdict"]["answers"]["after_start"]["offline_partitions"],

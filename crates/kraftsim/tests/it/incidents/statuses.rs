@@ -194,7 +194,8 @@ fn a_broker_on_a_new_disk_answers_for_what_it_will_fetch() {
 #[test]
 fn plain_copies_that_differ_need_the_state_of_their_nodes() {
     let dir = Workdir::new();
-    let archive = super::repo_root().join("tests/operators/live-copies/live-copies.tar.xz");
+    let archive = super::repo_root()
+        .join("tests/inputs/misconfigured-clusters/live-copies/live-copies.tar.xz");
     dir.shell(&format!("tar xf '{}'", archive.display()));
     let nodes = [1, 2, 3]
         .map(|id| format!("-c live/node-{id}/server.properties --data {id}=live/node-{id}"));

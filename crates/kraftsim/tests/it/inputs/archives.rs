@@ -54,7 +54,7 @@ fn an_unsupported_compression_format_is_reported() {
 fn exceeding_the_xz_memory_limit_is_reported() {
     let case = case();
     let mut archive =
-        std::fs::read(repo_root().join("tests/stored-files/scenarios-0.tar.xz")).unwrap();
+        std::fs::read(repo_root().join("tests/inputs/stored-files/scenarios-0.tar.xz")).unwrap();
     // The first block header follows the 12 bytes of the stream header. The LZMA2 filter has one property, the size of
     // the dictionary, for which 31 means 192 MiB.
     let length = 4 * usize::from(archive[12]);

@@ -1,4 +1,4 @@
-//! A test case: a temporary copy of a fixture in `tests/operators`, in which shell commands run.
+//! A test case: a temporary copy of a fixture in `tests/inputs/misconfigured-clusters`, in which shell commands run.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -42,7 +42,9 @@ impl Case {
 
     pub(super) fn new(name: &str) -> Self {
         let case = Case::empty();
-        case.sh(&format!("cp -R \"$ROOT\"/tests/operators/{name}/. ."));
+        case.sh(&format!(
+            "cp -R \"$ROOT\"/tests/inputs/misconfigured-clusters/{name}/. ."
+        ));
         case
     }
 

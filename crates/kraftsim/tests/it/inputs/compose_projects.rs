@@ -1,6 +1,6 @@
 //! Tests Compose projects: environment and override files, and the keys for commands, networks and volumes.
 //!
-//! `tests/compose-sweep` compares the parser with Docker Compose. These tests check the effect on the verdict of `rehearse`.
+//! `oracle/compose-sweep` compares the parser with Docker Compose. These tests check the effect on the verdict of `rehearse`.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! Tests that the files which each release of kraftsim wrote open whole: see `tests/stored-files/README.md`.
+//! Tests that the files which each release of kraftsim wrote open whole: see `tests/inputs/stored-files/README.md`.
 #![cfg(all(unix, feature = "cli", feature = "mutants"))]
 
 mod clusters;
@@ -26,7 +26,7 @@ fn releases_since(first: &'static str) -> impl Iterator<Item = &'static str> {
 }
 
 fn unpack(archive: &str, files: &Workdir) {
-    let path = repo_root().join(format!("tests/stored-files/{archive}.tar.xz"));
+    let path = repo_root().join(format!("tests/inputs/stored-files/{archive}.tar.xz"));
     let (packed, mut tar) = (fs::read(path).unwrap(), Vec::new());
     let mut reader = lzma_rust2::XzReader::new(packed.as_slice(), false);
     reader.read_to_end(&mut tar).unwrap();

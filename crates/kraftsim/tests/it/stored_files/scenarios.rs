@@ -13,7 +13,8 @@ const SAMPLE_STEP: usize = 20;
 const MAX_SAMPLE_EVENTS: u64 = 2_000;
 
 fn table(name: &str) -> Vec<Vec<String>> {
-    let text = fs::read_to_string(repo_root().join("tests/stored-files").join(name)).unwrap();
+    let text =
+        fs::read_to_string(repo_root().join("tests/inputs/stored-files").join(name)).unwrap();
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     lines
         .map(|line| line.split('\t').map(str::to_owned).collect())
@@ -122,7 +123,10 @@ fn migrate_accepts_a_stopped_check_on_request() {
 fn scenarios_of_version_0_pass_after_migration() {
     let files = crate::workdir::Workdir::new();
     super::unpack("scenarios-0", &files);
-    std::os::unix::fs::symlink(repo_root().join("tests"), files.join("tests")).unwrap();
+    // The scenarios read the recordings at the place where that release had them.
+    std::fs::create_dir(files.join("tests")).unwrap();
+    let histories = repo_root().join("tests/kafka-recordings/histories");
+    std::os::unix::fs::symlink(histories, files.join("tests/lived")).unwrap();
     files.run_ok("migrate --reseed simulations");
     let document = files.json("run simulations");
     let runs = list(&document["scenarios"]);

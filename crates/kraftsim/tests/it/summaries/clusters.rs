@@ -7,9 +7,14 @@ use crate::workdir::{Workdir, repo_root};
 
 const QUICK: &str = "--now 2026-12-17 --seeds 1";
 
-/// A copy of a cluster in `tests/operators`.
+/// A copy of a cluster in `tests/inputs/misconfigured-clusters`.
 fn cluster(name: &str) -> Workdir {
-    let (dir, source) = (folder(), repo_root().join("tests/operators").join(name));
+    let (dir, source) = (
+        folder(),
+        repo_root()
+            .join("tests/inputs/misconfigured-clusters")
+            .join(name),
+    );
     dir.shell(&format!("cp -R '{}'/. .", source.display()));
     dir
 }

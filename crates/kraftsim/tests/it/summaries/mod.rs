@@ -1,4 +1,4 @@
-//! Snapshots of a green and a red output of each command, in `tests/cli/summaries`. `UPDATE_EXPECT=1` rewrites them.
+//! Snapshots of a green and a red output of each command, in `tests/expected-output/cli/summaries`. `UPDATE_EXPECT=1` rewrites them.
 
 mod clusters;
 #[cfg(feature = "full-tests")]
@@ -52,7 +52,7 @@ pub(crate) fn snapshot_masked(
     let output = run(dir, &["sh", "-c", &line], status);
     assert_fits(&output, 100);
     let output = mask(&output.replace(&dir.path().display().to_string(), "<work>"));
-    let file = repo_root().join(format!("tests/cli/summaries/{name}.txt"));
+    let file = repo_root().join(format!("tests/expected-output/cli/summaries/{name}.txt"));
     expect_test::expect_file![file].assert_eq(&format!("$ kraftsim {arguments}\n{output}"));
 }
 

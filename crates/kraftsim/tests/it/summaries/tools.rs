@@ -89,7 +89,7 @@ fn drive() {
         let line = format!("exec '{PROGRAM}' drive --kafka 4.4.0 <schedule.jsonl 2>&1 >/dev/null");
         let output = run(&dir, &["sh", "-c", &line], i32::from(!faults.is_empty()));
         assert_fits(&output, 100);
-        let file = repo_root().join(format!("tests/cli/summaries/{name}.txt"));
+        let file = repo_root().join(format!("tests/expected-output/cli/summaries/{name}.txt"));
         expect_test::expect_file![file].assert_eq(&output);
     }
 }

@@ -14,12 +14,13 @@ use records::{FieldKind, FieldSchema, StructSchema, Uuid};
 /// A row of a fact table: column name to text.
 pub(crate) type Row = BTreeMap<String, String>;
 
-/// Reads a TSV file from `tests/facts`, whose tables describe the Kafka releases.
+/// Reads a TSV file from `tests/kafka-recordings/tables`, whose tables describe the Kafka releases.
 pub(crate) fn fact_table(file: &str) -> Vec<Row> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../../tests/facts")
+        .join("../../tests/kafka-recordings/tables")
         .join(file);
-    let text = std::fs::read_to_string(&path).expect("fact tables are in tests/facts");
+    let text =
+        std::fs::read_to_string(&path).expect("fact tables are in tests/kafka-recordings/tables");
     let mut lines = text.lines();
     let header: Vec<&str> = lines
         .next()

@@ -2,7 +2,7 @@
 //!
 //! Reading order: `yaml`, `scalar` and `dotenv` (the files), `expansion` (variables), `merge` (`extends` and override
 //! files), `project` (which files belong together), `reader` and `volumes` (the keys of a service), `command_line` (splitting commands).
-//! The rules are those of `compose-spec/compose-go`. `tests/compose-sweep` compares this module with Docker Compose.
+//! The rules are those of `compose-spec/compose-go`. `oracle/compose-sweep` compares this module with Docker Compose.
 
 mod command_line;
 mod dotenv;

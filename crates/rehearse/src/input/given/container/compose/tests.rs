@@ -1,4 +1,4 @@
-//! Compares the reader with the output of `docker compose config` that `tests/compose-sweep` recorded.
+//! Compares the reader with the output of `docker compose config` that `oracle/compose-sweep` recorded.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -36,7 +36,7 @@ enum Agreement {
     BothReject,
 }
 
-/// A service in the JSON format that `tests/compose-sweep` records.
+/// A service in the JSON format that `oracle/compose-sweep` records.
 fn to_json(service: &Service) -> Value {
     let variables = service.environment.variables.iter();
     let variables: BTreeMap<_, _> = variables
@@ -144,7 +144,7 @@ fn compare(case: &Case) -> Result<Agreement, String> {
 fn projects_are_read_as_compose_reads_them() {
     let sample = concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "/../../tests/fixtures/compose-sweep.jsonl"
+        "/../../tests/kafka-recordings/samples/compose-sweep.jsonl"
     );
     let file = std::env::var(RECORDING_VARIABLE).unwrap_or_else(|_| sample.to_owned());
     let (mut counts, mut differences) = (BTreeMap::<_, usize>::new(), Vec::new());
