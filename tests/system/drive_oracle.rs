@@ -66,7 +66,8 @@ fn random_schedules_match_their_recorded_responses() {
 
 #[test]
 fn one_changed_number_is_detected() {
-    let path = repository::root().join("tests/kafka-recordings/samples/schedules/five@4.4.0.jsonl.gz");
+    let path =
+        repository::root().join("tests/kafka-recordings/samples/schedules/five@4.4.0.jsonl.gz");
     let mut recording = Recording::read(&path).unwrap();
     let actual = simulate_schedule(recording.release, &recording.schedule);
     assert!(first_difference(&recording.responses, &actual).is_none());

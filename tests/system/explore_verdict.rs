@@ -58,7 +58,8 @@ fn known_bugs_are_not_reported_as_new() {
 
 #[test]
 fn topic_creation_may_fail_during_an_unrecorded_controlled_shutdown() {
-    let text = include_str!("../scenarios/regressions/topic-during-an-unrecorded-shutdown.scenario");
+    let text =
+        include_str!("../scenarios/regressions/topic-during-an-unrecorded-shutdown.scenario");
     assert_eq!(violated_invariants(text), [""; 0]);
     let upgrade = "admin upgrade-feature metadata.version 3.9-IV0\nrefused admin create-topic c\n";
     assert_eq!(violated_invariants(&format!("{text}{upgrade}")), [""; 0]);

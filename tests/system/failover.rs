@@ -118,7 +118,9 @@ fn binomial(n: usize, k: usize) -> u128 {
 }
 
 fn recording(name: &str) -> Recording {
-    let text = read_repo_file(&format!("tests/kafka-recordings/samples/timing/{name}.json"));
+    let text = read_repo_file(&format!(
+        "tests/kafka-recordings/samples/timing/{name}.json"
+    ));
     serde_json::from_str(&text).unwrap()
 }
 
@@ -131,7 +133,9 @@ fn question(name: &str) -> String {
         "environment lan link {}us..{}us sync {}us..{}us\n",
         link_us.0, link_us.1, sync_us.0, sync_us.1
     );
-    let text = read_repo_file(&format!("tests/kafka-recordings/samples/timing/{name}.scenario"));
+    let text = read_repo_file(&format!(
+        "tests/kafka-recordings/samples/timing/{name}.scenario"
+    ));
     assert!(text.contains(&environment), "{name} lacks {environment}");
     text
 }

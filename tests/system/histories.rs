@@ -19,7 +19,8 @@ use serde_json::json;
 fn verdicts() -> &'static [(String, HistoryVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, HistoryVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
-        let cases = cases_in(&root().join("tests/kafka-recordings/histories")).expect("the recordings exist");
+        let cases = cases_in(&root().join("tests/kafka-recordings/histories"))
+            .expect("the recordings exist");
         tier::sample(2, cases)
             .par_iter()
             .map(|case| (case.id(), compare_history(&recording(&case.id()))))

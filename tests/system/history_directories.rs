@@ -140,7 +140,10 @@ impl SavedDirectory {
 }
 
 fn archives() -> Vec<PathBuf> {
-    files(&root().join("tests/kafka-recordings/histories"), &["controllers.tar.xz"])
+    files(
+        &root().join("tests/kafka-recordings/histories"),
+        &["controllers.tar.xz"],
+    )
 }
 
 fn case_name(archive: &Path) -> String {
@@ -329,11 +332,14 @@ fn masked_quorum_state(state: &Bytes) -> serde_json::Value {
 /// `leader-epoch-checkpoint` must match the log.
 #[test]
 fn final_files_match_those_of_real_controllers() {
-    let compared_count: usize = files(&root().join("tests/kafka-recordings/restarts"), &["input.tar.gz"])
-        .par_iter()
-        .filter(|path| case_name(path).starts_with("f-"))
-        .map(|path| compare_final_files(path))
-        .sum();
+    let compared_count: usize = files(
+        &root().join("tests/kafka-recordings/restarts"),
+        &["input.tar.gz"],
+    )
+    .par_iter()
+    .filter(|path| case_name(path).starts_with("f-"))
+    .map(|path| compare_final_files(path))
+    .sum();
     assert!(compared_count > 80, "only {compared_count} directories");
 }
 

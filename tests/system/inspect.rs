@@ -56,7 +56,10 @@ fn is_damaged_on_purpose(case: &str) -> bool {
 #[test]
 fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
     let mut archives = files(&golden(), &["input.tar.gz"]);
-    archives.extend(files(&root().join("tests/kafka-recordings/histories"), &["controllers.tar.xz"]));
+    archives.extend(files(
+        &root().join("tests/kafka-recordings/histories"),
+        &["controllers.tar.xz"],
+    ));
     assert!(archives.len() > 500, "{} archives", archives.len());
     let damaged_count: usize = archives
         .par_iter()

@@ -12,7 +12,12 @@ use kraftsim_tests::repository;
 use crate::support::Workdir;
 
 fn cases(folder: &str) -> Vec<RecordedCase> {
-    cases_in(&repository::root().join("tests/kafka-recordings/more-restarts").join(folder)).unwrap()
+    cases_in(
+        &repository::root()
+            .join("tests/kafka-recordings/more-restarts")
+            .join(folder),
+    )
+    .unwrap()
 }
 
 #[test]

@@ -51,7 +51,10 @@ fn step_sequence(procedure: &Value) -> Vec<String> {
 #[test]
 fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
     let mut lossless_flags = Vec::new();
-    let paths = files(&root().join("tests/kafka-recordings/recoveries"), &["result.json"]);
+    let paths = files(
+        &root().join("tests/kafka-recordings/recoveries"),
+        &["result.json"],
+    );
     for path in tier::sample(1, paths) {
         let name = path.display();
         let recorded = read_json(&path);

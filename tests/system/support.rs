@@ -12,7 +12,7 @@ use scenario::parse;
 use serde_json::Value;
 use snapbox::{Data, assert_data_eq};
 
-#[path = "../../../crates/kraftsim/tests/it/common.rs"]
+#[path = "../../crates/kraftsim/tests/it/common.rs"]
 mod common;
 
 pub(crate) use common::{Workdir, assert_contains, list, strings_at};
@@ -161,7 +161,10 @@ pub(crate) fn read_json(path: &Path) -> Value {
 }
 
 pub(crate) fn json_fixtures(folder: &str) -> Vec<Value> {
-    let paths = files(&root().join("tests/kafka-recordings/samples").join(folder), "");
+    let paths = files(
+        &root().join("tests/kafka-recordings/samples").join(folder),
+        "",
+    );
     paths.iter().map(|path| read_json(path)).collect()
 }
 

@@ -52,7 +52,10 @@ fn every_finding_has_a_page_with_a_scenario() {
 #[test]
 fn the_pages_of_findings_agree_with_their_recorded_runs() {
     let mut recorded_findings = BTreeSet::new();
-    for path in files(&root().join("tests/kafka-recordings/experiments"), &[".json"]) {
+    for path in files(
+        &root().join("tests/kafka-recordings/experiments"),
+        &[".json"],
+    ) {
         let run = read_json(&path);
         let [name, release] = ["finding", "release"].map(|key| run[key].as_str().unwrap());
         let page = read_repo_file(&format!("docs/findings/{name}.md"));
@@ -106,14 +109,20 @@ fn has_fatal_exit(recording: &Value) -> bool {
 
 #[test]
 fn real_kafka_exits_in_the_recordings_of_findings() {
-    let recordings = files(&root().join("tests/kafka-recordings/findings"), &["result.json"]);
+    let recordings = files(
+        &root().join("tests/kafka-recordings/findings"),
+        &["result.json"],
+    );
     assert!(recordings.len() >= 5, "recordings are missing");
     for path in recordings {
         assert!(has_fatal_exit(&read_json(&path)), "{}", path.display());
         let name = path.parent().unwrap().file_name().unwrap();
         let page = format!("docs/findings/{}.md", name.to_string_lossy());
         let page = read_repo_file(&page);
-        let folder = format!("`tests/kafka-recordings/findings/{}`", name.to_string_lossy());
+        let folder = format!(
+            "`tests/kafka-recordings/findings/{}`",
+            name.to_string_lossy()
+        );
         assert!(page.contains(&folder), "{folder}");
     }
 }

@@ -21,7 +21,7 @@ use self::impact::exit_remedy;
 pub(crate) use self::impact::impact;
 pub(crate) use self::trial::FailedLine;
 pub(crate) use self::workaround::known_bug_steps;
-use self::workaround::tried_steps;
+use self::workaround::{tried_steps, try_remedy};
 use crate::output::strings;
 use search::RemedyEffect;
 use std::collections::BTreeMap;
@@ -50,6 +50,16 @@ pub(crate) struct ProblemDescription {
 }
 
 impl ProblemDescription {
+    /// Tries the remedy of each known bug on the run of `inputs`, whose first violation of this problem is `violation`.
+    pub(crate) fn try_remedies(
+        &mut self,
+        inputs: search::ScenarioInputs<'_>,
+        violation: &Violation,
+    ) {
+        let effect = |name: &String| (name.clone(), try_remedy(name, inputs, violation));
+        self.effects = self.causes.iter().map(effect).collect();
+    }
+
     /// The problems of one run, the most severe first. A violation is a consequence of an earlier one with the same causes.
     pub(crate) fn all_of(judgement: &Judgement) -> Vec<ProblemDescription> {
         let accepted = judgement.with_status(Status::Accepted);

@@ -28,6 +28,7 @@ mod path;
 mod path_text;
 mod preamble;
 mod precaution;
+mod precautious_path;
 mod requests;
 mod shrink;
 mod stage;

@@ -1,12 +1,6 @@
 //! [`Precaution`]: what the operator of a path does to follow the checklist of an upgrade.
 
-use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
-use scenario::action::RELEASE_VERSION;
-
-use crate::expected::ExpectedState;
-use crate::path::{PlannedStep, UpgradePath};
-use crate::step::{FeatureLevel, Mistake, Step};
-use crate::stored_config::{ConfigFate, Scope, StoredConfig, endangered_configs};
+use releases::KnownBug;
 
 /// The workaround of some hazards, as the operator of a path takes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,12 +36,12 @@ impl Precaution {
         ),
         (
             Self::DeleteConfigs,
-            &["stored-config-rejected", "KAFKA-19851"],
+            &["stored-config-rejected", KnownBug::KAFKA_19851.id],
         ),
         (
             Self::FeaturesByName,
             &[
-                "KAFKA-18979",
+                KnownBug::KAFKA_18979.id,
                 "kraft-version-only-pretends",
                 Self::MADE_DYNAMIC,
             ],
@@ -60,7 +54,7 @@ impl Precaution {
             Self::RenewRetiredControllers,
             &["retired-controller-blocks-upgrade"],
         ),
-        (Self::DryRunFirst, &["REFUSED-UPGRADE"]),
+        (Self::DryRunFirst, &[KnownBug::REFUSED_UPGRADE.id]),
         (
             Self::CheckVoters,
             &["unregistered-voter-of-a-dynamic-quorum"],
@@ -70,7 +64,7 @@ impl Precaution {
             &[
                 "elr-enabled-while-offline",
                 "elr-disabled-while-in-use",
-                "ELR-NOT-IN-SNAPSHOT",
+                KnownBug::ELR_NOT_IN_SNAPSHOT.id,
             ],
         ),
     ];
@@ -79,82 +73,5 @@ impl Precaution {
     pub fn against(hazard: &str) -> Option<Self> {
         let row = Self::ALL.iter().find(|(_, names)| names.contains(&hazard));
         row.map(|(precaution, _)| *precaution)
-    }
-}
-
-impl UpgradePath {
-    /// The same path with an operator who takes these precautions. Steps that then no longer apply are left out.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_precautions(&self, precautions: impl IntoIterator<Item = Precaution>) -> Self {
-        let mut path = self.clone();
-        path.precautions = precautions.into_iter().collect();
-        if !path.precautions.contains(&Precaution::FeaturesByName) {
-            return path;
-        }
-        let mut state = ExpectedState::after_each_step(self)
-            .expect("only supported paths can be built")
-            .swap_remove(0);
-        for planned in path.steps.split_off(1) {
-            let mut fault = planned.fault;
-            for step in by_name(planned.step, &state) {
-                if let Ok(next) = state.after(step) {
-                    path.steps.push(PlannedStep {
-                        step,
-                        fault: fault.take(),
-                        ..planned
-                    });
-                    state = next;
-                }
-            }
-        }
-        path
-    }
-
-    /// Whether the operator deletes this config before a roll, and does not set it again.
-    pub(crate) fn gives_up(&self, config: &StoredConfig) -> bool {
-        if config.scope != Scope::Topic || !self.precautions.contains(&Precaution::DeleteConfigs) {
-            return false;
-        }
-        let releases = self.releases();
-        let pairs = releases
-            .iter()
-            .flat_map(|from| releases.iter().map(|to| (*from, *to)));
-        let mut fates = pairs.flat_map(|(from, to)| endangered_configs(from, to));
-        fates.any(|(key, fate)| key == config.key && fate != ConfigFate::Dropped)
-    }
-}
-
-/// The steps that replace one with `--release-version`.
-fn by_name(step: Step, state: &ExpectedState) -> Vec<Step> {
-    let version = |update: FeatureLevel| FeatureLevel::new(METADATA_VERSION, update.level);
-    let is_whole = |update: FeatureLevel| update.feature == RELEASE_VERSION;
-    match step {
-        Step::Upgrade(update)
-            if is_whole(update)
-                && (state.level(KRAFT_VERSION) == 0 || state.has_fixed_kraft_version()) =>
-        {
-            let levels = state
-                .release
-                .features()
-                .default_levels(MetadataVersion(update.level));
-            let others =
-                levels.filter(|(name, level)| *name != KRAFT_VERSION && *level > state.level(name));
-            let others = others.map(|(name, level)| FeatureLevel::new(name, level));
-            [version(update)]
-                .into_iter()
-                .chain(others)
-                .map(Step::Upgrade)
-                .collect()
-        }
-        Step::Mistake(Mistake::Upgrade(update)) if is_whole(update) => {
-            vec![Step::Mistake(Mistake::Upgrade(version(update)))]
-        }
-        Step::Mistake(Mistake::UpgradeWhileOldNodeIsDown(update)) if is_whole(update) => {
-            vec![Step::Mistake(Mistake::UpgradeWhileOldNodeIsDown(version(
-                update,
-            )))]
-        }
-        other => vec![other],
     }
 }

@@ -14,7 +14,9 @@ use super::env::{TestEnv, VOTERS_KEY, assert_output, files, get_property, list};
 use crate::support::{assert_contains, write_file};
 
 fn recorded_phases(name: &str) -> Vec<Value> {
-    let path = root().join(format!("tests/kafka-recordings/broker-upgrades/{name}/result.json"));
+    let path = root().join(format!(
+        "tests/kafka-recordings/broker-upgrades/{name}/result.json"
+    ));
     let result: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
     list(&result["phases"]).to_vec()
 }

@@ -59,7 +59,10 @@ impl TestEnv {
             .prefix("it's $x ")
             .tempdir()
             .unwrap();
-        let from = root().join("tests/inputs/misconfigured-clusters").join(name).join(".");
+        let from = root()
+            .join("tests/inputs/misconfigured-clusters")
+            .join(name)
+            .join(".");
         let mut copy = Command::new("cp");
         copy.arg("-R").arg(from).arg(folder.path());
         assert!(copy.status().unwrap().success());
@@ -84,7 +87,9 @@ impl TestEnv {
     /// Unpacks the recorded cluster `tests/kafka-recordings/broker-upgrades/<name>`.
     pub(super) fn with_brokers(name: &str) -> TestEnv {
         let mut env = TestEnv::new(TempDir::new().unwrap());
-        let archive = root().join(format!("tests/kafka-recordings/broker-upgrades/{name}/input.tar.gz"));
+        let archive = root().join(format!(
+            "tests/kafka-recordings/broker-upgrades/{name}/input.tar.gz"
+        ));
         fs::copy(archive, env.path("input.tar.gz")).unwrap();
         env.shell("tar -xzf input.tar.gz && rm input.tar.gz");
         env.add_configs("");

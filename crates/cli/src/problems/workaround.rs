@@ -6,23 +6,18 @@ use search::{Remedy, RemedyEffect, ScenarioInputs};
 use upgrade::Hazard;
 use viewer::summary::Block;
 
-use super::ProblemDescription;
-
-impl ProblemDescription {
-    /// Tries the remedy of each known bug on the run of `inputs`, whose first violation of this problem is `violation`.
-    pub(crate) fn try_remedies(&mut self, inputs: ScenarioInputs<'_>, violation: &Violation) {
-        let effect = |name: &String| {
-            let remedy = match workaround(name) {
-                Some(_) => Remedy::of_workaround(name),
-                None => first_fixed_release(name).map(Remedy::Upgrade),
-            };
-            let effect = remedy.and_then(|remedy| {
-                terminal::catch_interrupt(|| inputs.try_remedy(remedy, violation))
-            });
-            (name.clone(), effect.unwrap_or_default())
-        };
-        self.effects = self.causes.iter().map(effect).collect();
-    }
+/// Tries the remedy of a known bug on the run of `inputs`, which has `violation`.
+pub(super) fn try_remedy(
+    name: &str,
+    inputs: ScenarioInputs<'_>,
+    violation: &Violation,
+) -> RemedyEffect {
+    let remedy = match workaround(name) {
+        Some(_) => Remedy::of_workaround(name),
+        None => first_fixed_release(name).map(Remedy::Upgrade),
+    };
+    let effect = |remedy| terminal::catch_interrupt(|| inputs.try_remedy(remedy, violation));
+    remedy.and_then(effect).unwrap_or_default()
 }
 
 fn workaround(name: &str) -> Option<&'static str> {

@@ -144,10 +144,8 @@ impl fmt::Display for JournalEntry {
                 write!(f, "node {node} responds to `{command}`: {outcome}")
             }
             JournalEvent::SnapshotLoaded(OffsetAndEpoch { offset, epoch }) => {
-                write!(
-                    f,
-                    "node {node} loads snapshot {offset}-{epoch} from the leader"
-                )
+                let snapshot = format!("{offset}-{epoch}");
+                write!(f, "node {node} loads snapshot {snapshot} from the leader")
             }
             JournalEvent::LegacyFileDeleted => {
                 write!(f, "node {node} deletes bootstrap.checkpoint")

@@ -34,16 +34,6 @@ impl Agent for () {
     }
 }
 
-/// Why and when [`Run::advance`] was interrupted.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Interruption {
-    /// The time that an interrupted run reports, although its world no longer advances.
-    pub(super) reported_time: Option<Time>,
-    /// See [`Run::stop_at_endless_loop`].
-    stops_at_endless_loop: bool,
-    has_met_endless_loop: bool,
-}
-
 impl Run {
     /// Advances time up to `deadline`, or until `until` holds, and returns whether it holds. `until` is checked after
     /// every event and every action. All kinds of runs use this loop.

@@ -10,12 +10,10 @@ use scenario::{Problem, Span};
 use world::{AdminRequest, AdminResponse, Machine, TraceOptions, World};
 
 use super::admin_requests::AdminRequests;
-use super::agent::Interruption;
 use super::effects::{Effect, Effects};
 use super::event_stats::EventStats;
 use super::measurements::Availability;
 use super::output_log::OutputLog;
-use super::perform::StoredFiles;
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{describe, kraft_version_detail, response_code};
@@ -60,6 +58,27 @@ pub struct Run {
     pub(super) availability: Availability,
     /// The releases whose real Kafka jars have run a tool or a node.
     pub(super) used_jars: Vec<Release>,
+}
+
+/// Why and when [`Run::advance`] was interrupted.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Interruption {
+    /// The time that an interrupted run reports, although its world no longer advances.
+    pub(super) reported_time: Option<Time>,
+    /// See [`Run::stop_at_endless_loop`].
+    pub(super) stops_at_endless_loop: bool,
+    pub(super) has_met_endless_loop: bool,
+}
+
+/// The files and disks outside the cluster, which commands can copy into it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct StoredFiles {
+    /// The file contents saved by `copy`, by name.
+    pub(super) copies: BTreeMap<String, bytes::Bytes>,
+    /// The disks saved by `back-up`, by name.
+    pub(super) backups: BTreeMap<String, world::SimDisk>,
+    /// The files that `load` and `write` read, by path.
+    pub(super) inputs: BTreeMap<String, Files>,
 }
 
 impl Run {

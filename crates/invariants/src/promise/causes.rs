@@ -189,8 +189,7 @@ fn asks_for(request: &ControllerRequest, change: &Change<'_>) -> bool {
             })
         }
         (Record::RemoveUserScramCredential(record), Request::AlterScramCredentials(it)) => {
-            let mut deletions = it.deletions.iter();
-            deletions.any(|(user, kind)| *user == record.name && *kind == record.mechanism)
+            (it.deletions).contains(&(record.name.clone(), record.mechanism))
         }
         (Record::AccessControlEntry(record), Request::CreateAcls(bindings)) => {
             bindings.iter().any(|binding| is_same_acl(binding, record))
@@ -200,10 +199,8 @@ fn asks_for(request: &ControllerRequest, change: &Change<'_>) -> bool {
             let allows =
                 |filter: &Option<String>, value| filter.iter().all(|wanted| wanted == value);
             acl.is_none_or(|acl| {
-                let mut filters = filters.iter();
-                filters.any(|acl_filter| {
-                    allows(&acl_filter.principal, &acl.principal)
-                        && allows(&acl_filter.host, &acl.host)
+                (filters.iter()).any(|filter| {
+                    allows(&filter.principal, &acl.principal) && allows(&filter.host, &acl.host)
                 })
             })
         }

@@ -1,6 +1,7 @@
 //! The workarounds that a scenario can express. Their texts are in the tables of known bugs.
 
 use determinism::Time;
+use releases::KnownBug;
 
 use super::Remedy::{self, Repair, Set, SnapshotAfter, WaitAfter, WaitBefore};
 
@@ -10,24 +11,24 @@ const WAIT: &str = "run 15s";
 
 #[rustfmt::skip]
 const REMEDIES: &[(&[&str], Remedy)] = &[
-    (&["FORGOTTEN-TRANSACTION", "DUPLICATE-FETCH", "IGNORED-LEADER-ADDRESS", "SOLE-CANDIDATE-RESTART", "sole-voter-killed-while-voting",
-       "removed-voter-answers", "leader-outside-the-voter-set", "snapshot-of-an-older-epoch"], Repair(&[START], RUNS)),
-    (&["LEADER-WITHOUT-ADDRESS"], Repair(&[START, WAIT, START, WAIT, START, WAIT, START, WAIT, START], RUNS)),
+    (&[KnownBug::FORGOTTEN_TRANSACTION.id, KnownBug::DUPLICATE_FETCH.id, KnownBug::IGNORED_LEADER_ADDRESS.id, KnownBug::SOLE_CANDIDATE_RESTART.id,
+       "sole-voter-killed-while-voting", "removed-voter-answers", "leader-outside-the-voter-set", "snapshot-of-an-older-epoch"], Repair(&[START], RUNS)),
+    (&[KnownBug::LEADER_WITHOUT_ADDRESS.id], Repair(&[START, WAIT, START, WAIT, START, WAIT, START, WAIT, START], RUNS)),
     (&["leader-with-an-empty-disk", "vote-left-by-4.x"], Repair(&[WAIT, START], RUNS)),
-    (&["OWN-VOTE-OF-NO-VOTER"], Repair(&["remove NODE:__cluster_metadata-0/quorum-state", START], RUNS)),
-    (&["KAFKA-19192"], Repair(&["remove NODE:bootstrap.checkpoint", START], RUNS)),
-    (&["TIMED-OUT-REMOVAL", "OLD-LEADER-ADDRESS"], Repair(&["restart leader"], "stable")),
-    (&["LATE-REGISTRATION", "stuck-snapshot-download"], Repair(&["restart brokers"], "unfenced brokers")),
-    (&["KAFKA-20839"], Repair(&["stop controllers", "start controllers"], "ready")),
-    (&["KAFKA-21234"], Set("metadata.log.segment.bytes", "8388608")),
+    (&[KnownBug::OWN_VOTE_OF_NO_VOTER.id], Repair(&["remove NODE:__cluster_metadata-0/quorum-state", START], RUNS)),
+    (&[KnownBug::KAFKA_19192.id], Repair(&["remove NODE:bootstrap.checkpoint", START], RUNS)),
+    (&[KnownBug::TIMED_OUT_REMOVAL.id, KnownBug::OLD_LEADER_ADDRESS.id], Repair(&["restart leader"], "stable")),
+    (&[KnownBug::LATE_REGISTRATION.id, "stuck-snapshot-download"], Repair(&["restart brokers"], "unfenced brokers")),
+    (&[KnownBug::KAFKA_20839.id], Repair(&["stop controllers", "start controllers"], "ready")),
+    (&[KnownBug::KAFKA_21234.id], Set("metadata.log.segment.bytes", "8388608")),
     (&["fenced-despite-heartbeats"], Set("broker.session.timeout.ms", "60000")),
-    (&["KAFKA-18106"], WaitBefore("start", Time::from_secs(15))),
+    (&[KnownBug::KAFKA_18106.id], WaitBefore("start", Time::from_secs(15))),
     (&["voter-of-a-lost-directory"], WaitBefore("upgrade-feature", Time::from_secs(60))),
     // By then, the kernel has written the file, as `sync` would.
-    (&["UNSYNCED-BOOTSTRAP"], WaitAfter("format", Time::from_secs(45))),
-    (&["CONFIG-OF-A-DELETED-TOPIC"], SnapshotAfter("delete-topic")),
-    (&["LOST-SCRAM-USERS"], SnapshotAfter("delete-credential")),
-    (&["KAFKA-19497"], SnapshotAfter("min.insync.replicas")),
+    (&[KnownBug::UNSYNCED_BOOTSTRAP.id], WaitAfter("format", Time::from_secs(45))),
+    (&[KnownBug::CONFIG_OF_A_DELETED_TOPIC.id], SnapshotAfter("delete-topic")),
+    (&[KnownBug::LOST_SCRAM_USERS.id], SnapshotAfter("delete-credential")),
+    (&[KnownBug::KAFKA_19497.id], SnapshotAfter("min.insync.replicas")),
     (&["first-level-too-old"], SnapshotAfter("upgrade-feature")),
     (&["lowered-level-in-the-log"], SnapshotAfter("downgrade-feature")),
 ];
