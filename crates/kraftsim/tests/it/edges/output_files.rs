@@ -46,7 +46,7 @@ fn a_refused_format_is_printed_without_its_consequences() {
     dir.write("a.scenario", text);
     let printed = String::from_utf8(dir.run("run a.scenario").stdout).unwrap();
     assert_eq!(printed.matches(" a.scenario:5: ").count(), 1, "{printed}");
-    assert_eq!(printed.matches("to fix").count(), 1, "{printed}");
+    assert_eq!(printed.matches("if intended").count(), 1, "{printed}");
     assert!(
         printed.contains("`format 4 no-initial-controllers`"),
         "{printed}"
