@@ -366,3 +366,29 @@ fn the_checklist_says_what_remains_with_its_precautions() {
         &[],
     );
 }
+
+#[test]
+fn a_voter_with_a_new_disk_is_named_before_a_stopped_one() {
+    let text = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\nrun until stable\nstop 3\nwipe 3\n\
+                format 3 no-initial-controllers\nstart 3\nrun until stable\nstop 2\nrun 5s\nrun until writable within 5s\n";
+    assert_says(
+        &run_scenario(text, &[]),
+        &[
+            "Node 3 cannot vote",
+            "`admin remove-voter 3` and `admin add-voter 3`",
+            "That was tried",
+        ],
+        &["Node 2 is down"],
+    );
+}
+
+#[test]
+fn a_refused_upgrade_names_the_nodes_to_roll() {
+    let text = "version 5\nrelease 4.1.2\ncontrollers 1\nbrokers 11\nformat all metadata-version 4.0\nstart 1\nstart 11 on 4.0.2\nrun until stable\n\
+                admin upgrade-feature metadata.version 4.1-IV1\n";
+    assert_says(
+        &run_scenario(text, &[]),
+        &["by design", "`roll 11 to 4.1.2`", "That was tried"],
+        &[],
+    );
+}

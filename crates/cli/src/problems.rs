@@ -54,7 +54,7 @@ impl ProblemDescription {
     pub(crate) fn try_remedies(
         &mut self,
         inputs: search::ScenarioInputs<'_>,
-        violation: &Violation,
+        violation: &invariants::Violation,
     ) {
         let effect = |name: &String| (name.clone(), try_remedy(name, inputs, violation));
         self.effects = self.causes.iter().map(effect).collect();

@@ -64,7 +64,7 @@ pub(crate) fn choose(
                 let found = format!("level {level} (--feature metadata.version={level})");
                 ValidationError::UnknownVersion {
                     found,
-                    expected: describe_supported(table),
+                    expected: describe_supported(table, unstable),
                 }
             })?,
         (None, None) if uses_legacy_defaults => newest(table, UnstableFeatureVersions::Disabled),
@@ -109,7 +109,7 @@ fn parse(
     match rules.storage.unknown_release_version {
         // These releases fail with an exception for an unknown name, and do not check stability at this point.
         UnknownReleaseVersion::Unexpected => {
-            version.ok_or_else(|| unknown_version(describe_supported(table)))
+            version.ok_or_else(|| unknown_version(describe_supported(table, unstable)))
         }
         UnknownReleaseVersion::RefusedWithList => {
             let is_usable = |info: &MetadataVersionInfo| {
@@ -141,13 +141,12 @@ fn newest(
         .expect("a line knows its newest versions")
 }
 
-fn describe_supported(table: &'static FeatureTable) -> String {
+fn describe_supported(table: &'static FeatureTable, unstable: UnstableFeatureVersions) -> String {
+    let (first, last) = (table.minimum_supported, newest(table, unstable).version);
     let name = |version| name_of(table, version);
     format!(
-        "{} to {}, or a level from {} to {}",
-        name(table.minimum_supported),
-        name(table.latest_testing),
-        table.minimum_supported,
-        table.latest_testing
+        "{} to {}, or a level from {first} to {last}",
+        name(first),
+        name(last)
     )
 }

@@ -2,6 +2,7 @@
 
 use engine::observer::{CommandKind, EventData, JournalEntry, JournalEvent};
 use records::NodeId;
+use releases::Release;
 use scenario::action::Declaration;
 use scenario::{Command, Scenario};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +16,8 @@ pub(crate) struct ClusterState {
     pub(crate) down: BTreeMap<NodeId, String>,
     /// Those of them that nobody has stopped or killed.
     pub(super) exited: BTreeSet<NodeId>,
+    /// The release with which each node has last started.
+    pub(super) releases: BTreeMap<NodeId, Release>,
     /// The declared voters; empty once a request may have changed them.
     pub(crate) voters: BTreeSet<NodeId>,
 }
@@ -32,7 +35,10 @@ impl ClusterState {
             match &entry.what {
                 JournalEvent::Active(..) => _ = state.active.insert(node),
                 JournalEvent::Renounced(_) => _ = state.active.remove(&node),
-                JournalEvent::Started(_) => _ = (state.up.insert(node), state.down.remove(&node)),
+                JournalEvent::Started(release) => {
+                    _ = (state.up.insert(node), state.down.remove(&node));
+                    state.releases.insert(node, *release);
+                }
                 JournalEvent::Ended(reason) | JournalEvent::Refused(reason) => {
                     _ = (state.active.remove(&node), state.up.remove(&node));
                     state.down.insert(node, reason.to_string());

@@ -3,6 +3,7 @@
 use determinism::Time;
 use engine::describe::nodes;
 use engine::observer::{JournalEntry, JournalEvent};
+use engine::run::StalledNode;
 use files::symptom::Symptom;
 use itertools::join;
 use protocol::message::Errors;
@@ -81,17 +82,17 @@ impl FailedLine<'_> {
             ),
             _ => None,
         };
+        let is_lasting = matches!(trial, Trial::Fails) && !is_bound;
         let advice = match trial {
             // No later event can undo what a bound has counted.
             Trial::Fails if is_bound => None,
             Trial::Succeeds(time, _) => Some(self.lateness(index, condition, time)),
-            Trial::Fails => self.obstacle(index, &state, &wait).or_else(|| {
-                Some(Advice::without_fix(
-                    "more time does not help: a minute later, it still does not hold",
-                ))
-            }),
-            Trial::Impossible => self.obstacle(index, &state, &wait),
+            Trial::Fails | Trial::Impossible => self.obstacle(index, &state, &wait),
         };
+        let account = account.or_else(|| {
+            let text = "More time does not help: a minute later, it still does not hold.";
+            (is_lasting && advice.is_none()).then(|| text.to_owned())
+        });
         let activity = match state.active.first() {
             Some(node) if state.active.len() == 1 => {
                 format!("Node {node} is the active controller")
@@ -218,7 +219,8 @@ impl FailedLine<'_> {
         let is_refused =
             ineffective.any(|line| line.problem.span == *self.span && line.is_definite_refusal());
         let state = self.state_after(index);
-        let absent_voter = match action {
+        let remedy = match action {
+            ClientAction::UpdateFeature { .. } if is_refused => old_nodes(&state),
             ClientAction::AddVoter(node) | ClientAction::AddVoterWithDirectory { node, .. } => {
                 match node.value {
                     NodeSelector::Number(id) if !state.up.contains(&id) => Some(Remedy {
@@ -231,7 +233,7 @@ impl FailedLine<'_> {
             }
             _ => None,
         };
-        let advice = match absent_voter {
+        let advice = match remedy {
             Some(remedy) => self.first_that_helps(index, vec![remedy], command),
             // A refusal has its own reason. A line that only needs another moment has no obstacle.
             None if is_refused
@@ -297,6 +299,7 @@ impl FailedLine<'_> {
             is_certain: false,
         }));
         let down: Vec<NodeId> = state.down.keys().copied().collect();
+        remedies.extend(self.replaced_voter(&down));
         remedies.extend((!down.is_empty() && exited.is_empty()).then(|| Remedy {
             cause: format!(
                 "{} {} down",
@@ -346,9 +349,26 @@ impl FailedLine<'_> {
             .map(|remedy| Advice::without_fix(remedy.cause))
     }
 
-    fn refusal(&self) -> Option<Advice> {
+    fn stalled_node(&self) -> Option<&StalledNode> {
         let mut stalled = self.outcome.stalled_nodes.iter();
-        let (_, stalled) = stalled.find(|(span, _)| span.start == self.span.start)?;
+        Some(&stalled.find(|(span, _)| span.start == self.span.start)?.1)
+    }
+
+    /// A voter with a new disk is an observer. Starting the nodes that are `down` would only hide that.
+    fn replaced_voter(&self, down: &[NodeId]) -> Option<Remedy> {
+        let error = self.stalled_node()?.last_error;
+        let node = error.from;
+        let starts = down.iter().map(|id| format!("start {id}"));
+        let changes = ["remove-voter", "add-voter"].map(|verb| format!("admin {verb} {node}"));
+        (error.error == Errors::INVALID_VOTER_KEY).then(|| Remedy {
+            cause: format!("node {node} cannot vote, because the voter set has another directory id for it, and the voters that run are no majority"),
+            commands: starts.chain([STABLE.to_owned()]).chain(changes).collect(),
+            is_certain: false,
+        })
+    }
+
+    fn refusal(&self) -> Option<Advice> {
+        let stalled = self.stalled_node()?;
         let (node, error) = (stalled.node, stalled.last_error.error);
         if error == Errors::INCONSISTENT_CLUSTER_ID {
             return Some(Advice {
@@ -378,6 +398,21 @@ impl FailedLine<'_> {
             error.name()
         )))
     }
+}
+
+/// A feature level needs a release with that level on every node.
+fn old_nodes(state: &ClusterState) -> Option<Remedy> {
+    let newest = state.releases.values().max()?;
+    let old = state.up.iter().filter(|id| state.releases[id] < *newest);
+    let old: Vec<NodeId> = old.copied().collect();
+    (!old.is_empty()).then(|| Remedy {
+        cause: format!(
+            "Kafka refuses this by design, as long as a release before {newest} runs on {}",
+            nodes(&old)
+        ),
+        commands: vec![format!("roll {} to {newest}", join(&old, " "))],
+        is_certain: false,
+    })
 }
 
 /// Whether a command only waits or looks.

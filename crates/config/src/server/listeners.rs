@@ -134,8 +134,16 @@ pub(super) fn parse(
         let name = normalize_name(key, name)?;
         let Some(security_protocol) = protocols.get(&name) else {
             let name = abbreviate(&name);
+            // Without a map of the user's, only the controller's listeners get a default protocol.
+            let otherwise = if values.is_set(PROTOCOL_MAP)
+                || controller_names(values).contains(&name)
+            {
+                ""
+            } else {
+                "if it is the controller's listener, name it in controller.listener.names; otherwise "
+            };
             let expected = format!(
-                "{PROTOCOL_MAP} gives no security protocol for {name}: add {name}:PLAINTEXT or another"
+                "{PROTOCOL_MAP} gives no security protocol for {name}: {otherwise}add {name}:PLAINTEXT or another"
             );
             return Err(listener_error(key, &item, &expected));
         };
