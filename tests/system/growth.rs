@@ -25,7 +25,7 @@ fn shrinking_removes_the_requests_about_other_users() {
     assert_eq!(
         requests,
         [
-            "admin set-credential u1 SCRAM-SHA-256",
+            "admin set-credential u1 SCRAM-SHA-256 iterations 4096",
             "admin delete-credential u1 SCRAM-SHA-256"
         ]
     );

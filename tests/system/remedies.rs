@@ -63,7 +63,11 @@ fn no_workaround_fails_in_the_museum() {
         .map(|name| files(&root().join("simulations").join(name), &[".scenario"]));
     let parse = |path| scenario::parse(&std::fs::read_to_string(path).unwrap()).unwrap();
     let tally = tally(paths.concat().into_par_iter().map(parse));
-    assert_eq!(tally.get("withheld"), None);
+    // From 4.0 on, the controllers crash before a restart can help.
+    assert_eq!(
+        tally["withheld"],
+        [(releases::KnownBug::KAFKA_20839.id, 2)].into()
+    );
     assert!(tally["helps"].len() >= 15, "{tally:?}");
 }
 

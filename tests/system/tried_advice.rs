@@ -335,12 +335,12 @@ fn a_user_that_was_never_committed_is_not_reported_as_lost() {
 fn a_failed_wait_is_compared_with_a_passing_seed() {
     let old = START.replace("version 5", "version 5\nrelease 3.9.2");
     let output = run_scenario(
-        &format!("{old}pause leader\nrun until writable within 2800ms\n"),
+        &format!("{old}pause leader\nrun until writable within 3500ms\n"),
         &["--seeds", "12"],
     );
     assert_says(
         &output,
-        &["gave up after 2.80 s", "compare It holds with"],
+        &["gave up after 3.50 s", "compare It holds with"],
         &[],
     );
 }

@@ -110,7 +110,7 @@ known_bugs! {
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (maybeHandleCommonResponse); \
             docs/findings/new-controller-killed-early.md",
         scenario: Some("simulations/findings/new-controller-killed-early.scenario"),
-        workaround: "Start the node again, until a start succeeds. A new controller can also be erased, and formatted with \
+        workaround: "Restart the leader, and start the node again. A new controller can also be erased, and formatted with \
             --no-initial-controllers.",
     }
     /// If the request to remove the leader times out and the removal is committed later, the leader never resigns. Brokers and

@@ -151,7 +151,7 @@ known_bugs! {
         sets: controller.empty_log_test = EmptyLogTest::NoRecordEverReplayed,
         affects: between(Release::V3_7_2, Release::V4_0_2),
         source: "3.9, 4.0:metadata/src/main/java/org/apache/kafka/controller/QuorumController.java (LogReplayTracker)",
-        workaround: "Restart all controllers before the first broker registers.",
+        workaround: "Before 4.0, restart all controllers before the first broker registers. On 4.0, erase and format the new cluster.",
     }
     /// A controller exits at every start if its log after the last snapshot creates a topic, deletes it, and then changes the cluster's
     /// min.insync.replicas with ELR enabled.

@@ -283,7 +283,7 @@ fn shrinking_keeps_the_admin_lines_that_a_failure_depends_on() {
         "admin delete-credential a SCRAM-SHA-256",
     );
     for (last_lines, kept) in [
-        (format!("{acl}\nexpect acl allow User:b read topic t"), acl),
+        (format!("{acl}\nexpect acl allow User:a write topic t"), acl),
         (format!("{set}\n{delete}\n{delete}"), set),
     ] {
         let file = ScenarioFile::new(&format!(

@@ -172,7 +172,7 @@ fn a_retired_observer_is_reported_and_its_remedy_works() {
         "controller 2",
         "what to do",
         "--no-initial-controllers",
-        "unregister-controller --id 2",
+        "unregister-controller --bootstrap-server BROKER --id 2",
     ];
     env.check("diagnose --on 4.4.0", 0, &remedy);
     assert_output(&run(&env, PATH_4_4), 1, &remedy);

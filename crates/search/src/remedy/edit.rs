@@ -1,7 +1,8 @@
 //! The changes that remedies make to the commands of a run.
 
 use determinism::Time;
-use scenario::action::Declaration;
+use scenario::Action;
+use scenario::action::{Declaration, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario, Spanned};
 
@@ -74,6 +75,8 @@ impl TimedScript {
         let pauses: Vec<(Time, usize)> = (0..self.0.len())
             .filter(|index| has_word(&self.0[*index].0))
             .map(place)
+            // A wait before the first start changes nothing.
+            .filter(|(at, _)| moment == Moment::After || *at > self.first_start())
             .collect();
         // A scheduled command takes effect during another one, so that one takes longer.
         let position = |&(at, index): &(Time, usize)| match (self.0[index].0.deferred(), moment) {
@@ -97,6 +100,17 @@ impl TimedScript {
             commands.insert(position, (Timing::RunFor(length).into(), Time::ZERO));
         }
         (!pauses.is_empty()).then_some(TimedScript(commands))
+    }
+
+    fn first_start(&self) -> Time {
+        let is_start = |command: &Command| {
+            matches!(
+                command,
+                Command::Action(Action::Process(ProcessAction::Start(..)))
+            )
+        };
+        let first = self.0.iter().find(|(command, _)| is_start(command));
+        first.map_or(Time::ZERO, |(_, began)| *began)
     }
 
     pub(super) fn followed_by(&self, more: &[Command]) -> Scenario {

@@ -13,7 +13,7 @@ const WAIT: &str = "run 15s";
 const REMEDIES: &[(&[&str], Remedy)] = &[
     (&[KnownBug::FORGOTTEN_TRANSACTION.id, KnownBug::DUPLICATE_FETCH.id, KnownBug::IGNORED_LEADER_ADDRESS.id, KnownBug::SOLE_CANDIDATE_RESTART.id,
        "sole-voter-killed-while-voting", "removed-voter-answers", "leader-outside-the-voter-set", "snapshot-of-an-older-epoch"], Repair(&[START], RUNS)),
-    (&[KnownBug::LEADER_WITHOUT_ADDRESS.id], Repair(&[START, WAIT, START, WAIT, START, WAIT, START, WAIT, START], RUNS)),
+    (&[KnownBug::LEADER_WITHOUT_ADDRESS.id], Repair(&["restart leader", WAIT, START], RUNS)),
     (&["leader-with-an-empty-disk", "vote-left-by-4.x"], Repair(&[WAIT, START], RUNS)),
     (&[KnownBug::OWN_VOTE_OF_NO_VOTER.id], Repair(&["remove NODE:__cluster_metadata-0/quorum-state", START], RUNS)),
     (&[KnownBug::KAFKA_19192.id], Repair(&["remove NODE:bootstrap.checkpoint", START], RUNS)),
