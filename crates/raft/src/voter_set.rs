@@ -196,9 +196,11 @@ impl VoterSet {
 
     /// The voters in the iteration order of a Java `HashSet` of them.
     pub(crate) fn nodes_in_set_order(&self) -> Vec<&VoterNode> {
-        let mut nodes: Vec<&VoterNode> = self.in_map_order().collect();
-        HashTable::copy_of_collection(nodes.len()).sort(&mut nodes, |node| node.hash_code());
-        nodes
+        // The leader asks at every append, and a hash reads all endpoints.
+        let hashed = self.in_map_order().map(|node| (node.hash_code(), node));
+        let mut nodes: Vec<(i32, &VoterNode)> = hashed.collect();
+        HashTable::copy_of_collection(nodes.len()).sort(&mut nodes, |(hash, _)| *hash);
+        nodes.into_iter().map(|(_, node)| node).collect()
     }
 
     /// Whether at most one voter of each set is missing in the other. Every majority of one set then has a voter in

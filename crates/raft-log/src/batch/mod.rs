@@ -115,6 +115,7 @@ impl Batch {
         Ok(batch)
     }
 
+    #[inline]
     fn bytes_at<const N: usize>(&self, position: usize) -> [u8; N] {
         let mut field = [0; N];
         field.copy_from_slice(&self.bytes[position..position + N]);
@@ -122,11 +123,13 @@ impl Batch {
     }
 
     /// Offset of the first record. A checkpoint file numbers its own records from 0.
+    #[inline]
     pub fn base_offset(&self) -> i64 {
         i64::from_be_bytes(self.bytes_at(0))
     }
 
     /// Epoch of the leader that wrote the batch (partition leader epoch).
+    #[inline]
     pub fn leader_epoch(&self) -> i32 {
         i32::from_be_bytes(self.bytes_at(EPOCH_AT))
     }
@@ -147,11 +150,13 @@ impl Batch {
     }
 
     /// Attribute bits: 0–2 compression, 3 timestamp type, 4 transactional, 5 control, 6 delete horizon.
+    #[inline]
     pub fn attributes(&self) -> i16 {
         i16::from_be_bytes(self.bytes_at(ATTRIBUTES_AT))
     }
 
     /// Whether the batch contains control records.
+    #[inline]
     pub fn is_control(&self) -> bool {
         self.attributes() & CONTROL_BIT != 0
     }
@@ -162,17 +167,20 @@ impl Batch {
     }
 
     /// Offset of the last record minus the base offset.
+    #[inline]
     pub fn last_offset_delta(&self) -> i32 {
         i32::from_be_bytes(self.bytes_at(LAST_OFFSET_DELTA_AT))
     }
 
     /// Offset of the last record.
+    #[inline]
     pub fn last_offset(&self) -> i64 {
         self.base_offset()
             .wrapping_add(i64::from(self.last_offset_delta()))
     }
 
     /// Offset after the last record.
+    #[inline]
     pub fn next_offset(&self) -> i64 {
         self.last_offset().wrapping_add(1)
     }
