@@ -15,7 +15,7 @@ use super::image_replay::ImageReplay;
 use super::model_history::ModelHistory;
 use super::observation::{Observed, ObservedImage};
 use super::plain_entries::Key;
-use super::plain_state::{ImageSum, PlainHistory, PlainState};
+use super::plain_state::{ImageSums, PlainHistory, PlainState};
 use super::record_difference::{DifferingRecord, describe, differing_records};
 use super::shared_batches::SharedBatches;
 use super::skip::{Skip, Subject};
@@ -61,8 +61,7 @@ pub(super) struct ReplayInput<'a> {
 pub(super) struct ImageReplays {
     by_release: BTreeMap<&'static str, ImageReplay>,
     plain_history: PlainHistory,
-    /// The image that was last compared with the plain state.
-    last_image: ImageSum,
+    image_sums: ImageSums,
     pub(super) model: ModelHistory,
     /// The offset from which all committed records are known.
     start: i64,
@@ -229,7 +228,7 @@ impl ImageReplays {
             self.unknown_keys.on_image(input.node, offset, &[]);
             // The plain state tests the type `MetadataImage`, which the runs from offset 0 do well enough. Imported states can be large.
             return if self.start == 0 {
-                self.compare_with_plain_state(input, view)
+                self.compare_with_plain_state(input, view, matches!(event, Observed::Stable(_)))
             } else {
                 ReplayResult::Equal
             };
@@ -339,6 +338,7 @@ impl ImageReplays {
         &mut self,
         input: ReplayInput<'_>,
         view: &ObservedImage<'_>,
+        is_controller: bool,
     ) -> ReplayResult {
         self.catch_up_plain_history(input);
         let (offset, release) = (view.offset, view.rules.release);
@@ -347,8 +347,7 @@ impl ImageReplays {
             return ReplayResult::Equal;
         }
         let state = self.plain_history.state(input.committed, index);
-        self.last_image.move_to(view.image);
-        let sum = state.sum_minus(&self.last_image);
+        let sum = state.sum_minus(self.image_sums.sum((input.node, is_controller), view.image));
         if sum != 0 && !self.dropped_sums.contains(&(release.name(), sum)) {
             let supported = releases::SupportedConfigs::from_rules(view.rules);
             let is_kept = &mut |key: &Key| !key.is_dropped_by(supported);

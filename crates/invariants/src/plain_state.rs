@@ -3,12 +3,14 @@
 //! Nodes keep their metadata in a `MetadataImage`. A bug in that type would also be in a replay that uses the same type.
 //! This second replay shares no code with it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use determinism::RecentResults;
 use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use imbl::OrdMap;
+use records::NodeId;
 use records::Uuid;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
@@ -68,8 +70,8 @@ impl PlainState {
     }
 
     /// The sum of this state minus that of an image. It is 0 if they are equal, and constant while the same entries differ.
-    pub(crate) fn sum_minus(&self, image: &ImageSum) -> u64 {
-        self.sum.wrapping_sub(image.sum)
+    pub(crate) fn sum_minus(&self, image_sum: u64) -> u64 {
+        self.sum.wrapping_sub(image_sum)
     }
 
     fn set(&mut self, key: Key<&str>, hash: u64, topic: Option<&str>) {
@@ -170,26 +172,28 @@ impl PlainState {
     }
 }
 
-/// An image with the sum of the hashes of its entries. The sum of the next image needs only the entries that differ.
+/// The last image of each source, with the sum of the hashes of its entries. The next image of that source shares most of its structure,
+/// so its sum needs only the entries that differ.
 #[derive(Clone, Default)]
-pub(crate) struct ImageSum {
-    image: MetadataImage,
-    sum: u64,
-}
+pub(crate) struct ImageSums(BTreeMap<ImageSource, (MetadataImage, u64)>);
+
+/// A node, and whether the image is that of its controller instead of its loader.
+pub(crate) type ImageSource = (NodeId, bool);
 
 /// This output is hashed to detect equal simulation states, to which a cache makes no difference.
-impl std::fmt::Debug for ImageSum {
+impl std::fmt::Debug for ImageSums {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ImageSum").finish_non_exhaustive()
+        f.debug_struct("ImageSums").finish_non_exhaustive()
     }
 }
 
-impl ImageSum {
-    pub(crate) fn move_to(&mut self, image: &MetadataImage) {
-        let ImageSum { image: old, sum } = self;
+impl ImageSums {
+    pub(crate) fn sum(&mut self, source: ImageSource, image: &MetadataImage) -> u64 {
+        let (old, sum) = self.0.entry(source).or_default();
         entries_of_image(old, image, &mut |_, hash| *sum = sum.wrapping_sub(hash));
         entries_of_image(image, old, &mut |_, hash| *sum = sum.wrapping_add(hash));
         old.clone_from(image);
+        *sum
     }
 }
 

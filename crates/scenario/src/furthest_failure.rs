@@ -1,7 +1,5 @@
 //! Builds the error message of a line from what the parsers expected at the furthest position.
 
-use std::collections::BTreeSet;
-
 use crate::token::Token;
 use crate::{Problem, nearest};
 
@@ -42,7 +40,8 @@ pub(crate) const END_OF_LINE: Expected = Expected::Kind("the end of the line");
 pub(crate) struct FurthestFailure {
     /// Number of tokens consumed before the failure.
     position: usize,
-    expected: BTreeSet<Expected>,
+    /// In any order, and with repetitions: valid lines record these too, so it must be cheap.
+    expected: Vec<Expected>,
     /// A specific error from a parser, which takes precedence over the list of expected words.
     pub(crate) fatal_error: Option<Problem>,
     /// The nesting depth of the command being parsed.
@@ -56,7 +55,7 @@ impl FurthestFailure {
             self.expected.clear();
         }
         if position == self.position {
-            self.expected.insert(expected);
+            self.expected.push(expected);
         }
     }
 
@@ -68,10 +67,12 @@ impl FurthestFailure {
     }
 
     /// Builds an error that quotes the unexpected token and lists the tokens that were expected instead.
-    pub(crate) fn into_problem(self, tokens: &[Token], line_end: usize) -> Problem {
+    pub(crate) fn into_problem(mut self, tokens: &[Token], line_end: usize) -> Problem {
         if let Some(fatal_error) = self.fatal_error {
             return fatal_error;
         }
+        self.expected.sort_unstable();
+        self.expected.dedup();
         // The words of such a value are read as further options, and an error about those would mislead.
         let mut read = tokens.iter().take(self.position);
         if let Some(token) = read.find(|token| token.has_open_scram_quote()) {

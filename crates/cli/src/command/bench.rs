@@ -11,7 +11,7 @@ use engine::describe::counted;
 use releases::Release;
 use search::explore::{BugOverrides, DEFAULT_VOTERS, Exploration, RunMetrics, Workload};
 use serde::Serialize;
-use terminal::{CommandError, Console, Exit};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 use upgrade::{Brokers, Generator};
 use viewer::summary::{Block, Summary, Tone};
 
@@ -179,7 +179,7 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
         });
     }
     if let Some(names) = &args.growth {
-        let rows = growth::measure(names)?;
+        let rows = growth::measure(names).map_err(|error| Diagnosis::new(error.to_string()))?;
         match args.output.format() {
             OutputFormat::Json => {
                 writeln!(console.out, "{}", serde_json::json!({ "growth": rows }))?;

@@ -58,7 +58,7 @@ const DIMENSIONS: &[Dimension] = {
         row("hours-with-snapshots", 1, "controllers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 1000000", Each("run 1h", ""), RUN),
         row("minutes-with-brokers", 6, BROKERS, Each("run 1min", ""), RUN),
         row("controllers", 3, "controllers IDS", Once("run 20s"), RUN),
-        row("observers", 3, "controllers 1 2 3\nobservers IDS", Once("run 20s"), RUN),
+        row("observers", 3, "controllers 1 2 3\nobservers IDS\nformat IDS no-initial-controllers", Once("run 20s"), RUN),
         row("brokers", 3, "controllers 1 2 3\nbrokers IDS", Once("run 20s"), RUN),
         row("topics", 200, BROKERS, Each("admin create-topic topic-I", ""), RUN),
         row("partitions", 300, BROKERS, Once("admin create-topic orders partitions N replication-factor 3\nroll"), RUN),
@@ -98,12 +98,27 @@ pub(super) struct Growth {
 }
 
 impl Dimension {
+    fn start(&self, size: u64) -> String {
+        let header = self
+            .header
+            .replace("IDS", &(101..).take(size as usize).join(" "));
+        let unformatted = if header.contains("format") {
+            "1 2 3"
+        } else {
+            "all"
+        };
+        format!(
+            "version 5
+{header}
+format {unformatted}
+start all
+run until stable
+"
+        )
+    }
+
     fn scenario(&self, size: u64) -> String {
-        let ids = (101..).take(size as usize).join(" ");
-        let mut text = format!(
-            "version 5\n{}\nformat all\nstart all\nrun until stable\n",
-            self.header.replace("IDS", &ids)
-        );
+        let mut text = self.start(size);
         match self.body {
             Body::Once(lines) => text += &lines.replace(" N ", &format!(" {size} ")),
             Body::Each(lines, ending) => {
@@ -221,6 +236,13 @@ mod tests {
         for dimension in super::DIMENSIONS {
             let parsed = scenario::parse(&dimension.scenario(dimension.usual));
             assert!(parsed.is_ok(), "{}: {parsed:?}", dimension.name);
+            let file = tempfile::NamedTempFile::new().unwrap();
+            std::fs::write(&file, dimension.start(2)).unwrap();
+            assert!(
+                super::run_like_library(file.path()).unwrap(),
+                "{}",
+                dimension.name
+            );
         }
     }
 }
