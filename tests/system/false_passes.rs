@@ -93,3 +93,14 @@ try admin set-quota producer_byte_rate 5 for user a and set-quota producer_byte_
     assert_eq!(symptoms("c"), []);
     assert_eq!(symptoms("a"), [Symptom::RepeatedEntityWritten]);
 }
+
+#[test]
+fn a_malformed_voter_list_is_refused_for_its_mistake() {
+    let text = "version 5\ncontrollers 1\nrefused format all initial-controllers with no-port\n";
+    let output = crate::support::run_scenario(text, &["--transcript"]);
+    assert!(
+        output.out.contains("format refused") && !output.out.contains("static"),
+        "{}",
+        output.out
+    );
+}

@@ -288,15 +288,18 @@ fn may_start_brokers(scenario: &Scenario) -> bool {
 
 /// Without a `quorum` declaration, the quorum is dynamic if some directory is formatted for a dynamic quorum.
 fn implied_quorum(scenario: &Scenario) -> QuorumKind {
-    let dynamic = scenario.all_statements().into_iter().any(|statement| {
-        let Command::Action(Action::Disk(DiskAction::Format(format))) = &statement.command.value
-        else {
-            return false;
-        };
-        matches!(
-            format.voters,
-            Some(FormatVoters::Standalone | FormatVoters::InitialControllers)
-        )
+    let statements = scenario.all_statements().into_iter();
+    let formats: Vec<Option<FormatVoters>> = statements
+        .filter_map(|statement| match &statement.command.value {
+            Command::Action(Action::Disk(DiskAction::Format(format))) => Some(format.voters),
+            _ => None,
+        })
+        .collect();
+    let dynamic = formats.iter().flatten().any(|voters| match voters {
+        FormatVoters::Standalone | FormatVoters::InitialControllers => true,
+        // In a static quorum, the tool would refuse the option instead of the mistake in it.
+        FormatVoters::FlawedControllers(_) => !formats.contains(&None),
+        FormatVoters::NoInitialControllers => false,
     });
     if dynamic {
         QuorumKind::Dynamic
