@@ -138,10 +138,19 @@ fn problems(verdicts: &Verdicts) -> Vec<ProblemDescription> {
         }
     }
     let examples = groups.into_values().filter_map(|group| {
-        let cells = counted(group.len() as u64, "combination");
+        let meanings: Vec<&str> = group.iter().map(|(_, problem)| problem.meaning()).collect();
         let examples = group.into_iter();
         let (cell, mut problem) = examples.min_by_key(|(cell, _)| Reverse(cell.loses_records))?;
-        let place = format!("{cells}; this one is {}.", cell.scenario.name);
+        let same = meanings
+            .iter()
+            .filter(|other| **other == problem.meaning())
+            .count();
+        let others = match meanings.len() - same {
+            0 => String::new(),
+            count => format!(", and {count} with another symptom"),
+        };
+        let cells = counted(same as u64, "combination");
+        let place = format!("{cells}{others}; this one is {}.", cell.scenario.name);
         problem.blocks = vec![Block::step("in", place)];
         Some(problem)
     });
