@@ -71,7 +71,7 @@ const DIMENSIONS: &[Dimension] = {
         row("lossy-minutes", 6, "controllers 1 2 3\nzone a 1\nzone b 2 3\nlatency 20ms", Each("loss 2%\nrun 1min\nheal", ""), RUN),
         row("files", 30, THREE, Once(FAILOVER), "run FILES"),
         row("seeds", 30, THREE, Once(FAILOVER), "run FILE --seeds N"),
-        row("varied-cells", 4, "parameter wait 1s\ncontrollers 1 2 3", Once("run $wait"), "run FILE --seeds 3 --vary wait=VALUES"),
+        row("varied-cells", 4, "parameter wait 1ms\ncontrollers 1 2 3\nzone a 1\nzone b 2 3\nlatency $wait", Once("run 5s"), "run FILE --seeds 3 --vary wait=VALUES"),
         row("sweep", 3, THREE, Each("admin set-credential user-I SCRAM-SHA-256", ""), "sweep FILE --only crashes"),
         row("shrink", 20, THREE, Each("admin set-credential user-I SCRAM-SHA-256", "admin delete-credential user-1 SCRAM-SHA-256\nexpect scram-user user-1"), "shrink FILE"),
         row("report-hours", 1, THREE, Each("run 1h", ""), "run FILE --report report.html"),
