@@ -17,7 +17,7 @@ const CASES: &[(&str, &str)] = &[
     ),
     (
         "isolate lider",
-        "s:2:9: `lider` is not one of `active`, `all`, `brokers`, `controllers`, `follower`, `followers`, `leader`, `old-leader`, a node \
+        "s:2:9: `lider` is not one of `active`, `all`, `brokers`, `controllers`, `follower`, `followers`, `leader`, `old-leader`, `zone`, a node \
          number\n  isolate lider\n          ^^^^^ did you mean `leader`?",
     ),
     (

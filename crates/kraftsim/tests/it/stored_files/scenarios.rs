@@ -125,8 +125,10 @@ fn scenarios_of_version_0_pass_after_migration() {
     super::unpack("scenarios-0", &files);
     // The scenarios read the recordings at the place where that release had them.
     std::fs::create_dir(files.join("tests")).unwrap();
-    let histories = repo_root().join("tests/kafka-recordings/histories");
-    std::os::unix::fs::symlink(histories, files.join("tests/lived")).unwrap();
+    for (old, new) in [("lived", "histories"), ("golden", "restarts")] {
+        let recordings = repo_root().join("tests/kafka-recordings").join(new);
+        std::os::unix::fs::symlink(recordings, files.join("tests").join(old)).unwrap();
+    }
     files.run_ok("migrate --reseed simulations");
     let document = files.json("run simulations");
     let runs = list(&document["scenarios"]);
