@@ -102,7 +102,7 @@ test("every command that a report prints is accepted", async (t) => {
   }
   assert.ok(commands.size > 60, `${commands.size} commands`);
   for (const command of commands) {
-    const quick = command.replace(/^kraftsim explore /, "$&--no-failures ").replace(/^kraftsim/, '"$0"');
+    const quick = command.replace(/^kraftsim explore (?!.*--no-failures)/, "$&--no-failures ").replace(/^kraftsim/, '"$0"');
     const { status, stderr } = spawnSync("bash", ["-c", quick, KRAFTSIM], { encoding: "utf8", stdio: ["ignore", "ignore", "pipe"] });
     assert.ok(status === 0 || status === 1, `${command}: ${stderr}`);
   }
