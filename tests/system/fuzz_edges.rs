@@ -1,9 +1,7 @@
 //! Fuzz targets for all inputs of the command line: archives, scenarios, schedules (the input of `drive`) and configurations. For any
 //! input, the exit status must be 0, 1 or 2. The program must print no control characters, and must write only the requested files.
 //!
-//! `cargo test-full` runs each target with a limited number of random inputs. `BOLERO_RANDOM_TEST_TIME_MS=3600000
-//! BOLERO_RANDOM_ITERATIONS=1000000000 cargo test-full fuzz_edges::TARGET` runs one
-//! target for an hour. `oracle/COMPARISONS.md#fuzzing` has the command.
+//! `cargo test-full` runs each target with a limited number of random inputs. `oracle/COMPARISONS.md#fuzzing` says how to run more.
 #![cfg(feature = "full-tests")]
 
 use std::fs;
@@ -16,7 +14,7 @@ use kraftsim_tests::hostile::{self, Sampler};
 use kraftsim_tests::tier::by_tier;
 use releases::Release;
 
-use crate::support::{Workdir, files, split_args};
+use crate::support::{Workdir, files, fuzz, split_args};
 
 /// Asserts that the exit status is at most 2, that no control characters are printed, and that bad input gives a message.
 fn assert_well_behaved(output: &CliOutput, context: &str) {
@@ -52,34 +50,31 @@ fn archives() {
                   listeners=CONTROLLER://localhost:9093\ncontroller.quorum.voters=1@localhost:9093\n";
     let config = format!("{config}log.dirs={}\n", path("unpacked"));
     let config = folder.write("server.properties", config);
-    bolero::check!()
-        .with_iterations(by_tier(30, 30, 150))
-        .with_max_len(2_048)
-        .for_each(|input: &[u8]| {
-            folder.write("x.tar", hostile::archive::archive(&mut Sampler::new(input)));
-            let inspect_output = run_checked(&["inspect", &path("x.tar")]);
-            run_checked(&["inspect", &path("x.tar"), "--json"]);
-            let run_output = run_checked(&["run", &path("a.scenario"), "--keep", &path("keep")]);
-            // `inspect` rejects a directory that has the name of a Kafka file, but `run` may load it.
-            let may_be_loaded = inspect_output
-                .out
-                .contains("a directory, not a regular file");
-            if inspect_output.code == 2 && !may_be_loaded {
-                assert_eq!(
-                    run_output.code, 2,
-                    "both commands must reject the archive: {inspect_output:?} {run_output:?}"
-                );
-            }
-            if unpack(&folder.join("x.tar"), &folder.join("unpacked")) {
-                run_checked(&["rehearse", "-c", &config, "--on", "4.4.0"]);
-                let _ = fs::remove_dir_all(folder.join("unpacked"));
-            }
-            let _ = fs::remove_dir_all(folder.join("keep"));
+    fuzz(by_tier(30, 30, 150), 2_048, |input| {
+        folder.write("x.tar", hostile::archive::archive(&mut Sampler::new(input)));
+        let inspect_output = run_checked(&["inspect", &path("x.tar")]);
+        run_checked(&["inspect", &path("x.tar"), "--json"]);
+        let run_output = run_checked(&["run", &path("a.scenario"), "--keep", &path("keep")]);
+        // `inspect` rejects a directory that has the name of a Kafka file, but `run` may load it.
+        let may_be_loaded = inspect_output
+            .out
+            .contains("a directory, not a regular file");
+        if inspect_output.code == 2 && !may_be_loaded {
             assert_eq!(
-                file_names(folder.path()),
-                ["a.scenario", "server.properties", "x.tar"]
+                run_output.code, 2,
+                "both commands must reject the archive: {inspect_output:?} {run_output:?}"
             );
-        });
+        }
+        if unpack(&folder.join("x.tar"), &folder.join("unpacked")) {
+            run_checked(&["rehearse", "-c", &config, "--on", "4.4.0"]);
+            let _ = fs::remove_dir_all(folder.join("unpacked"));
+        }
+        let _ = fs::remove_dir_all(folder.join("keep"));
+        assert_eq!(
+            file_names(folder.path()),
+            ["a.scenario", "server.properties", "x.tar"]
+        );
+    });
     assert!(!Path::new("/tmp/kraftsim-outside").exists());
 }
 
@@ -115,32 +110,26 @@ fn scenarios() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.scenario");
     let path_arg = path.display().to_string();
-    bolero::check!()
-        .with_iterations(by_tier(80, 80, 400))
-        .with_max_len(1_024)
-        .for_each(|input: &[u8]| {
-            fs::write(&path, hostile::scenario::scenario(&mut Sampler::new(input))).unwrap();
-            let text_output = run_checked(&["run", &path_arg]);
-            let json_output = run_checked(&["run", &path_arg, "--json", "--trace"]);
-            assert_eq!(text_output.code, json_output.code);
-        });
+    fuzz(by_tier(80, 80, 400), 1_024, |input| {
+        fs::write(&path, hostile::scenario::scenario(&mut Sampler::new(input))).unwrap();
+        let text_output = run_checked(&["run", &path_arg]);
+        let json_output = run_checked(&["run", &path_arg, "--json", "--trace"]);
+        assert_eq!(text_output.code, json_output.code);
+    });
 }
 
 #[test]
 fn schedules() {
-    bolero::check!()
-        .with_iterations(by_tier(60, 60, 300))
-        .with_max_len(1_024)
-        .for_each(|input: &[u8]| {
-            let mut sampler = Sampler::new(input);
-            let release = *sampler.pick(&Release::ALL);
-            let mut session = ScheduleSession::new(release.rules());
-            for line in hostile::schedule::schedule(&mut sampler) {
-                let response = session.line(&ScheduleLine::Whole(line.clone()));
-                let is_blank_or_comment = line.trim().is_empty() || line.starts_with('#');
-                assert_eq!(response.is_none(), is_blank_or_comment, "{line}");
-            }
-        });
+    fuzz(by_tier(60, 60, 300), 1_024, |input| {
+        let mut sampler = Sampler::new(input);
+        let release = *sampler.pick(&Release::ALL);
+        let mut session = ScheduleSession::new(release.rules());
+        for line in hostile::schedule::schedule(&mut sampler) {
+            let response = session.line(&ScheduleLine::Whole(line.clone()));
+            let is_blank_or_comment = line.trim().is_empty() || line.starts_with('#');
+            assert_eq!(response.is_none(), is_blank_or_comment, "{line}");
+        }
+    });
 }
 
 #[test]
@@ -148,19 +137,16 @@ fn configurations() {
     let folder = Workdir::new();
     let data = folder.arg("data");
     let releases = Release::ALL.map(Release::name);
-    bolero::check!()
-        .with_iterations(by_tier(80, 80, 400))
-        .with_max_len(512)
-        .for_each(|input: &[u8]| {
-            let mut sampler = Sampler::new(input);
-            let release = *sampler.pick(&releases);
-            let bytes = hostile::properties::properties(&mut sampler, &data);
-            let path = folder.write("server.properties", bytes);
-            run_checked(&["info", "-c", &path, "--kafka", release]);
-            run_checked(&split_args(
-                "rehearse --unformatted 1",
-                &["-c", &path, "--on", release],
-            ));
-            assert_eq!(file_names(folder.path()), ["server.properties"]);
-        });
+    fuzz(by_tier(80, 80, 400), 512, |input| {
+        let mut sampler = Sampler::new(input);
+        let release = *sampler.pick(&releases);
+        let bytes = hostile::properties::properties(&mut sampler, &data);
+        let path = folder.write("server.properties", bytes);
+        run_checked(&["info", "-c", &path, "--kafka", release]);
+        run_checked(&split_args(
+            "rehearse --unformatted 1",
+            &["-c", &path, "--on", release],
+        ));
+        assert_eq!(file_names(folder.path()), ["server.properties"]);
+    });
 }

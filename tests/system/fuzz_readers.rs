@@ -1,11 +1,15 @@
-//! Fuzz targets for all file parsers. `cargo test-full` runs each of them with its corpus and a limited number of
-//! random inputs. `cargo bolero test --features full-tests fuzz_readers::…` runs one target without a limit.
+//! Fuzz targets for all file parsers. Each reads the files of `tests/inputs/fuzz-corpus`, damaged copies of them, and random bytes.
 #![cfg(feature = "full-tests")]
+
+use std::fs;
 
 use bytes::Bytes;
 use kraftsim_tests::readers::{FILE, by_name, with_valid_checksums};
+use kraftsim_tests::repository::root;
 
-fn fuzz(reader: &str, input: &[u8]) {
+use crate::support::{files, fuzz};
+
+fn check(reader: &str, input: &[u8]) {
     let bytes = Bytes::copy_from_slice(input);
     let (_, run_parser) = by_name(reader);
     for bytes in [with_valid_checksums(input), bytes] {
@@ -16,12 +20,29 @@ fn fuzz(reader: &str, input: &[u8]) {
     }
 }
 
+fn fuzz_reader(reader: &str) {
+    let paths = files(&root().join("tests/inputs/fuzz-corpus"), "");
+    assert!(!paths.is_empty());
+    for path in paths {
+        let original = fs::read(path).unwrap();
+        check(reader, &original);
+        fuzz(100, 12, |edits| {
+            let mut damaged = original.clone();
+            for &[high, low, byte] in edits.as_chunks().0 {
+                damaged[usize::from(u16::from_be_bytes([high, low])) % original.len()] = byte;
+            }
+            check(reader, &damaged);
+        });
+    }
+    fuzz(2_000, 1_024, |input| check(reader, input));
+}
+
 macro_rules! targets {
     ($($name:ident: $reader:literal;)*) => {
         $(
             #[test]
             fn $name() {
-                bolero::check!().with_iterations(2_000).with_max_len(1_024).for_each(|input: &[u8]| fuzz($reader, input));
+                fuzz_reader($reader);
             }
         )*
     };

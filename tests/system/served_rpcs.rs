@@ -364,45 +364,40 @@ fn every_valid_request_gets_a_response_from_the_leader_and_from_a_standby() {
 /// Each frame of a corrupted stream must get exactly one response or be rejected. A rejected frame must not reach the node.
 #[test]
 fn fuzzed_streams() {
-    let (harness, frames) = (
-        std::panic::AssertUnwindSafe(Harness::leader()),
-        valid_frames(),
-    );
-    bolero::check!()
-        .with_iterations(by_tier(600, 600, 3_000))
-        .for_each(|bytes: &[u8]| {
-            let mut sampler = Sampler::new(bytes);
-            let frame = sampler.pick(&frames);
-            let mut stream = BytesMut::from(&(frame.len() as u32).to_be_bytes()[..]);
-            stream.extend_from_slice(frame);
-            for _ in 0..sampler.below(4) {
-                let at = sampler.below(stream.len());
-                stream[at] = sampler.below(256) as u8;
-            }
-            stream.extend_from_slice(sampler.take_bytes(64));
-            let mut harness = harness.clone();
-            while let Ok(Some(frame)) =
-                FrameLimit(live::limits::MAX_REQUEST_BYTES).next_frame(&mut stream)
-            {
-                let (mut server, inbox_length) = (Server::default(), harness.node.inbox_length());
-                let step = server.handle(
-                    &mut harness.node,
-                    harness.now,
-                    &Input::Request(0, frame),
-                    &mut harness.disk,
-                );
-                match &step.outputs[..] {
-                    [Output::Respond(0, Err(_))] => {
-                        return assert_eq!(harness.node.inbox_length(), inbox_length);
-                    }
-                    [Output::Respond(0, Ok(_))] => {}
-                    _ => assert_eq!(
-                        harness
-                            .run(&mut server, Vec::new(), Time::from_secs(40))
-                            .len(),
-                        1
-                    ),
+    let (harness, frames) = (Harness::leader(), valid_frames());
+    crate::support::fuzz(by_tier(600, 600, 3_000), 256, |bytes| {
+        let mut sampler = Sampler::new(bytes);
+        let frame = sampler.pick(&frames);
+        let mut stream = BytesMut::from(&(frame.len() as u32).to_be_bytes()[..]);
+        stream.extend_from_slice(frame);
+        for _ in 0..sampler.below(4) {
+            let at = sampler.below(stream.len());
+            stream[at] = sampler.below(256) as u8;
+        }
+        stream.extend_from_slice(sampler.take_bytes(64));
+        let mut harness = harness.clone();
+        while let Ok(Some(frame)) =
+            FrameLimit(live::limits::MAX_REQUEST_BYTES).next_frame(&mut stream)
+        {
+            let (mut server, inbox_length) = (Server::default(), harness.node.inbox_length());
+            let step = server.handle(
+                &mut harness.node,
+                harness.now,
+                &Input::Request(0, frame),
+                &mut harness.disk,
+            );
+            match &step.outputs[..] {
+                [Output::Respond(0, Err(_))] => {
+                    return assert_eq!(harness.node.inbox_length(), inbox_length);
                 }
+                [Output::Respond(0, Ok(_))] => {}
+                _ => assert_eq!(
+                    harness
+                        .run(&mut server, Vec::new(), Time::from_secs(40))
+                        .len(),
+                    1
+                ),
             }
-        });
+        }
+    });
 }

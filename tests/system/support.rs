@@ -186,3 +186,15 @@ pub(crate) fn run_format(config: &str, cluster_id: &str, release: &str) -> CliOu
 
 /// An upgrade path, for `explore --steps`, that hits the finding `first-level-too-old` with every seed.
 pub(crate) const PATH_WITH_OLD_FIRST_LEVEL: &str = "on 3.9.2; level 4; voters 1; history None; no-clients; upgrade metadata.version=3.9-IV0; roll 4.4.0";
+
+/// Calls `check` with random inputs of up to `max_len` bytes, and shrinks one that fails. `PROPTEST_CASES` overrides `cases`.
+#[cfg(feature = "full-tests")]
+pub(crate) fn fuzz(cases: u32, max_len: usize, check: impl Fn(&[u8])) {
+    use proptest::prelude::{ProptestConfig, any};
+
+    let config = ProptestConfig {
+        failure_persistence: None,
+        ..ProptestConfig::with_cases(cases)
+    };
+    proptest::proptest!(config, |(input in proptest::collection::vec(any::<u8>(), 0..=max_len))| check(&input));
+}

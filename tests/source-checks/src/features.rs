@@ -54,7 +54,7 @@ fn a_feature_mismatch_is_detected() {
 }
 
 #[test]
-fn the_larger_tiers_add_dependencies_but_change_none() {
+fn the_larger_tiers_change_no_dependency() {
     let default_tier = resolved_packages("--workspace");
     let long_tier = resolved_packages("--workspace --features long-tests");
     let names = |packages: &BTreeSet<String>, except| -> Vec<String> {
@@ -67,7 +67,6 @@ fn the_larger_tiers_add_dependencies_but_change_none() {
         names(&default_tier, &long_tier),
         ["kraftsim", "kraftsim-tests"]
     );
-    assert!(names(&long_tier, &default_tier).contains(&"bolero".to_owned()));
 }
 
 #[test]
