@@ -58,7 +58,7 @@ class Reader:
     def array(self, element: Callable[[], T]) -> list[T]:
         return [element() for _ in range(self.length(4))]
 
-    def tags(self) -> dict[int, "Reader"]:
+    def tags(self) -> dict[int, Reader]:
         return {self.unsigned_varint(): Reader(self.take(self.unsigned_varint())) for _ in range(self.unsigned_varint())}
 
 
@@ -223,7 +223,7 @@ class Config:
     properties: dict[str, str]
 
     @classmethod
-    def read(cls, path: Path) -> "Config":
+    def read(cls, path: Path) -> Config:
         pairs = re.findall(r"^[ \t]*([\w.]+)[ \t]*=[ \t]*(.*?)[ \t]*$", path.read_text(), re.MULTILINE)
         return cls(path, {key: value.replace("\\", "") for key, value in pairs})
 

@@ -115,11 +115,11 @@ impl SavedDirectory {
 
     /// The current voters as `id@directory`, from the log or else from the newest checkpoint. `None` for a static quorum.
     fn voters(&self) -> Option<BTreeSet<String>> {
-        let checkpoints = self.files.iter().filter(|(path, _)| {
+        let mut checkpoints = self.files.iter().filter(|(path, _)| {
             path.strip_suffix(".checkpoint")
                 .is_some_and(|name| name.contains('-') && path.contains('/'))
         });
-        let newest = checkpoints.last().into_iter();
+        let newest = checkpoints.next_back().into_iter();
         let batches = newest
             .flat_map(|(path, content)| read_batches(path, content, 0).map_while(Result::ok))
             .chain(self.batches());

@@ -121,7 +121,7 @@ fn a_report_replaces_an_earlier_one_but_no_other_file() {
     folder.write("bad.scenario", "no such command\n");
     let output = folder.run("run @bad.scenario --report @a.html");
     output.assert_err(2, "the earlier report remains");
-    assert!(folder.read("a.html") == earlier);
+    assert_eq!(folder.read("a.html"), earlier);
 }
 
 #[test]

@@ -90,7 +90,7 @@ fn failures_of_bug(scenario: &Scenario, release: Option<Release>, bug: &KnownBug
 
 fn judge_path(path: &UpgradePath, bugs: BugOverrides) -> Judgement {
     let verdict = Checker::of(AcceptedBugs::All, bugs).verdict(path);
-    verdict.map(|verdict| verdict.judgement).unwrap_or_default()
+    verdict.map_or_default(|verdict| verdict.judgement)
 }
 
 /// The results of several runs with one bug.

@@ -205,7 +205,7 @@ fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
     let exported_html = fs::read_to_string(output_dir.join("report.html")).unwrap();
     let report_html = fs::read_to_string(&report_path).unwrap();
     let runs = |html: &str| html[html.find("id=\"run-0\"").unwrap()..].to_owned();
-    assert!(runs(&report_html) == runs(&exported_html));
+    assert_eq!(runs(&report_html), runs(&exported_html));
     assert!(report_html.contains("\"made_by\":\"kraftsim rehearse "));
     assert!(exported_html.contains("\"made_by\":null"));
     let second_run = rehearse(&configs, &["--on", "4.0.2", "--write", folder]);

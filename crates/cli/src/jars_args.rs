@@ -17,7 +17,7 @@ pub(crate) const PREFIX: &str = "jars:";
 #[derive(Clone, Debug, Default, Args)]
 #[non_exhaustive]
 pub struct JarsArgs {
-    /// Run RELEASE on Kafka's own classes; DIR is a directory of jars, a class path, or a version for Maven; needs a JDK 17 or later
+    /// Run RELEASE on Kafka's own classes; DIR is a directory of jars, a class path, or a version for Maven; needs a JDK 25 or later
     #[arg(long = "jars", value_name = "RELEASE=DIR", value_parser = parse_binding)]
     pub bound: Vec<Release>,
 }

@@ -48,8 +48,7 @@ fn check_one_of(value: &str, choices: &[&str], kind: &str) -> Result<(), String>
         return Ok(());
     }
     let advice = nearest(value, choices.iter().copied())
-        .map(|suggestion| format!("; did you mean {suggestion}?"))
-        .unwrap_or_default();
+        .map_or_default(|suggestion| format!("; did you mean {suggestion}?"));
     Err(format!(
         "`{}` is not a {kind}; expected one of {}{advice}",
         value.escape_debug(),

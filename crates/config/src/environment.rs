@@ -30,7 +30,7 @@ pub fn to_server_properties(file: Properties) -> Properties {
     }
     file.filter_map(|name, value| {
         let key = property_name_in_any_image(name)?;
-        let quoted = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
+        let quoted = |quote| value.strip_circumfix(quote, quote);
         let value = quoted('"').or_else(|| quoted('\'')).unwrap_or(value);
         Some((key, value.to_owned()))
     })

@@ -63,7 +63,7 @@ impl Draws {
 
     /// Removes and returns the numbers that were logged since the last call.
     pub fn take_log(&mut self) -> Vec<Draw> {
-        self.log.as_mut().map(std::mem::take).unwrap_or_default()
+        self.log.as_mut().map_or_default(std::mem::take)
     }
 
     /// A number of at least 0 and less than `bound`, like `Random.nextInt(bound)`.

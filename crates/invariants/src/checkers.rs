@@ -254,8 +254,7 @@ impl Invariants {
     pub fn unchecked_requests(&self) -> BTreeMap<Skip, u64> {
         self.history
             .as_ref()
-            .map(|history| history.effects.unchecked())
-            .unwrap_or_default()
+            .map_or_default(|history| history.effects.unchecked())
     }
 
     /// Adds a custom invariant, which receives all later observations.

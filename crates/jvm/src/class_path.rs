@@ -45,7 +45,7 @@ pub fn releases_to_fetch(class_path: &Path) -> Vec<String> {
 
 /// The version in the file name of `jar`; `None` if the jar does not belong to `module`.
 fn version_of<'a>(jar: &'a Path, module: &str) -> Option<&'a str> {
-    let rest = name_of(jar).strip_prefix(module)?.strip_suffix(".jar")?;
+    let rest = name_of(jar).strip_circumfix(module, ".jar")?;
     rest.starts_with(|first: char| first.is_ascii_digit())
         .then_some(rest)
 }

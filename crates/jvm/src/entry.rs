@@ -173,7 +173,7 @@ impl Entry {
             };
             let archive = open_archive(&self.path, &mut vec![0; rawzip::RECOMMENDED_BUFFER_SIZE])?;
             let file = archive.get_entry(location).map_err(io::Error::other)?;
-            if method == CompressionMethod::Store {
+            if method == CompressionMethod::STORE {
                 read_limited(file.reader())
             } else {
                 read_limited(flate2::read::DeflateDecoder::new(file.reader()))

@@ -69,7 +69,7 @@ pub(crate) fn compile(
 ) -> Result<(), DriverError> {
     let mut javac = Command::new(jdk_tool("javac"));
     javac.args(["-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"]);
-    javac.args(["--release", "17", "-encoding", "UTF-8", "-proc:none"]);
+    javac.args(["--release", "25", "-encoding", "UTF-8", "-proc:none"]);
     javac.args(["-d", "."]).current_dir(directory);
     javac
         .arg("-cp")

@@ -12,7 +12,7 @@ use tempfile::TempDir;
 use crate::options::Options;
 
 pub(crate) const NEEDS_JDK: &str =
-    "real nodes need a JDK 17 or later, in JAVA_HOME or, if that is not set, on the PATH";
+    "real nodes need a JDK 25 or later, in JAVA_HOME or, if that is not set, on the PATH";
 const MAX_OUTPUT_BYTES: usize = 1 << 16;
 const MAX_REASON_LINES: usize = 8;
 /// How long to wait for a failed JVM to print its error and exit.

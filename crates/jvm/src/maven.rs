@@ -8,7 +8,7 @@ use node::external::DriverError;
 use crate::{cache, version};
 
 /// The library that inserts probes into class files. `.ci/lint` names the same version.
-const ASM_VERSION: &str = "9.9.1";
+const ASM_VERSION: &str = "9.11.1";
 
 /// Interprets a class path entry as a version such as `4.4.0`; `None` if it is not a version, or a file with that name exists.
 pub(crate) fn as_version(entry: &Path) -> Option<&str> {

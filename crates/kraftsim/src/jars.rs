@@ -10,7 +10,7 @@ use node::external::{Driver as _, DriverError};
 
 use crate::{Problem, Release, scenario};
 
-/// A build of Kafka whose real classes run the storage tool and the controllers. It needs a JDK 17 or later.
+/// A build of Kafka whose real classes run the storage tool and the controllers. It needs a JDK 25 or later.
 ///
 /// A `Jars` value owns its JVMs and can be shared between threads. Once it is dropped, runs that use its [release](Self::release) fail.
 ///

@@ -306,7 +306,7 @@ impl ControllerResponse {
 /// Why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RequestError {
-    #[error("this is not the active controller{}", active.map(|id| format!("; node {id} is")).unwrap_or_default())]
+    #[error("this is not the active controller{}", active.map_or_default(|id| format!("; node {id} is")))]
     NotController {
         /// The active controller, if Raft knows it.
         active: Option<NodeId>,

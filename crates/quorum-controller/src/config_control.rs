@@ -428,7 +428,7 @@ fn only_removes_directories(current: Option<&str>, value: &str) -> bool {
     fn parts(text: &str) -> Vec<&str> {
         text.trim().split(',').map(str::trim).collect()
     }
-    let current = current.map(parts).unwrap_or_default();
+    let current = current.map_or_default(parts);
     value.trim().is_empty() || parts(value).iter().all(|part| current.contains(part))
 }
 

@@ -125,9 +125,7 @@ fn allowed_keys(entity: &QuotaEntity) -> Result<&'static [QuotaKey], ApiError> {
 /// Whether Java's `InetAddress.getByName` accepts the text (`isValidIpEntity` in `4.4:…/controller/ClientQuotaControlManager.java`).
 /// The simulator has no DNS and no network interfaces, so the only host name is `localhost`, and a zone must be a number.
 fn is_address(host: &str) -> bool {
-    let in_brackets = host
-        .strip_prefix('[')
-        .and_then(|rest| rest.strip_suffix(']'));
+    let in_brackets = host.strip_circumfix('[', ']');
     let ipv6 = in_brackets.unwrap_or(host);
     let (ipv6, zone) = ipv6.split_once('%').unwrap_or((ipv6, "0"));
     host.eq_ignore_ascii_case("localhost")

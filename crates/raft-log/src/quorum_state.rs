@@ -295,9 +295,7 @@ impl<'a> Fields<'a> {
     /// The text between the quotes of a string, with its escapes.
     fn string_text(&self, name: &str) -> Result<&'a str, Corrupt> {
         let value = self.field(name)?;
-        let text = value
-            .strip_prefix('"')
-            .and_then(|text| text.strip_suffix('"'));
+        let text = value.strip_circumfix('"', '"');
         text.ok_or_else(|| self.invalid(value, format!("{name} as a string")))
     }
 

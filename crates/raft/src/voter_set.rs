@@ -136,8 +136,7 @@ impl VoterSet {
     /// All endpoints of a voter; empty if the node is not a voter.
     pub fn listeners(&self, id: NodeId) -> Endpoints {
         self.voter(id)
-            .map(|voter| voter.listeners.clone())
-            .unwrap_or_default()
+            .map_or_default(|voter| voter.listeners.clone())
     }
 
     /// Whether this replica is a voter.

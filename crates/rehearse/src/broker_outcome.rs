@@ -204,8 +204,7 @@ impl BrokerMonitor {
                 .is_some_and(|node| !node.image().topics().is_empty()),
             stranded: run
                 .active_process()
-                .map(|leader| self.stranded.end_phase(run, leader))
-                .unwrap_or_default(),
+                .map_or_default(|leader| self.stranded.end_phase(run, leader)),
         };
         (outcome, old_brokers.unwrap_or_default())
     }

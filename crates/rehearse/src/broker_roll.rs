@@ -53,7 +53,7 @@ impl PlanRunner<'_> {
             self.settle();
         }
         let mut changes = NodeChanges::for_release(ids, release);
-        changes.configs = own.map(|own| own.configs.clone()).unwrap_or_default();
+        changes.configs = own.map_or_default(|own| own.configs.clone());
         self.roll(&changes, &RollOrder::Given(ids.to_vec()));
     }
 

@@ -215,7 +215,7 @@ pub(crate) struct OverrideMonitor {
 }
 
 fn dynamic_value(leader: NodeView<'_>, broker: Option<NodeId>) -> Option<i32> {
-    let name = broker.map(|id| id.to_string()).unwrap_or_default();
+    let name = broker.map_or_default(|id| id.to_string());
     let configs = leader.image().configs();
     let value = configs.get(ResourceKind::Broker as i8, &name, MIN_ISR)?;
     value.trim().parse().ok()

@@ -48,7 +48,7 @@ impl PlanRunner<'_> {
         let Some(active) = self.run().active_process() else {
             return Vec::new();
         };
-        let mut requested = step.map(requested_levels).unwrap_or_default();
+        let mut requested = step.map_or_default(requested_levels);
         // If the active controller does not support the level, the update is rejected regardless of the registrations.
         let is_supported = requested.iter().all(|(feature, level)| {
             supported_range(feature, active.rules()).is_some_and(|range| range.contains(*level))

@@ -201,9 +201,7 @@ fn split_parts(parts: &str) -> Result<BTreeMap<String, String>, ScramError> {
         let (name, value) = part.split_once('=').ok_or(ScramError::Syntax {
             problem: "a part of it has no `=`",
         })?;
-        let quoted = value
-            .strip_prefix('"')
-            .and_then(|value| value.strip_suffix('"'));
+        let quoted = value.strip_circumfix('"', '"');
         values.insert(name.to_owned(), quoted.unwrap_or(value).to_owned());
     }
     Ok(values)

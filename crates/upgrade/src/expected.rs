@@ -64,7 +64,7 @@ pub(crate) fn finalization(release: Release) -> FeatureLevel {
 }
 
 fn require(holds: bool, error: Unsupported) -> Result<(), Unsupported> {
-    holds.then_some(()).ok_or(error)
+    holds.ok_or(error)
 }
 
 fn check_level(release: Release, feature: &'static str, level: i16) -> Result<(), Unsupported> {

@@ -170,7 +170,6 @@ impl World {
         self.controller_traffic
             .0
             .as_mut()
-            .map(std::mem::take)
-            .unwrap_or_default()
+            .map_or_default(std::mem::take)
     }
 }

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from .. import home
 
-VERSION = "0.8.13"
+VERSION = "0.8.16"
 MISMATCH = re.compile(r"Execution data for class (\S+) does not match")
 # Real nodes rewrite this class to see its syncs (StreamSyncs.java), so it differs from that of every jar.
 REWRITTEN = "org/apache/kafka/raft/FileQuorumStateStore"

@@ -28,7 +28,7 @@ impl Equivalence for CaseEquivalence {
 
     fn sort_key_fn(&self, _: &str, expected: &[Value]) -> Option<fn(&Value) -> String> {
         is_unordered(expected).then_some(|item| {
-            let text = |name| item.get(name).map(unquoted).unwrap_or_default();
+            let text = |name| item.get(name).map_or_default(unquoted);
             format!("{} {}", text("voterId"), text("name"))
         })
     }

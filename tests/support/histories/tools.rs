@@ -98,9 +98,7 @@ impl Player<'_, '_, '_> {
         if directory == "@LEADER-DIR@" {
             return Some(format!("remove-voter {id}"));
         }
-        let suffix = directory
-            .strip_prefix("@DIR-")
-            .and_then(|rest| rest.strip_suffix('@'));
+        let suffix = directory.strip_circumfix("@DIR-", '@');
         let directory = match suffix.and_then(|suffix| suffix.split_once('.')) {
             Some((node, "1")) => format!("\"<dir {node}>\""),
             Some((node, count)) => format!("\"<dir {node}, {count}>\""),

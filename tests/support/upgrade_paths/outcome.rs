@@ -97,7 +97,7 @@ impl PathOutcome {
             phases: phases.iter().map(simulated_summary).collect(),
             exited_nodes: exited_nodes.map(|(id, _)| *id).collect(),
             features: comparable_levels(levels),
-            voters: quorum.map(|state| state.voters.clone()).unwrap_or_default(),
+            voters: quorum.map_or_default(|state| state.voters.clone()),
             log: comparable_records(&log),
         }
     }

@@ -85,8 +85,7 @@ fn a_natural_scenario_survives_any_single_fault() {
                 run_count += 1;
                 let causes = trial
                     .outcome
-                    .map(|outcome| outcome.judgement.causes())
-                    .unwrap_or_default();
+                    .map_or_default(|outcome| outcome.judgement.causes());
                 // Kafka's documented findings have no fix that could be switched on. `admin` retries, so no response counts as lost.
                 if !causes.is_empty() && causes.iter().all(|cause| KnownBug::named(cause).is_err())
                 {

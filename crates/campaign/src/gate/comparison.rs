@@ -58,7 +58,7 @@ impl Gate {
         Gate {
             baseline,
             replacements,
-            cache: cache.map(Cache::open).unwrap_or_default(),
+            cache: cache.map_or_default(Cache::open),
             compares_every_seed: false,
         }
     }

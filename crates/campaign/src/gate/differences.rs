@@ -139,7 +139,7 @@ mod tests {
     fn a_seed_without_outputs_is_not_compared() {
         let usual = outputs("usual");
         let found = find(|seed| {
-            let [ours, baseline] = [2, 3].map(|lacking| Some(&usual).filter(|_| seed != lacking));
+            let [ours, baseline] = [2, 3].map(|lacking| (seed != lacking).then_some(&usual));
             Examined::of(ours, baseline)
         });
         assert_eq!(found.seeds_without_outputs, [2, 3]);

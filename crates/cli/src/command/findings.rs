@@ -124,7 +124,7 @@ impl Answer<'_> {
     ) -> Summary {
         let warnings = self.warnings();
         let unused = outcomes::describe_unused(self.unused_rules);
-        let unused = unused.map(|text| format!("; {text}")).unwrap_or_default();
+        let unused = unused.map_or_default(|text| format!("; {text}"));
         let text = format!("{}{text}{unused}", whole(self.file));
         let mut summary = headline(self.batch, text);
         if !warnings.is_empty() {

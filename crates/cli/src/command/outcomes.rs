@@ -172,7 +172,7 @@ pub(crate) fn insert_argument(insertions: &[(Option<usize>, &[Command])]) -> Str
                 if command.allows_try() { "try " } else { "" }
             )
         });
-        let line = line.map(|line| format!("{line}:")).unwrap_or_default();
+        let line = line.map_or_default(|line| format!("{line}:"));
         format!("{line}{}", lines.join("; "))
     });
     parts.join("; ")

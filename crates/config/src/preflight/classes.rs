@@ -35,9 +35,7 @@ pub(super) fn loaded_classes(config: &ServerConfig) -> impl Iterator<Item = (&st
 }
 
 fn loads_classes(config: &ServerConfig, key: &str) -> bool {
-    let provider = key
-        .strip_prefix("config.providers.")
-        .and_then(|rest| rest.strip_suffix(".class"));
+    let provider = key.strip_circumfix("config.providers.", ".class");
     if let Some(provider) = provider {
         return items(property(config, "config.providers").unwrap_or(""), ',')
             .any(|name| name == provider);

@@ -89,10 +89,7 @@ fn quorum(run: &Run) -> Vec<String> {
     for machine in run.machines() {
         let id = machine.id().to_string();
         let Some(node) = machine.process() else {
-            let why = machine
-                .down_reason()
-                .map(ToString::to_string)
-                .unwrap_or_default();
+            let why = machine.down_reason().map_or_default(ToString::to_string);
             let release = machine.rules().release.to_string();
             table.row([id.as_str(), &release, "down", "", "", "", "", &why]);
             continue;

@@ -188,8 +188,6 @@ impl Continuation<'_, '_, '_> {
     /// Ends [`Self::record_activity`], and returns the activity.
     pub fn take_activity(&mut self) -> Vec<InstantActivity> {
         let recording = self.supervisor().recording.take();
-        recording
-            .map(|recording| recording.instants)
-            .unwrap_or_default()
+        recording.map_or_default(|recording| recording.instants)
     }
 }

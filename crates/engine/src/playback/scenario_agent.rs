@@ -256,8 +256,7 @@ impl ScenarioAgent {
             // A warning prints only its message, so append the suggestion to it.
             let hint = unknown
                 .suggestion
-                .map(|hint| format!("; {hint}"))
-                .unwrap_or_default();
+                .map_or_default(|hint| format!("; {hint}"));
             self.warnings
                 .push(Problem::new(unknown.span, unknown.message + &hint));
         }

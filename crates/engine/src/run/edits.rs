@@ -44,9 +44,7 @@ impl Run {
         let result = perform(self);
         for node in stopped {
             let disk = self.world.disk_mut(node);
-            let operations = disk
-                .map(world::SimDisk::take_recorded_operations)
-                .unwrap_or_default();
+            let operations = disk.map_or_default(world::SimDisk::take_recorded_operations);
             let format = match action {
                 Action::Disk(DiskAction::Format(format)) => Some(Box::new(format.clone())),
                 _ => None,

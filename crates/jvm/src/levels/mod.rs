@@ -83,6 +83,6 @@ impl Levels {
     /// Describes each difference from `line` in a message for the user.
     pub(crate) fn notes(&self, line: ReleaseLine) -> Result<Vec<String>, DriverError> {
         let build = self.custom_build(line)?;
-        Ok(build.map(notes::describe).unwrap_or_default())
+        Ok(build.map_or_default(notes::describe))
     }
 }

@@ -183,8 +183,7 @@ impl Patch {
             if !unmeasured.is_empty() {
                 let number = line
                     .number
-                    .map(|number| format!(" at line {number}"))
-                    .unwrap_or_default();
+                    .map_or_default(|number| format!(" at line {number}"));
                 self.add_unmeasured(if line.is_removed {
                     format!(
                         "the branch or handler that {class}.{method} has{number} in the baseline"

@@ -406,7 +406,11 @@ mod tests {
                     trailing_bytes: size as u64 % 100,
                     last_batch_at: (size as u64 / 100).saturating_sub(1) * 100,
                     first_batch: (size >= 100).then(|| fingerprint(&content)),
-                    last_batch: content[..size].chunks_exact(100).last().map(fingerprint),
+                    last_batch: content[..size]
+                        .as_chunks::<100>()
+                        .0
+                        .last()
+                        .map(|batch| fingerprint(batch)),
                     timestamp: (size >= 100).then_some(i64::from_be_bytes([1; 8])),
                     size: size as u64,
                     ..SegmentEnd::default()

@@ -215,9 +215,7 @@ impl<'a> StepBuilder<'a> {
                 ProcessAction::Pause(_, Some(time)) | ProcessAction::PauseThread(_, _, time),
             )) => {
                 self.waited += (*time).min(MAX_WAIT + MAX_WAIT);
-                return (self.waited <= MAX_WAIT)
-                    .then_some(())
-                    .ok_or(PlanErrorKind::TooLong);
+                return (self.waited <= MAX_WAIT).ok_or(PlanErrorKind::TooLong);
             }
             Command::Action(Action::Machine(MachineAction::Disk(_, state))) => {
                 // A node may exit because of its disk.

@@ -87,9 +87,7 @@ impl StepBuilder<'_> {
         } else {
             self.roll_in_order(brokers, roll.release);
         }
-        (self.plan.steps.len() > steps_before)
-            .then_some(())
-            .ok_or(PlanErrorKind::NoBrokerGiven)
+        (self.plan.steps.len() > steps_before).ok_or(PlanErrorKind::NoBrokerGiven)
     }
 
     /// Rolls the nodes that are only brokers, and the brokers that only the metadata has.

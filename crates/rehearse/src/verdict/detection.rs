@@ -404,7 +404,7 @@ fn phase_problems(
     if !kinds.iter().any(explains_missing_effect) {
         kinds.extend(audit.missing_effect.clone().map(ProblemKind::NoEffect));
     }
-    let updates = step.map(Step::feature_updates).unwrap_or_default();
+    let updates = step.map_or_default(Step::feature_updates);
     match step {
         _ if let Some((feature, ..)) =
             updates.first().filter(|_| !audit.old_brokers.is_empty()) =>

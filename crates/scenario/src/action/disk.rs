@@ -131,9 +131,7 @@ impl Format {
     #[must_use]
     pub fn with_unquoted_scram(&self) -> Self {
         let unquote = |text: &String| {
-            let inner = text
-                .strip_prefix('\'')
-                .and_then(|rest| rest.strip_suffix('\''));
+            let inner = text.strip_circumfix('\'', '\'');
             inner.unwrap_or(text).to_owned()
         };
         Format {

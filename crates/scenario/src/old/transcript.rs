@@ -141,10 +141,7 @@ fn without_exceptions(event: &str) -> Option<String> {
             return Some(format!("{node}{exit}: {reason}"));
         }
     }
-    if let Some(command) = rest
-        .strip_prefix(" answers `")
-        .and_then(|rest| rest.strip_suffix(DISCONNECTED_IN_1))
-    {
+    if let Some(command) = rest.strip_circumfix(" answers `", DISCONNECTED_IN_1) {
         return Some(format!(
             "{node} does not respond to `{command}`: the connection is closed"
         ));

@@ -52,9 +52,7 @@ impl LostRequests {
         if !requests.is_empty() && judgement.failed_lines().next().is_some() {
             let lines = with_lost_requests(&scenario.lines, &requests);
             let reference = run(&Scenario { lines }, options, &mut file_loader(files));
-            let reference = reference
-                .map(|outcome| outcome.judgement)
-                .unwrap_or_default();
+            let reference = reference.map_or_default(|outcome| outcome.judgement);
             unjudged = judgement.excuse_lost_requests(&requests, &reference);
         }
         LostRequests { requests, unjudged }

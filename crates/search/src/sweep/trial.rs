@@ -77,8 +77,7 @@ impl Sweep<'_> {
         );
         let recovery = result
             .as_ref()
-            .map(|(_, recovery)| recovery.clone())
-            .unwrap_or_default();
+            .map_or_default(|(_, recovery)| recovery.clone());
         let added = recovery.iter().cloned().map(Statement::new);
         let added: Vec<_> = added.map(ScenarioLine::Statement).collect();
         let lines = [before, &added, after].concat();

@@ -160,10 +160,7 @@ impl SimDisk {
 
     /// The recorded operations since the last call, with their paths.
     pub fn take_recorded_operations(&mut self) -> Vec<(Operation, Arc<str>)> {
-        self.operation_log
-            .as_mut()
-            .map(std::mem::take)
-            .unwrap_or_default()
+        self.operation_log.as_mut().map_or_default(std::mem::take)
     }
 
     /// Injects a crash at the mutating operation with this zero-based number; see [`Self::operations`].

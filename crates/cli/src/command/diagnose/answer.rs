@@ -95,7 +95,7 @@ fn opening(
         _ if status > Status::Passed => diagnosis.headline(),
         _ => no_fault_title(&stopped),
     };
-    let [facts, actions] = lead.as_ref().map(Issue::blocks).unwrap_or_default();
+    let [facts, actions] = lead.as_ref().map_or_default(Issue::blocks);
     let prediction = diagnosis
         .start_with_damage()
         .unwrap_or_else(|| diagnosis.first_line());

@@ -134,7 +134,7 @@ pub struct ExploreArgs {
     pub jobs: Option<u16>,
     /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node gets one of them. The
     /// default is the newest release. jars:DIR is a release whose controllers are
-    /// Kafka's own classes in DIR, which can be a class path or a version, and needs a JDK 17 or later
+    /// Kafka's own classes in DIR, which can be a class path or a version, and needs a JDK 25 or later
     #[arg(long, value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
     /// Also run the failed seeds and a sample on these jars, instead of those of --kafka or --to. Only introduced failures fail

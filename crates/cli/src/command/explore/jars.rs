@@ -117,7 +117,7 @@ pub(super) fn blocks(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
     for (signature, fault) in &summary.logged_faults {
         let (seeds, seed) = (counted(fault.count, "seed"), fault.earliest);
         let cause = comparison::describe_likely_causes(&fault.violation.likely_causes);
-        let cause = cause.map(|cause| format!("; {cause}")).unwrap_or_default();
+        let cause = cause.map_or_default(|cause| format!("; {cause}"));
         let headline = format!("Kafka logs {signature} in {seeds}, such as {seed}{cause}");
         let warning = viewer::summary::Summary::new(Tone::Warning, "warning", headline).with(
             Block::lines(printable(&fault.violation.stack_trace).lines()),

@@ -173,9 +173,8 @@ impl FailedPath {
             .chain(&self.replay.violations)
             .find(|violation| violation.id == self.id);
         let violation = violation.or(decisive.next_back().filter(|_| self.id == NO_INVARIANT));
-        let mut record = violation
-            .map(|violation| ViolationRecord::of(violation, Vec::new()))
-            .unwrap_or_default();
+        let mut record =
+            violation.map_or_default(|violation| ViolationRecord::of(violation, Vec::new()));
         if violation.is_none() {
             record.id.clone_from(&self.id);
         }

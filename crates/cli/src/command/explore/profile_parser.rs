@@ -17,7 +17,7 @@ impl TypedValueParser for ProfileParser {
     ) -> Result<ProfileKind, clap::Error> {
         let text = value.to_string_lossy();
         ProfileKind::named(&text).map_err(|reason| {
-            let argument = argument.map(ToString::to_string).unwrap_or_default();
+            let argument = argument.map_or_default(ToString::to_string);
             let message = format!("invalid value '{text}' for '{argument}': {reason}\n");
             clap::Error::raw(ErrorKind::ValueValidation, message).with_cmd(command)
         })

@@ -65,9 +65,7 @@ impl CellOutcome {
         let mut phase = run.phases.pop().expect("a rehearsal has a phase");
         let node = phase.nodes.remove(&id).expect("the node was started");
         let activation = node.deciding_activation();
-        let records = activation
-            .map(|activation| activation.records.clone())
-            .unwrap_or_default();
+        let records = activation.map_or_default(|activation| activation.records.clone());
         let source = activation.map_or(SourceKind::None, |activation| activation.source);
         let write = if has_transaction(&node.disk) {
             WriteMode::Transaction
@@ -83,7 +81,7 @@ impl CellOutcome {
             verdict: phase.verdict,
             source,
             record_count: records.len(),
-            write: Some(write).filter(|_| !records.is_empty()),
+            write: (!records.is_empty()).then_some(write),
             metadata_version: records
                 .iter()
                 .rev()

@@ -175,10 +175,7 @@ pub(super) fn issues<'a>(cluster: &LoadedCluster, verdict: &'a Verdict) -> Vec<I
             for step in issue.problems.iter().filter_map(|problem| problem.step) {
                 for reason in phases::reasons(verdict.results(), step) {
                     if !seen.contains(&reason) {
-                        reasons.push(in_step(
-                            Some(step).filter(|_| Some(step) != shown_step),
-                            &reason,
-                        ));
+                        reasons.push(in_step((Some(step) != shown_step).then_some(step), &reason));
                         seen.push(reason);
                     }
                 }
@@ -343,9 +340,7 @@ pub(super) fn rollback_advice(verdict: &Verdict, runs: &Runs) -> Option<String> 
     let mut tried = runs.first.phases[index].rollbacks().iter();
     let obstacle =
         tried.find_map(|rollback| rollback.obstacle().filter(|_| rollback.release == release));
-    let obstacle = obstacle
-        .map(|text| format!(" ({text})"))
-        .unwrap_or_default();
+    let obstacle = obstacle.map_or_default(|text| format!(" ({text})"));
     let step = index + 1;
     Some(format!(
         "{BACKUP} before step {step}: after it, you cannot roll back to {release}{obstacle}"

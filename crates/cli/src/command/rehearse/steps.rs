@@ -318,8 +318,8 @@ pub(super) fn config(value: &str, implies_restart: bool) -> Result<Entry, String
 /// Keeps a value from being read as further words of a command.
 fn word(value: &str) -> Result<&str, String> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    Some(value)
-        .filter(|_| !value.is_empty() && value.chars().all(is_allowed))
+    (!value.is_empty() && value.chars().all(is_allowed))
+        .then_some(value)
         .ok_or_else(|| format!("`{}` is neither a name nor a level", value.escape_debug()))
 }
 

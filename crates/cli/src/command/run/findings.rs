@@ -68,7 +68,7 @@ pub(crate) fn of(
     if let Some(seeds) = &report.seed_runs {
         for group in seeds.batch.failures().into_values() {
             let example = seeds.examples.get(&group.example);
-            let mut findings = example.map(linked).unwrap_or_default();
+            let mut findings = example.map_or_default(linked);
             if findings.is_empty() {
                 let failure = seeds.failed.get(&group.example);
                 let gist = failure.map_or(String::new(), |failure| failure.message.clone());

@@ -167,9 +167,7 @@ impl RunReport {
 
     /// The options and the file that select the run, for `run`, `step` and `shrink`.
     pub(crate) fn arguments(&self, seed: Option<u64>) -> String {
-        let seed = seed
-            .map(|seed| format!("--seed {seed}"))
-            .unwrap_or_default();
+        let seed = seed.map_or_default(|seed| format!("--seed {seed}"));
         let file = shell::path(&self.source.path);
         let inserted = self.inserted.as_ref().map(|commands| {
             let redacted: Vec<String> =

@@ -151,8 +151,7 @@ impl Run {
 
     fn disk_of(&self, id: NodeId) -> SimDisk {
         self.machine(id)
-            .map(|machine| machine.disk().clone())
-            .unwrap_or_default()
+            .map_or_default(|machine| machine.disk().clone())
     }
 
     pub(super) fn replace_disk(

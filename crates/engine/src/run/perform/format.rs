@@ -77,7 +77,7 @@ impl Run {
             let was_skipped = matches!(result, ToolResult::AlreadyFormatted);
             let (formatted_version, result_to_check) = match result {
                 ToolResult::Formatted(version) => (Some(version.version), Some(Ok(()))),
-                ToolResult::Refused(why) => (None, Some(Err(why)).filter(|_| was_unformatted)),
+                ToolResult::Refused(why) => (None, was_unformatted.then_some(Err(why))),
                 ToolResult::AlreadyFormatted | ToolResult::Failed(_) => (None, None),
             };
             disk.recover();

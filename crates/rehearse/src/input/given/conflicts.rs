@@ -63,8 +63,7 @@ fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
 fn mark_unknown_hosts(source: &mut NodeSource) {
     let project_hosts = source
         .service()
-        .map(|service| service.project_hosts.clone())
-        .unwrap_or_default();
+        .map_or_default(|service| service.project_hosts.clone());
     for item in &mut source.not_checked {
         if let UncheckedInput::HostName { host, service } = item.clone()
             && !host.contains(['.', ':', '$'])

@@ -52,9 +52,7 @@ impl Directories {
             return Ok(Self::Archive(archive, paths));
         }
         let service = source.service();
-        let mounts = service
-            .map(|service| service.mounts.0.clone())
-            .unwrap_or_default();
+        let mounts = service.map_or_default(|service| service.mounts.0.clone());
         // Ignore `copy` if it is the source of a bind mount, because the mounts already map each directory to its host path.
         let is_bind_source = |copy: &&str| {
             let canonicalize = |path: &str| Path::new(path).canonicalize().ok();

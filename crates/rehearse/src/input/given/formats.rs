@@ -303,9 +303,7 @@ fn no_controller_error(
     nodes: &[NodeSource],
     others: &[String],
 ) -> Diagnosis {
-    let suffix = selected
-        .map(|name| format!(" named {name}"))
-        .unwrap_or_default();
+    let suffix = selected.map_or_default(|name| format!(" named {name}"));
     let mut error = Diagnosis::new(format!("the Compose file has no KRaft controller{suffix}"))
         .at(file)
         .expected("a service whose process.roles contains controller")

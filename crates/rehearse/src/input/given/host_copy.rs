@@ -368,7 +368,7 @@ fn read_archive(
     let read = archive::open(file, budget, &mut |entry| policy(entry.path, entry.kind));
     let mut trees = vec![TreeContents::default(); located_dirs.len()];
     let tree = match read {
-        Ok(read) => read.map(|(_, tree)| tree).unwrap_or_default(),
+        Ok(read) => read.map_or_default(|(_, tree)| tree),
         Err(error) => {
             let mut tree = TreeContents::default();
             tree.add_skipped("", error);

@@ -234,7 +234,7 @@ impl Script<'_> {
         };
         // The operator may change the id in an environment before or after pasting a block.
         let configured_ids = BTreeSet::from([None, Some(id), Some(self.plan.renumbered(id))]);
-        let text = |id: Option<NodeId>| id.map(|id| id.to_string()).unwrap_or_default();
+        let text = |id: Option<NodeId>| id.map_or_default(|id| id.to_string());
         let mut patterns = Vec::new();
         for configured in configured_ids {
             for stored in stored_ids {

@@ -179,7 +179,7 @@ impl Reader<'_> {
 
 /// The commands that a valid option stands for, in quotes. `None` if it is no such option, or if no command says the same.
 pub(super) fn as_commands(name: &str, value: &str) -> Option<String> {
-    let mut steps = Some(Steps::default()).filter(|_| is_step(name))?;
+    let mut steps = is_step(name).then_some(Steps::default())?;
     for word in value.split_whitespace() {
         steps.push_option(name, word).ok()?;
     }

@@ -222,9 +222,7 @@ impl Reader<'_> {
             return;
         };
         let address = address.filter(|address| *address != "0.0.0.0");
-        let address = address
-            .map(|address| format!("{address}:"))
-            .unwrap_or_default();
+        let address = address.map_or_default(|address| format!("{address}:"));
         let protocol = protocol.unwrap_or("tcp");
         let ports = (first..=last).take(MAX_PORTS_PER_RANGE);
         let ports = ports.map(|port| format!("{address}{port}/{protocol}"));
@@ -244,10 +242,7 @@ impl Reader<'_> {
     }
 
     fn read_networks(&mut self, definition: &Node) {
-        let mut networks = definition
-            .get("networks")
-            .map(Node::entries)
-            .unwrap_or_default();
+        let mut networks = definition.get("networks").map_or_default(Node::entries);
         let no_options = definition.with_value(Value::Null);
         match definition.get("network_mode") {
             Some(mode) if !networks.is_empty() => {
@@ -296,7 +291,7 @@ impl Reader<'_> {
                 return Err(node
                     .error("`environment` must be a map (NAME: value) or a list (- NAME=value)"));
             }
-            node => node.map(Node::entries).unwrap_or_default(),
+            node => node.map_or_default(Node::entries),
         };
         for (name, node) in &entries {
             let value = match node.value {
