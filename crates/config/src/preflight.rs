@@ -27,7 +27,7 @@ pub use fix::{Fix, PropertyChange};
 pub use jaas::{JaasEntry, JaasError, pseudonym};
 pub use lines::{REDACTED, has_placeholder};
 pub use not_checked::{NotChecked, not_checked};
-pub use problem::{Misconfiguration, problems, problems_with};
+pub use problem::{Misconfiguration, problems_with};
 pub use removed::{RemovedProperty, removed_properties};
 pub use requests::{AclMatch, LoadedMetadata, has_unknown_principal, may_reject, rejection};
 pub use start_limits::low_limits;

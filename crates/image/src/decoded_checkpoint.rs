@@ -26,17 +26,6 @@ pub struct DecodedCheckpoint {
     bulk_delta: Delta,
 }
 
-/// The image of a checkpoint file; `None` if the file is not well-formed, or if the release (`dialect`) rejects a record.
-/// If `content` is one of the `shared` files, it is decoded only once, and all images built from it share their topics and ACLs in memory.
-pub fn checkpoint_image(
-    shared: &SharedFiles,
-    content: &Bytes,
-    dialect: &Dialect,
-) -> Option<MetadataImage> {
-    let (image, _) = DecodedCheckpoint::decode_cached(shared, content)?.image(dialect)?;
-    Some(image)
-}
-
 impl DecodedCheckpoint {
     /// Decodes a checkpoint file; `None` if it must be replayed record by record.
     pub fn decode_cached(shared: &SharedFiles, content: &Bytes) -> Option<Arc<Self>> {

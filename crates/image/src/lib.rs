@@ -43,7 +43,7 @@ mod snapshot_generator;
 mod write;
 mod write_options;
 
-pub use decoded_checkpoint::{DecodedCheckpoint, checkpoint_image};
+pub use decoded_checkpoint::DecodedCheckpoint;
 pub use delta::{Delta, Part};
 pub use dialect::Dialect;
 pub use error::ApplyError;

@@ -69,10 +69,6 @@ impl CheckSummary {
             .as_ref()
     }
 
-    pub fn preconditions(&self) -> &BTreeSet<Precondition> {
-        &self.circumstances
-    }
-
     pub fn preconditions_mut(&mut self) -> &mut BTreeSet<Precondition> {
         &mut self.circumstances
     }

@@ -9,8 +9,8 @@ pub mod rehearse {
         PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal, RollOrder, Rollback,
         RollbackCheck, RunGroup, RunKey, RunResults, SegmentOffsets, Segments, Skew, StartEvent,
         StartOrder, Step, ToolOutput, UnknownReason, UnknownReplica, UnreadFolder, catch_up,
-        crash_points, describe_releases, diagnose, differences, entity_list, first_leader,
-        level_name, recovery, rehearse, rehearse_against, verdict,
+        crash_points, describe_releases, diagnose, entity_list, first_leader, level_name, recovery,
+        rehearse, rehearse_against, verdict,
     };
     pub use rehearse::input::{EntryFilter, LoadedNode, ScannedDirectory, load};
 }

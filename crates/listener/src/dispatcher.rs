@@ -80,11 +80,6 @@ impl Dispatcher {
         (last.source == CommitSource::Memory).then_some(last.last_offset + 1)
     }
 
-    /// The offset after the last one that the listener acknowledged; −1 until the listener has a position.
-    pub fn next_offset(&self) -> i64 {
-        self.next_offset
-    }
-
     /// Whether the listener has no position yet.
     pub fn is_new(&self) -> bool {
         self.next_expected_offset() == Some(Self::STARTING_NEXT_OFFSET)

@@ -152,11 +152,6 @@ impl Node {
         self.listeners.metadata.as_ref()?.broker.as_deref()
     }
 
-    /// Whether the node is an observer that will add itself to the voters (auto-join).
-    pub fn waits_to_join(&self) -> bool {
-        crate::NodeView::Model(self).waits_to_join()
-    }
-
     /// Hashes the state of the process, to detect diverging runs. It is cheap enough to call after every event.
     pub fn digest(&self, digest: &mut Digest) {
         self.digest_stable_state(digest);

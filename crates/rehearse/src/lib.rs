@@ -54,7 +54,6 @@ pub use facts::{QuorumFacts, level_name, supported_range};
 pub use inventory::{
     Audit, DamageKind, Entity, FileDamage, Inventory, Skew, catch_up, entity_list,
 };
-pub use log_differences::differences;
 pub use loss::{Loss, LossCause};
 pub use messages::{
     MessageLoss, MessageState, Messages, Segments, UnknownReason, UnknownReplica, UnreadFolder,

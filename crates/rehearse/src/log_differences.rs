@@ -9,12 +9,6 @@ use records::NodeId;
 
 use super::inventory::{Inventory, Relation, StoredLog};
 use super::loss::changes_state;
-use super::plan::Plan;
-
-/// Describes how the metadata logs of the plan's nodes differ: see [`Inventory::differences`].
-pub fn differences(plan: &Plan) -> Vec<String> {
-    Inventory::of(plan).differences()
-}
 
 impl Inventory {
     /// Describes how the input logs differ, one sentence per difference. The result is empty if they differ only in records that every

@@ -155,11 +155,6 @@ impl Rehearsal {
 }
 
 impl PhaseOutcome {
-    /// Whether the planned fault of this phase fired.
-    pub fn fault_fired(&self) -> bool {
-        self.troubled
-    }
-
     /// The rollback results, one for each release that ran before, the newest first.
     pub fn rollbacks(&self) -> &[Rollback] {
         &self.way_back

@@ -73,24 +73,6 @@ impl Trial {
         self.led_by.values().sum::<usize>() == self.runs
     }
 
-    /// Whether every run loses nothing, and ends with no unhealthy node and a leader that has a metadata.version.
-    pub fn is_healthy(&self) -> bool {
-        self.always_has_leader()
-            && self.without_version == 0
-            && self.unhealthy_nodes().is_empty()
-            && !self.has_losses()
-    }
-
-    /// Whether every run ends with a leader that has a metadata.version, and this trial beats `before`, the trial without recovery.
-    pub fn improves_on(&self, before: &Trial) -> bool {
-        let has_improved = !before.always_has_leader()
-            || before.without_version > 0
-            || self.unhealthy_nodes().len() < before.unhealthy_nodes().len()
-            || self.missing.len() < before.missing.len()
-            || (before.has_losses() && !self.has_losses());
-        self.always_has_leader() && self.without_version == 0 && has_improved
-    }
-
     pub fn has_losses(&self) -> bool {
         self.loses_metadata() || !self.messages.losses.is_empty()
     }

@@ -308,11 +308,6 @@ impl Machine {
         self.process()?.model()
     }
 
-    /// The running simulated node, or else the last one; `None` for a real node. Prefer [`Self::last_process`].
-    pub fn last_node(&self) -> Option<&Node> {
-        self.last_process()?.model()
-    }
-
     /// Whether the process has been started, and does nothing yet.
     pub fn is_starting(&self, now: Time) -> bool {
         now < self.listens_at && self.process().is_some()

@@ -42,12 +42,8 @@ impl fmt::Display for Misconfiguration {
     }
 }
 
-/// Returns the problems that occur when all `nodes` start. Configurations that their release cannot parse are skipped.
-pub fn problems(nodes: &[(&ServerConfig, &Rules)]) -> Vec<Misconfiguration> {
-    problems_with(nodes, None)
-}
-
-/// Like [`problems`], but also reports requests that still fail after the controllers have loaded `metadata`.
+/// Returns the problems that occur when all `nodes` start, and the requests that still fail after the controllers have loaded
+/// `metadata`. Configurations that their release cannot parse are skipped.
 pub fn problems_with(
     nodes: &[(&ServerConfig, &Rules)],
     metadata: Option<&dyn LoadedMetadata>,

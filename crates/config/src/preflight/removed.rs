@@ -30,12 +30,7 @@ pub fn removed_properties(config: &ServerConfig) -> Vec<RemovedProperty> {
     removed.collect()
 }
 
-impl RemovedProperty {
-    /// A stable, machine-readable name.
-    pub fn name(&self) -> &'static str {
-        "removed-property"
-    }
-}
+impl RemovedProperty {}
 
 impl fmt::Display for RemovedProperty {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -82,13 +82,6 @@ impl KnownBugsHit {
         *known = acceptance.min(*known);
     }
 
-    /// Adds the bugs of other runs.
-    pub fn merge(&mut self, other: &KnownBugsHit) {
-        for (name, acceptance) in other.iter() {
-            self.insert(name, acceptance);
-        }
-    }
-
     /// The bugs in the order of their names.
     pub fn iter(&self) -> impl Iterator<Item = (&str, Acceptance)> {
         self.0

@@ -17,11 +17,6 @@ pub struct PartitionStates<'a> {
 }
 
 impl<'a> PartitionStates<'a> {
-    /// The partitions in the committed metadata of this node.
-    pub fn of(run: &'a Run, node: &'a node::Node) -> Self {
-        Self::of_process(run, node.into())
-    }
-
     /// Like [`Self::of`], for a modelled or a real process.
     pub fn of_process(run: &'a Run, node: NodeView<'a>) -> Self {
         PartitionStates { run, node }

@@ -84,10 +84,6 @@ impl BatchLoader {
         self.has_seen_record
     }
 
-    pub fn transaction(&self) -> TransactionState {
-        self.transaction
-    }
-
     /// The base of the current delta: the image without the pending changes.
     pub fn image(&self) -> &MetadataImage {
         &self.image

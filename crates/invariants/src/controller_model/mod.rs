@@ -75,11 +75,6 @@ pub enum Conformance {
 }
 
 impl Sessions {
-    /// Whether `request` can change a broker session. If such a request skips [`Self::check`], the modelled sessions become stale.
-    pub fn are_affected_by(request: &ControllerRequest) -> bool {
-        session_owner(request).is_some()
-    }
-
     /// Compares an exchange with the model. `command` identifies the request in the text of a violation.
     pub fn check(&mut self, exchange: Exchange<'_>, command: &str) -> Conformance {
         let rules = exchange.config.release.rules();

@@ -6,13 +6,12 @@ use std::collections::BTreeMap;
 
 use config::ProcessRole;
 use config::meta_properties::FILE_NAME as META;
-use determinism::Rng;
 use disk::{Disk as _, EntryKind, path};
 use engine::describe::nodes;
 use raft_log::legacy;
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
+use records::NodeId;
 use records::feature::METADATA_VERSION;
-use records::{NodeId, Uuid};
 use scenario::action::{Format, FormatVoters, ReformatPolicy};
 use world::Machine;
 use world::unloaded_copies::is_renamed_by_kafka;
@@ -37,16 +36,6 @@ pub(super) const LOG_DIRS: &str = "log.dirs";
 fn move_aside(node: NodeId, dir: &str, name: &str) -> Edit {
     let file = path::join(dir, name);
     Edit::Remove { node, file }
-}
-
-/// Derives a new directory id from the node id. Nodes need distinct ids, or the controller refuses to register their brokers.
-pub fn new_directory_id(node: NodeId) -> Uuid {
-    let mut rng = Rng::from_seed(node.0 as u64).fork("new directory");
-    loop {
-        if let Some(id) = Uuid::generate_from(rng.bytes16()) {
-            return id;
-        }
-    }
 }
 
 /// The node id in `meta.properties`, or `None` if it is missing or equals the configured `node.id`.

@@ -30,12 +30,6 @@ pub fn majority_end(nodes: &[NodeFacts]) -> i64 {
     nodes.iter().filter_map(held_by_majority).max().unwrap_or(0)
 }
 
-/// Reports the records that some logs hold and others lack. The procedures copy one log to the nodes that lack a part of it, because a
-/// shorter log might otherwise win an election.
-pub fn differing_logs(plan: &Plan) -> Vec<Finding> {
-    log_difference_findings(plan, &Inventory::of(plan))
-}
-
 pub(super) fn log_difference_findings(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let runner = PlanRunner::new(plan);
     let quorum = Quorum::of(runner.run().world());

@@ -277,22 +277,6 @@ impl ProblemKind {
         }
     }
 
-    /// Whether its details concern the whole result, and not only the step in which it occurs.
-    pub fn is_top_level(&self) -> bool {
-        !matches!(
-            self,
-            Self::OldBrokers { .. }
-                | Self::Outage(_)
-                | Self::Downtime
-                | Self::DynamicQuorum { .. }
-                | Self::RemovedConfigs(_)
-                | Self::OverriddenConfigs { .. }
-                | Self::BrokersDown(_)
-                | Self::BrokerWarnings(_)
-                | Self::Partitions(_)
-        )
-    }
-
     /// The lines that explain the problem, unless the findings and responses of its step already do.
     pub fn details(&self) -> Vec<String> {
         match self {

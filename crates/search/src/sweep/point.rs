@@ -51,13 +51,6 @@ impl SweepPoint {
         }
     }
 
-    /// The commands that schedule the fault before the first process starts. Use [`Sweep::scenario_with_fault`](super::Sweep::scenario_with_fault)
-    /// if the scenario has a later `format`, or a command that cancels planned faults, such as `heal` or `wipe`.
-    pub fn commands(&self) -> Vec<Command> {
-        let restart = self.restart(Restart::At(self.at() + DOWNTIME));
-        [self.fault(0)].into_iter().chain(restart).collect()
-    }
-
     /// The command that plans the fault, once `past` of the operations or messages that the point's number counts have happened.
     pub(super) fn fault(&self, past: u32) -> Command {
         Command::Action(match self {

@@ -184,12 +184,6 @@ impl ClusterShape {
         }
     }
 
-    /// Adds or removes known bugs in every release.
-    #[must_use]
-    pub fn with_bug_overrides(self, bugs: BugOverrides) -> Self {
-        ClusterShape { bugs, ..self }
-    }
-
     /// Formats with the `kafka-storage` of this release, at this metadata.version or at the default.
     #[must_use]
     pub fn formatted_by(self, tool: Release, release_version: Option<String>) -> Self {

@@ -82,13 +82,6 @@ impl SimDisk {
         self.faults.push(fault);
     }
 
-    /// Whether a fault with the same operation and name pattern is still armed.
-    pub fn is_armed(&self, fault: &DiskFault) -> bool {
-        let has_same_target =
-            |armed: &DiskFault| armed.operation == fault.operation && armed.name == fault.name;
-        self.faults.iter().any(has_same_target)
-    }
-
     /// The faults that have not fired yet, in the order of [`Self::arm`].
     pub fn armed_faults(&self) -> &[DiskFault] {
         &self.faults
