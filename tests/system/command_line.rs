@@ -52,6 +52,7 @@ fn rehearse_refuses_bad_input() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn rehearse_output() {
     for (name, case, args) in [
         (

@@ -113,6 +113,7 @@ fn a_zone_is_a_group_of_nodes_with_a_latency() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_start_takes_its_time_and_built_in_waits_allow_for_it() {
     let slow = format!("start-time 20s..90s\n{QUORUM}");
     let waits = |lines: &str| {
@@ -187,6 +188,7 @@ fn a_restart_of_all_nodes_kills_no_broker() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_storm_of_elections_fails_and_names_its_setting() {
     let storm = |release, fault| {
         let text = format!(

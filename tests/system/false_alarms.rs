@@ -265,6 +265,7 @@ expect violation PART-3
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn these_failures_have_their_cause() {
     #[rustfmt::skip]
     let expected = [

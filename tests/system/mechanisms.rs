@@ -102,6 +102,7 @@ fn a_formatted_user_counts_after_its_file_is_lost() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn an_interrupted_tool_leaves_no_directory_that_looks_formatted_and_is_incomplete() {
     let symptoms = |header: &str, options: &str, fault: &str| {
         let format = format!("try format 1 {options} scram alice ignore-formatted");
@@ -177,6 +178,7 @@ fn a_power_loss_must_leave_a_committed_record_on_a_majority() {
 const REMOVAL: &str = "leader-of-two-removes-itself";
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_removed_voter_withholds_its_vote_whoever_has_led() {
     let stuck = [(NoActiveController, vec![REMOVAL])];
     let text = without_lines(
@@ -240,6 +242,7 @@ fn forgotten_epochs_are_harmless_only_if_the_whole_run_has_only_clean_stops() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_finding_does_not_depend_on_the_condition_that_a_scenario_waits_for() {
     let retired = "controllers 1; observers 2; release 3.9.2; format 1 standalone; format 2 no-initial-controllers; start all; \
                    run until registered 1 2 within 10s; stop 2; restart 1 on 4.4.0; run until active within 10s; try upgrade-feature metadata.version 25";

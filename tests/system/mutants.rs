@@ -20,7 +20,7 @@ fn mutants_md_is_current() {
 
 #[test]
 fn the_scenario_of_each_mutant_has_its_violations_only_with_the_mutant() {
-    Mutant::ALL.par_iter().for_each(|mutant| {
+    tier::sample(16, Mutant::ALL).par_iter().for_each(|mutant| {
         let text = text_of(&format!("mutants/{}", mutant.name()));
         assert!(!replay_text(&text).expected_violations.is_empty(), "{text}");
         if !tier::IS_DEFAULT {

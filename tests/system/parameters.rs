@@ -232,6 +232,7 @@ fn observed_groups_add_up_and_their_commands_have_their_answers() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn sweep_and_exhaust_observe_and_vary() {
     let text = "version 5\nparameter user alice\ncontrollers 1\nformat all\nstart all\nrun until stable\n\
         try set-credential $user SCRAM-SHA-256\nrun 3s\n";

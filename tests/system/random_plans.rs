@@ -86,6 +86,7 @@ fn a_plan_whose_update_is_not_written_does_not_end_as_requested() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_script_of_any_plan_repeats_its_run() {
     for (seed, path) in paths(by_tier(2, 12, 300), 1) {
         let rehearsal = path.rehearse(seed, &BugOverrides::default());

@@ -152,6 +152,7 @@ fn an_assignment_that_moves_nothing_is_the_cause_of_an_emptied_elr() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_rare_symptom_is_attributed_to_its_bug() {
     for (name, symptom, bug) in [
         (

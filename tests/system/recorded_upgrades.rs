@@ -18,10 +18,11 @@ fn verdicts() -> &'static [(String, PathVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, PathVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
         let cases = cases_in(&root().join("tests/kafka-recordings/upgrades")).unwrap();
-        let cases = tier::sample(6, cases);
+        let cases = tier::sample(2, cases);
+        let seeds = tier::by_tier(4, SEED_COUNT, SEED_COUNT);
         let verdicts = cases.par_iter().map(|case| {
             let recording = Recording::read(case.folder()).unwrap();
-            (case.id(), compare_path(&recording, SEED_COUNT).unwrap())
+            (case.id(), compare_path(&recording, seeds).unwrap())
         });
         verdicts.collect()
     })

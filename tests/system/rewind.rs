@@ -8,6 +8,7 @@ const HEADER: &str = "controllers 1 2 3 4 5\nrandom delays\n";
 const START_AND_CRASH: &str = "format all\nstart all\nrun 20s\ncrash leader\n";
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_rewound_state_equals_the_state_of_a_forward_run() {
     let mut no_file_loader = |_: &str| Err(String::new());
     let scenario = parse(&format!("{HEADER}{START_AND_CRASH}run 5min\n")).unwrap();

@@ -31,10 +31,10 @@ fn is_long(path: &Path) -> bool {
     names.any(|name| path.starts_with(folder.join(name)))
 }
 
-/// The default tier runs the scenarios about activation, and every fourth of the other short ones.
+/// The default tier runs the scenarios about activation, and every eighth of the other short ones.
 fn is_in_default_tier(index: usize, path: &Path) -> bool {
     let is_in = |folder| path.parent().unwrap().ends_with(folder);
-    !is_long(path) && (is_in("kip-1170") || is_in("activation") || index.is_multiple_of(4))
+    !is_long(path) && (is_in("kip-1170") || is_in("activation") || index.is_multiple_of(8))
 }
 
 /// Runs `kraftsim run --json` on a scenario. Returns the exit status and the scenario's entry in the JSON output.

@@ -76,6 +76,7 @@ fn a_remedy_is_printed_only_if_it_helps_in_a_rerun() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_condition_that_repeated_faults_prevent_is_not_only_late() {
     let start = START.replace("\nformat", "\nbrokers 11\nstart-time 0s\nformat");
     let round = "restart leader\nrun 8s\n";
@@ -226,6 +227,7 @@ fn add_controller_gets_its_own_file_and_a_trial_before_the_removal() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_cluster_without_an_initial_voter_gets_the_format_that_cures_it() {
     for setting in ["", "set controller.quorum.auto.join.enable true\n"] {
         let folder = Workdir::new();

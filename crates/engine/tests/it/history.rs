@@ -9,6 +9,7 @@ use scenario::{Condition, Spanned};
 
 /// A scenario with every kind of command that advances time or waits for a condition.
 const SCENARIO: &str = "\
+environment ideal
 controllers 1 2 3
 set 1 controller.quorum.election.timeout.ms 200
 format all

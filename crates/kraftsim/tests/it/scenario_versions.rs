@@ -52,6 +52,7 @@ fn a_failing_file_is_converted_and_still_fails() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_dead_controller_fails_with_any_version_line_or_none() {
     let lines = "controllers 1\nformat 1\nstart 1\nrun 2s\nupgrade 1 to 4.0.2\nrun 5s\n";
     for version in [
@@ -89,6 +90,7 @@ fn a_file_without_a_version_is_current_and_bless_adds_the_line() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_transcript_that_matches_only_as_version_1_keeps_its_run() {
     let declared = with_file(&format!("version 1\n{ISOLATED}"));
     declared.run_ok("run a.scenario --bless");

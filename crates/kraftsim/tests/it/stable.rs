@@ -188,6 +188,7 @@ fn nothing_changes_once_a_run_is_stable() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_run_becomes_stable_after_its_faults_and_stays_so() {
     let (stable, mut count, mut failures) = (Fact::Stable.into(), 0, Vec::new());
     for (name, outcome) in runs().filter(|(_, outcome)| outcome.recovered_in.is_some()) {

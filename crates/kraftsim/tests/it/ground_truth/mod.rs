@@ -153,6 +153,7 @@ fn a_healthy_cluster_is_reported_as_kept_only_if_all_nodes_are_collected() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_log_reported_as_kept_loses_no_acknowledged_change() {
     let (mut states, mut kinds) = (BTreeMap::<String, usize>::new(), BTreeSet::new());
     for seed in seeds(33) {

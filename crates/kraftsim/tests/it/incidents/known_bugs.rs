@@ -42,6 +42,7 @@ fn answer(document: &Value) -> Value {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_known_bug_fails_unless_it_is_accepted_by_name() {
     let dir = cluster_after(KILLED_REPLICA);
     dir.write("accept.path", "accept KAFKA-18106 KAFKA-19522\n");

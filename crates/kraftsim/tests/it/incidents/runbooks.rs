@@ -28,6 +28,7 @@ fn the_gate_passes_without_a_mistake() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_gate_fails_for_each_mistake() {
     let controllers = [1, 2, 3].map(|id| format!("config/controller-{id}.properties"));
     let brokers = [11, 12, 13].map(|id| format!("config/broker-{id}.properties"));

@@ -126,6 +126,7 @@ fn a_retention_of_milliseconds_fails_from_the_configuration_alone() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn an_alias_as_the_bootstrap_server_leaves_no_verdict_until_it_is_confirmed() {
     for command in ["rehearse", "diagnose"] {
         let line = format!("{command} {NEW} --on 4.1.2");
@@ -192,6 +193,7 @@ fn a_broker_on_a_new_disk_answers_for_what_it_will_fetch() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn plain_copies_that_differ_need_the_state_of_their_nodes() {
     let dir = Workdir::new();
     let archive = super::repo_root()

@@ -150,6 +150,7 @@ fn an_unfinished_shard_is_not_continued_with_other_runs() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_failure_of_a_new_shard_can_be_run_under_another_revision() {
     let files = Workdir::new();
     let search = "explore --profile bootstrap --new-only --with MUTANT-BOOTSTRAP-LACKS-A-RECORD --seeds 1..4";
@@ -175,6 +176,7 @@ fn the_failure_of_a_new_shard_can_be_run_under_another_revision() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_new_failure_folder_is_repeated_without_its_seed() {
     let files = Workdir::new();
     let search = "explore --profile bootstrap --new-only --with MUTANT-BOOTSTRAP-LACKS-A-RECORD --seeds 1..4 --effort 0";

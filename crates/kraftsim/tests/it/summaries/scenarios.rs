@@ -40,6 +40,7 @@ fn one_scenario() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_failed_line_has_its_cause() {
     for (name, lines) in [
         ("run-late", "crash leader\nrun until writable within 1s\n"),
