@@ -23,6 +23,7 @@ use engine::judge::Batch;
 use files::json::Secrets;
 use files::new_folder::{check_different, check_new_folder};
 use rehearse::Runs;
+use rehearse::input::given::InputNode;
 use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::verdict::{Conclusion, ProblemKind};
 use scenario::moment;
@@ -158,6 +159,10 @@ fn write_outputs(
         export::write_html_report(plans, runs, file, &html, console)
     });
     let keep_result = args.keep.as_deref().map_or(Ok(()), |dir| {
+        if cluster.sources.iter().any(InputNode::is_masked) {
+            // A closed standard error must not keep the result from being printed.
+            let _ = console.notify("warning: the secrets in the files of --keep are masked: never copy them to a Kafka host");
+        }
         export::save_final_directories(plans, runs, dir, console)
     });
     Ok(write_result.and(report_result).and(keep_result)?)

@@ -93,6 +93,26 @@ fn secrets_are_masked_and_the_diagnosis_stays_beside_unmasked_nodes() {
 
 #[test]
 #[cfg(feature = "full-tests")]
+fn kept_directories_are_said_to_be_masked() {
+    let dir = cluster("stop all\n");
+    let configs = [1, 2, 3].map(config).join(" ");
+    let masked = collect(&dir, 1, "masked.tar.gz", "");
+    for (options, is_masked) in [
+        (format!("{masked} --keep a"), true),
+        ("--keep b".to_owned(), false),
+    ] {
+        let line = format!("rehearse --on 4.4.0 --seeds 1 {configs} {options}");
+        let output = dir.command(&line).output().unwrap();
+        assert_eq!(
+            String::from_utf8_lossy(&output.stderr).contains("are masked"),
+            is_masked,
+            "{output:?}"
+        );
+    }
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
 fn a_torn_batch_with_a_secret_is_masked_and_still_torn() {
     let dir = cluster("stop all\n");
     dir.shell(&format!(

@@ -58,6 +58,11 @@ pub struct InputNode {
 }
 
 impl InputNode {
+    /// Whether the secrets in its files are masked.
+    pub fn is_masked(&self) -> bool {
+        self.masking != Masking::None
+    }
+
     /// Reads the directories of a node within the limits of `budget`, and runs its entry point or start script on the simulated disk.
     pub(super) fn read(
         mut source: NodeSource,
