@@ -23,6 +23,16 @@ fn path(steps: &str) -> Workdir {
 }
 
 #[test]
+fn the_command_log_is_not_taken_for_the_option() {
+    let output = path("log 1").command(PATH).output().unwrap();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        error.contains("a path does not take this command"),
+        "{error}"
+    );
+}
+
+#[test]
 fn the_gate_passes_without_a_mistake() {
     check(&gate(), GATE, "as expected");
 }

@@ -102,6 +102,8 @@ impl Reader<'_> {
                 .map_err(Diagnosis::new)?,
             ("repeat", _) => self.begin_repeat(value)?,
             ("end", []) => self.end_repeat()?,
+            // The scenario command `log` has the name of the option `--log`, whose value has a `=`.
+            ("log", _) if !value.contains('=') => return Ok(false),
             _ if self.parser.names.iter().any(|known| known == name) => {
                 let value = resolve_files(name, value, self.folder);
                 self.file.settings.push(self.parser.parse(name, &value)?);
