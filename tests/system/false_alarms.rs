@@ -270,6 +270,9 @@ fn these_failures_have_their_cause() {
     #[rustfmt::skip]
     let expected = [
         ("formatted-by-4.4-for-3.8", Symptom::NoActiveController, "formatted-by-4.4-for-an-older-server"),
+        ("formatted-by-4.4-for-3.7", Symptom::ElectionStorm, "formatted-by-4.4-for-an-older-server"),
+        ("two-of-three-disks-erased", Symptom::NoMajority, "formatted-during-an-outage"),
+        ("two-of-three-disks-erased", Symptom::ProcessExits, "formatted-during-an-outage"),
         ("unclean-election-ends-recovery", Symptom::PartitionState, "unclean-election-ends-recovery"),
         ("older-snapshot-ends-with-the-log", Symptom::ProcessExits, "snapshot-of-an-older-epoch"),
         ("empty-leader-is-a-candidate", Symptom::ProcessExits, "leader-with-an-empty-disk"),

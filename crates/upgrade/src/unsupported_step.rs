@@ -79,7 +79,8 @@ impl UnsupportedOperation {
         );
         match self {
             Self::OlderThanTool => is_due_to_level || reason == Some(ExitReason::NoMetadataVersion),
-            Self::UnknownLevel => is_due_to_level,
+            // A broker goes on after a level that is too old for it, and the controller then refuses its registration.
+            Self::UnknownLevel => is_due_to_level || reason == Some(ExitReason::BrokerRegistration),
             _ => false,
         }
     }

@@ -43,6 +43,7 @@ fn an_expected_outcome_passes_also_as_a_scenario() {
         ("4.3.1", "voters 1; unsupported restart 4.1.2", Operation::UnknownLevel, AllDown),
         ("4.3.1", "unsupported roll 4.1.2; roll 4.3.1", Operation::UnknownLevel, NodesDown),
         ("3.9.2", "voters 1; level 27; format by 4.1.2; unsupported FirstStart", Operation::UnknownLevel, AllDown),
+        ("3.9.1", "voters 1; brokers 1; level 4; unsupported restart 4.3.1; roll 3.7.2", Operation::UnknownLevel, NoLeader),
         ("4.4.0", "voters 1; unsupported restart 4.3.1", Operation::OlderThanTool, AllDown),
         ("4.0.2", "voters 1; unsupported UpgradeKRaftVersion", Operation::KRaftVersionTooEarly, NotAsRequested),
         ("4.4.0", "voters 1; dynamic; unsupported RemoveLastVoter", Operation::LastVoterRemoved, Refused),

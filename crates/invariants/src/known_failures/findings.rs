@@ -75,7 +75,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.4 never writes the bootstrap records of the zero checkpoint to the log. Up to 4.2, it \
                    treats them as committed; 4.3 ignores them and uses its own defaults.")
         .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers,
-            FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController, LevelNotSupported]])
+            FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController, LevelNotSupported, ElectionStorm]])
         .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool, MisreadZeroCheckpoint]).with_page()
         .of_upgrade(BeforeRoll)
         .workaround("Format a node with the release that will start it first."),
@@ -163,8 +163,8 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .symptoms(&[&[FencedWhileWaiting]]).needs(&[LateSessionRenewal])
         .workaround("Raise broker.session.timeout.ms on the controllers above their longest pause."),
     finding("formatted-during-an-outage", "The disk of a voter was erased while the other voters could not replace its content.")
-        .symptoms(&[LOST_RECORDS, MISSING_VERSION, DIVERGED_METADATA, &[TwoLeaders, LogsDiffer, TransactionVisible]])
-        .needs(&[ErasedMajority])
+        .symptoms(&[LOST_RECORDS, MISSING_VERSION, DIVERGED_METADATA, &[NoMajority, TwoLeaders, LogsDiffer, TransactionVisible]])
+        .exits(&[Exit::Raft]).needs(&[ErasedMajority])
         .workaround(with_commands!("Erase one disk at a time, and only while `{}` shows that the other voters have caught up.", DescribeReplication)),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")
