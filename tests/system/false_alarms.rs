@@ -265,6 +265,11 @@ expect violation PART-3
 }
 
 #[test]
+fn the_fix_of_one_bug_does_not_bring_another() {
+    assert_eq!(causes_of("causes/fixed-voter-address-does-not-spin"), []);
+}
+
+#[test]
 #[cfg(feature = "full-tests")]
 fn these_failures_have_their_cause() {
     #[rustfmt::skip]

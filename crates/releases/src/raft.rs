@@ -205,6 +205,8 @@ behaviours! {
     VoterUpdateWakeup {
         /// Yes.
         Counted,
+        /// Yes, but an expired timer never shortens a wait, because it is restarted at once.
+        CountedUntilDue,
         /// No. It notices the expired timer when something else wakes it.
         NotCounted,
     }
@@ -394,7 +396,7 @@ rules! {
         update_voter_idle: UpdateVoterIdle = FetchesFromLeader, since V3_9 FetchesFromBestNode;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does a follower wake up when its `UPDATE_RAFT_VOTER` timer expires?
-        voter_update_wakeup: VoterUpdateWakeup = NotCounted, since V3_9 Counted, since V4_1 NotCounted;
+        voter_update_wakeup: VoterUpdateWakeup = NotCounted, since V3_9 CountedUntilDue, since V4_1 NotCounted;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Where does a replica continue to look for voters after its log was truncated?
         voters_after_truncation: VotersAfterTruncation = ReadFromTheCut;

@@ -56,7 +56,12 @@ impl Follower {
         let until_timeout_ms = self.fetch_timer.remaining_ms(cx.now_ms);
         // Only some releases count the `UPDATE_RAFT_VOTER` timer toward the poll timeout.
         let until_update_ms = match shared.rules.raft.voter_update_wakeup {
-            VoterUpdateWakeup::Counted => self.update_voter_timer.remaining_ms(cx.now_ms),
+            VoterUpdateWakeup::CountedUntilDue if self.update_voter_timer.is_expired(cx.now_ms) => {
+                i64::MAX
+            }
+            VoterUpdateWakeup::Counted | VoterUpdateWakeup::CountedUntilDue => {
+                self.update_voter_timer.remaining_ms(cx.now_ms)
+            }
             VoterUpdateWakeup::NotCounted => i64::MAX,
         };
         Ok(PollOutcome::Wait(

@@ -153,7 +153,7 @@ pub(super) const INTENDED: &[HistoryEntry] = &[
         .because("The keys are cached in an immutable set to save allocations."),
     change("raft.voter_records", V3_9_0, "Followed", Some("7495e70365"), "KIP-853")
         .because("Leaders begin to write voter sets (KAFKA-16532); the reader came in 3.8 with bfe81d6229."),
-    change("raft.voter_update_wakeup", V3_9_0, "Counted", Some("682299a7df"), "KAFKA-16534")
+    change("raft.voter_update_wakeup", V3_9_0, "CountedUntilDue", Some("682299a7df"), "KAFKA-16534")
         .because("The timer came with UpdateRaftVoter (KIP-853)."),
     change("raft.zero_checkpoint_offer", V3_9_0, "Withheld", Some("7495e70365"), "KAFKA-16532")
         .because("The zero checkpoint is new in KIP-853, and is replicated through the log instead."),
