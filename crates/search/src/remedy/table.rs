@@ -22,7 +22,6 @@ const REMEDIES: &[(&[&str], Remedy)] = &[
     (&[KnownBug::KAFKA_20839.id], Repair(&["stop controllers", "start controllers"], "ready")),
     (&[KnownBug::KAFKA_21234.id], Set("metadata.log.segment.bytes", "8388608")),
     (&["fenced-despite-heartbeats"], Set("broker.session.timeout.ms", "60000")),
-    (&[KnownBug::KAFKA_18106.id], WaitBefore("start", Time::from_secs(15))),
     (&["voter-of-a-lost-directory"], WaitBefore("upgrade-feature", Time::from_secs(60))),
     // By then, the kernel has written the file, as `sync` would.
     (&[KnownBug::UNSYNCED_BOOTSTRAP.id], WaitAfter("format", Time::from_secs(45))),
