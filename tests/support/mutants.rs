@@ -32,7 +32,7 @@ pub fn mutant_target(mutant: Mutant) -> Bug {
 const INTRODUCTION: &str = "\
 # Mutants
 
-A mutant is an injected bug that Kafka never had. Mutants test the [invariants](../invariants.md): random runs must detect each one.
+A mutant is an injected bug that Kafka never had. Mutants test the [invariants](../invariants.md): a stored scenario detects each one, and random runs detect most.
 No release has a mutant; `--with` [adds one](../random-testing.md#injecting-bugs):
 
     kraftsim explore --profile quorum --seeds 1..101 --kafka 4.4.0 --with MUTANT-VOTE-NOT-STORED

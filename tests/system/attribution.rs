@@ -40,7 +40,7 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
     let searches = read_searches(RESULTS).unwrap();
     check_every_mutant(|mutant| {
         let name = mutant.name();
-        let hit = searches[name].median.as_ref().expect(name);
+        let hit = searches[name].median.as_ref()?;
         let releases = mutant_target(mutant).releases(&hit.profile);
         let release_list = releases
             .iter()

@@ -28,7 +28,7 @@ fn java(line: &str) -> Command {
     let class = match words.next().unwrap() {
         "kafka-server-start.sh" => "kafka.Kafka",
         "kafka-storage.sh" => "kafka.tools.StorageTool",
-        "kafka-configs.sh" => "kafka.admin.ConfigCommand",
+        "kafka-configs.sh" => "org.apache.kafka.tools.ConfigCommand",
         "kafka-metadata-quorum.sh" => "org.apache.kafka.tools.MetadataQuorumCommand",
         "kafka-features.sh" => "org.apache.kafka.tools.FeatureCommand",
         "kafka-topics.sh" => "org.apache.kafka.tools.TopicCommand",

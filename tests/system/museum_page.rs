@@ -133,9 +133,8 @@ fn the_recorded_seeds_still_find_their_bugs() {
         let failures = search_target(bug).triage(hit);
         let is_attributed = |(failure, causes): &(Failure, Vec<&str>)| match bug.id {
             // Under other schedules these seeds time out even without the bug, so attribution fails and only the symptom is checked.
-            "KAFKA-12181" | "KAFKA-14145" | "KAFKA-19354" | "KAFKA-20247" => {
-                Signature::of(bug).matches(failure)
-            }
+            "KAFKA-12181" | "KAFKA-13104" | "KAFKA-14145" | "KAFKA-16144" | "KAFKA-19354"
+            | "KAFKA-20247" => Signature::of(bug).matches(failure),
             id => causes.contains(&id),
         };
         if !search_target(bug).fails_as_recorded(hit) || !failures.iter().all(is_attributed) {

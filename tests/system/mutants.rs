@@ -93,14 +93,26 @@ mod random_runs {
     #[test]
     fn every_mutant_fails_as_recorded() {
         let searches = read_searches(RESULTS).unwrap();
+        let mut unfound = Vec::new();
         for mutant in &searched_mutants() {
             let name = mutant.name();
-            let hit = searches[name].median.as_ref().expect(name);
+            let Some(hit) = &searches[name].median else {
+                unfound.push(*mutant);
+                continue;
+            };
             assert_eq!(
                 mutant_target(*mutant).violated_by(hit),
                 hit.invariants,
                 "if the random runs have changed, run `cargo xtask seeds`: {name}"
             );
         }
+        // Only their stored scenarios detect these.
+        assert_eq!(
+            unfound,
+            [
+                Mutant::LogDroppedBeforeDownloadIsSafe,
+                Mutant::CommitAfterTruncation
+            ]
+        );
     }
 }

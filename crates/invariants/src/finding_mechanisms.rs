@@ -12,7 +12,6 @@ use records::control::ControlRecord;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::admin::TWO_PHASE_COMMIT;
-use releases::raft::ZeroCheckpointOffer;
 use releases::replication::SessionTracking;
 use releases::{Release, SupportedConfigs};
 
@@ -192,13 +191,6 @@ impl FindingMechanisms {
             (Symptom::FormattedRecordLost, _) => {
                 (Precondition::MisreadZeroCheckpoint, is_older_server)
             }
-            // Each leader sends its followers to the zero checkpoint instead of the log, and resigns for lack of fetches.
-            (Symptom::ElectionStorm, _) => (
-                Precondition::MisreadZeroCheckpoint,
-                is_older_server
-                    && logs.committed_end() == 0
-                    && release?.rules().raft.zero_checkpoint_offer == ZeroCheckpointOffer::Offered,
-            ),
             (Symptom::FeaturesDiffer, _) => (
                 Precondition::MisreadZeroCheckpoint,
                 self.has_unlogged_levels || is_older_server && logs.replays().has_local_records,

@@ -2,6 +2,7 @@
 
 use determinism::Time;
 use invariants::inspection::{Elections, Inspection};
+use invariants::known_failures::Precondition;
 use node::NodeView;
 use raft::Role;
 use records::NodeId;
@@ -169,8 +170,17 @@ impl Run {
         }
         availability.undisturbed.extend((!has_fault).then_some(now));
         if self.spec.is_strict {
+            // Such a leader gets no valid fetch, and resigns.
+            if self.offers_zero_checkpoint() {
+                for precondition in [
+                    Precondition::OlderThanTool,
+                    Precondition::MisreadZeroCheckpoint,
+                ] {
+                    self.observer.record_precondition(now, precondition);
+                }
+            }
             let elections = Elections {
-                undisturbed: &availability.undisturbed,
+                undisturbed: &self.availability.undisturbed,
                 setting,
             };
             self.observer

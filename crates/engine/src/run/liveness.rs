@@ -234,7 +234,7 @@ impl Run {
     }
 
     /// Such a leader sends every empty replica back to the zero checkpoint, so nothing is committed and no listener loads it.
-    fn offers_zero_checkpoint(&self) -> bool {
+    pub(super) fn offers_zero_checkpoint(&self) -> bool {
         self.processes().any(|node| {
             node.has_controller()
                 && node.rules().raft.zero_checkpoint_offer == ZeroCheckpointOffer::Offered

@@ -49,7 +49,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::ABORTED_RECORDS).symptoms(&[DIVERGED_METADATA]).exits(&[Exit::Replay]),
     bug(Bug::KAFKA_14104).symptoms(&[DIVERGED_METADATA]).exits(&[Exit::Replay]),
     bug(Bug::KAFKA_14275).symptoms(&[DIVERGED_METADATA]).exits(&[Exit::Replay]),
-    bug(Bug::KAFKA_14618).symptoms(&[DIVERGED_METADATA, &[SnapshotEpoch]]).exits(&[Exit::Replay]),
+    bug(Bug::KAFKA_14618).symptoms(&[DIVERGED_METADATA, &[SnapshotEpoch, SnapshotOverdue]]).exits(&[Exit::Replay]),
     bug(Bug::KAFKA_14894).symptoms(&[DIVERGED_METADATA, &[NodeBehind]]).exits(&[Exit::Replay]),
     bug(Bug::CLOCK_GOES_BACK).symptoms(&[&[ClockBehind, SlowRetry]]),
     bug(Bug::FORGOTTEN_TRANSACTION).exits(&[Exit::Transaction]),
@@ -89,7 +89,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_14238).symptoms(&[&[LogStartUncovered]]).exits(&[Exit::DamagedFile]),
     bug(Bug::KAFKA_14240).symptoms(&[&[LogStartUncovered]]).exits(&[Exit::DamagedFile]),
     bug(Bug::KAFKA_14857).exits(&[Exit::NoMetadataVersion]),
-    bug(Bug::KAFKA_15389).exits(&[Exit::NoMetadataVersion]),
+    bug(Bug::KAFKA_15389).symptoms(&[&[SnapshotOverdue]]).exits(&[Exit::NoMetadataVersion]),
     bug(Bug::KAFKA_15312).symptoms(&[DIVERGED_METADATA, &[LogStartUncovered, VotersNotStored]])
         .exits(&[Exit::DamagedFile, Exit::Controller, Exit::NoMetadataVersion]),
     bug(Bug::KAFKA_15345).symptoms(&[&[Contract]]),
@@ -117,7 +117,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_20247).symptoms(&[&[NodeBehind, NoProgress]]).signatures(&[PrefixIf("LIVE-3/node-behind", UnregisteredController)]),
     bug(Bug::KAFKA_20380).symptoms(&[&[NodeBehind, NoProgress]]),
     bug(Bug::KAFKA_14300).symptoms(&[&[SnapshotOverdue]]),
-    bug(Bug::KAFKA_15076).symptoms(&[&[ListenerSkipsSnapshot, OtherBootstrapSource]]),
+    bug(Bug::KAFKA_15076).symptoms(&[&[ListenerSkipsSnapshot, OtherBootstrapSource, FormattedRecordLost]]),
     bug(Bug::KAFKA_15078).symptoms(&[&[ReplicaSkipsSnapshot]]),
     bug(Bug::KAFKA_17304).symptoms(&[&[UnexpectedError]]),
     bug(Bug::STALE_DIRECTORY_INDEX).symptoms(&[&[UnexpectedError]])
