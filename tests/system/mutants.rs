@@ -97,7 +97,7 @@ mod random_runs {
         for mutant in &searched_mutants() {
             let name = mutant.name();
             let Some(hit) = &searches[name].median else {
-                unfound.push(*mutant);
+                unfound.push(name);
                 continue;
             };
             assert_eq!(
@@ -107,11 +107,13 @@ mod random_runs {
             );
         }
         // Only their stored scenarios detect these.
+        unfound.sort_unstable();
         assert_eq!(
             unfound,
             [
-                Mutant::LogDroppedBeforeDownloadIsSafe,
-                Mutant::CommitAfterTruncation
+                "MUTANT-COMMIT-AFTER-TRUNCATION",
+                "MUTANT-CRASH-COUNTS-AS-CLEAN",
+                "MUTANT-LOG-DROPPED-BEFORE-DOWNLOAD-IS-SAFE"
             ]
         );
     }
