@@ -62,7 +62,8 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
                 .collect()
         };
         let mut output = run_line(&line);
-        if causes(&output).is_empty() {
+        let without_mutant = run_line(&line.replace(&format!(" --with {name}"), ""));
+        if causes(&output).is_empty() || causes(&output) == causes(&without_mutant) {
             // A known bug changed the schedule and masked the mutant. Retry with known bugs disabled.
             output = run_line(&format!("{line} --new-only"));
         }
