@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 
 use determinism::java::HashTable;
-use records::Float64;
 use records::metadata::{ClientQuotaRecord, EntityData, VersionedRecord};
 
 use crate::api_error::{ApiError, ErrorCode};
@@ -68,17 +67,13 @@ fn quota_records(
     let keys = allowed_keys(entity)?;
     let parts = entity.iter().map(|(kind, name)| (kind.as_str(), name));
     let parts = JavaMap::from_entries(HashTable::with_capacity(3), parts).into_ordered();
-    let quotas = view.image().client_quotas().iter();
-    let current_values: BTreeMap<&str, Float64> = quotas
-        .filter(|(quota_entity, ..)| quota_entity.iter().eq(entity))
-        .map(|(_, key, value)| (key, value))
-        .collect();
+    let quotas = view.image().client_quotas();
     let mut records = Vec::new();
     for (key, value) in new_values {
         if let Some(value) = value {
             check_value(keys, key, value.get())?;
         }
-        if current_values.get(key) != value.as_ref() {
+        if quotas.get(entity.clone().into_iter().collect(), key) != value {
             let parts = parts.iter().map(|&(kind, name)| EntityData {
                 entity_type: kind.to_owned(),
                 entity_name: name.clone(),
