@@ -17,7 +17,7 @@ pub struct PartitionStates<'a> {
 }
 
 impl<'a> PartitionStates<'a> {
-    /// Like [`Self::of`], for a modelled or a real process.
+    /// The partitions in the committed metadata of this process, which can be modelled or real.
     pub fn of_process(run: &'a Run, node: NodeView<'a>) -> Self {
         PartitionStates { run, node }
     }
