@@ -71,7 +71,7 @@ fn the_counts_equal_their_sources() {
 fn speeds_and_build_times_match_the_measurements() {
     let number = |path: &str, pattern: &str| extract_value(path, pattern).parse::<f64>().unwrap();
     let speedup_pattern =
-        |workload: &str| format!(r"\| `{workload}` (?:\|[^|]*){{5}}\| ([\d,]+) \|");
+        |workload: &str| format!(r"\| `{workload}` (?:\|[^|]*){{4}}\| ([\d,]+) \|");
     for (pattern, source) in [
         (r"about ([\d,]+) times faster", speedup_pattern("idle3")),
         (r"about ([\d,]+) times under", speedup_pattern("chaos3")),

@@ -88,7 +88,7 @@ pub struct SweepTrial {
     pub outcome: Option<ScenarioOutcome>,
     /// The scenario with the fault and with [`Self::recovery`].
     pub scenario: Scenario,
-    /// The commands that schedule the fault. The node's restart time can differ from that in [`SweepPoint::commands`].
+    /// The commands that schedule the fault.
     pub fault: Vec<Command>,
     /// The commands that wait for the recovery.
     pub recovery: Vec<Command>,
