@@ -147,7 +147,7 @@ def comparable(commands: list[Json]) -> str:
     """What the commands do. The tag in the names of backups changes with every input."""
     keys = "node", "action", "shell", "release", "until", "nodes"
     text = json.dumps([[command.get(key) or None for key in keys] for command in commands])
-    tag = re.search(r"\bbackup-([0-9a-f]{6,})\b", text)
+    tag = re.search(r"\b(?:backup|add)-([0-9a-f]{6,})\b", text)
     return text.replace(tag[1], "TAG") if tag else text
 
 

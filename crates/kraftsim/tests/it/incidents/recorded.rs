@@ -64,7 +64,7 @@ fn normalized_commands(procedure: &Value) -> String {
         ["node", "action", "shell", "release", "until", "nodes"].map(|key| &command[key])
     });
     let text = json!(normalized_commands.collect::<Vec<_>>()).to_string();
-    let tag = ["backup-", "elect-"]
+    let tag = ["backup-", "elect-", "> add-"]
         .iter()
         .find_map(|name| Some(&text.split_once(name)?.1[..8]));
     tag.map_or(text.clone(), |tag| text.replace(tag, "TAG"))
