@@ -7,6 +7,8 @@ use records::control::ControlRecord;
 use super::batch::batch_lines;
 
 const MAX_LISTED_RECORDS: usize = 8;
+/// The order in which `meta.properties` is shown. That in the file depends on the version of Java, which must not change a transcript.
+const META_KEYS: [&str; 4] = ["node.id=", "directory.id=", "version=", "cluster.id="];
 
 /// Describes the content of a file in a controller's directory on one line. `name` is its path or its file name.
 pub fn file(name: &str, content: &Bytes) -> String {
@@ -129,7 +131,12 @@ fn describe_text(content: &Bytes) -> String {
             let lines = text
                 .lines()
                 .filter(|line| !line.starts_with('#') && !line.is_empty());
-            lines.collect::<Vec<_>>().join(", ")
+            let mut lines: Vec<&str> = lines.collect();
+            let position = |line: &&str| META_KEYS.iter().position(|key| line.starts_with(key));
+            if lines.iter().all(|line| position(line).is_some()) {
+                lines.sort_by_key(position);
+            }
+            lines.join(", ")
         }
         Err(error) => format!(
             "{} bytes; damaged: byte {} is not text",
@@ -196,6 +203,8 @@ mod tests {
     fn text_files_are_shown_without_comments() {
         let content = Bytes::from_static(b"#Thu\nnode.id=1\nversion=1\n");
         assert_eq!(file("meta.properties", &content), "node.id=1, version=1");
+        let sorted = Bytes::from_static(b"cluster.id=a\nnode.id=1\n");
+        assert_eq!(file("meta.properties", &sorted), "node.id=1, cluster.id=a");
         assert!(file("meta.properties", &Bytes::from_static(b"a\xff")).contains("byte 1"));
     }
 }
