@@ -114,22 +114,26 @@ fn paths_that_follow_the_checklist_hit_no_bug_that_it_avoids() {
     let precautions = Precaution::ALL.map(|(precaution, _)| precaution);
     for from in [V3_9_2, V4_3_1] {
         let generator = Generator::new([from], [V4_4_0]).latest();
-        let remaining = (1..=count).into_par_iter().filter_map(|seed| {
-            let path = generator
-                .generate(seed)
-                .unwrap()
-                .with_precautions(precautions);
-            let verdict = Checker::accepting_known_hazards().verdict(&path).unwrap();
-            let mut names = verdict.hazards().into_iter().map(|hazard| hazard.name);
-            let name = names.find(|name| Precaution::against(name).is_some());
-            let new = || {
-                verdict
-                    .judgement
-                    .first_failure()
-                    .map(|entry| entry.violation.to_string())
-            };
-            Some((seed, name.map(str::to_owned).or_else(new)?))
-        });
+        // Paths 106 and 538 retire a controller at a level without registrations.
+        let remaining = (1..=count)
+            .into_par_iter()
+            .chain([106, 538])
+            .filter_map(|seed| {
+                let path = generator
+                    .generate(seed)
+                    .unwrap()
+                    .with_precautions(precautions);
+                let verdict = Checker::accepting_known_hazards().verdict(&path).unwrap();
+                let mut names = verdict.hazards().into_iter().map(|hazard| hazard.name);
+                let name = names.find(|name| Precaution::against(name).is_some());
+                let new = || {
+                    verdict
+                        .judgement
+                        .first_failure()
+                        .map(|entry| entry.violation.to_string())
+                };
+                Some((seed, name.map(str::to_owned).or_else(new)?))
+            });
         assert_eq!(remaining.collect::<Vec<_>>(), [], "from {from}");
     }
 }

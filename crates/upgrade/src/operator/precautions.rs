@@ -34,7 +34,7 @@ impl Operator<'_> {
         if self.takes(Precaution::WaitBeforeDynamicQuorum) && self.changes(KRAFT_VERSION) {
             self.cluster.run_for(Time::from_secs(60));
         }
-        if self.takes(Precaution::RenewRetiredControllers) {
+        if self.takes(Precaution::RenewRetiredControllers) && self.has_registered_controllers() {
             let (members, all) = (
                 self.goal.nodes(),
                 (1..).take(self.goal.highest_controller_id),
@@ -49,6 +49,13 @@ impl Operator<'_> {
             }
         }
         Some(())
+    }
+
+    /// Below 3.7-IV0, no controller is registered, so a retired one blocks nothing.
+    fn has_registered_controllers(&self) -> bool {
+        let machines = self.cluster.run.world().machines();
+        let mut nodes = machines.filter_map(world::Machine::process);
+        nodes.any(|node| node.image().cluster().controllers().next().is_some())
     }
 
     /// Whether the step gives this feature another level.
