@@ -30,7 +30,7 @@ impl Run {
             .flat_map(invariants::CommittedBatch::metadata)
     }
 
-    pub(crate) fn processes(&self) -> impl Iterator<Item = NodeView<'_>> {
+    pub fn processes(&self) -> impl Iterator<Item = NodeView<'_>> {
         self.world.machines().filter_map(Machine::process)
     }
 

@@ -53,8 +53,7 @@ impl Operator<'_> {
 
     /// Below 3.7-IV0, no controller is registered, so a retired one blocks nothing.
     fn has_registered_controllers(&self) -> bool {
-        let machines = self.cluster.run.world().machines();
-        let mut nodes = machines.filter_map(world::Machine::process);
+        let mut nodes = self.cluster.run.processes();
         nodes.any(|node| node.image().cluster().controllers().next().is_some())
     }
 
@@ -67,7 +66,7 @@ impl Operator<'_> {
     fn await_snapshots(&mut self) {
         let offset = self.cluster.run.high_watermark();
         self.cluster.run_until(TIMEOUT, |run| {
-            let mut nodes = run.world().machines().filter_map(world::Machine::process);
+            let mut nodes = run.processes();
             nodes.all(|node| {
                 node.latest_snapshot()
                     .is_some_and(|snapshot| snapshot.offset >= offset)
