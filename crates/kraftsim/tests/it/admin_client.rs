@@ -1,16 +1,17 @@
 //! `admin` waits, retries and gives up as Kafka's admin client does, and `stable` waits for what a request needs.
 
-use engine::playback::{History, Options, run};
+use engine::playback::History;
 use kraftsim::{Cluster, EventData, QuorumKind, Release, ScenarioOutcome};
 use scenario::{check, parse};
+
+use crate::workdir::STABLE_QUORUM;
 
 const STATIC: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart all\nrun until stable\n";
 const DYNAMIC: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nobservers 4\nformat 1 2 3 initial-controllers\n\
                        format 4 no-initial-controllers\nstart all\nrun until stable\n";
 
 fn play(text: &str) -> ScenarioOutcome {
-    let scenario = parse(&format!("{text}\n")).unwrap();
-    run(&scenario, &Options::default(), &mut |_| Err(String::new())).unwrap()
+    kraftsim::play(&format!("{text}\n")).unwrap()
 }
 
 fn passes(outcome: &ScenarioOutcome) -> bool {
@@ -27,14 +28,24 @@ fn responses(text: &str) -> Vec<&'static str> {
         outcome.failures,
         outcome.violations
     );
-    let codes = outcome
-        .journal
-        .iter()
-        .filter_map(|entry| match &entry.data {
-            EventData::Response(_, code) => Some(code.name),
-            _ => None,
-        });
+    codes(&outcome)
+}
+
+fn codes(outcome: &ScenarioOutcome) -> Vec<&'static str> {
+    let entries = outcome.journal.iter();
+    let codes = entries.filter_map(|entry| match &entry.data {
+        EventData::Response(_, code) => Some(code.name),
+        _ => None,
+    });
     codes.collect()
+}
+
+/// Asserts that a scenario passes, and that it ends with a lost response and a retry that gets `error`.
+#[track_caller]
+fn assert_retried(text: &str, error: &str) {
+    let codes = responses(text);
+    let is_retried = codes.ends_with(&["NETWORK_EXCEPTION", error]);
+    assert!(is_retried, "{text}: {codes:?}");
 }
 
 #[test]
@@ -58,11 +69,10 @@ fn the_standard_upgrade_needs_no_sleep() {
 #[test]
 fn a_request_follows_the_leader() {
     for fault in ["crash leader", "isolate leader", "pause leader"] {
-        let header = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
         let request =
             "admin set-credential alice SCRAM-SHA-256\nexpect requests-completed and response NONE";
         let codes = responses(&format!(
-            "{header}{fault}\n{request}\nrun until stable\nexpect scram-user alice"
+            "{STABLE_QUORUM}{fault}\n{request}\nrun until stable\nexpect scram-user alice"
         ));
         assert_eq!(
             codes.len() > 1,
@@ -141,7 +151,7 @@ fn a_retry_means_the_same_node() {
 
 #[test]
 fn the_client_gives_up_after_a_minute() {
-    let lost = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\ncrash followers\n";
+    let lost = &format!("{STABLE_QUORUM}crash followers\n");
     let before = play(lost).simulated;
     for (prefix, should_pass) in [("", false), ("refused ", false), ("try ", true)] {
         let outcome = play(&format!(
@@ -219,8 +229,9 @@ fn a_leader_that_cannot_last_is_never_stable() {
 
 #[test]
 fn the_debugger_replays_a_request_that_timed_out() {
-    let text = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\npause leader\n\
-                admin set-credential alice SCRAM-SHA-256\nexpect response NONE\n";
+    let text = &format!(
+        "{STABLE_QUORUM}pause leader\nadmin set-credential alice SCRAM-SHA-256\nexpect response NONE\n"
+    );
     let history = History::of(&parse(text).unwrap(), &mut |_| Err(String::new())).unwrap();
     let outcome = history.outcome();
     let stops = history.stops().iter().enumerate();
@@ -267,10 +278,9 @@ fn a_request_that_passes_has_made_its_own_change_despite_a_rival() {
                 );
                 let text = format!("{header}{preparation}{fault}\ntry {rival}\nadmin {request}");
                 let outcome = play(&text);
-                let mut entries = outcome.journal.iter();
                 if passes(&outcome) {
                     responses(&format!("{text}\nrun until {effect} within 100ms"));
-                } else if entries.any(|entry| matches!(entry.data, EventData::Response(_, code) if code.name == "NOT_CONTROLLER")) {
+                } else if codes(&outcome).contains(&"NOT_CONTROLLER") {
                     refusal_count += 1;
                 }
             }
@@ -358,11 +368,8 @@ fn a_retry_accepts_its_own_change_of_each_item() {
         ),
     ] {
         let start = with_lost_response(preparation, effect);
-        let codes = responses(&format!("{start}admin {request}\nexpect response NONE"));
-        assert!(
-            codes.ends_with(&["NETWORK_EXCEPTION", error]),
-            "{request}: {codes:?}"
-        );
+        let text = format!("{start}admin {request}\nexpect response NONE");
+        assert_retried(&text, error);
     }
 }
 
@@ -377,13 +384,8 @@ fn an_own_change_does_not_excuse_the_refusal_of_another_item() {
             "INVALID_REPLICATION_FACTOR",
         ),
     ] {
-        let codes = responses(&format!(
-            "{start}refused admin {request}\nexpect response {error}"
-        ));
-        assert!(
-            codes.ends_with(&["NETWORK_EXCEPTION", "TOPIC_ALREADY_EXISTS"]),
-            "{request}: {codes:?}"
-        );
+        let text = format!("{start}refused admin {request}\nexpect response {error}");
+        assert_retried(&text, "TOPIC_ALREADY_EXISTS");
     }
     // The message must name the topic that is to blame.
     let outcome = play(&format!("{start}admin create-topic c and create-topic a"));
@@ -397,11 +399,8 @@ fn an_own_change_does_not_excuse_the_refusal_of_another_item() {
 #[test]
 fn an_item_that_another_client_has_made_stays_refused() {
     let start = with_lost_response("", "topic c");
-    let codes = responses(&format!(
+    let text = format!(
         "{start}try create-topic d\nrefused admin create-topic c and create-topic d\nexpect response TOPIC_ALREADY_EXISTS"
-    ));
-    assert!(
-        codes.ends_with(&["NETWORK_EXCEPTION", "TOPIC_ALREADY_EXISTS"]),
-        "{codes:?}"
     );
+    assert_retried(&text, "TOPIC_ALREADY_EXISTS");
 }

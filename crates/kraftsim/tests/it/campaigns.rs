@@ -21,12 +21,10 @@ fn a_terminated_shard_can_be_resumed() {
     }
     dir.shell(&format!("kill {}", child.id()));
     assert_eq!(child.wait().unwrap().code(), Some(130));
-    let merge = || dir.run("merge shard --json");
-    assert!(String::from_utf8_lossy(&merge().stderr).contains("unfinished"));
+    let merge = "merge shard --json";
+    assert!(dir.stderr(merge).contains("unfinished"));
     dir.run_ok(&shard);
-    let unsharded = dir.run(&format!("{campaign} --json"));
-    let [merged, unsharded] = [merge(), unsharded].map(|output| String::from_utf8(output.stdout));
-    assert_eq!(merged, unsharded);
+    assert_eq!(dir.stdout(merge), dir.stdout(&format!("{campaign} --json")));
 }
 
 #[test]

@@ -1,11 +1,11 @@
 //! Checks the table in docs/findings/README.md that shows what happens when any subset of three voters loses its metadata log.
 #![cfg(feature = "full-tests")]
 
-use std::fs;
-
 use invariants::SourceKind;
 use itertools::Itertools as _;
 use kraftsim::{NodeId, Release, judge, play, rule_set};
+
+use crate::workdir::repo_file;
 
 const LOG: &str = "__cluster_metadata-0";
 const ZERO_CHECKPOINT: &str = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
@@ -45,12 +45,8 @@ impl Impact {
     }
 }
 
-fn read(path: &str) -> String {
-    fs::read_to_string(format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
-}
-
 fn load_rule_set(name: &str) -> Release {
-    rule_set(&read(&format!("simulations/deletion/{name}.toml"))).unwrap()
+    rule_set(&repo_file(&format!("simulations/deletion/{name}.toml"))).unwrap()
 }
 
 /// Deletes the metadata log of the nodes in `lost_ids`, restarts the cluster and classifies the result. The nodes in `first_ids`
@@ -100,32 +96,22 @@ fn simulate_loss(
     );
     let outcome = play(&text).unwrap();
     assert!(outcome.ineffective.is_empty(), "{text}");
-    let bootstrap_count = |source| {
-        outcome
-            .activations
-            .iter()
-            .filter(|row| row.source == source)
-            .count()
-    };
+    let sources = || outcome.activations.iter().map(|row| row.source);
+    let bootstrap_count = |kind| sources().filter(|source| *source == kind).count();
+    let mut violations = outcome.violations.iter();
     if bootstrap_count(SourceKind::Default) > 0 {
         Impact::ResetToDefault
     } else if bootstrap_count(SourceKind::LegacyFile) > 1 {
         Impact::ResetToFile
-    } else if outcome
-        .violations
-        .iter()
-        .any(|violation| violation.id == "LOG-1")
-    {
+    } else if violations.any(|violation| violation.id == "LOG-1") {
         Impact::EmptyLeader
     } else {
         let first_failure = outcome.failures.first();
         match first_failure.map(|failure| &text[failure.span.clone()]) {
             None => Impact::Recovered,
             Some("expect same-image all") => {
-                assert_eq!(
-                    outcome.bootstrap.exited,
-                    [NodeId(lost_ids.parse().unwrap())]
-                );
+                let lost = NodeId(lost_ids.parse().unwrap());
+                assert_eq!(outcome.bootstrap.exited, [lost]);
                 Impact::VoterDown
             }
             Some(line) => {
@@ -138,7 +124,7 @@ fn simulate_loss(
 
 #[test]
 fn the_manual_lists_the_worst_impact_for_every_subset() {
-    let manual = read("docs/findings/README.md");
+    let manual = repo_file("docs/findings/README.md");
     let seed_count = crate::tier::by_tier(1, 1, 10);
     let releases = [
         Release::V4_4_0,

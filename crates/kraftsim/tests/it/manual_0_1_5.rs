@@ -21,12 +21,10 @@ mod scenario;
 #[path = "../../../../tests/inputs/manual-0.1.5/programs/upgrade_property.rs"]
 mod upgrade_property;
 
-use std::fs;
-
 use serde_json::Value;
 
-use crate::stored_files::{files_of, output};
-use crate::workdir::{Workdir, assert_contains, list, repo_root};
+use crate::stored_files::files_of;
+use crate::workdir::{Workdir, list, repo_file, repo_root};
 
 /// The parts of command lines that are refused, each with what the error must name instead.
 const BREAKS: [(&str, &str); 5] = [
@@ -43,7 +41,7 @@ const PROFILES: &str = "latest bootstrap quorum membership brokers combined setu
     chaos3 swarm disk snapshot tiny calm";
 
 fn read(name: &str) -> String {
-    fs::read_to_string(repo_root().join("tests/inputs/manual-0.1.5").join(name)).unwrap()
+    repo_file(&format!("tests/inputs/manual-0.1.5/{name}"))
 }
 
 fn is_break(line: &str) -> bool {
@@ -66,9 +64,7 @@ fn the_programs_pass() {
 #[test]
 fn each_break_is_an_error_that_says_what_to_do() {
     for (line, advice) in BREAKS {
-        let (status, text) = output(&Workdir::new(), line);
-        assert_eq!(status, 2, "{line}: {text}");
-        assert_contains(&text, advice);
+        Workdir::new().expect(line, 2, &[advice]);
     }
 }
 
@@ -97,10 +93,7 @@ fn every_name_is_known() {
     for line in read("names.txt").lines() {
         let (kind, names) = line.split_once(' ').unwrap();
         for name in names.split(' ') {
-            assert!(
-                list(&index[kind]).iter().any(|known| known == name),
-                "{kind}: {name}"
-            );
+            assert!(list(&index[kind]).contains(&name.into()), "{kind}: {name}");
         }
     }
     for name in PROFILES.split(' ') {
@@ -156,19 +149,12 @@ fn no_command_line_is_bad_input() {
     // Later lines need the file of this one, so it gets its upgrade step.
     let commands = read("commands.txt").replace("--seeds 448", "--seed 448");
     for line in commands.lines().filter(|line| !is_break(line)) {
-        let plain = line
-            .split(" < ")
-            .next()
-            .unwrap()
-            .replace("$release", "4.4.0");
+        let without_input = line.split(" < ").next().unwrap();
+        let plain = without_input.replace("$release", "4.4.0");
         let words = shlex::split(&plain.replace("-on-*", "-on-4.4.0")).unwrap();
         if !is_only_parsed(line) {
-            let mut command = std::process::Command::new(crate::workdir::PROGRAM);
-            let result = command
-                .args(&shortened(words)[1..])
-                .current_dir(files.path())
-                .output()
-                .unwrap();
+            let words = shortened(words);
+            let result = files.command("").args(&words[1..]).output().unwrap();
             assert!(
                 matches!(result.status.code(), Some(0 | 1))
                     // Seeds have other runs, and a shortened search has few, so they may not reach a changed rule or an injected bug.
@@ -203,10 +189,8 @@ fn has_path(value: &Value, path: &[&str]) -> bool {
 fn each_command_prints_its_json_keys() {
     let (files, text) = (files_of("0.1.5"), read("json-keys.txt"));
     // The changelog has this step for a file without a version and a transcript.
-    files.write(
-        "small.scenario",
-        format!("version 1\n{}", files.read("small.scenario")),
-    );
+    let versioned = format!("version 1\n{}", files.read("small.scenario"));
+    files.write("small.scenario", versioned);
     let (mut command, mut document, mut missing) = ("", Value::Null, Vec::new());
     for line in text.lines() {
         match line.strip_prefix("  ") {

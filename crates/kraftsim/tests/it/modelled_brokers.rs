@@ -4,11 +4,8 @@
 use crate::workdir::{Workdir, assert_contains};
 
 fn run_with_broker(commands: &str) -> Workdir {
-    let dir = Workdir::new();
     let start = "version 4\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until stable\n";
-    dir.write("a.scenario", format!("{start}{commands}"));
-    dir.run_ok("run a.scenario --keep kept");
-    dir
+    Workdir::after(&format!("{start}{commands}"))
 }
 
 #[test]

@@ -2,8 +2,6 @@
 //! nodes if timing alone can explain it. The tests use simulated nodes, so they need no JVM.
 #![cfg(feature = "full-tests")]
 
-use std::fs;
-
 use engine::playback::{Mismatch, Options, run};
 use scenario::{Scenario, parse};
 
@@ -12,8 +10,8 @@ fn no_files(_: &str) -> Result<engine::playback::Files, String> {
 }
 
 fn load_scenario(name: &str) -> Scenario {
-    let path = crate::workdir::repo_root().join(format!("simulations/{name}.scenario"));
-    parse(&fs::read_to_string(path).unwrap()).unwrap()
+    let text = crate::workdir::repo_file(&format!("simulations/{name}.scenario"));
+    parse(&text).unwrap()
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::workdir::{Workdir, list, repo_root};
+use crate::workdir::{Workdir, column, list};
 
 const MY_RULE_SET: &str = "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
 /// Prepares a disk with a legacy bootstrap.checkpoint and a zero checkpoint (the snapshot at offset 0). Only the latter has user alice.
@@ -14,39 +14,28 @@ const BOTH_FILES: &str = "version 2\ncontrollers 1\nformat 1 with 4.3.1 metadata
 const START: &str = "start 1\nrun 3s\n";
 
 /// A working directory with the rule set `my.toml`, two scenarios that a test may replace, and a link to the repository's `simulations`.
-struct Folder(Workdir);
-
-impl Folder {
-    fn new(files: &[(&str, &str)]) -> Self {
-        let folder = Folder(Workdir::new());
-        let simulations = repo_root().join("simulations");
-        std::os::unix::fs::symlink(simulations, folder.0.join("simulations")).unwrap();
-        folder.0.write("my.toml", MY_RULE_SET);
-        folder.0.write("state.scenario", BOTH_FILES);
-        folder.0.write("a.scenario", format!("{BOTH_FILES}{START}"));
-        for (name, text) in files {
-            let path = folder.0.join(name);
-            fs::create_dir_all(path.parent().unwrap()).unwrap();
-            fs::write(path, text).unwrap();
-        }
-        folder
+fn folder(files: &[(&str, &str)]) -> Workdir {
+    let folder = Workdir::with_examples();
+    fs::create_dir(folder.join("sub")).unwrap();
+    folder.write("my.toml", MY_RULE_SET);
+    folder.write("state.scenario", BOTH_FILES);
+    folder.write("a.scenario", format!("{BOTH_FILES}{START}"));
+    for (name, text) in files {
+        folder.write(name, text);
     }
+    folder
+}
 
+impl Workdir {
     /// Runs a command with `--json`, and returns its exit status and its JSON output, which is null if there is none.
-    fn run(&self, line: &str) -> (i32, Value) {
-        let arguments = shlex::split(line.trim_start_matches("kraftsim ")).unwrap();
-        let mut command = self.0.command(&arguments[0]);
-        let output = command
-            .args(&arguments[1..])
-            .arg("--json")
-            .output()
-            .unwrap();
+    fn status_and_json(&self, line: &str) -> (i32, Value) {
+        let output = self.run(&format!("{line} --json"));
         let document = serde_json::from_slice(&output.stdout).unwrap_or_default();
         (output.status.code().unwrap(), document)
     }
 
     fn outcome(&self, line: &str) -> Value {
-        self.run(line).1["scenarios"][0]["outcome"].clone()
+        self.json(line)["scenarios"][0]["outcome"].take()
     }
 }
 
@@ -57,7 +46,7 @@ fn loses_alice(outcome: &Value) -> bool {
 #[test]
 fn every_way_to_select_a_rule_set_gives_the_same_outcome() {
     let scenario = format!("{BOTH_FILES}start 1 on ../my.toml\nrun 3s\nexpect violation BOOT-4\n");
-    let folder = Folder::new(&[("sub/b.scenario", &scenario)]);
+    let folder = folder(&[("sub/b.scenario", &scenario)]);
     assert!(!loses_alice(&folder.outcome("run a.scenario")));
     let expected = folder.outcome("run sub/b.scenario");
     assert!(loses_alice(&expected) && expected["bootstrap_source"] == "legacy-file");
@@ -69,11 +58,10 @@ fn every_way_to_select_a_rule_set_gives_the_same_outcome() {
     ] {
         let outcome = folder.outcome(&format!("run a.scenario {options}"));
         assert_eq!(outcome, expected, "{options}");
-        let (status, _) = folder.run(&format!("run a.scenario {options}"));
-        assert_eq!(status, 1, "{options}");
+        folder.expect(&format!("run a.scenario {options} --json"), 1, &[]);
     }
-    assert_eq!(folder.run("run sub/b.scenario --bless").0, 0);
-    let blessed_text = folder.0.read("sub/b.scenario");
+    folder.run_ok("run sub/b.scenario --bless --json");
+    let blessed_text = folder.read("sub/b.scenario");
     assert!(blessed_text.contains("start 1 on ../my.toml\n| "));
 }
 
@@ -85,7 +73,7 @@ fn a_stale_credential_is_reported_as_replacing_the_formatted_one() {
             "4.3.1 metadata-version 4.0-IV3 scram alice",
         )
         .replace("4.4.0 scram", "4.4.0 metadata-version 4.0-IV3 scram");
-    let folder = Folder::new(&[("a.scenario", &format!("{formats}{START}"))]);
+    let folder = folder(&[("a.scenario", &format!("{formats}{START}"))]);
     assert_eq!(folder.outcome("run a.scenario")["replaced"], json!([]));
     assert_eq!(
         folder.outcome("run a.scenario --kafka my.toml")["replaced"][0]["formatted"],
@@ -96,24 +84,21 @@ fn a_stale_credential_is_reported_as_replacing_the_formatted_one() {
 #[test]
 fn each_outcome_has_a_command_that_reproduces_it() {
     let three_nodes = "version 2\ncontrollers 1 2 3\nformat 1 2 scram alice\nformat 3 scram bob\nstart all\nrun 5s\n";
-    let folder = Folder::new(&[("three.scenario", three_nodes)]);
-    let schedules = folder.run("run three.scenario --seeds 12").1["scenarios"][0]["seeds"].clone();
+    let folder = folder(&[("three.scenario", three_nodes)]);
+    let schedules = folder.run_result("three.scenario --seeds 12")["seeds"].take();
     let commands = [
         "sweep a.scenario --only crashes --kafka my.toml",
         "exhaust state.scenario --drops 0 --rule both_files=LegacyFile",
         "exhaust state.scenario --rule both_files=Refused",
     ];
     assert_eq!(schedules["outcomes"].as_array().unwrap().len(), 2);
-    for document in commands
-        .iter()
-        .map(|line| folder.run(line).1)
-        .chain([schedules])
-    {
+    let documents = commands.map(|line| folder.json(line));
+    for document in documents.into_iter().chain([schedules]) {
         let rows = document["outcomes"].as_array().unwrap();
         assert!(!rows.is_empty());
         for row in rows {
             let rerun_command = row["again"].as_str().unwrap();
-            let rerun = folder.outcome(rerun_command);
+            let rerun = folder.outcome(rerun_command.trim_start_matches("kraftsim "));
             for (key, value) in rerun.as_object().unwrap() {
                 assert_eq!(&row[key], value, "{row}");
             }
@@ -148,9 +133,9 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
     ];
     let mut lossy_count = 0;
     for (state, commands) in states {
-        let folder = Folder::new(&[("a.scenario", &format!("{commands}try {START}"))]);
+        let folder = folder(&[("a.scenario", &format!("{commands}try {START}"))]);
         for release in releases {
-            let matrix = folder.run(&format!("matrix --kafka {release}")).1;
+            let matrix = folder.json(&format!("matrix --kafka {release}"));
             let mut cells = matrix["states"].as_array().unwrap().iter();
             let cell = cells
                 .find(|cell| cell["state"] == state && cell["quorum"] == "static")
@@ -169,16 +154,12 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
 
 #[test]
 fn a_redundant_rule_changes_nothing_and_is_reported() {
-    let folder = Folder::new(&[]);
+    let folder = folder(&[]);
     let redundant_rule = "bootstrap.both_files=ZeroCheckpoint";
     for base in ["3.9.2", "4.3.1"] {
-        let [plain, custom] = [String::new(), format!("+{redundant_rule}")].map(|rules| {
-            folder
-                .run(&format!(
-                    "explore --seeds 1..13 --new-only --no-failures --kafka {base}{rules}"
-                ))
-                .1
-        });
+        let line = format!("explore --seeds 1..13 --new-only --no-failures --kafka {base}");
+        let plain = folder.json(&line);
+        let custom = folder.json(&format!("{line}+{redundant_rule}"));
         assert!(plain["events"].as_u64() > Some(1_000));
         assert_eq!(plain["events"], custom["events"]);
         assert_eq!(plain["messages"], custom["messages"]);
@@ -193,23 +174,23 @@ fn a_redundant_rule_changes_nothing_and_is_reported() {
     ] {
         let line =
             format!("{line} --rule {redundant_rule} --rule legacy_file_deletion=AfterCommit");
-        let unused_rules = &folder.run(&line).1["rules_not_consulted"];
+        let unused_rules = &folder.json(&line)["rules_not_consulted"];
         assert_eq!(*unused_rules, json!([redundant_rule]), "{line}");
     }
 }
 
 #[test]
 fn explore_counts_a_rule_as_consulted_even_if_the_hash_is_unchanged() {
-    let folder = Folder::new(&[]);
+    let folder = folder(&[]);
     let line =
         "explore --profile directories --seeds 17..25 --new-only --no-failures --kafka 4.4.0";
-    let plain = folder.run(line).1;
+    let plain = folder.json(line);
     let mut has_equal_hash = false;
     for rule in [
         "legacy_file_deletion=AfterCommit",
         "default_source=Configured",
     ] {
-        let custom = folder.run(&format!("{line}+{rule}")).1;
+        let custom = folder.json(&format!("{line}+{rule}"));
         has_equal_hash |= custom["hash"] == plain["hash"];
         assert_eq!(custom["rules_not_consulted"], json!([]), "{rule}");
     }
@@ -220,9 +201,8 @@ fn explore_counts_a_rule_as_consulted_even_if_the_hash_is_unchanged() {
 fn exhaust_checks_the_last_expectations_at_the_end_of_every_path() {
     let status = |version: u32, expectation: &str, options: &str| {
         let text = BOTH_FILES.replace("version 2", &format!("version {version}")) + expectation;
-        Folder::new(&[("a.scenario", &text)])
-            .run(&format!("exhaust a.scenario --drops 0 {options}"))
-            .0
+        let line = format!("exhaust a.scenario --drops 0 {options} --json");
+        folder(&[("a.scenario", &text)]).status(&line)
     };
     let expect_alice = "expect records UserScramCredentialRecord 1\n";
     for version in [1, 2] {
@@ -241,10 +221,10 @@ fn the_legacy_file_is_deleted_at_the_configured_stage() {
         let text = format!(
             "version 2\ncontrollers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 200\nformat all with 4.3.1\n{commands}\nexpect file 1:bootstrap.checkpoint\n"
         );
-        let folder = Folder::new(&[("a.scenario", &text)]);
+        let folder = folder(&[("a.scenario", &text)]);
         let line = format!("run a.scenario --with simulations/deletion/{deletion}.toml");
         // If the file stays, the rule has changed nothing, and there is no verdict.
-        let (status, report) = folder.run(&line);
+        let (status, report) = folder.status_and_json(&line);
         assert!(status != 2 || report["doubts"].is_array(), "{report}");
         status != 1
     };
@@ -269,23 +249,24 @@ fn a_written_scenario_needs_no_rule_set_file() {
         format!("{BOTH_FILES}start 1 on my.toml\nrun 3s\nexpect source zero-checkpoint\n");
     let path =
         "version 1\nconfig ../simulations/upgrades/three-controllers/node-1/server.properties\n";
-    let folder = Folder::new(&[
+    let folder = folder(&[
         ("a.scenario", &scenario),
         ("sub/p.path", &format!("{path}new-cluster\non ../my.toml\n")),
     ]);
-    assert_ne!(folder.run("rehearse --path sub/p.path --seeds 1").0, 2);
-    folder.run("shrink a.scenario --write small.scenario");
-    fs::remove_file(folder.0.join("my.toml")).unwrap();
+    let rehearse = "rehearse --path sub/p.path --seeds 1 --json";
+    assert_ne!(folder.status(rehearse), 2);
+    folder.run("shrink a.scenario --write small.scenario --json");
+    fs::remove_file(folder.join("my.toml")).unwrap();
     assert_eq!(
         folder.outcome("run small.scenario")["bootstrap_source"],
         "legacy-file"
     );
-    assert_eq!(folder.run("run a.scenario").0, 2);
+    assert_eq!(folder.status("run a.scenario --json"), 2);
 }
 
 #[test]
 fn every_command_rejects_invalid_rules() {
-    let folder = Folder::new(&[("bad.toml", &MY_RULE_SET.replace("4.4.0", "4.0.0"))]);
+    let folder = folder(&[("bad.toml", &MY_RULE_SET.replace("4.4.0", "4.0.0"))]);
     let rehearse = "rehearse --path simulations/upgrades/to-4.4.path";
     for command in [
         "run a.scenario",
@@ -301,21 +282,15 @@ fn every_command_rejects_invalid_rules() {
             "--rule both_files=Newer",
             "--rule listener.zero_checkpoint=LoadSnapshot",
         ] {
-            let (status, _) = folder.run(&format!("{command} {options}"));
-            assert_eq!(status, 2, "{command} {options}");
+            folder.expect(&format!("{command} {options} --json"), 2, &[]);
         }
     }
 }
 
 #[test]
 fn explain_lists_only_the_rules_that_differ() {
-    let folder = Folder::new(&[]);
-    let rules = |line: &str| -> Vec<Value> {
-        list(&folder.run(line).1["rules"])
-            .iter()
-            .map(|change| change["rule"].clone())
-            .collect()
-    };
+    let folder = folder(&[]);
+    let rules = |line| list(&column(&folder.json(line)["rules"], "/rule")).to_vec();
     assert_eq!(rules("explain 4.4.0 my.toml"), ["bootstrap.both_files"]);
     assert_eq!(rules("explain 4.4.0 4.4.0"), [""; 0]);
     assert!(rules("explain KIP-1170").contains(&json!("bootstrap.legacy_file_deletion")));
@@ -325,9 +300,10 @@ fn explain_lists_only_the_rules_that_differ() {
 /// Checks the table on legacy file deletion in docs/findings/README.md, except for its crash cases.
 #[test]
 fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
-    let folder = Folder::new(&[]);
+    let folder = folder(&[]);
     let affected_scenarios = |options: &str| -> Vec<(String, bool)> {
-        let (status, document) = folder.run(&format!("run simulations/deletion {options}"));
+        let (status, document) =
+            folder.status_and_json(&format!("run simulations/deletion {options}"));
         // Only a deletion loses the formatted records.
         assert_eq!(status, i32::from(!options.is_empty()));
         let outcomes = list(&document["scenarios"]).iter().filter_map(|scenario| {
@@ -353,59 +329,45 @@ fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
 #[test]
 fn the_outcome_refers_to_the_latest_format() {
     let first = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nformat 1 metadata-version 4.0-IV3 scram alice again\n";
-    let folder = Folder::new(&[
-        ("never.scenario", first),
-        (
-            "older.scenario",
-            &format!("{first}start 1 on 4.2.0\nrun 1s\n"),
-        ),
-    ]);
-    assert_eq!(
-        folder.outcome("run never.scenario")["bootstrap_source"],
-        Value::Null
-    );
+    let older = format!("{first}start 1 on 4.2.0\nrun 1s\n");
+    let folder = folder(&[("never.scenario", first), ("older.scenario", &older)]);
+    assert!(folder.outcome("run never.scenario")["bootstrap_source"].is_null());
     assert!(loses_alice(&folder.outcome("run older.scenario")));
 }
 
 #[test]
 fn a_scenario_written_by_exhaust_reproduces_the_failure_without_the_rule_option() {
-    let folder = Folder::new(&[(
-        "a.scenario",
-        &format!("{BOTH_FILES}expect source zero-checkpoint\nfiles 1\n"),
-    )]);
+    let text = format!("{BOTH_FILES}expect source zero-checkpoint\nfiles 1\n");
+    let folder = folder(&[("a.scenario", &text)]);
     for behaviour in ["Refused", "LegacyFile"] {
-        assert_eq!(folder.run(&format!("exhaust a.scenario --crashes 0 --drops 0 --rule both_files={behaviour} --write {behaviour}.scenario")).0, 1);
-        let (status, rerun) = folder.run(&format!("run {behaviour}.scenario"));
-        assert_eq!(
-            (status, &rerun["scenarios"][0]["only_output_differs"]),
-            (1, &json!(false))
+        let line = format!(
+            "exhaust a.scenario --crashes 0 --drops 0 --rule both_files={behaviour} --write {behaviour}.scenario"
         );
+        assert_eq!(folder.status_and_json(&line).0, 1);
+        let (status, rerun) = folder.status_and_json(&format!("run {behaviour}.scenario"));
+        assert_eq!(status, 1);
+        assert_eq!(rerun["scenarios"][0]["only_output_differs"], false);
     }
 }
 
 #[test]
 fn there_is_no_bootstrap_source_after_all_logs_are_lost() {
     let source_after_loss = |nodes: &str| {
-        let removals: Vec<String> = nodes
-            .chars()
-            .map(|id| format!("remove {id}:__cluster_metadata-0\n"))
-            .collect();
+        let remove = |id| format!("remove {id}:__cluster_metadata-0\n");
+        let removals: String = nodes.chars().map(remove).collect();
         let text = format!(
-            "version 2\ncontrollers 1 2\nformat all with 4.3.1\nstart all\nrun 5s\nstop all\n{}",
-            removals.concat()
+            "version 2\ncontrollers 1 2\nformat all with 4.3.1\nstart all\nrun 5s\nstop all\n{removals}"
         );
-        Folder::new(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
+        folder(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
     };
-    assert_eq!(
-        (source_after_loss("1"), source_after_loss("12")),
-        (json!("legacy-file"), Value::Null)
-    );
+    assert_eq!(source_after_loss("1"), "legacy-file");
+    assert!(source_after_loss("12").is_null());
 }
 
 #[test]
 fn a_sweep_without_runs_does_not_pass() {
-    let folder = Folder::new(&[("a.scenario", &format!("{BOTH_FILES}try start 1\nrun 1s\n"))]);
-    let (status, document) = folder.run("sweep a.scenario --rule both_files=Refused");
+    let folder = folder(&[("a.scenario", &format!("{BOTH_FILES}try start 1\nrun 1s\n"))]);
+    let (status, document) = folder.status_and_json("sweep a.scenario --rule both_files=Refused");
     assert_eq!((status, &document["rules_not_consulted"]), (1, &json!([])));
 }
 
@@ -420,10 +382,8 @@ fn a_log_restored_from_an_earlier_format_has_no_bootstrap_source() {
             run_with_user("bob"),
             run_with_user("alice")
         );
-        Folder::new(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
+        folder(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
     };
-    assert_eq!(
-        (source("alice"), source("bob")),
-        (json!("zero-checkpoint"), Value::Null)
-    );
+    assert_eq!(source("alice"), "zero-checkpoint");
+    assert!(source("bob").is_null());
 }

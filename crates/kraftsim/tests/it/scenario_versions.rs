@@ -1,35 +1,25 @@
 //! Tests how the program and the library read scenarios of earlier versions, and `kraftsim migrate`.
 
-use itertools::Itertools as _;
 use kraftsim::{Cluster, Release};
 
-use crate::workdir::Workdir;
+use crate::common::unwrapped;
+use crate::workdir::{Workdir, assert_contains};
 
 const START_WITH_TOPIC: &str = "format all\nstart all\nrun until unfenced brokers within 30s\n\
                      create-topic t partitions 6 replication-factor 2\nrun 2s\nnever partitions offline at-least 1\n";
 
-/// The exit status of `run`, and what it prints.
-fn run(dir: &Workdir, options: &str) -> (i32, String) {
-    let output = dir.run(format!("run a.scenario {options}").trim_end());
-    let text = String::from_utf8(output.stdout).unwrap();
-    (
-        output.status.code().unwrap(),
-        text.split_whitespace().join(" "),
-    )
-}
+const RUN: &str = "run a.scenario";
 
-fn with_file(text: &str) -> Workdir {
-    let dir = Workdir::new();
-    dir.write("a.scenario", text);
-    dir
+fn hash(dir: &Workdir) -> serde_json::Value {
+    dir.run_result("a.scenario")["hash"].take()
 }
 
 /// Migrates a scenario. Returns the status of `run` before and after that, and the new text.
 fn migrate(text: &str, options: &str) -> ([i32; 2], String) {
-    let dir = with_file(text);
-    let before = run(&dir, "").0;
-    dir.run_ok(format!("migrate a.scenario {options}").trim_end());
-    ([before, run(&dir, "").0], dir.read("a.scenario"))
+    let dir = Workdir::with_scenario(text);
+    let before = dir.status(RUN);
+    dir.run_ok(&format!("migrate a.scenario {options}"));
+    ([before, dir.status(RUN)], dir.read("a.scenario"))
 }
 
 #[test]
@@ -65,9 +55,8 @@ fn a_dead_controller_fails_with_any_version_line_or_none() {
         let text = format!("{version}{lines}");
         assert_eq!(migrate(&text, "").0, [1, 1], "{version}");
         assert_eq!(migrate(&text, "--expect-violations").0, [1, 0], "{version}");
-        let names_migrate = run(&with_file(&text), "")
-            .1
-            .contains("migrate --expect-violations");
+        let output = unwrapped(&Workdir::with_scenario(&text).stdout(RUN));
+        let names_migrate = output.contains("migrate --expect-violations");
         assert_eq!(names_migrate, !version.is_empty());
         assert!(!kraftsim::judge(&text).unwrap().passed());
     }
@@ -77,43 +66,37 @@ const ISOLATED: &str = "controllers 1 2 3\nformat all\nstart all\nrun until stab
 
 #[test]
 fn a_file_without_a_version_is_current_and_bless_adds_the_line() {
-    let dir = with_file(ISOLATED);
-    let hash = |dir: &Workdir| dir.json("run a.scenario")["scenarios"][0]["hash"].clone();
-    assert_eq!(
-        hash(&dir),
-        hash(&with_file(&format!("version 5\n{ISOLATED}")))
-    );
-    assert_eq!(run(&dir, "--deny-warnings --bless").0, 0);
+    let dir = Workdir::with_scenario(ISOLATED);
+    let declared = Workdir::with_scenario(&format!("version 5\n{ISOLATED}"));
+    assert_eq!(hash(&dir), hash(&declared));
+    dir.run_ok("run a.scenario --deny-warnings --bless");
     let blessed = dir.read("a.scenario");
-    let without_line = with_file(blessed.strip_prefix("version 5\n").unwrap());
+    let without_line = Workdir::with_scenario(blessed.strip_prefix("version 5\n").unwrap());
     assert_eq!(hash(&without_line), hash(&dir));
 }
 
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_transcript_that_matches_only_as_version_1_keeps_its_run() {
-    let declared = with_file(&format!("version 1\n{ISOLATED}"));
+    let declared = Workdir::with_scenario(&format!("version 1\n{ISOLATED}"));
     declared.run_ok("run a.scenario --bless");
     let old = declared
         .read("a.scenario")
         .replace("version 1\n", "")
         .replace("truncates", "cuts");
-    let dir = with_file(&old);
-    let hash = |dir: &Workdir| dir.json("run a.scenario")["scenarios"][0]["hash"].clone();
+    let dir = Workdir::with_scenario(&old);
     assert_eq!(hash(&dir), hash(&declared));
-    assert!(run(&dir, "").1.contains("is that of version 1"));
+    assert_contains(&dir.stdout(RUN), "is that of version 1");
     assert!(kraftsim::judge(&old).unwrap().passed());
     let wrong = old.replace("leads epoch 1", "leads epoch 9");
-    assert_eq!(hash(&with_file(&wrong)), hash(&declared));
+    assert_eq!(hash(&Workdir::with_scenario(&wrong)), hash(&declared));
     for text in [format!("version 1\n{wrong}"), wrong] {
         assert_eq!(migrate(&text, "").0, [1, 1]);
         assert_eq!(migrate(&text, "--reseed").0, [1, 0]);
     }
     dir.run_ok("migrate a.scenario");
-    assert!(
-        dir.read("a.scenario")
-            .starts_with("version 5\nenvironment ideal\n")
-    );
+    let migrated = dir.read("a.scenario");
+    assert!(migrated.starts_with("version 5\nenvironment ideal\n"));
     assert_eq!(hash(&dir), hash(&declared));
 }
 
@@ -137,37 +120,27 @@ fn cluster_roll_keeps_partitions_online() {
 
 #[test]
 fn the_note_of_a_seed_says_how_to_keep_its_run() {
-    let dir = Workdir::new();
     let start = "version 4\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
     let fault = "crash leader\nrun until stable\n";
-    dir.write("a.scenario", format!("{start}{fault}"));
+    let dir = Workdir::with_scenario(&format!("{start}{fault}"));
     let output =
         String::from_utf8(dir.run_ok("run a.scenario --seed 7 --transcript").stdout).unwrap();
     let note = output.split_once("a.scenario:6: note:").unwrap().1;
-    let note = note.split_whitespace().join(" ");
+    let note = unwrapped(note);
     let lines: Vec<&str> = note.split('`').collect();
-    dir.write(
-        "b.scenario",
-        format!("{}\n{start}{}\n{fault}", lines[1], lines[3]),
-    );
-    let hash = |arguments| {
-        dir.json(arguments)["scenarios"][0]["hash"]
-            .as_str()
-            .unwrap()
-            .to_owned()
-    };
-    assert_eq!(hash("run a.scenario --seed 7"), hash("run b.scenario"));
-    assert_eq!(hash("run a.scenario --seed 1"), hash("run a.scenario"));
+    let text = format!("{}\n{start}{}\n{fault}", lines[1], lines[3]);
+    dir.write("b.scenario", text);
+    let hash = |arguments| dir.run_result(arguments)["hash"].take();
+    assert!(hash("a.scenario").is_string());
+    assert_eq!(hash("a.scenario --seed 7"), hash("b.scenario"));
+    assert_eq!(hash("a.scenario --seed 1"), hash("a.scenario"));
 }
 
 #[test]
 fn a_cluster_is_in_the_current_language_and_keeps_the_environment_of_its_version() {
     let mut cluster = Cluster::described("version 3\ncontrollers 1 2").unwrap();
-    assert!(
-        cluster
-            .scenario()
-            .starts_with("version 5\nenvironment ideal\n")
-    );
+    let text = cluster.scenario();
+    assert!(text.starts_with("version 5\nenvironment ideal\n"));
     assert!(cluster.execute("never running 1 2").is_err());
     assert!(cluster.execute("never running any of 1 2").is_ok());
 }
@@ -183,8 +156,7 @@ fn a_note_says_that_the_kafka_option_prevents_an_upgrade() {
             ("--kafka 4.4.0", true),
             ("", false),
         ] {
-            let output = folder.run(&format!("run a.scenario {option}"));
-            let text = String::from_utf8_lossy(&output.stdout);
+            let text = folder.stdout(&format!("run a.scenario {option}"));
             assert_eq!(text.contains("no node is upgraded"), has_note, "{text}");
         }
     }

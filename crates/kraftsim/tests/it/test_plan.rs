@@ -1,19 +1,9 @@
 //! `kraftsim test-plan`, and the literal reading of KIP-1170 that is one of its controls.
 #![cfg(all(feature = "cli", feature = "mutants"))]
 
-use itertools::Itertools as _;
 use serde_json::Value;
 
 use crate::workdir::{Workdir, assert_contains};
-
-fn run(dir: &Workdir, line: &str) -> (i32, String) {
-    let output = dir.command(line).output().unwrap();
-    let text = [output.stdout, output.stderr].concat();
-    (
-        output.status.code().unwrap(),
-        String::from_utf8(text).unwrap(),
-    )
-}
 
 #[test]
 fn one_failover_undoes_three_changes_only_under_the_literal_reading() {
@@ -45,8 +35,7 @@ fn one_failover_undoes_three_changes_only_under_the_literal_reading() {
 #[test]
 fn explain_says_how_the_drafts_are_read() {
     for name in ["kip-1170", "KIP-1170", "activation", "rewrite"] {
-        let text = run(&Workdir::new(), &format!("explain {name}")).1;
-        let text = text.split_whitespace().join(" ");
+        let (_, text) = Workdir::new().output(&format!("explain {name}"));
         assert_contains(&text, "reads that as \"have not been\"");
         assert_contains(&text, "EvenIfWritten");
     }
@@ -54,17 +43,14 @@ fn explain_says_how_the_drafts_are_read() {
 
 #[test]
 fn a_release_without_a_predecessor_is_refused() {
-    let (status, text) = run(&Workdir::new(), "test-plan --kafka 3.9.2");
-    assert_eq!(status, 2);
-    assert_contains(&text, "4.0.0 or later");
+    Workdir::new().expect("test-plan --kafka 3.9.2", 2, &["4.0.0 or later"]);
 }
 
 #[test]
 #[cfg(feature = "long-tests")]
 fn the_drafts_and_the_final_text_pass_the_whole_plan() {
     for options in ["", "--rule legacy_file_deletion=AfterCommit"] {
-        let (status, text) = run(&Workdir::new(), format!("test-plan {options}").trim());
-        assert_eq!(status, 0, "{text}");
+        let text = Workdir::new().expect(&format!("test-plan {options}"), 0, &[]);
         assert_eq!(text.matches("Not covered").count(), 4, "{text}");
     }
 }
@@ -77,30 +63,22 @@ fn a_wrong_rule_set_fails_with_commands_that_repeat_the_failure() {
         "mine.toml",
         "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n",
     );
-    let (status, text) = run(
-        &dir,
-        "test-plan --kafka mine.toml --only states --write plan",
-    );
-    assert_eq!(status, 1, "{text}");
+    let line = "test-plan --kafka mine.toml --only states --write plan";
+    let text = dir.expect(line, 1, &[]);
     assert!(text.starts_with("### failed: "), "{text}");
     assert_contains(&text, "6 of 8 tests pass");
     assert_contains(&text, "Not run, because --only leaves it out.");
     let repeat = text
         .lines()
         .find_map(|line| line.strip_prefix("kraftsim run "));
-    let (status, text) = run(&dir, &format!("run {}", repeat.unwrap()));
-    assert_eq!(status, 1, "{text}");
-    assert_contains(&text, "BOOT-4");
+    dir.expect(&format!("run {}", repeat.unwrap()), 1, &["BOOT-4"]);
 }
 
 /// The tool of 4.3 writes no zero checkpoint with records, so the mutant that deletes the legacy file has no effect there.
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_control_that_does_not_fail_gives_no_verdict() {
-    let (status, text) = run(
-        &Workdir::new(),
-        "test-plan --kafka 4.3.1 --only controls --json",
-    );
+    let (status, text) = Workdir::new().output("test-plan --kafka 4.3.1 --only controls --json");
     let document: Value = serde_json::from_str(&text).unwrap();
     assert_eq!((status, &document["passed"]), (2, &Value::Bool(false)));
     let mut tests = document["tests"].as_array().unwrap().iter();
@@ -111,7 +89,5 @@ fn a_control_that_does_not_fail_gives_no_verdict() {
 #[cfg(feature = "full-tests")]
 fn a_rule_that_changes_no_run_gives_no_verdict() {
     let line = "test-plan --only states --rule default_source=NewestProduction";
-    let (status, text) = run(&Workdir::new(), line);
-    assert_eq!(status, 2, "{text}");
-    assert_contains(&text, "changed no run");
+    Workdir::new().expect(line, 2, &["changed no run"]);
 }

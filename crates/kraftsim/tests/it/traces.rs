@@ -2,27 +2,21 @@
 
 use serde_json::Value;
 
-use crate::workdir::Workdir;
+use crate::workdir::{STABLE_QUORUM, Workdir};
 
 const FOREIGN_NODE: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat 1 2\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart all\n";
 
-fn with_scenario(text: &str) -> Workdir {
-    let dir = Workdir::new();
-    std::fs::write(dir.path().join("a.scenario"), text).unwrap();
-    dir
-}
-
 fn printed(dir: &Workdir, option: &str) -> String {
-    String::from_utf8(dir.run(&format!("run a.scenario {option}")).stdout).unwrap()
+    dir.stdout(&format!("run a.scenario {option}"))
 }
 
 fn result(dir: &Workdir, option: &str) -> Value {
-    dir.json(&format!("run a.scenario {option}"))["scenarios"][0].take()
+    dir.run_result(&format!("a.scenario {option}"))
 }
 
 #[test]
 fn a_message_has_its_content_beside_its_recorded_text() {
-    let dir = with_scenario(&format!("{FOREIGN_NODE}run 5s\n"));
+    let dir = Workdir::with_scenario(&format!("{FOREIGN_NODE}run 5s\n"));
     let trace = printed(&dir, "--trace=messages");
     for line in [
         "node 3 receives fetch-response from 1: INCONSISTENT_CLUSTER_ID\n",
@@ -42,7 +36,7 @@ fn a_message_has_its_content_beside_its_recorded_text() {
 #[test]
 fn a_failed_wait_names_the_last_error_but_its_transcript_does_not() {
     for wait in ["stable within 5s", "caught-up 3 within 5s"] {
-        let dir = with_scenario(&format!("{FOREIGN_NODE}run until {wait}\n"));
+        let dir = Workdir::with_scenario(&format!("{FOREIGN_NODE}run until {wait}\n"));
         let result = result(&dir, "--transcript");
         let error = &result["last_errors"][0];
         assert_eq!((&error["line"], &error["node"]), (&7.into(), &3.into()));
@@ -55,13 +49,12 @@ fn a_failed_wait_names_the_last_error_but_its_transcript_does_not() {
 
 #[test]
 fn an_error_that_is_obsolete_or_unrelated_is_not_named() {
-    let healthy = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
     for text in [
-        format!("{healthy}run until down 1 within 1s\n"),
-        format!("{healthy}run until down 2 within 1s\n"),
+        format!("{STABLE_QUORUM}run until down 1 within 1s\n"),
+        format!("{STABLE_QUORUM}run until down 2 within 1s\n"),
         format!("{FOREIGN_NODE}run until active within 10s\nrun until down 2 within 1s\n"),
     ] {
-        let result = result(&with_scenario(&text), "--trace");
+        let result = result(&Workdir::with_scenario(&text), "--trace");
         assert_eq!(result["passed"], false);
         assert_eq!(result["last_errors"], Value::Array(Vec::new()), "{text}");
     }
@@ -69,7 +62,7 @@ fn an_error_that_is_obsolete_or_unrelated_is_not_named() {
 
 #[test]
 fn a_trace_shows_each_fencing_and_restart_once() {
-    let dir = with_scenario(
+    let dir = Workdir::with_scenario(
         "version 5\nenvironment ideal\ncontrollers 1 2 3\nbrokers 11 12\nformat all with 4.3.1\nstart all on 4.3.1\nrun until stable\n\
          crash 11\nrun until stable\nrestart 2\nstart 11 on 4.4.0\nrun until stable\n",
     );
@@ -89,7 +82,7 @@ fn a_trace_shows_each_fencing_and_restart_once() {
 
 #[test]
 fn a_trace_shows_the_kraft_version_of_describe_features() {
-    let dir = with_scenario(
+    let dir = Workdir::with_scenario(
         "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrun until stable\nadmin describe-features 1\n\
          admin upgrade-feature kraft.version 1\nrun until stable\nadmin describe-features 1\n",
     );
@@ -103,7 +96,7 @@ fn a_trace_shows_the_kraft_version_of_describe_features() {
 #[test]
 fn a_callback_is_listed_once_although_a_sync_or_a_command_follows_it() {
     for environment in ["lan", "ideal"] {
-        let dir = with_scenario(&format!(
+        let dir = Workdir::with_scenario(&format!(
             "version 5\ncontrollers 1 2 3\nenvironment {environment}\nformat all\nstart all\n\
              run until committed at-least 1 on 3 within 10s\npause 3\nrun 1ms\nresume 3\nrun until stable\ncallbacks 3\n"
         ));

@@ -184,8 +184,7 @@ mod signals {
                 "upgrade.html",
             ),
         ] {
-            let output = dir.run(&format!("{command} --report {report_file}"));
-            assert_eq!(output.status.code(), Some(1), "{command}");
+            dir.expect(&format!("{command} --report {report_file}"), 1, &[]);
             assert!(has_banner(report_file, "failed"), "{command}");
         }
         for (command, report_file) in [
@@ -226,10 +225,7 @@ mod signals {
         dir.run_ok("run short.scenario --bless");
         dir.write("long.scenario", format!("{start}run 15h\n"));
         for command in ["sweep", "shrink", "exhaust --crashes 1"] {
-            assert_eq!(
-                run_and_interrupt(&dir, &format!("{command} long.scenario")),
-                Value::Null
-            );
+            assert!(run_and_interrupt(&dir, &format!("{command} long.scenario")).is_null());
         }
         assert_eq!(
             run_and_interrupt(&dir, "sweep short.scenario")["interrupted"],

@@ -8,9 +8,8 @@ mod secrets;
 
 use std::process::{Command, Output};
 
-use crate::workdir::{PROGRAM, Workdir};
+use crate::workdir::{CLUSTER_ID, PROGRAM, Workdir};
 
-const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 const CONTROLLER: &str = "process.roles=controller\nnode.id=1\nlisteners=CONTROLLER://c1:9093\n\
     controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@c1:9093\nlog.dirs=data\n";
 

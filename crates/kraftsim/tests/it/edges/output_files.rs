@@ -1,7 +1,7 @@
 //! Tests that output files are written despite stale temporary files and unusual configuration values.
 
 use super::Workdir;
-use crate::workdir::assert_contains;
+use crate::workdir::{assert_contains, list};
 
 #[test]
 fn a_shard_is_saved_despite_a_stale_temp_file_with_the_same_pid() {
@@ -41,22 +41,11 @@ fn an_exported_scenario_escapes_a_line_break_in_a_config_value() {
 
 #[test]
 fn a_refused_format_is_printed_without_its_consequences() {
-    let dir = Workdir::new();
     let text = "version 5\nenvironment ideal\ncontrollers 1\nobservers 4\nformat all\nstart all\nrun 1s\nexpect running 4\n";
-    dir.write("a.scenario", text);
-    let printed = String::from_utf8(dir.run("run a.scenario").stdout).unwrap();
+    let dir = Workdir::with_scenario(text);
+    let printed = dir.stdout("run a.scenario");
     assert_eq!(printed.matches(" a.scenario:5: ").count(), 1, "{printed}");
     assert_eq!(printed.matches("if intended").count(), 1, "{printed}");
-    assert!(
-        printed.contains("`format 4 no-initial-controllers`"),
-        "{printed}"
-    );
-    let document = dir.json("run a.scenario");
-    assert_eq!(
-        document["scenarios"][0]["failures"]
-            .as_array()
-            .unwrap()
-            .len(),
-        3
-    );
+    assert_contains(&printed, "`format 4 no-initial-controllers`");
+    assert_eq!(list(&dir.run_result("a.scenario")["failures"]).len(), 3);
 }

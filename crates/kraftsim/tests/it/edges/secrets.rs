@@ -1,9 +1,9 @@
 //! Tests that secrets are redacted. Every password in the input is set to a marker string, and no output may contain a part of it.
 
 use std::fmt::Write as _;
-use std::io::Read as _;
 
 use super::{CONTROLLER, Workdir};
+use crate::workdir::gunzip;
 
 const MARKER_PARTS: [&str; 3] = ["ZQXJ", "WVKY", "JXQZ"];
 const ALL_LOGS: &str = "raft=trace,quorum_controller=trace,image=trace,node=trace";
@@ -42,11 +42,8 @@ fn decode_base64(text: &str) -> Vec<u8> {
 
 /// Searches for any part of the marker, through up to `depth` layers of base64 and gzip. Returns the match and the text before it.
 fn find_marker(bytes: &[u8], depth: u8) -> Option<String> {
-    let mut unpacked = Vec::new();
-    let is_gzip = flate2::read::GzDecoder::new(bytes)
-        .read_to_end(&mut unpacked)
-        .is_ok();
-    let text = String::from_utf8_lossy(if is_gzip { &unpacked } else { bytes });
+    let unpacked = gunzip(bytes);
+    let text = String::from_utf8_lossy(unpacked.as_deref().unwrap_or(bytes));
     let may_be_base64 = |word: &&str| word.len() >= 16;
     let words = || text.split(|ch: char| !ch.is_ascii_alphanumeric() && !"+/".contains(ch));
     // Long words are skipped: HTML reports embed an encoded trace player, which could contain a marker part by chance.
@@ -89,7 +86,7 @@ fn find_leak(dir: &Workdir, arguments: &str) -> Option<String> {
 fn assert_no_leak(dir: &Workdir, command: &str, flag_sets: &[&str]) {
     for flags in flag_sets {
         let arguments = format!("{command} {flags}");
-        assert_eq!(find_leak(dir, arguments.trim_end()), None, "{arguments}");
+        assert_eq!(find_leak(dir, &arguments), None, "{arguments}");
     }
 }
 
@@ -110,7 +107,6 @@ const REHEARSE_OUTPUT_FLAGS: [&str; 4] = [
 
 #[test]
 fn scenario_commands_are_redacted() {
-    let dir = Workdir::new();
     let settings = lines_per_key(|key| format!("try set {key} \"{MARKER}\"\n"));
     let requests = lines_per_key(|key| {
         let pair = format!("{key} \"{MARKER}\"");
@@ -123,12 +119,9 @@ fn scenario_commands_are_redacted() {
         "format all\nstart all\nrun until unfenced brokers within 30s\ncreate-topic t\nrun 1s\n";
     let late_request =
         format!("try at 1h alter-config broker 11 set ssl.key.password \"{MARKER}\"\n");
-    dir.write(
-        "a.scenario",
-        format!(
-            "controllers 1\nbrokers 11\n{settings}{start}{requests}{late_request}log 1\nimage 1\n"
-        ),
-    );
+    let dir = Workdir::with_scenario(&format!(
+        "controllers 1\nbrokers 11\n{settings}{start}{requests}{late_request}log 1\nimage 1\n"
+    ));
     assert_no_leak(&dir, "run a.scenario", &[""]);
     for flags in [
         " --transcript",
@@ -142,22 +135,17 @@ fn scenario_commands_are_redacted() {
 
     // The saved metadata log contains the config records that the requests wrote.
     dir.run_ok("run a.scenario --kafka 4.4.0 --keep kept");
-    let config = "kept/a/node-1/server.properties";
     assert_needs_show_secrets(&dir, "inspect kept/a/node-1");
     assert_needs_show_secrets(&dir, "inspect kept/a/node-1 --json");
-    assert_no_leak(
-        &dir,
-        &format!("rehearse -c {config} --on 4.4.0 --seeds 1"),
-        &REHEARSE_OUTPUT_FLAGS,
-    );
+    let rehearse = "rehearse -c kept/a/node-1/server.properties --on 4.4.0 --seeds 1";
+    assert_no_leak(&dir, rehearse, &REHEARSE_OUTPUT_FLAGS);
 }
 
 #[test]
 fn an_html_report_shows_passwords_only_with_show_secrets() {
-    let dir = Workdir::new();
     let text = "controllers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
                 alter-config broker 11 set listener.name.x.ssl.key.password ZQXJ\nrun 1s\n";
-    dir.write("a.scenario", text);
+    let dir = Workdir::with_scenario(text);
     for (report_file, flag) in [("masked.html", ""), ("shown.html", " --show-secrets")] {
         dir.run_ok(&format!(
             "run a.scenario --kafka 4.4.0 --report {report_file}{flag}"
@@ -171,12 +159,10 @@ fn an_html_report_shows_passwords_only_with_show_secrets() {
 
 #[test]
 fn sweep_and_shrink_redact_scenarios() {
-    let dir = Workdir::new();
     let settings = format!("set ssl.key.password \"{MARKER}\"\n");
-    dir.write(
-        "a.scenario",
-        format!("controllers 1\n{settings}format 1\nstart 1\nrun until active within 10s\n"),
-    );
+    let dir = Workdir::with_scenario(&format!(
+        "controllers 1\n{settings}format 1\nstart 1\nrun until active within 10s\n"
+    ));
     assert_needs_show_secrets(&dir, "sweep a.scenario --report page.html");
     let data_loss = "format all\nisolate 3\nstart 1 2 4\nrun until committed at-least 10 on 2 within 10s\n\
                 crash all\nheal\nwipe 1 2\nformat 1 2\nstart all\nrun 10s\n";
@@ -316,12 +302,8 @@ fn a_credential_passed_to_the_wrong_option_is_redacted() {
 
 #[test]
 fn a_password_inside_another_scenario_setting_is_redacted() {
-    let dir = Workdir::new();
     let set = "set num.io.threads \"8 ssl.key.password=ZQXJ\"";
-    dir.write(
-        "a.scenario",
-        format!("controllers 1\n{set}\nformat 1\nstart 1\n"),
-    );
+    let dir = Workdir::with_scenario(&format!("controllers 1\n{set}\nformat 1\nstart 1\n"));
     let output = dir.run("run a.scenario");
     assert_eq!(output.status.code(), Some(2));
     assert_no_marker(output);

@@ -62,13 +62,13 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
 /// `--data` with a tar archive, `collect` and `-c`.
 fn diagnose_copy(folder: &Workdir, from: &str, way: &str, inputs: Range<usize>) -> Vec<Value> {
     folder.shell(&format!(
-        "from=$PWD/{from} log=__cluster_metadata-0; rm -rf 1.tar.gz kept/past/node-1/[_bd]*; cp -r data kept/past/node-1
-         (cd kept/past/node-1/data; {way}); tar cf host.tar -C kept/past/node-1 ."
+        "from=$PWD/{from} log=__cluster_metadata-0; rm -rf 1.tar.gz kept/a/node-1/[_bd]*; cp -r data kept/a/node-1
+         (cd kept/a/node-1/data; {way}); tar cf host.tar -C kept/a/node-1 ."
     ));
-    let config = "-c kept/past/node-1/server.properties";
+    let config = "-c kept/a/node-1/server.properties";
     folder.run_ok(&format!("collect {config} -o 1.tar.gz"));
     let [directory, tar] =
-        ["kept/past/node-1", "host.tar"].map(|copy| format!("{config} --data 1={copy}"));
+        ["kept/a/node-1", "host.tar"].map(|copy| format!("{config} --data 1={copy}"));
     let diagnose = |node| folder.json(&format!("diagnose {node} 2.tar.gz 3.tar.gz {OPTIONS}"));
     [&directory, &tar, "1.tar.gz", config][inputs]
         .iter()
@@ -86,7 +86,7 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
     history.add("kill all");
     history.restore_all(backup);
     let folder = Archives::collect(&history).folder;
-    let data = "kept/past/node-1/data";
+    let data = "kept/a/node-1/data";
     folder.shell(&format!("cp -r {data} .; cp -r {} newer", newer.arg(data)));
     let verdicts = |way: &str, inputs| {
         let documents = diagnose_copy(&folder, "newer/__cluster_metadata-0", way, inputs);
@@ -165,16 +165,15 @@ fn a_leftover_log_is_called_redundant_only_if_the_files_show_it() {
     let history = diverged_logs(Kind::User, 1, LogOverlap::EndsBeforeTheOthers, 2);
     let folder = Archives::collect(&history).folder;
     folder.shell(
-        "cd kept/past/node-1; mkdir extra; grep -v directory.id data/meta.properties >extra/meta.properties
+        "cd kept/a/node-1; mkdir extra; grep -v directory.id data/meta.properties >extra/meta.properties
          echo metadata.log.dir=$PWD/data >>server.properties; echo log.dirs=$PWD/data,$PWD/extra >>server.properties",
     );
-    let nodes = "-c kept/past/node-1/server.properties -c kept/past/node-2/server.properties";
+    let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-2/server.properties";
     for (source, is_redundant) in [(1, true), (3, false)] {
         folder.shell(&format!(
-            "cd kept/past; rm -rf node-1/extra/__*; cp -r node-{source}/data/__* node-1/extra"
+            "cd kept/a; rm -rf node-1/extra/__*; cp -r node-{source}/data/__* node-1/extra"
         ));
-        let output = folder.run(&format!("diagnose {nodes} {OPTIONS}"));
-        let text = String::from_utf8(output.stdout).unwrap();
+        let text = folder.stdout(&format!("diagnose {nodes} {OPTIONS}"));
         assert_contains(&text, "extra/__cluster_metadata-0 of node 1 away");
         assert_eq!(text.contains("holds all of it"), is_redundant, "{text}");
     }

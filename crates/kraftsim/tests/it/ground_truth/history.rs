@@ -55,10 +55,10 @@ fn last_change(changes: &[Change], kind: Kind) -> Option<&Change> {
 pub(super) struct History {
     pub(super) lines: Vec<String>,
     /// The changes on the disk of each node.
-    pub(super) disks: BTreeMap<u64, Vec<Change>>,
+    pub(super) disks: BTreeMap<i32, Vec<Change>>,
     backups: Vec<Vec<Change>>,
     /// A node that was stopped early, and misses later changes. It is never node 1, whose disk is the reference for current values.
-    stopped: Option<u64>,
+    stopped: Option<i32>,
 }
 
 impl History {
@@ -100,7 +100,7 @@ impl History {
         self.start();
     }
 
-    pub(super) fn stop_early(&mut self, node: u64) {
+    pub(super) fn stop_early(&mut self, node: i32) {
         self.add(format!(
             "kill {node}\nrun 5s\nrun until writable within 30s"
         ));
@@ -168,7 +168,7 @@ impl History {
         number
     }
 
-    pub(super) fn restore(&mut self, backup: usize, node: u64) {
+    pub(super) fn restore(&mut self, backup: usize, node: i32) {
         self.add(format!("restore b{backup}n{node} to {node}"));
         self.disks.insert(node, self.backups[backup].clone());
     }
@@ -179,12 +179,12 @@ impl History {
         }
     }
 
-    pub(super) fn nodes(&self) -> Vec<u64> {
+    pub(super) fn nodes(&self) -> Vec<i32> {
         self.disks.keys().copied().collect()
     }
 
     /// The changes on the disk of `node` that are lost if the cluster continues with the disk of `leader`.
-    pub(super) fn lost_changes(&self, node: u64, leader: u64) -> Vec<&Change> {
+    pub(super) fn lost_changes(&self, node: i32, leader: i32) -> Vec<&Change> {
         let leader_changes = &self.disks[&leader];
         let last_changes = KINDS
             .iter()

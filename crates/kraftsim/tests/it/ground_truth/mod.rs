@@ -5,7 +5,7 @@
 pub(crate) mod copies;
 mod history;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use determinism::Rng;
 use itertools::Itertools as _;
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use self::history::{FREQUENT_SNAPSHOTS, History, KINDS, Kind, SHORT_RETENTION};
 use crate::tier;
-use crate::workdir::{Workdir, assert_contains};
+use crate::workdir::{Workdir, assert_contains, kept_nodes};
 
 const OPTIONS: &str = "--on 4.4.0 --now 2025-01-02 --seeds 1";
 
@@ -25,36 +25,31 @@ struct Archives<'a> {
 
 impl<'a> Archives<'a> {
     fn collect(history: &'a History) -> Self {
-        let folder = Workdir::new();
         let text = history.lines.join("\n");
         let text = text.replacen('\n', "\naccept LOG-1/changed-files\n", 1);
-        folder.write("past.scenario", &text);
         // A restart after log retention leaves the first offsets of a segment without their epochs, also in real Kafka.
-        let output = folder.run("run past.scenario --keep kept --accept MISSING-EPOCHS");
-        assert!(output.status.success(), "{text}\n{output:?}");
-        for id in history.nodes() {
-            folder.run_ok(&format!(
-                "collect -c kept/past/node-{id}/server.properties -o {id}.tar.gz"
-            ));
-        }
+        let folder = Workdir::after_with(&text, "--accept MISSING-EPOCHS");
+        folder.collect_kept(&history.nodes());
         Archives { history, folder }
     }
 
-    fn json(&self, command: &str, nodes: &[u64]) -> Value {
-        let mut inputs = nodes.iter().map(|id| format!("{id}.tar.gz"));
-        let inputs = inputs.join(" ");
+    fn json(&self, command: &str, nodes: &[i32]) -> Value {
+        let inputs = nodes.iter().map(|id| format!("{id}.tar.gz")).join(" ");
         self.folder.json(&format!("{command} {inputs} {OPTIONS}"))
     }
 
     /// Rehearses the start of these nodes, asserts that no log reported as `kept` loses a change, and returns the metadata verdict.
-    fn verdict(&self, nodes: &[u64]) -> String {
+    fn verdict(&self, nodes: &[i32]) -> String {
         let document = self.json("rehearse --require metadata", nodes);
         let (verdict, leader) = (&document["verdict"], &document["phases"][0]["leader"]);
         let context = format!("{}\n{nodes:?} {verdict}", self.history.lines.join("\n"));
         // `obligations` lists the metadata logs that must be preserved, each with its state.
         for log in verdict["metadata"]["obligations"].as_array().unwrap() {
-            if let Some(node) = log["node"].as_u64().filter(|_| log["state"] == "kept") {
-                let lost_changes = self.history.lost_changes(node, leader.as_u64().unwrap());
+            if log["state"] == "kept"
+                && let Some(node) = log["node"].as_i64()
+            {
+                let leader = leader.as_i64().unwrap() as i32;
+                let lost_changes = self.history.lost_changes(node as i32, leader);
                 assert!(
                     lost_changes.is_empty(),
                     "node {node} loses {lost_changes:?}: {context}"
@@ -144,18 +139,15 @@ fn a_healthy_cluster_is_reported_as_kept_only_if_all_nodes_are_collected() {
         history.add("try kill all");
         let (archives, text) = (Archives::collect(&history), history.lines.join("\n"));
         assert_eq!(archives.verdict(&history.nodes()), "kept", "{text}");
-        assert_eq!(
-            archives.verdict_without_one_node(seed.into()),
-            "unknown",
-            "{text}"
-        );
+        let partial = archives.verdict_without_one_node(seed.into());
+        assert_eq!(partial, "unknown", "{text}");
     }
 }
 
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_log_reported_as_kept_loses_no_acknowledged_change() {
-    let (mut states, mut kinds) = (BTreeMap::<String, usize>::new(), BTreeSet::new());
+    let (mut states, mut kinds) = (BTreeSet::new(), BTreeSet::new());
     for seed in seeds(33) {
         let mut sampler = Sampler::new(seed);
         let mut history = random_history(seed, &mut sampler);
@@ -181,22 +173,13 @@ fn a_log_reported_as_kept_loses_no_acknowledged_change() {
             }
         }
         for node in history.nodes() {
-            kinds.extend(
-                history
-                    .lost_changes(node, 1)
-                    .iter()
-                    .map(|change| change.kind),
-            );
+            let lost = history.lost_changes(node, 1);
+            kinds.extend(lost.iter().map(|change| change.kind));
         }
         let archives = Archives::collect(&history);
-        *states
-            .entry(archives.verdict(&history.nodes()))
-            .or_default() += 1;
-        assert_ne!(
-            archives.verdict_without_one_node(seed.into()),
-            "kept",
-            "seed {seed}"
-        );
+        states.insert(archives.verdict(&history.nodes()));
+        let partial = archives.verdict_without_one_node(seed.into());
+        assert_ne!(partial, "kept", "seed {seed}");
     }
     let is_covered = (states.len(), kinds.len()) == (3, KINDS.len());
     assert!(tier::IS_DEFAULT || is_covered, "{states:?} {kinds:?}");
@@ -272,15 +255,10 @@ fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
     ] {
         let verdict = &archives.json(command, &[1, 2, 3])["verdict"];
         let log = &verdict["metadata"]["obligations"][2];
-        assert_eq!(
-            json!([
-                verdict["exit_status"],
-                verdict["status"],
-                log["reason"],
-                log["differences"]
-            ]),
-            json!([0, "warning", "gap", [{ "kind": "scram-user", "name": "alice" }]])
-        );
+        assert_eq!(verdict["exit_status"], 0);
+        assert_eq!([&verdict["status"], &log["reason"]], ["warning", "gap"]);
+        let alice = json!({ "kind": "scram-user", "name": "alice" });
+        assert_eq!(log["differences"], json!([alice]));
         let headline = verdict["headline"].as_str().unwrap();
         assert_contains(headline, "a loss cannot be ruled out");
     }
@@ -317,11 +295,8 @@ fn diagnose_passes_if_an_election_occurs_while_nodes_are_being_copied() {
         for node in copied_first {
             history.restore(backup, node);
         }
-        let configs = [1, 2, 3].map(|id| format!("-c kept/past/node-{id}/server.properties"));
-        let output = Archives::collect(&history).folder.run(&format!(
-            "diagnose --live-copies --on 4.4.0 --now 2025-01-02 --seeds 8 {}",
-            configs.join(" ")
-        ));
-        assert!(output.status.success(), "{output:?}");
+        let nodes = kept_nodes(&[1, 2, 3]);
+        let line = format!("diagnose --live-copies --on 4.4.0 --now 2025-01-02 --seeds 8 {nodes}");
+        Archives::collect(&history).folder.run_ok(&line);
     }
 }

@@ -7,26 +7,23 @@ use serde_json::{Value, json};
 use super::{Incident, causes, list, strings_at};
 
 const OPTIONS: &str = "--on 4.4.0 --seeds 2";
+const DIAGNOSE: &str = "diagnose --on 4.4.0 --seeds 2";
 
 /// Runs a shell script on the files of a healthy cluster: three combined nodes, with two segments per partition of `orders` and `logs`.
 pub(super) fn cluster_after(script: &str) -> Incident {
-    let incident = Incident::new("seed-003");
-    incident.shell(&format!("mv data-1/orders-2.bak data-1/orders-2; {script}"));
-    incident
+    let script = format!("mv data-1/orders-2.bak data-1/orders-2; {script}");
+    Incident::after("seed-003", &script)
 }
 
 fn diagnose_after(script: &str) -> Value {
-    cluster_after(script).json(&format!("diagnose {OPTIONS}"))
+    cluster_after(script).json(DIAGNOSE)
 }
 
 #[test]
 fn a_folder_with_the_id_of_another_topic_does_not_stop_the_broker() {
-    let document = diagnose_after("cd data-1; cp orders-0/partition.metadata logs-0");
-    assert_eq!(
-        document["verdict"]["answers"]["after_start"]["brokers_down"],
-        json!([])
-    );
-    assert_eq!(document["verdict"]["exit_status"], 1);
+    let verdict = &diagnose_after("cd data-1; cp orders-0/partition.metadata logs-0")["verdict"];
+    assert_eq!(verdict["answers"]["after_start"]["brokers_down"], json!([]));
+    assert_eq!(verdict["exit_status"], 1);
 }
 
 /// Whether a rehearsal succeeds, and shows that all messages on the disks of these killed brokers are kept.
@@ -53,15 +50,10 @@ fn every_checkpoint_that_a_broker_reads_is_checked() {
         "0\\n1\\n0 x",
     ]) {
         let incident = cluster_after(&format!("printf '{content}\\n' > data-1/{name}-checkpoint"));
-        let line = format!("diagnose {OPTIONS}");
-        assert_eq!(causes(&incident.json(&line)), ["damaged-file"], "{name}");
+        assert_eq!(causes(&incident.json(DIAGNOSE)), ["damaged-file"], "{name}");
         assert!(!keeps_messages(&incident), "{name}");
-        incident.shell(&incident.text(&format!("{line} --procedure 1")));
-        assert_eq!(
-            incident.json(&line)["verdict"]["status"],
-            "passed",
-            "{name}"
-        );
+        incident.repair(DIAGNOSE);
+        assert_eq!(incident.verdict(DIAGNOSE)["status"], "passed", "{name}");
     }
 }
 
@@ -70,19 +62,17 @@ fn records_missing_from_all_replicas_are_lost_unless_the_topic_is_compacted() {
     let losses = |script: &str| diagnose_after(script)["verdict"]["messages"]["losses"].clone();
     let loss = |first: i64, last: i64, certain: bool| json!([{ "partition": "orders-0", "held_by": [], "first_offset": first, "last_offset": last, "certain": certain }]);
     let truncate = "truncate -s 0 data-*/orders-0/*00.log";
-    assert_eq!(losses(truncate), loss(0, 9, true));
-    assert_eq!(
-        losses("truncate -s -1 data-*/orders-0/*00.log"),
-        loss(5, 9, true)
-    );
-    assert_eq!(
-        losses("truncate -s -1 data-*/orders-0/*10.log"),
-        loss(20, 24, false)
-    );
-    assert_eq!(
-        losses("truncate -s +999 data-*/orders-0/*10.log"),
-        json!([])
-    );
+    for (script, expected) in [
+        (truncate, loss(0, 9, true)),
+        ("truncate -s -1 data-*/orders-0/*00.log", loss(5, 9, true)),
+        (
+            "truncate -s -1 data-*/orders-0/*10.log",
+            loss(20, 24, false),
+        ),
+        ("truncate -s +999 data-*/orders-0/*10.log", json!([])),
+    ] {
+        assert_eq!(losses(script), expected, "{script}");
+    }
     let mark_compacted = "for id in 1 2 3; do printf '0\\n1\\norders 0 10\\n' > data-$id/cleaner-offset-checkpoint; truncate -s 0 data-$id/orders-0/*00.timeindex; done";
     assert_eq!(losses(&format!("{truncate}; {mark_compacted}")), json!([]));
 }
@@ -100,9 +90,8 @@ fn the_only_copy_of_a_partition_is_renamed_back() {
     let incident = cluster_after(
         "mv data-1/logs-0 data-1/logs-0.bak; mkdir data-1/lost+found; cp -r data-1/orders-0 data-1/orders-0.old",
     );
-    let line = format!("diagnose {OPTIONS}");
-    assert_eq!(list(&incident.json(&line)["procedures"]).len(), 1);
-    incident.shell(&incident.text(&format!("{line} --procedure 1")));
+    assert_eq!(list(&incident.json(DIAGNOSE)["procedures"]).len(), 1);
+    incident.repair(DIAGNOSE);
     assert!(keeps_messages(&incident) && satisfies(&incident, "healthy"));
 }
 
@@ -124,7 +113,7 @@ fn a_longer_copy_of_a_partition_is_never_reported_as_kept() {
         ));
         let archives = incident.collect(&[1, 2, 3]);
         let collected = incident.0.json(&format!("diagnose {archives} {OPTIONS}"));
-        [incident.json(&format!("diagnose {OPTIONS}")), collected].map(|document| {
+        [incident.json(DIAGNOSE), collected].map(|document| {
             let verdict = &document["verdict"];
             super::keeps_given_messages(&verdict["messages"])
                 && !strings_at(&verdict["not_checked"], "kind").contains(&"unloaded-copy")
@@ -161,7 +150,7 @@ fn brokers_that_cannot_replicate_are_unhealthy() {
         "sed -i s/29621/29622/ 1.properties",
     ] {
         let incident = cluster_after(script);
-        let document = incident.json(&format!("diagnose {OPTIONS}"));
+        let document = incident.json(DIAGNOSE);
         assert!(causes(&document).contains(&"configuration"), "{script}");
         let accepts = |options| satisfies(&incident, &format!("{options} --accept configuration"));
         assert!(
@@ -183,21 +172,19 @@ fn a_file_or_a_setting_that_stops_a_node_gets_the_smallest_repair() {
         "touch data-1/logs-0/dump.log data-2/orders-0/._0.index",
         "for id in 1 2 3; do touch data-$id/__cluster_metadata-0/dump.log; done",
     ] {
-        let (incident, line) = (cluster_after(script), format!("diagnose {OPTIONS}"));
-        let document = incident.json(&line);
+        let incident = cluster_after(script);
+        let document = incident.json(DIAGNOSE);
         assert!(causes(&document).contains(&"damaged-file"), "{script}");
         assert_eq!(document["procedures"][0]["kind"], "move-aside", "{script}");
-        incident.shell(&incident.text(&format!("{line} --procedure 1")));
+        incident.repair(DIAGNOSE);
         assert!(keeps_messages(&incident), "{script}");
     }
     for script in [
         "echo authorizer.class.name=StandardAuthorizer >> 1.properties",
         "sed -i s/29621/29602/ 1.properties",
     ] {
-        assert!(
-            causes(&diagnose_after(script)).contains(&"configuration"),
-            "{script}"
-        );
+        let document = diagnose_after(script);
+        assert!(causes(&document).contains(&"configuration"), "{script}");
     }
 }
 
@@ -217,10 +204,8 @@ fn messages_are_not_reported_as_kept_after_a_retention_change_or_segment_loss() 
 fn a_localhost_address_is_reported_in_a_multi_host_cluster() {
     let separate_hosts = "for id in 1 2 3; do printf 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093\\nadvertised.listeners=PLAINTEXT://10.0.0.%s:9092,CONTROLLER://10.0.0.%s:9093\\n' $id $id >> $id.properties
         echo controller.quorum.voters=1@10.0.0.1:9093,2@10.0.0.2:9093,3@10.0.0.3:9093 >> $id.properties; done";
-    assert_eq!(
-        diagnose_after(separate_hosts)["verdict"]["status"],
-        "passed"
-    );
+    let document = diagnose_after(separate_hosts);
+    assert_eq!(document["verdict"]["status"], "passed");
     let document = diagnose_after(&format!(
         "{separate_hosts}; sed -i s,//10.0.0.2:9092,//localhost:9092, 2.properties"
     ));
@@ -232,7 +217,7 @@ fn a_procedure_does_not_overwrite_an_existing_config_backup() {
     let incident = cluster_after(
         "cp 1.properties 1.properties.bak; cp 1.properties good; mkdir extra; echo log.dirs=data-1,extra >> 1.properties; cp 1.properties broken",
     );
-    incident.shell(&incident.text(&format!("diagnose {OPTIONS} --procedure 1")));
+    incident.repair(DIAGNOSE);
     incident.shell("cmp good 1.properties.bak; if cmp -s broken 1.properties; then exit 1; fi");
 }
 
@@ -243,10 +228,8 @@ fn an_unusable_address_principal_or_setting_is_reported() {
             sasl.mechanism.inter.broker.protocol=PLAIN sasl.enabled.mechanisms=PLAIN \
             'listener.name.b.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=\"b\" password=\"p\" user_b=\"p\";' >> $id.properties; done";
     let as_super_user = format!("{enable_sasl}; sed -i 's/^super.users.*/&;User:b/' ?.properties");
-    assert_eq!(
-        diagnose_after(&as_super_user)["verdict"]["status"],
-        "passed"
-    );
+    let document = diagnose_after(&as_super_user);
+    assert_eq!(document["verdict"]["status"], "passed");
     for (script, cause) in [
         (enable_sasl, "configuration"),
         (
@@ -319,10 +302,7 @@ fn an_unmodelled_directory_entry_is_reported_as_an_assumption() {
 fn dangling_links_and_swap_files_are_reported_and_backups_follow_links() {
     let segment = "data-1/logs-0/00000000000000000000";
     let incident = cluster_after(&format!("ln -sf nowhere {segment}.index"));
-    assert_eq!(
-        causes(&incident.json(&format!("diagnose {OPTIONS}"))),
-        ["damaged-file"]
-    );
+    assert_eq!(causes(&incident.json(DIAGNOSE)), ["damaged-file"]);
     let document = diagnose_after(&format!("touch {segment}.log.swap"));
     assert_eq!(document["verdict"]["messages"]["state"], "unchecked");
     let incident =
@@ -361,8 +341,7 @@ fn a_rolling_restart_without_the_brokers_lists_them_as_not_checked() {
 
 #[test]
 fn no_partition_stays_offline_after_the_procedure_for_a_replaced_disk() {
-    let incident = Incident::new("seed-6004");
-    incident.shell("rm -r data-2/b/*");
+    let incident = Incident::after("seed-6004", "rm -r data-2/b/*");
     let document = incident.json("diagnose --on 4.4.0 --seeds 1");
     assert_eq!(document["procedures"][0]["then"]["offline_partitions"], 0);
 }
@@ -375,20 +354,13 @@ fn a_directory_next_to_a_configured_one_gets_a_procedure_only_if_it_is_needed() 
     };
     let two = "-c 1.properties -c 2.properties";
     let all = &format!("{two} -c 3.properties");
-    assert!(!mentions("cp -r data-1 data-1.orig", all, "data-1.orig"));
-    assert!(mentions(
+    let (lacks_folder, is_cloned) = (
         "cp -r data-1 data-1.old; rm -r data-1/logs-0",
-        all,
-        "data-1.old"
-    ));
-    assert!(mentions(
         "mv data-3 data-3.old; cp -r data-2 data-3",
-        all,
-        "data-3.old"
-    ));
-    assert!(!mentions(
-        "rm -r data-3; cp -r data-2 data-3; rm -r data-2/logs-*",
-        two,
-        "data-3"
-    ));
+    );
+    let is_not_given = "rm -r data-3; cp -r data-2 data-3; rm -r data-2/logs-*";
+    assert!(!mentions("cp -r data-1 data-1.orig", all, "data-1.orig"));
+    assert!(mentions(lacks_folder, all, "data-1.old"));
+    assert!(mentions(is_cloned, all, "data-3.old"));
+    assert!(!mentions(is_not_given, two, "data-3"));
 }

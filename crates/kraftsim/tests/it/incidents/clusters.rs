@@ -5,19 +5,17 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::common::strings_at;
-use crate::workdir::{Workdir, list, repo_root};
+use super::commands;
+use crate::workdir::{Workdir, assert_contains, column, kept_nodes, list, rows_with, strings_at};
 
 const ALL: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz --on 3.9.2 --jobs 1";
 const GATE: &str = "--require healthy --require quorum --require available --require no-loss";
 
+const STATIC_QUORUM: &str =
+    "version 5\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun until stable\n";
+
 fn cluster(name: &str) -> Workdir {
-    let dir = Workdir::new();
-    for file in fs::read_dir(repo_root().join("tests/inputs/clusters").join(name)).unwrap() {
-        let file = file.unwrap();
-        fs::copy(file.path(), dir.path().join(file.file_name())).unwrap();
-    }
-    dir
+    Workdir::copy_of(&format!("tests/inputs/clusters/{name}"))
 }
 
 /// Writes the configuration in the archive of a node to `new.properties`, followed by `more`.
@@ -26,17 +24,10 @@ fn write_properties(dir: &Workdir, id: i32, more: &str) {
     let manifest: Value = serde_json::from_str(&dir.read("manifest.json")).unwrap();
     let properties = list(&manifest["configuration"]["properties"]).iter();
     let lines = properties.filter_map(|property| {
-        Some([
-            property["key"].as_str()?,
-            "=",
-            property["value"].as_str()?,
-            "\n",
-        ])
+        let (key, value) = (property["key"].as_str()?, property["value"].as_str()?);
+        Some(format!("{key}={value}\n"))
     });
-    dir.write(
-        "new.properties",
-        lines.flatten().chain([more]).collect::<String>(),
-    );
+    dir.write("new.properties", lines.collect::<String>() + more);
 }
 
 fn diagnose(name: &str) -> Value {
@@ -49,9 +40,7 @@ fn kinds(document: &Value) -> Vec<&str> {
 
 /// The nodes that the first procedure stops or starts; null stands for all.
 fn nodes_with(action: &str, diagnosis: &Value) -> Value {
-    let commands = list(&diagnosis["procedures"][0]["commands"]).iter();
-    let selected = commands.filter(|command| command["action"] == action);
-    selected.map(|command| command["node"].clone()).collect()
+    column(&commands(&diagnosis["procedures"][0], action), "/node")
 }
 
 #[test]
@@ -71,11 +60,8 @@ fn the_written_scenario_of_a_running_cluster_repeats_its_run() {
     ));
     let scenario = dir.read("out/ending-1.scenario");
     assert!(!scenario.contains("expect violation"), "{scenario}");
-    let run = dir.json("run out/ending-1.scenario");
-    assert!(
-        run.to_string()
-            .contains(rehearsal["hash"].as_str().unwrap())
-    );
+    let run = dir.json("run out/ending-1.scenario").to_string();
+    assert_contains(&run, rehearsal["hash"].as_str().unwrap());
 }
 
 #[test]
@@ -115,16 +101,9 @@ fn a_node_without_segments_fetches_them_while_the_others_run() {
 #[test]
 fn the_gate_fails_only_for_a_predicted_deletion() {
     let steps = "--roll 4.4.0 --roll-brokers 4.4.0 --release-version 4.4";
-    let status = |name| {
-        cluster(name)
-            .run(&format!("rehearse {ALL} --seeds 1 {steps} {GATE}"))
-            .status
-            .code()
-    };
-    assert_eq!(
-        ["running", "stopped", "retention-typo"].map(status),
-        [0, 0, 1].map(Some)
-    );
+    let line = format!("rehearse {ALL} --seeds 1 {steps} {GATE}");
+    let statuses = ["running", "stopped", "retention-typo"].map(|name| cluster(name).status(&line));
+    assert_eq!(statuses, [0, 0, 1]);
 }
 
 /// Node 1 was stopped first, and so is outside the ISRs. It leads again during the roll.
@@ -134,12 +113,9 @@ fn the_gate_fails_at_the_step_that_gives_any_broker_a_deleting_retention() {
     let failing_steps = |retention_ms: i64| {
         write_properties(&dir, 1, &format!("log.retention.ms={retention_ms}"));
         let steps = "--then-config 1=new.properties --roll 4.4.0";
-        let rehearsal = dir.json(&format!("rehearse {ALL} --seeds 1 {steps} {GATE}"));
-        let problems = list(&rehearsal["verdict"]["problems"]).iter();
-        let failures = problems.filter(|problem| problem["status"] == "unhealthy");
-        failures
-            .map(|problem| problem["step"].clone())
-            .collect::<Value>()
+        let verdict = dir.verdict(&format!("rehearse {ALL} --seeds 1 {steps} {GATE}"));
+        let failures = rows_with(&verdict["problems"], "status", "unhealthy");
+        column(&failures, "/step")
     };
     assert_eq!(
         [168, 168 * 3_600_000].map(failing_steps),
@@ -207,8 +183,7 @@ fn the_clean_stop_of_a_procedure_hits_no_bug_of_a_crash() {
 
 #[test]
 fn a_roll_of_brokers_does_not_pass_for_the_upgrade_of_combined_nodes() {
-    let output = cluster("stopped").run(&format!("rehearse {ALL} --roll-brokers 4.4.0"));
-    assert_eq!(output.status.code(), Some(2));
+    cluster("stopped").expect(&format!("rehearse {ALL} --roll-brokers 4.4.0"), 2, &[]);
 }
 
 #[test]
@@ -229,37 +204,25 @@ fn a_survivor_that_has_voted_for_itself_is_started_twice() {
     let diagnosis = cluster("survivor")
         .json("diagnose host-1.tar.gz --on 3.9.2 --seeds 2 --jobs 1 --accept KAFKA-18106");
     assert_eq!(diagnosis["procedures"][0]["kind"], "shrink-quorum");
-    let commands = list(&diagnosis["procedures"][0]["commands"]).iter();
-    let starts = commands.filter(|command| command["action"] == "start");
-    let starts: Value = starts
-        .map(|command| json!([command["node"], command["after_exit"]]))
-        .collect();
-    assert_eq!(starts, json!([[1, null], [1, true]]));
+    let starts = commands(&diagnosis["procedures"][0], "start");
+    assert_eq!(column(&starts, "/node"), json!([1, 1]));
+    assert_eq!(column(&starts, "/after_exit"), json!([null, true]));
 }
 
 #[test]
 fn a_running_quorum_keeps_its_leader_although_its_authorizer_would_block_a_full_restart() {
-    let dir = Workdir::new();
-    dir.write(
-        "a.scenario",
+    let dir = Workdir::after(
         "version 5\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nrun 3s\n",
     );
-    dir.run_ok("run a.scenario --keep kept");
     dir.shell(
         "for file in kept/a/*/server.properties; do printf '%s\\n' allow.everyone.if.no.acl.found=true \
          authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer >>$file; done",
     );
-    let nodes = [1, 2, 3]
-        .map(|id| format!("-c kept/a/node-{id}/server.properties"))
-        .join(" ");
+    let nodes = kept_nodes(&[1, 2, 3]);
     let outcome = |options: &str| {
-        let rehearsal = dir.json(&format!(
-            "rehearse {nodes} --on 4.4.0 --seeds 1 --require active {options}"
-        ));
-        json!([
-            rehearsal["verdict"]["exit_status"],
-            rehearsal["verdict"]["status"]
-        ])
+        let line = format!("rehearse {nodes} --on 4.4.0 --seeds 1 --require active {options}");
+        let verdict = dir.verdict(&line);
+        json!([verdict["exit_status"], verdict["status"]])
     };
     assert_eq!(
         outcome("--live-copies --roll 4.4.0"),
@@ -271,14 +234,11 @@ fn a_running_quorum_keeps_its_leader_although_its_authorizer_would_block_a_full_
 
 #[test]
 fn a_removed_voter_in_the_static_list_is_a_warning_and_no_missing_voter() {
-    let dir = Workdir::new();
-    dir.write(
-        "a.scenario",
+    let dir = Workdir::after(
         "version 5\nenvironment ideal\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\nquorum static\n\
          format all metadata-version 4.4-IV2\nstart all\nrun until stable\nadmin upgrade-feature kraft.version 1\nrun until stable\n\
          admin remove-voter 3\nstop 3\nadmin unregister-controller 3\nrun until stable\n",
     );
-    dir.run_ok("run a.scenario --keep kept");
     let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-2/server.properties";
     let diagnosis = dir.json(&format!("diagnose {nodes} --on 4.4.0 --seeds 2 --jobs 1"));
     assert_eq!(
@@ -298,18 +258,11 @@ fn a_running_node_that_could_not_start_again_is_reported_and_no_start_is_blamed(
 
 #[test]
 fn a_wrong_port_in_one_file_stops_only_that_node() {
-    let dir = Workdir::new();
-    dir.write(
-        "a.scenario",
-        "version 5\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun until stable\n",
-    );
-    dir.run_ok("run a.scenario --keep kept");
+    let dir = Workdir::after(STATIC_QUORUM);
     dir.shell(
         "sed -i '/^controller.quorum.voters=/s/:9093/:9999/' kept/a/node-3/server.properties",
     );
-    let nodes = [1, 2, 3]
-        .map(|id| format!("-c kept/a/node-{id}/server.properties"))
-        .join(" ");
+    let nodes = kept_nodes(&[1, 2, 3]);
     let diagnosis = dir.json(&format!(
         "diagnose {nodes} --live-copies --on 4.4.0 --seeds 2 --jobs 1"
     ));
@@ -318,29 +271,20 @@ fn a_wrong_port_in_one_file_stops_only_that_node() {
 
 /// Diagnoses the archives of three running controllers, after `change` has run in the folder of node 2.
 fn diagnose_running_after(change: &str) -> Value {
-    let dir = Workdir::new();
-    let scenario =
-        "version 5\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun until stable\n";
-    dir.write("a.scenario", scenario);
-    dir.run_ok("run a.scenario --keep kept");
+    let dir = Workdir::after(STATIC_QUORUM);
     dir.shell(&format!("cd kept/a/node-2/data && {change}"));
     for id in 1..=3 {
-        let node = format!("kept/a/node-{id}");
-        let lock = fs::File::create(dir.path().join(&node).join("data/.lock")).unwrap();
+        let lock = fs::File::create(dir.join(&format!("kept/a/node-{id}/data/.lock"))).unwrap();
         lock.lock().unwrap();
-        dir.run_ok(&format!(
-            "collect -c {node}/server.properties -o {id}.tar.gz"
-        ));
+        dir.collect_kept(&[id]);
     }
     dir.json("diagnose 1.tar.gz 2.tar.gz 3.tar.gz --on 4.4.0 --seeds 1 --jobs 1")
 }
 
 #[test]
 fn a_running_voter_without_its_metadata_log_fails() {
-    assert_eq!(
-        diagnose_running_after("true")["verdict"]["status"],
-        "passed"
-    );
+    let diagnosis = diagnose_running_after("true");
+    assert_eq!(diagnosis["verdict"]["status"], "passed");
     let diagnosis = diagnose_running_after("rm -r __cluster_metadata-0");
     assert_eq!(diagnosis["verdict"]["status"], "unhealthy");
     assert_eq!(super::causes(&diagnosis), ["empty-log"]);
@@ -350,19 +294,15 @@ fn a_running_voter_without_its_metadata_log_fails() {
 #[test]
 fn the_exit_of_a_running_node_is_told_as_one_of_its_next_start() {
     let diagnosis = diagnose_running_after("sed -i /^cluster.id/d meta.properties");
-    let findings = diagnosis["findings"].to_string();
-    assert!(
-        findings.contains("node 2 is running, but at its next start it exits"),
-        "{findings}"
-    );
+    let expected = "node 2 is running, but at its next start it exits";
+    assert_contains(&diagnosis["findings"].to_string(), expected);
 }
 
 #[test]
 fn a_broker_exits_on_a_truncated_topic_id_even_if_its_folder_has_no_other_file() {
-    let dir = Workdir::new();
-    let scenario = "version 5\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until stable\nadmin create-topic t\nrun until stable\n";
-    dir.write("a.scenario", scenario);
-    dir.run_ok("run a.scenario --keep kept");
+    let dir = Workdir::after(
+        "version 5\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until stable\nadmin create-topic t\nrun until stable\n",
+    );
     let after_start = || {
         let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
         let diagnosis = dir.json(&format!("diagnose {nodes} --on 4.4.0 --seeds 1"));

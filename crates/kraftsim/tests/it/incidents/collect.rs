@@ -2,28 +2,26 @@
 #![cfg(feature = "full-tests")]
 
 use std::fs;
-use std::io::Read as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 
 use serde_json::Value;
 
-use super::{Incident, list, repo_root};
-use crate::workdir::{PROGRAM, Workdir, assert_contains};
+use super::{Incident, list};
+use crate::workdir::{PROGRAM, Workdir, assert_contains, gunzip};
 
 const REHEARSE: &str = "rehearse --on 4.3.1 --seeds 1 --json";
 const ARCHIVES: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz host-11.tar.gz";
 const NOBODY_UID: u32 = 65534;
 
 fn rehearsal_verdict(folder: &Workdir, node_args: &str) -> Value {
-    folder.json(&format!("rehearse --on 4.3.1 --seeds 1 {node_args}"))["verdict"].take()
+    folder.verdict(&format!("rehearse --on 4.3.1 --seeds 1 {node_args}"))
 }
 
 /// Runs a shell script on a healthy cluster (controllers 1 to 3 and broker 11), then collects an archive from each node.
 fn collect_after(script: &str) -> Incident {
-    let incident = Incident::new("tiered-storage-without-plugin");
-    incident.shell(script);
+    let incident = Incident::after("tiered-storage-without-plugin", script);
     incident.collect(&[1, 2, 3, 11]);
     incident
 }
@@ -31,11 +29,6 @@ fn collect_after(script: &str) -> Incident {
 fn archive_contains(incident: &Incident, id: i32, text: &str) -> bool {
     let archive = fs::read(incident.0.join(&format!("host-{id}.tar.gz"))).unwrap();
     String::from_utf8_lossy(&gunzip(&archive).unwrap()).contains(text)
-}
-
-fn gunzip(archive: &[u8]) -> Option<Vec<u8>> {
-    let (mut decoder, mut bytes) = (flate2::read::GzDecoder::new(archive), Vec::new());
-    decoder.read_to_end(&mut bytes).ok().map(|_| bytes)
 }
 
 /// Collects node `id` to stdout, and returns the manifest of that archive.
@@ -52,17 +45,13 @@ fn manifest(incident: &Incident, id: i32) -> Value {
 
 #[test]
 fn version_1_archives_are_read_with_their_collection_time() {
-    let temp = Workdir::new();
-    let fixtures = repo_root().join("tests/kafka-recordings/samples/collect-1");
-    for name in ARCHIVES.split(' ') {
-        fs::copy(fixtures.join(name), temp.join(name)).unwrap();
-    }
+    let temp = Workdir::copy_of("tests/kafka-recordings/samples/collect-1");
     let verdict = rehearsal_verdict(&temp, &format!("{ARCHIVES} --write runs"));
     assert_eq!(
         [&verdict["status"], &verdict["messages"]["state"]],
         ["passed", "kept"]
     );
-    Incident(temp).shell("grep -rq 'clock.*2026-12-29T13:' runs");
+    temp.shell("grep -rq 'clock.*2026-12-29T13:' runs");
 }
 
 #[test]
@@ -72,8 +61,7 @@ fn an_archive_has_mode_0600_and_overwrites_no_file() {
     let before = fs::read(&archive).unwrap();
     assert_eq!(archive.metadata().unwrap().mode() & 0o777, 0o600);
     for target in ["host-1.tar.gz", "data-2/new.tar.gz", "nowhere/new.tar.gz"] {
-        let output = folder.run(&format!("collect -c 2.properties -o {target}"));
-        assert_eq!(output.status.code(), Some(2));
+        folder.expect(&format!("collect -c 2.properties -o {target}"), 2, &[]);
     }
     assert_eq!(fs::read(&archive).unwrap(), before);
     assert!(!folder.join("data-2/new.tar.gz").exists());
@@ -234,8 +222,7 @@ fn collecting_many_folders_prints_progress() {
 #[test]
 fn archives_of_two_nodes_that_share_a_directory_are_refused() {
     let incident = collect_after("sed -i s/data-1/data-2/ 1.properties");
-    let output = incident.0.run(&format!("{REHEARSE} {ARCHIVES}"));
-    assert_eq!(output.status.code(), Some(2));
+    incident.0.expect(&format!("{REHEARSE} {ARCHIVES}"), 2, &[]);
 }
 
 #[test]

@@ -1,14 +1,10 @@
 //! Tests that `kraftsim collect` keeps secrets out of archives and errors, and that what it leaves out counts as unknown.
 
-use std::fs;
-use std::io::Read as _;
-
 use determinism::Rng;
 use serde_json::Value;
 
-use crate::common::strings_at;
 use crate::tier;
-use crate::workdir::Workdir;
+use crate::workdir::{CLUSTER_ID, Workdir, gunzip, strings_at};
 
 const SECRET: &str = "ZQXJ4711";
 const JAAS_KEY: &str = "listener.name.controller.plain.sasl.jaas.config";
@@ -42,14 +38,13 @@ listener.name.client.plain.sasl.jaas.config=a.PlainLoginModule required user_b="
 
 /// Runs `collect` on `text`. Returns the unpacked archive, which is empty after an error, and the standard error.
 fn collect(folder: &Workdir, text: &str, options: &str) -> (String, String) {
-    fs::write(folder.join("s.properties"), text).unwrap();
-    let output = folder.run(format!("collect -c s.properties -o - {options}").trim());
-    let mut unpacked = Vec::new();
-    if output.status.code() != Some(2) {
-        let mut decoder = flate2::read::GzDecoder::new(output.stdout.as_slice());
-        decoder.read_to_end(&mut unpacked).unwrap();
-    }
-    fs::write(folder.join("s.tar.gz"), output.stdout).unwrap();
+    folder.write("s.properties", text);
+    let output = folder.run(&format!("collect -c s.properties -o - {options}"));
+    let unpacked = match output.status.code() {
+        Some(2) => Vec::new(),
+        _ => gunzip(&output.stdout).unwrap(),
+    };
+    folder.write("s.tar.gz", output.stdout);
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     (text(&unpacked), text(&output.stderr))
 }
@@ -149,38 +144,24 @@ fn no_lost_line_end_moves_a_secret_into_an_archive_or_an_error() {
 fn a_secret_in_a_user_name_or_in_a_refused_value_is_left_out() {
     let folder = Workdir::new();
     let jaas = |options: &str| format!("{JAAS_KEY}={MODULE} required {options};");
-    for (line, is_collected) in [
-        (jaas(r#"username="adminZQXJ4711" user_admin="a""#), true),
-        (
-            jaas(r#"username="ZQXJ4711" password="admin" user_bZQXJ4711="a""#),
-            true,
-        ),
-        (
-            "sasl.enabled.mechanisms=PLAIN,key=a,ZQXJ4711".to_owned(),
-            true,
-        ),
-        (
-            "super.users=User:assl.key.passwordZQXJ4711".to_owned(),
-            true,
-        ),
-        (
-            "authorizer.class.name=a.Bssl.key.passwordZQXJ4711".to_owned(),
-            true,
-        ),
-        ("log.dirs=lost disk".to_owned(), true),
-        ("log.dirs=/lost/kafka.example.com/data".to_owned(), true),
-        (
-            "log.dirs=/lost/datarsm.access.keyZQXJ4711/a".to_owned(),
-            false,
-        ),
-        ("log.dirs=lost \\\nZQXJ4711".to_owned(), false),
-        ("num.io.threads=8 ZQXJ4711".to_owned(), false),
-        (
-            "listener.security.protocol.map=CONTROLLER:SSLZQXJ4711".to_owned(),
-            false,
-        ),
-        ("listeners=CONTROLLER://c1:9093 ZQXJ4711".to_owned(), false),
-    ] {
+    let collected = [
+        &jaas(r#"username="adminZQXJ4711" user_admin="a""#),
+        &jaas(r#"username="ZQXJ4711" password="admin" user_bZQXJ4711="a""#),
+        "sasl.enabled.mechanisms=PLAIN,key=a,ZQXJ4711",
+        "super.users=User:assl.key.passwordZQXJ4711",
+        "authorizer.class.name=a.Bssl.key.passwordZQXJ4711",
+        "log.dirs=lost disk",
+        "log.dirs=/lost/kafka.example.com/data",
+    ];
+    let refused = [
+        "log.dirs=/lost/datarsm.access.keyZQXJ4711/a",
+        "log.dirs=lost \\\nZQXJ4711",
+        "num.io.threads=8 ZQXJ4711",
+        "listener.security.protocol.map=CONTROLLER:SSLZQXJ4711",
+        "listeners=CONTROLLER://c1:9093 ZQXJ4711",
+    ];
+    for line in collected.into_iter().chain(refused) {
+        let is_collected = collected.contains(&line);
         let (archive, error) = collect(&folder, &format!("{BASE}{line}"), "");
         assert_eq!(!archive.is_empty(), is_collected, "{line}: {error}");
         assert!(
@@ -228,14 +209,20 @@ fn a_valid_value_is_stored_wherever_its_lines_end() {
     }
 }
 
+fn formatted() -> Workdir {
+    let folder = Workdir::new();
+    folder.write("s.properties", BASE);
+    let line = format!("format --kafka 4.4.0 -c s.properties -t {CLUSTER_ID}");
+    folder.run_ok(&line);
+    folder
+}
+
 /// The verdicts of the file with this additional line, and of its archive.
 fn verdicts(line: &str, options: &str) -> [Value; 2] {
-    let folder = Workdir::new();
-    fs::write(folder.join("s.properties"), BASE).unwrap();
-    folder.run_ok("format --kafka 4.4.0 -c s.properties -t a3JhZnRzaW0tb3JhY2xlMQ");
+    let folder = formatted();
     collect(&folder, &format!("{BASE}{line}"), options);
     ["-c s.properties", "s.tar.gz"]
-        .map(|node| folder.json(&format!("diagnose --on 4.4.0 --seeds 1 {node}"))["verdict"].take())
+        .map(|node| folder.verdict(&format!("diagnose --on 4.4.0 --seeds 1 {node}")))
 }
 
 #[test]
@@ -267,11 +254,8 @@ fn an_archive_shows_that_no_super_user_is_a_controller() {
         "L=Zürich",
     ] {
         let [file, archive] = verdicts(&format!("{settings}{name}"), "");
-        assert_eq!(
-            [&archive["exit_status"], &file["exit_status"]],
-            [1, 1],
-            "{name}"
-        );
+        assert_eq!(file["exit_status"], 1, "{name}");
+        assert_eq!(archive["exit_status"], 1, "{name}");
         let unchecked = strings_at(&archive["not_checked"], "kind");
         assert!(!unchecked.contains(&"withheld-values"), "{name}");
     }
@@ -300,40 +284,25 @@ fn what_an_archive_leaves_out_is_not_checked() {
         ),
     ] {
         let [file, archive] = verdicts(line, options);
-        assert_eq!(
-            [&file["exit_status"], &archive["exit_status"]],
-            [1, 0],
-            "{line}"
-        );
-        assert!(
-            strings_at(&archive["not_checked"], "kind").contains(&kind),
-            "{line}: {archive}"
-        );
+        assert_eq!(file["exit_status"], 1, "{line}");
+        assert_eq!(archive["exit_status"], 0, "{line}");
+        let unchecked = strings_at(&archive["not_checked"], "kind");
+        assert!(unchecked.contains(&kind), "{line}: {archive}");
     }
     for (options, has_checksums) in [("", true), ("--no-checksums", false)] {
         let (archive, note) = collect(&Workdir::new(), &format!("{BASE}{wrong_password}"), options);
-        assert_eq!(
-            [
-                archive.contains("redacted-checksum"),
-                note.contains("checksum")
-            ],
-            [has_checksums; 2]
-        );
+        assert_eq!(archive.contains("redacted-checksum"), has_checksums);
+        assert_eq!(note.contains("checksum"), has_checksums);
     }
     let client = wrong_password.replace("name.controller", "name.client");
-    assert!(
-        !collect(&Workdir::new(), &format!("{BASE}{client}"), "")
-            .0
-            .contains("redacted-checksum")
-    );
+    let (archive, _) = collect(&Workdir::new(), &format!("{BASE}{client}"), "");
+    assert!(!archive.contains("redacted-checksum"));
 }
 
 #[test]
 #[cfg(feature = "full-tests")]
 fn only_a_directory_that_is_not_configured_can_be_excluded() {
-    let folder = Workdir::new();
-    fs::write(folder.join("s.properties"), BASE).unwrap();
-    folder.run_ok("format --kafka 4.4.0 -c s.properties -t a3JhZnRzaW0tb3JhY2xlMQ");
+    let folder = formatted();
     folder.shell("cp -r data data.old");
     for (options, count) in [
         ("", 2),

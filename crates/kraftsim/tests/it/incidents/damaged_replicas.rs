@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::evidence::strip_segments;
 use super::{Incident, causes, list};
+use crate::workdir::assert_contains;
 
 const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-30 --seeds 2";
 const ZERO_THE_TAIL: &str = "truncate -s -30 $log; truncate -s +30 $log";
@@ -13,8 +14,7 @@ const ZERO_THE_TAIL: &str = "truncate -s -30 $log; truncate -s +30 $log";
 /// Three combined nodes that were killed, and are all in the ISR of `orders-0`. `damage` runs on its only segment, `$log`,
 /// on each of `nodes`. Node 1 also has a fault whose repair does not touch any partition.
 fn cluster_with(damage: &str, nodes: &[i32]) -> Incident {
-    let incident = Incident::new("empty-partitions");
-    incident.shell("mkdir n1/data/lost+found");
+    let incident = Incident::after("empty-partitions", "mkdir n1/data/lost+found");
     for node in nodes {
         incident.shell(&format!("log=$(ls n{node}/data/orders-0/*.log); {damage}"));
     }
@@ -87,22 +87,15 @@ fn a_damaged_header_is_unhealthy_even_as_the_only_fault() {
         (COMPACT, 311 + 8, 1),
         (COMPACT, 622 + 8, 1),
     ] {
-        let incident = Incident::new("empty-partitions");
-        incident.shell(setup);
+        let incident = Incident::after("empty-partitions", setup);
         raise(&incident, &[2], end, amount);
         let document = incident.json(DIAGNOSE);
         let (case, verdict) = (format!("{setup} {end} {amount}"), &document["verdict"]);
         assert_eq!(verdict["exit_status"], 1, "{case}");
         assert!(causes(&document).contains(&"damaged-file"), "{case}");
-        assert!(
-            starts_after_election(&document["procedures"][0], 2),
-            "{case}"
-        );
-        assert_eq!(
-            document["procedures"][0]["then"]["messages"]["losses"],
-            json!([]),
-            "{case}"
-        );
+        let procedure = &document["procedures"][0];
+        assert!(starts_after_election(procedure, 2), "{case}");
+        assert_eq!(procedure["then"]["messages"]["losses"], json!([]), "{case}");
     }
 }
 
@@ -125,10 +118,7 @@ fn a_header_that_is_damaged_on_every_replica_is_named_in_collected_archives() {
         let document = incident.0.json(&format!("{DIAGNOSE} {archives}"));
         assert_eq!(document["procedures"], json!([]));
         let place = "at byte 622 of n1/data/orders-0/00000000000000000000.log";
-        assert!(
-            document["findings"].to_string().contains(place),
-            "{document}"
-        );
+        assert_contains(&document["findings"].to_string(), place);
         let gate = "rehearse --on 4.3.1 --now 2026-12-30 --seeds 1 --require healthy";
         assert_eq!(incident.exit_code(gate), Some(1));
     }
@@ -139,8 +129,7 @@ fn a_gap_that_compaction_can_have_left_is_no_damage() {
     let cleaned = r"printf '0\n1\norders 0 41\n' > n2/data/cleaner-offset-checkpoint";
     let committed = "sed -i 's/orders 0 40/orders 0 41/' n?/data/replication-offset-checkpoint";
     for setup in [cleaned, committed] {
-        let incident = Incident::new("empty-partitions");
-        incident.shell(setup);
+        let incident = Incident::after("empty-partitions", setup);
         raise(&incident, &[1, 2, 3], 622 + 8, 1);
         assert_eq!(causes(&incident.json(DIAGNOSE)), [""; 0], "{setup}");
     }
@@ -151,8 +140,9 @@ fn inspect_checks_the_batches_of_a_topic_but_not_its_messages() {
     let incident = Incident::new("empty-partitions");
     let statuses = || {
         ["", "/00000000000000000000.log"].map(|file| {
-            let output = incident.0.run(&format!("inspect n2/data/orders-0{file}"));
-            output.status.code().unwrap()
+            incident
+                .0
+                .status(&format!("inspect n2/data/orders-0{file}"))
         })
     };
     assert_eq!(statuses(), [0, 0]);

@@ -5,7 +5,7 @@
 use serde_json::{Value, json};
 
 use super::brokers::cluster_after;
-use super::{Incident, list, strings_at};
+use super::{Incident, keeps_given_messages, list, strings_at};
 
 const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-29 --seeds 2";
 
@@ -129,9 +129,7 @@ fn messages_are_not_reported_as_kept_if_all_replicas_have_the_same_damaged_tail(
         let incident = cluster_after(&format!(
             "for log in $(find data-*/orders-0 -name '*.log' -size +0); do {damage}; done"
         ));
-        super::keeps_given_messages(
-            &incident.json("diagnose --on 4.4.0 --seeds 1")["verdict"]["messages"],
-        )
+        keeps_given_messages(&incident.verdict("diagnose --on 4.4.0 --seeds 1")["messages"])
     };
     assert!(is_kept("true"));
     for bytes in [2, 30, 100, 4096] {
@@ -149,15 +147,11 @@ fn a_log_with_a_missing_batch_or_from_another_partition_is_never_reported_as_kep
     let is_kept = |nodes: &str, damage: &str| {
         let incident = Incident::new("empty-partitions");
         incident.shell(&format!("for folder in n{nodes}/data/orders-0; do (cd $folder; log=$(echo *.log); {damage}); done"));
-        super::keeps_given_messages(
-            &incident.json("diagnose --on 4.3.1 --seeds 1")["verdict"]["messages"],
-        )
+        keeps_given_messages(&incident.verdict("diagnose --on 4.3.1 --seeds 1")["messages"])
     };
     assert!(is_kept("?", "true"));
-    assert!(!is_kept(
-        "?",
-        r"printf '0\n2\n0 0\n7 40\n' > leader-epoch-checkpoint"
-    ));
+    let later_epoch = r"printf '0\n2\n0 0\n7 40\n' > leader-epoch-checkpoint";
+    assert!(!is_kept("?", later_epoch));
     for nodes in ["1", "2", "3", "?"] {
         // The log has four batches, and the first three have 311 bytes each.
         for start in (0..4).map(|batch| batch * 311) {
@@ -182,14 +176,13 @@ fn a_log_with_a_missing_batch_or_from_another_partition_is_never_reported_as_kep
 #[test]
 fn a_wrong_node_id_is_not_reported_as_data_loss() {
     for (node, id, omitted_node) in [(2, 9, 0), (1, 9, 3), (2, 3, 3), (3, 1, 1)] {
-        let incident = Incident::new("seed-6004");
-        incident.shell(&format!(
-            "echo node.id={id} >> {node}.properties; rm -f {omitted_node}.properties"
-        ));
+        let script =
+            format!("echo node.id={id} >> {node}.properties; rm -f {omitted_node}.properties");
+        let incident = Incident::after("seed-6004", &script);
         let document = incident.json("diagnose --on 4.4.0 --seeds 1");
         assert_eq!(document["verdict"]["status"], "unhealthy", "{node} {id}");
         assert_eq!(document["verdict"]["messages"]["losses"], json!([]));
-        let is_kept = super::keeps_given_messages(&document["procedures"][0]["then"]["messages"]);
+        let is_kept = keeps_given_messages(&document["procedures"][0]["then"]["messages"]);
         assert_eq!(is_kept, omitted_node == 0, "{node} {id}");
     }
 }

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::workdir::{Workdir, assert_contains, list, repo_root};
+use crate::workdir::{Workdir, assert_contains, list};
 
 const PROPERTIES: &str = "server.properties";
 /// Converts the properties of each host to the variables of a container, in `kafka.env`.
@@ -35,12 +35,7 @@ fn read_tree(path: &Path, tree: &mut BTreeMap<PathBuf, Option<Vec<u8>>>) {
 impl Hosts {
     /// Moves each node of a cluster in `tests/kafka-recordings/recoveries` to `host-ID`, with the log directory `data`.
     fn new(recovery: &str, release: &str) -> Self {
-        let dir = Workdir::new();
-        let input = repo_root().join(format!(
-            "tests/kafka-recordings/recoveries/{recovery}/input.tar.gz"
-        ));
-        let decoder = flate2::read::GzDecoder::new(fs::File::open(input).unwrap());
-        tar::Archive::new(decoder).unpack(dir.path()).unwrap();
+        let dir = Workdir::recorded(&format!("recoveries/{recovery}"));
         dir.shell(
             r"for file in ?.properties; do
                 id=${file%.*}; mkdir host-$id; mv data-$id host-$id/data
@@ -65,13 +60,10 @@ impl Hosts {
         let mut arguments = vec![format!("diagnose {} {options}", self.options)];
         arguments.extend((config == "kafka.env").then(|| "--image other".to_owned()));
         for id in self.hosts() {
-            let (config, data) = (format!("host-{id}/{config}"), format!("host-{id}/data"));
-            if self
-                .dir
-                .join(&config.replace("ID", &id.to_string()))
-                .exists()
-            {
-                arguments.push(format!("-c {}", config.replace("ID", &id.to_string())));
+            let config = format!("host-{id}/{config}").replace("ID", &id.to_string());
+            let data = format!("host-{id}/data");
+            if self.dir.join(&config).exists() {
+                arguments.push(format!("-c {config}"));
                 arguments.push(if self.dir.join(&data).join("meta.properties").exists() {
                     format!("--data {}={data}", self.configured_id(id))
                 } else {
@@ -85,6 +77,10 @@ impl Hosts {
         (1..=4).fold(text, |text, id| text.replace(&format!("host-{id}/"), ""))
     }
 
+    fn json(&self, config: &str) -> serde_json::Value {
+        serde_json::from_str(&self.diagnose(config, "--json")).unwrap()
+    }
+
     fn configured_id(&self, host: i32) -> i32 {
         let text = fs::read_to_string(self.dir.join(&format!("host-{host}/{PROPERTIES}")));
         let text = text.unwrap_or_default();
@@ -94,8 +90,7 @@ impl Hosts {
 
     /// The blocks of the first procedure of a kind, each after the assignment of `DONE` that it needs.
     fn blocks(&self, config: &str, kind: &str) -> Vec<Block> {
-        let document: serde_json::Value =
-            serde_json::from_str(&self.diagnose(config, "--json")).unwrap();
+        let document = self.json(config);
         let mut procedures = list(&document["procedures"]).iter();
         let index = procedures.position(|procedure| procedure["kind"] == kind);
         let number = index.unwrap_or_else(|| panic!("{document}")) + 1;
@@ -140,11 +135,8 @@ impl Hosts {
     }
 
     fn assert_refused(&self, host: i32, block: &Block) {
-        self.assert_stops(
-            host,
-            block,
-            &format!("for the host of node {},", block.node),
-        );
+        let message = format!("for the host of node {},", block.node);
+        self.assert_stops(host, block, &message);
     }
 
     /// Asserts that a block fails with a message, and changes no file.
@@ -177,8 +169,7 @@ impl Hosts {
     }
 
     fn assert_healthy(&self, config: &str) {
-        let document: serde_json::Value =
-            serde_json::from_str(&self.diagnose(config, "--json")).unwrap();
+        let document = self.json(config);
         assert_eq!(document["verdict"]["exit_status"], 0, "{document}");
     }
 }
@@ -235,17 +226,14 @@ fn a_block_accepts_the_cluster_id_that_an_earlier_command_wrote() {
         "cp host-1/data/__cluster_metadata-0/*.log host-3/data/__cluster_metadata-0/
         sed -i s/^cluster.id=.*/cluster.id=c2NlbmFyaW8tY2x1c3Rlcg/ host-2/data/meta.properties",
     );
-    let document: serde_json::Value =
-        serde_json::from_str(&hosts.diagnose(PROPERTIES, "--json")).unwrap();
+    let document = hosts.json(PROPERTIES);
     for command in list(&document["procedures"][0]["commands"]) {
         if let (Some(check), Some(shell)) =
             (command["host_check"].as_str(), command["shell"].as_str())
         {
             let node = command["node"].as_i64().unwrap().try_into().unwrap();
-            assert_eq!(
-                hosts.paste(node, &format!("{check} && {{ {shell}; }}")),
-                Ok(())
-            );
+            let checked = format!("{check} && {{ {shell}; }}");
+            assert_eq!(hosts.paste(node, &checked), Ok(()));
         }
     }
     hosts.assert_healthy(PROPERTIES);
@@ -263,22 +251,13 @@ fn a_block_for_a_relative_directory_stops_in_another_folder() {
     let mut commands = list(&document["procedures"][0]["commands"]).iter();
     let command = commands.find(|command| command["node"] == 3 && command["shell"].is_string());
     let check = command.unwrap()["host_check"].as_str().unwrap();
-    assert_eq!(hosts.paste(3, check), Ok(()));
-    assert_contains(
-        &hosts.paste(3, &format!("cd ..\n{check}")).unwrap_err(),
-        "THIS_FOLDER",
-    );
+    let check_after = |commands| hosts.paste(3, &format!("{commands}\n{check}"));
+    assert_eq!(check_after(""), Ok(()));
+    assert_contains(&check_after("cd ..").unwrap_err(), "THIS_FOLDER");
     hosts.dir.shell("rmdir host-3/data");
-    assert!(hosts.paste(3, check).is_err());
-    assert_eq!(
-        hosts.paste(3, &format!("THIS_FOLDER=$PWD\n{check}")),
-        Ok(())
-    );
-    assert!(
-        hosts
-            .paste(3, &format!("THIS_FOLDER=$PWD; cd ..\n{check}"))
-            .is_err()
-    );
+    assert!(check_after("").is_err());
+    assert_eq!(check_after("THIS_FOLDER=$PWD"), Ok(()));
+    assert!(check_after("THIS_FOLDER=$PWD; cd ..").is_err());
 }
 
 #[test]
@@ -294,8 +273,7 @@ fn a_block_says_if_it_cannot_check_the_cluster_id() {
             script.matches("# The cluster id is unknown").count(),
             3 * usize::from(is_omitted)
         );
-        let document: serde_json::Value =
-            serde_json::from_str(&hosts.diagnose(PROPERTIES, "--json")).unwrap();
+        let document = hosts.json(PROPERTIES);
         assert_eq!(
             document["backup"][1]["host_check_omits_cluster_id"] == true,
             is_omitted
@@ -415,8 +393,7 @@ fn the_check_reads_the_node_id_as_kafka_does() {
     ] {
         let hosts = Hosts::new("lost-disk-static", "3.9.2");
         hosts.dir.shell(conversion);
-        let document: serde_json::Value =
-            serde_json::from_str(&hosts.diagnose(config, "--json")).unwrap();
+        let document = hosts.json(config);
         let mut commands = list(&document["backup"]).iter();
         let command = commands.find(|command| command["node"] == 3).unwrap();
         for text in accepted.iter().chain(refused) {

@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 
-use super::Incident;
+use super::{Incident, keeps_given_messages};
 
 const DAMAGE_COMMANDS: [&str; 4] = [
     "rm $log",
@@ -14,11 +14,10 @@ const DAMAGE_COMMANDS: [&str; 4] = [
 
 /// The verdict on the archives of a healthy cluster with two disks per node, after a script has run.
 fn verdict_after(script: &str) -> Value {
-    let incident = Incident::new("seed-6004");
-    incident.shell(&format!("rm host-*; {script}"));
+    let incident = Incident::after("seed-6004", &format!("rm host-*; {script}"));
     let archives = incident.collect(&[1, 2, 3]);
     let line = format!("rehearse --on 4.4.0 --seeds 1 {archives}");
-    incident.0.json(&line)["verdict"].take()
+    incident.0.verdict(&line)
 }
 
 /// Returns a script that damages the first (`head`) or the last (`tail`) segment of every replica.
@@ -30,18 +29,13 @@ fn on_all_replicas(partition: &str, head_or_tail: &str, damage: &str) -> String 
 
 #[test]
 fn destroyed_messages_are_never_reported_as_kept() {
-    assert!(super::keeps_given_messages(
-        &verdict_after("true")["messages"]
-    ));
+    assert!(keeps_given_messages(&verdict_after("true")["messages"]));
     for partition in ["orders-0", "state-0"] {
         for head_or_tail in ["head", "tail"] {
             for damage in DAMAGE_COMMANDS {
                 let script = on_all_replicas(partition, head_or_tail, damage);
                 let verdict = verdict_after(&script);
-                assert!(
-                    !super::keeps_given_messages(&verdict["messages"]),
-                    "{script}"
-                );
+                assert!(!keeps_given_messages(&verdict["messages"]), "{script}");
             }
         }
     }

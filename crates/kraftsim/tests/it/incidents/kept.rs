@@ -6,71 +6,53 @@ use std::fs;
 use raft_log::batch::BatchBuilder;
 use serde_json::{Value, json};
 
-use super::strings_at;
-use crate::workdir::Workdir;
+use crate::workdir::{Workdir, kept_nodes, list, rows_with, strings_at};
 
 /// The time at which a scenario begins.
 const START_MS: i64 = 1_735_689_600_000;
 const HOUR_MS: i64 = 3_600_000;
 
 /// One controller, and two brokers with the partition `orders-0`.
-struct Cluster(Workdir);
+fn cluster_after(last_lines: &str) -> Workdir {
+    let start = "version 5\nenvironment ideal\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until unfenced brokers within 30s";
+    Workdir::after(&format!(
+        "{start}\ncreate-topic orders on 11 12\nrun 3s\n{last_lines}\n"
+    ))
+}
 
-impl Cluster {
-    fn after(last_lines: &str) -> Self {
-        let dir = Workdir::new();
-        let start = "version 5\nenvironment ideal\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until unfenced brokers within 30s";
-        dir.write(
-            "c.scenario",
-            format!("{start}\ncreate-topic orders on 11 12\nrun 3s\n{last_lines}\n"),
-        );
-        dir.run_ok("run c.scenario --keep k");
-        Cluster(dir)
-    }
-
-    /// Gives both replicas one segment of three batches for each timestamp. The index points to the last batch.
-    fn with_segments(self, timestamps: &[i64]) -> Self {
-        for dir in ["k/c/node-11/data", "k/c/node-12/data"] {
-            for (base, timestamp) in (0..).step_by(3).zip(timestamps) {
-                let batches = (base..base + 3).map(|offset| {
-                    let mut batch = BatchBuilder::data(offset, 0, *timestamp);
-                    batch.append_value(&[7; 32]);
-                    batch.finish().bytes().to_vec()
-                });
-                let segment = self.0.join(&format!("{dir}/orders-0/{base:020}.log"));
-                fs::write(&segment, batches.flatten().collect::<Vec<_>>()).unwrap();
-                fs::write(segment.with_extension("index"), [0, 0, 0, 2, 0, 0, 0, 200]).unwrap();
-            }
-            self.0.write(
-                &format!("{dir}/orders-0/leader-epoch-checkpoint"),
-                "0\n1\n0 0\n",
-            );
-            let high_watermark = format!("0\n1\norders 0 {}\n", 3 * timestamps.len());
-            self.0.write(
-                &format!("{dir}/replication-offset-checkpoint"),
-                &high_watermark,
-            );
+/// Gives both replicas one segment of three batches for each timestamp. The index points to the last batch.
+fn with_segments(cluster: Workdir, timestamps: &[i64]) -> Workdir {
+    for dir in ["kept/a/node-11/data", "kept/a/node-12/data"] {
+        let write = |name: &str, bytes: &[u8]| cluster.write(&format!("{dir}/{name}"), bytes);
+        for (base, timestamp) in (0..).step_by(3).zip(timestamps) {
+            let batches = (base..base + 3).flat_map(|offset| {
+                let mut batch = BatchBuilder::data(offset, 0, *timestamp);
+                batch.append_value(&[7; 32]);
+                batch.finish().bytes().to_vec()
+            });
+            let segment = format!("orders-0/{base:020}");
+            write(&format!("{segment}.log"), &batches.collect::<Vec<_>>());
+            write(&format!("{segment}.index"), &[0, 0, 0, 2, 0, 0, 0, 200]);
         }
-        self
+        write("orders-0/leader-epoch-checkpoint", b"0\n1\n0 0\n");
+        let high_watermark = format!("0\n1\norders 0 {}\n", 3 * timestamps.len());
+        write("replication-offset-checkpoint", high_watermark.as_bytes());
     }
+    cluster
+}
 
-    fn verdict(&self, options: &str) -> Value {
-        let nodes = [1, 11, 12]
-            .map(|id| format!("-c k/c/node-{id}/server.properties"))
-            .join(" ");
-        self.0
-            .json(format!("rehearse --on 4.4.0 --seeds 1 {nodes} {options}").trim_end())["verdict"]
-            .clone()
-    }
+fn rehearse(cluster: &Workdir, options: &str) -> Value {
+    let nodes = kept_nodes(&[1, 11, 12]);
+    cluster.verdict(&format!("rehearse --on 4.4.0 --seeds 1 {nodes} {options}"))
+}
 
-    /// The state of the messages, and the first reason why they are unknown.
-    fn messages(&self, options: &str) -> Value {
-        let messages = &self.verdict(options)["messages"];
-        if super::keeps_given_messages(messages) {
-            return kept();
-        }
-        json!([messages["state"], messages["unknown"][0]["reason"]])
+/// The state of the messages, and the first reason why they are unknown.
+fn messages(cluster: &Workdir, options: &str) -> Value {
+    let messages = &rehearse(cluster, options)["messages"];
+    if super::keeps_given_messages(messages) {
+        return kept();
     }
+    json!([messages["state"], messages["unknown"][0]["reason"]])
 }
 
 fn kept() -> Value {
@@ -80,8 +62,11 @@ fn kept() -> Value {
 #[test]
 fn retention_must_spare_the_newest_records_and_have_been_in_force() {
     let deleted = json!(["unchecked", "retention-changes"]);
-    let cluster = Cluster::after("stop all").with_segments(&[START_MS - 48 * HOUR_MS, START_MS]);
-    cluster.0.shell("cp k/c/node-12/server.properties original");
+    let cluster = with_segments(
+        cluster_after("stop all"),
+        &[START_MS - 48 * HOUR_MS, START_MS],
+    );
+    cluster.shell("cp kept/a/node-12/server.properties original");
     for (settings, options, expected) in [
         ("", "", &kept()),
         ("", "--now 2025-01-07", &kept()),
@@ -98,47 +83,50 @@ fn retention_must_spare_the_newest_records_and_have_been_in_force() {
         ("log.retention.bytes=100", "", &deleted),
         ("log.retention.bytes=1000", "", &kept()),
     ] {
-        cluster.0.shell(&format!(
-            "(cat original; printf '%s\\n' {settings}) >k/c/node-12/server.properties"
+        cluster.shell(&format!(
+            "(cat original; printf '%s\\n' {settings}) >kept/a/node-12/server.properties"
         ));
-        assert_eq!(cluster.messages(options), *expected, "{settings} {options}");
+        assert_eq!(
+            messages(&cluster, options),
+            *expected,
+            "{settings} {options}"
+        );
     }
-    assert!(strings_at(&cluster.verdict("")["not_checked"], "kind").contains(&"retention"));
+    assert!(strings_at(&rehearse(&cluster, "")["not_checked"], "kind").contains(&"retention"));
 }
 
 #[test]
 fn a_topic_config_overrides_the_retention_of_the_broker() {
-    let cluster = Cluster::after("set-topic-config orders retention.ms -1\nset-topic-config orders cleanup.policy delete\nrun 1s\nstop all")
-        .with_segments(&[START_MS]);
+    let cluster = with_segments(
+        cluster_after(
+            "set-topic-config orders retention.ms -1\nset-topic-config orders cleanup.policy delete\nrun 1s\nstop all",
+        ),
+        &[START_MS],
+    );
     cluster
-        .0
-        .shell("printf '%s\\n' log.retention.ms=168 log.cleanup.policy=delete,compact >>k/c/node-11/server.properties");
-    assert_eq!(cluster.messages(""), kept());
+        .shell("printf '%s\\n' log.retention.ms=168 log.cleanup.policy=delete,compact >>kept/a/node-11/server.properties");
+    assert_eq!(messages(&cluster, ""), kept());
 }
 
 #[test]
 fn after_a_crash_every_batch_from_the_recovery_point_on_is_verified() {
     for (recovery_point, expected) in [(3, kept()), (2, json!(["unchecked", "wrong-checksum"]))] {
-        let cluster = Cluster::after("kill all").with_segments(&[START_MS; 2]);
+        let cluster = with_segments(cluster_after("kill all"), &[START_MS; 2]);
         let checkpoint = format!("0\n1\norders 0 {recovery_point}\n");
-        cluster.0.write(
-            "k/c/node-11/data/recovery-point-offset-checkpoint",
+        cluster.write(
+            "kept/a/node-11/data/recovery-point-offset-checkpoint",
             &checkpoint,
         );
-        let segment = cluster
-            .0
-            .join("k/c/node-11/data/orders-0/00000000000000000000.log");
+        let segment = cluster.join("kept/a/node-11/data/orders-0/00000000000000000000.log");
         let mut bytes = fs::read(&segment).unwrap();
         bytes[190] ^= 1;
         fs::write(segment, bytes).unwrap();
-        assert_eq!(cluster.messages(""), expected);
-        let uncertain = &cluster.verdict("")["answers"]["after_start"]["uncertain_brokers"];
+        assert_eq!(messages(&cluster, ""), expected);
+        let uncertain = &rehearse(&cluster, "")["answers"]["after_start"]["uncertain_brokers"];
         assert_eq!(*uncertain == json!([11]), expected != kept());
-        cluster
-            .0
-            .run_ok("collect -c k/c/node-11/server.properties -o 11.tar.gz");
+        cluster.collect_kept(&[11]);
         assert_eq!(
-            cluster.messages("--data 11=11.tar.gz --now 2025-01-02"),
+            messages(&cluster, "--data 11=11.tar.gz --now 2025-01-02"),
             expected
         );
     }
@@ -158,15 +146,15 @@ fn disks_that_end_before_the_last_heartbeats_are_unknown() {
         ("run 30s\nkill all\nstart 1\nrun 30s\nstop 1", restored),
     ] {
         // The backup is the same run, killed before its ending.
-        let (cluster, backup) = (Cluster::after(ending), Cluster::after("kill all"));
-        for data in ["k/c/node-11/data", "k/c/node-12/data"] {
-            cluster.0.shell(&format!(
+        let (cluster, backup) = (cluster_after(ending), cluster_after("kill all"));
+        for data in ["kept/a/node-11/data", "kept/a/node-12/data"] {
+            cluster.shell(&format!(
                 "rm -r {data}; cp -r '{}' {data}",
-                backup.0.join(data).display()
+                backup.arg(data)
             ));
         }
         assert_eq!(
-            cluster.with_segments(&[START_MS]).messages(""),
+            messages(&with_segments(cluster, &[START_MS]), ""),
             expected,
             "{ending}"
         );
@@ -175,7 +163,7 @@ fn disks_that_end_before_the_last_heartbeats_are_unknown() {
 
 #[test]
 fn a_shutdown_marker_dates_only_the_files_that_the_shutdown_has_left() {
-    let cluster = Cluster::after("stop 11 12\nrun 5s\nstop 1").with_segments(&[START_MS]);
+    let cluster = with_segments(cluster_after("stop 11 12\nrun 5s\nstop 1"), &[START_MS]);
     let restored = json!(["unchecked", "restored-disks"]);
     for (entry, expected) in [
         ("1\norders 0 3", &kept()),
@@ -183,38 +171,35 @@ fn a_shutdown_marker_dates_only_the_files_that_the_shutdown_has_left() {
         ("0", &restored),
     ] {
         for id in [11, 12] {
-            let file = format!("k/c/node-{id}/data/recovery-point-offset-checkpoint");
-            cluster.0.write(&file, format!("0\n{entry}\n"));
+            let file = format!("kept/a/node-{id}/data/recovery-point-offset-checkpoint");
+            cluster.write(&file, format!("0\n{entry}\n"));
         }
-        assert_eq!(cluster.messages(""), *expected, "{entry}");
+        assert_eq!(messages(&cluster, ""), *expected, "{entry}");
     }
 }
 
 #[test]
 fn a_later_configuration_that_deletes_messages_is_a_warning() {
-    let cluster = Cluster::after("stop all").with_segments(&[START_MS]);
+    let cluster = with_segments(cluster_after("stop all"), &[START_MS]);
     for (value, count) in [(-1, 0), (168, 1)] {
-        cluster.0.shell(&format!(
-            "(cat k/c/node-12/server.properties; echo log.retention.ms={value}) >new"
+        cluster.shell(&format!(
+            "(cat kept/a/node-12/server.properties; echo log.retention.ms={value}) >new"
         ));
-        let verdict = cluster.verdict("--then-config 12=new --roll-brokers 4.4.0");
-        let kinds = strings_at(&verdict["problems"], "kind");
-        let found = kinds.iter().filter(|kind| **kind == "irregularity");
-        assert_eq!(found.count(), count, "{verdict}");
+        let verdict = rehearse(&cluster, "--then-config 12=new --roll-brokers 4.4.0");
+        let found = rows_with(&verdict["problems"], "kind", "irregularity");
+        assert_eq!(list(&found).len(), count, "{verdict}");
     }
 }
 
 #[test]
 fn an_unclean_election_without_the_last_in_sync_replica_is_a_possible_loss() {
-    let cluster = Cluster::after("stop 12\nrun 3s\nstop 11\nrun 3s\nstop 1");
+    let cluster = cluster_after("stop 12\nrun 3s\nstop 11\nrun 3s\nstop 1");
     for (is_allowed, state) in [(false, "unchecked"), (true, "possibly-lost")] {
-        cluster.0.shell(&format!(
-            "echo unclean.leader.election.enable={is_allowed} >>k/c/node-1/server.properties"
+        cluster.shell(&format!(
+            "echo unclean.leader.election.enable={is_allowed} >>kept/a/node-1/server.properties"
         ));
-        let nodes = "-c k/c/node-1/server.properties -c k/c/node-12/server.properties";
-        let document = cluster
-            .0
-            .json(&format!("rehearse --on 4.4.0 --seeds 1 {nodes}"));
+        let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-12/server.properties";
+        let document = cluster.json(&format!("rehearse --on 4.4.0 --seeds 1 {nodes}"));
         assert_eq!(document["verdict"]["messages"]["state"], state);
     }
 }
@@ -222,33 +207,29 @@ fn an_unclean_election_without_the_last_in_sync_replica_is_a_possible_loss() {
 #[test]
 fn a_killed_broker_is_doubted_if_the_disk_of_another_is_too_old() {
     let cluster =
-        Cluster::after("create-topic alone on 12\nrun 3s\nkill 12\nstop 11\nrun 30s\nstop 1");
+        cluster_after("create-topic alone on 12\nrun 3s\nkill 12\nstop 11\nrun 30s\nstop 1");
     let is_doubted = || {
-        let verdict = cluster.verdict("");
-        let mut unknown = super::list(&verdict["messages"]["unknown"]).iter();
+        let verdict = rehearse(&cluster, "");
+        let mut unknown = list(&verdict["messages"]["unknown"]).iter();
         unknown.any(|replica| {
             replica["partition"] == "alone-0" && replica["reason"] == "restored-disks"
         })
     };
     assert!(!is_doubted());
-    cluster.0.shell("rm k/c/node-11/data/.kafka_cleanshutdown");
+    cluster.shell("rm kept/a/node-11/data/.kafka_cleanshutdown");
     assert!(is_doubted());
 }
 
 #[test]
 fn a_procedure_names_what_retention_deletes_after_it() {
-    let cluster = Cluster::after("stop all").with_segments(&[START_MS]);
-    cluster
-        .0
-        .shell("rm k/c/node-11/data/orders-0/partition.metadata");
-    let nodes = "-c k/c/node-1/server.properties -c k/c/node-11/server.properties -c k/c/node-12/server.properties";
+    let cluster = with_segments(cluster_after("stop all"), &[START_MS]);
+    cluster.shell("rm kept/a/node-11/data/orders-0/partition.metadata");
+    let nodes = kept_nodes(&[1, 11, 12]);
     for (value, lost) in [(-1, json!(null)), (168, json!("orders-0"))] {
-        cluster.0.shell(&format!(
-            "echo log.retention.ms={value} >>k/c/node-12/server.properties"
+        cluster.shell(&format!(
+            "echo log.retention.ms={value} >>kept/a/node-12/server.properties"
         ));
-        let document = cluster
-            .0
-            .json(&format!("diagnose --on 4.4.0 --seeds 1 {nodes}"));
+        let document = cluster.json(&format!("diagnose --on 4.4.0 --seeds 1 {nodes}"));
         let procedure = &document["procedures"][0];
         assert_eq!(
             procedure["then"]["messages"]["losses"][0]["partition"], lost,
@@ -260,69 +241,59 @@ fn a_procedure_names_what_retention_deletes_after_it() {
 
 #[test]
 fn brokers_that_exit_unregistered_or_depend_on_an_assumed_address_are_listed() {
-    let cluster = Cluster::after("stop all");
+    let cluster = cluster_after("stop all");
     let listed = || {
-        let answer = &cluster.verdict("")["answers"]["after_start"];
+        let answer = &rehearse(&cluster, "")["answers"]["after_start"];
         json!([answer["brokers_down"], answer["uncertain_brokers"]])
     };
     assert_eq!(listed(), json!([[], []]));
     // On real Kafka, the broker that loses the race for this port exits.
     cluster
-        .0
-        .shell("sed -i.old '/^listeners=/s/node-1[12]/10.0.0.9/' k/c/node-*/server.properties");
+        .shell("sed -i.old '/^listeners=/s/node-1[12]/10.0.0.9/' kept/a/node-*/server.properties");
     assert_eq!(listed(), json!([[], [11, 12]]));
+    cluster.shell("for file in kept/a/node-*/server.properties; do mv $file.old $file; done");
     cluster
-        .0
-        .shell("for file in k/c/node-*/server.properties; do mv $file.old $file; done");
-    cluster
-        .0
-        .shell("sed -i '/^listeners=/s/node-1/10.0.0.1/; s/=1@node-1/=1@10.0.0.2/' k/c/node-*/server.properties");
+        .shell("sed -i '/^listeners=/s/node-1/10.0.0.1/; s/=1@node-1/=1@10.0.0.2/' kept/a/node-*/server.properties");
     assert_eq!(listed(), json!([[], [11, 12]]));
-    cluster
-        .0
-        .shell("echo node.id=8 >>k/c/node-12/server.properties");
+    cluster.shell("echo node.id=8 >>kept/a/node-12/server.properties");
     assert_eq!(listed(), json!([[8], [11]]));
 }
 
 #[test]
 fn wiping_every_replica_is_a_loss_in_any_order() {
-    let cluster = Cluster::after("stop all");
+    let cluster = cluster_after("stop all");
     for (steps, is_lost) in [
         ("--stop 11 --stop 12 --reformat 11 --reformat 12", true),
         ("--stop 11 --stop 12 --reformat 12 --reformat 11", true),
         ("--reformat 11 --reformat 12", false),
     ] {
-        assert_eq!(cluster.verdict(steps)["lossless"], !is_lost, "{steps}");
+        assert_eq!(rehearse(&cluster, steps)["lossless"], !is_lost, "{steps}");
     }
 }
 
 #[test]
 fn a_log_start_beyond_the_end_fails_and_a_recovered_partition_does_not() {
-    let cluster = Cluster::after("stop all").with_segments(&[START_MS]);
+    let cluster = with_segments(cluster_after("stop all"), &[START_MS]);
     assert_eq!(
-        cluster.messages("--stop 11 --stop 12 --start 12 --start 11"),
+        messages(&cluster, "--stop 11 --stop 12 --start 12 --start 11"),
         kept()
     );
-    cluster.0.write(
-        "k/c/node-11/data/log-start-offset-checkpoint",
+    cluster.write(
+        "kept/a/node-11/data/log-start-offset-checkpoint",
         "0\n1\norders 0 5000\n",
     );
     for requirement in ["healthy", "no-loss"] {
-        assert_eq!(
-            cluster.verdict(&format!("--require {requirement}"))["exit_status"],
-            1
-        );
+        let verdict = rehearse(&cluster, &format!("--require {requirement}"));
+        assert_eq!(verdict["exit_status"], 1);
     }
 }
 
 #[test]
 fn a_file_that_is_named_like_an_old_marker_stands_for_nothing() {
-    let cluster = Cluster::after("stop all");
-    cluster.0.write("k/c/node-1/data/x.not-loaded", "");
-    cluster
-        .0
-        .run_ok("collect -c k/c/node-1/server.properties -o 1.tar.gz");
+    let cluster = cluster_after("stop all");
+    cluster.write("kept/a/node-1/data/x.not-loaded", "");
+    cluster.collect_kept(&[1]);
     for options in ["", "--data 1=1.tar.gz"] {
-        assert_eq!(cluster.verdict(options)["metadata"]["state"], "kept");
+        assert_eq!(rehearse(&cluster, options)["metadata"]["state"], "kept");
     }
 }

@@ -4,7 +4,7 @@ use kraftsim::rehearsal::{Request, rehearse};
 use kraftsim::{NodeId, Release};
 use serde_json::{Value, json};
 
-use crate::workdir::{Workdir, assert_contains, list};
+use crate::workdir::{Workdir, assert_contains, kept_nodes, list};
 
 const BUG: &str = "KAFKA-19522";
 /// The only replica is killed. When it registers again, 4.0.2 elects it while it is fenced.
@@ -24,13 +24,8 @@ run 2s
 const BOTH_NODES: &str = "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
 
 fn cluster_after(commands: &str) -> Workdir {
-    let dir = Workdir::new();
-    dir.write(
-        "a.scenario",
-        format!("version 5\nenvironment ideal\nseed 1000\n{commands}"),
-    );
-    dir.run_ok("run a.scenario --bless --keep kept");
-    dir
+    let scenario = format!("version 5\nenvironment ideal\nseed 1000\n{commands}");
+    Workdir::after_with(&scenario, "--bless")
 }
 
 /// The result, the exit status, and each known bug with its acceptance.
@@ -47,41 +42,31 @@ fn a_known_bug_fails_unless_it_is_accepted_by_name() {
     let dir = cluster_after(KILLED_REPLICA);
     dir.write("accept.path", "accept KAFKA-18106 KAFKA-19522\n");
     let line = |command| format!("{command} {BOTH_NODES} --seeds 1 --jobs 1");
+    let [refused, accepted] = [(1, "not-accepted"), (0, "explicitly")]
+        .map(|(status, acceptance)| json!(["known-bug", status, [[BUG, acceptance]]]));
     for (command, expected) in [
-        (
-            "rehearse --on 4.0.2",
-            json!(["known-bug", 1, [[BUG, "not-accepted"]]]),
-        ),
-        (
-            "diagnose --on 4.0.2",
-            json!(["known-bug", 1, [[BUG, "not-accepted"]]]),
-        ),
-        (
-            "rehearse --on 4.0.2 --accept KAFKA-18106",
-            json!(["known-bug", 1, [[BUG, "not-accepted"]]]),
-        ),
-        (
-            "diagnose --on 4.0.2 --accept kafka-18106,19522",
-            json!(["known-bug", 0, [[BUG, "explicitly"]]]),
-        ),
+        ("rehearse --on 4.0.2", &refused),
+        ("diagnose --on 4.0.2", &refused),
+        ("rehearse --on 4.0.2 --accept KAFKA-18106", &refused),
+        ("diagnose --on 4.0.2 --accept kafka-18106,19522", &accepted),
         (
             "rehearse --on 4.0.2 --require passed --path accept.path",
-            json!(["known-bug", 0, [[BUG, "explicitly"]]]),
+            &accepted,
         ),
         (
             "rehearse --on 4.0.2 --require no-known-bug --accept KAFKA-19522",
-            json!(["known-bug", 1, [[BUG, "not-accepted"]]]),
+            &refused,
         ),
         (
             "rehearse --on 4.1.2 --require no-known-bug",
-            json!(["passed", 0, []]),
+            &json!(["passed", 0, []]),
         ),
         (
             "rehearse --on 4.1.2 --with kafka-19522 --accept KAFKA-19522",
-            json!(["failed", 1, [[BUG, "injected"]]]),
+            &json!(["failed", 1, [[BUG, "injected"]]]),
         ),
     ] {
-        assert_eq!(answer(&dir.json(&line(command))), expected, "{command}");
+        assert_eq!(answer(&dir.json(&line(command))), *expected, "{command}");
     }
     for command in ["rehearse --on 4.0.2", "diagnose --on 4.0.2"] {
         let harm = kraftsim::releases::harm(BUG).unwrap().sentence;
@@ -92,8 +77,7 @@ fn a_known_bug_fails_unless_it_is_accepted_by_name() {
                 "KAFKA-19522 occurs, and is accepted",
             ),
         ] {
-            let output = dir.command(&(line(command) + option)).output().unwrap();
-            let text = String::from_utf8(output.stdout).unwrap();
+            let text = dir.stdout(&(line(command) + option));
             assert_contains(&text, harm);
             assert_contains(&text, part);
             assert!(!text.contains("no safe recovery procedure"), "{text}");
@@ -147,13 +131,9 @@ const RESTARTED_BROKERS: &str = "\
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_bug_in_the_given_log_is_no_event_of_the_rehearsal() {
-    let dir = Workdir::new();
-    dir.write("a.scenario", RESTARTED_BROKERS);
-    let run = dir.json("run a.scenario --keep kept --accept all");
-    assert_eq!(
-        run["scenarios"][0]["known_bugs_hit"][0]["name"],
-        "KAFKA-18106"
-    );
+    let dir = Workdir::with_scenario(RESTARTED_BROKERS);
+    let run = dir.run_result("a.scenario --keep kept --accept all");
+    assert_eq!(run["known_bugs_hit"][0]["name"], "KAFKA-18106");
     for options in ["3.9.2 --live-copies", "4.4.0 --live-copies", "4.4.0"] {
         let line = format!("rehearse {BOTH_NODES} --require no-known-bug --seeds 1 --on {options}");
         assert_eq!(answer(&dir.json(&line)), json!(["passed", 0, []]), "{line}");
@@ -163,12 +143,9 @@ fn a_bug_in_the_given_log_is_no_event_of_the_rehearsal() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_bug_in_the_given_log_does_not_hide_its_next_occurrence() {
-    let dir = Workdir::new();
-    dir.write("a.scenario", format!("{RESTARTED_BROKERS}crash all\n"));
-    dir.run_ok("run a.scenario --keep kept --accept all");
-    let others = "-c kept/a/node-12/server.properties -c kept/a/node-13/server.properties";
-    let line =
-        format!("rehearse {BOTH_NODES} {others} --require no-known-bug --seeds 1 --on 3.9.2");
+    let dir = Workdir::after_with(&format!("{RESTARTED_BROKERS}crash all\n"), "--accept all");
+    let nodes = kept_nodes(&[1, 11, 12, 13]);
+    let line = format!("rehearse {nodes} --require no-known-bug --seeds 1 --on 3.9.2");
     assert_eq!(
         answer(&dir.json(&line)),
         json!(["known-bug", 1, [["KAFKA-18106", "not-accepted"]]])

@@ -10,10 +10,8 @@ use super::{Incident, Workdir, strings_at};
 
 #[test]
 fn a_step_without_an_active_controller_fails_without_a_requirement() {
-    let dir = Workdir::new();
     let scenario = "version 5\nrelease 4.3.1\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nstop all\n";
-    dir.write("a.scenario", scenario);
-    dir.run_ok("run a.scenario --keep kept");
+    let dir = Workdir::after(scenario);
     for (nodes, steps, status) in [
         (&[1][..], &[][..], 1),
         (&[1, 2], &[], 0),
@@ -32,8 +30,7 @@ fn a_step_without_an_active_controller_fails_without_a_requirement() {
         for step in steps {
             (line, request) = (format!("{line} --{step}"), request.step(step));
         }
-        let output = dir.command(&line).output().unwrap();
-        assert_eq!(output.status.code(), Some(status.into()), "{line}");
+        dir.expect(&line, status.into(), &[]);
         let report = rehearse(&request).unwrap();
         assert_eq!(report.verdict().exit_status(), status, "{line}");
     }

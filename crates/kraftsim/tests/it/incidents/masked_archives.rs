@@ -1,12 +1,11 @@
 //! Tests that an archive of `kraftsim collect` has no secrets, and still gets the diagnosis of its directories.
 
-use std::io::Read as _;
 use std::os::unix::fs::MetadataExt as _;
 
 use serde_json::Value;
 
 use super::{causes, list};
-use crate::workdir::{PROGRAM, Workdir};
+use crate::workdir::{PROGRAM, Workdir, gunzip, kept_nodes};
 
 const DIAGNOSE: &str = "diagnose --on 4.4.0 --seeds 1 --jobs 1 --now 2026-12-26";
 const SEGMENT: &str = "data/__cluster_metadata-0/00000000000000000000.log";
@@ -25,34 +24,23 @@ run 1s
 
 /// Runs the cluster and then `ending`, and leaves the folders `node-1` to `node-3` in `kept/a`.
 fn cluster(ending: &str) -> Workdir {
-    let dir = Workdir::new();
-    dir.write("a.scenario", format!("{CLUSTER}{ending}"));
-    dir.run_ok("run a.scenario --keep kept");
-    dir
-}
-
-fn config(id: i32) -> String {
-    format!("-c kept/a/node-{id}/server.properties")
+    Workdir::after(&format!("{CLUSTER}{ending}"))
 }
 
 /// Returns the option that gives a node the collected directories.
 fn collect(dir: &Workdir, id: i32, name: &str, options: &str) -> String {
-    dir.run_ok(&format!("collect {} -o {name}{options}", config(id)));
+    dir.run_ok(&format!("collect {} -o {name}{options}", kept_nodes(&[id])));
     format!("--data {id}={name}")
 }
 
 fn has_secret(dir: &Workdir, name: &str) -> bool {
-    let (file, mut tar) = (std::fs::File::open(dir.join(name)).unwrap(), Vec::new());
-    flate2::read::GzDecoder::new(file)
-        .read_to_end(&mut tar)
-        .unwrap();
+    let tar = gunzip(&std::fs::read(dir.join(name)).unwrap()).unwrap();
     tar.windows(4).any(|word| word == b"FAKE")
 }
 
-fn diagnosis(dir: &Workdir, data: &[&String]) -> Value {
-    let data = data.iter().map(|option| (*option).clone());
-    let options: Vec<_> = [1, 2, 3].map(config).into_iter().chain(data).collect();
-    let document = dir.json(&format!("{DIAGNOSE} {}", options.join(" ")));
+fn diagnosis(dir: &Workdir, data: &[&str]) -> Value {
+    let (nodes, data) = (kept_nodes(&[1, 2, 3]), data.join(" "));
+    let document = dir.json(&format!("{DIAGNOSE} {nodes} {data}"));
     let (verdict, procedures) = (&document["verdict"], list(&document["procedures"]));
     assert!(verdict["headline"].is_string(), "{document}");
     serde_json::json!([
@@ -84,8 +72,8 @@ fn secrets_are_masked_and_the_diagnosis_stays_beside_unmasked_nodes() {
     assert_eq!(diagnosis(&dir, &[&masked, &blank, &shown]), expected);
     dir.shell("mkdir unpacked; tar xzf masked.tar.gz -C unpacked");
     for part in ["unpacked", "masked.tar.gz"] {
-        let line = format!("{DIAGNOSE} {} --data 1={part}/directories/0", config(1));
-        let output = dir.command(&line).output().unwrap();
+        let node = kept_nodes(&[1]);
+        let output = dir.run(&format!("{DIAGNOSE} {node} --data 1={part}/directories/0"));
         assert_eq!(output.status.code(), Some(2));
         assert!(String::from_utf8_lossy(&output.stderr).contains("name the archive itself"));
     }
@@ -95,19 +83,15 @@ fn secrets_are_masked_and_the_diagnosis_stays_beside_unmasked_nodes() {
 #[cfg(feature = "full-tests")]
 fn kept_directories_are_said_to_be_masked() {
     let dir = cluster("stop all\n");
-    let configs = [1, 2, 3].map(config).join(" ");
+    let configs = kept_nodes(&[1, 2, 3]);
     let masked = collect(&dir, 1, "masked.tar.gz", "");
     for (options, is_masked) in [
         (format!("{masked} --keep a"), true),
         ("--keep b".to_owned(), false),
     ] {
         let line = format!("rehearse --on 4.4.0 --seeds 1 {configs} {options}");
-        let output = dir.command(&line).output().unwrap();
-        assert_eq!(
-            String::from_utf8_lossy(&output.stderr).contains("are masked"),
-            is_masked,
-            "{output:?}"
-        );
+        let errors = dir.stderr(&line);
+        assert_eq!(errors.contains("are masked"), is_masked, "{errors}");
     }
 }
 
@@ -130,9 +114,7 @@ fn a_lost_change_of_a_password_is_reported_although_the_length_is_the_same() {
         "back-up 2 as two\nback-up 3 as three\nadmin alter-config cluster set key.of.a.plugin FAKE-new\nrun 1s\nstop all\n\
          restore two to 2\nrestore three to 3\n",
     );
-    for id in 1..=3 {
-        collect(&dir, id, &format!("{id}.tar.gz"), "");
-    }
+    dir.collect_kept(&[1, 2, 3]);
     let line = "rehearse 1.tar.gz 2.tar.gz 3.tar.gz --seeds 1 --on 4.4.0 --start-order 2,3,+10s,1";
     let missing = dir.json(line)["verdict"]["missing"].take();
     assert_eq!(missing[0]["name"], "key.of.a.plugin of all brokers");
@@ -145,9 +127,7 @@ fn no_procedure_writes_the_placeholder_of_a_super_user() {
         "printf 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\\nsuper.users=User:ANONYMOUS;admin\\n' |
          tee -a kept/a/node-*/server.properties",
     );
-    for id in 1..=3 {
-        collect(&dir, id, &format!("{id}.tar.gz"), "");
-    }
+    dir.collect_kept(&[1, 2, 3]);
     let output = dir
         .json(&format!("{DIAGNOSE} 1.tar.gz 2.tar.gz 3.tar.gz"))
         .to_string();

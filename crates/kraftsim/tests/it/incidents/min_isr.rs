@@ -5,12 +5,11 @@
 
 use serde_json::{Value, json};
 
-use crate::workdir::{Workdir, assert_contains, list};
+use crate::workdir::{CLUSTER_ID, Workdir, assert_contains, kept_nodes, list, rows_with};
 
 const KIND: &str = "min-isr-overridden";
 const NEW: &str = "--new-cluster --on 4.4.0";
 const FINALIZE: &str = "--release-version 4.4";
-const KEPT_NODES: &str = "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
 const ROLL: &str = "--on 3.9.2 --roll 4.4.0 --roll-brokers 4.4.0";
 
 /// A node's id, roles, and `min.insync.replicas` in its file.
@@ -62,52 +61,47 @@ impl Cluster {
     }
 
     fn collected_with(settings: &str, release: &str, commands: &str) -> Self {
-        let dir = Workdir::new();
         let scenario = format!(
             "version 5\nenvironment ideal\nseed 1000\ncontrollers 1\nbrokers 11\n{settings}set 11 min.insync.replicas 2\nrelease {release}\nformat all\nstart all\nrun 10s\n{commands}\nrun 2s\nstop 11\nrun 2s\nstop 1\nrun 2s\n"
         );
-        dir.write("a.scenario", scenario);
-        dir.run_ok("run a.scenario --bless --keep kept");
-        for id in [1, 11] {
-            dir.run_ok(&format!(
-                "collect -c kept/a/node-{id}/server.properties -o {id}.tar.gz"
-            ));
-        }
+        let dir = Workdir::after_with(&scenario, "--bless");
+        dir.collect_kept(&[1, 11]);
         let inputs = "1.tar.gz 11.tar.gz".to_owned();
         Cluster { dir, inputs }
     }
 
     fn verdict(&self, options: &str) -> Value {
         let line = format!("rehearse {} --seeds 1 --jobs 1 {options}", self.inputs);
-        self.dir.json(&line)["verdict"].take()
+        self.dir.verdict(&line)
+    }
+
+    fn shell(&self, script: &str) {
+        self.dir.shell(script);
+    }
+
+    fn format(&self, id: i32, options: &str) {
+        let line = format!("format --kafka 4.4.0 -t {CLUSTER_ID} -c {id}.properties {options}");
+        self.dir.run_ok(&line);
     }
 
     fn remedy(&self, options: &str) -> String {
-        let verdict = self.verdict(options);
-        of_kind(&verdict["problems"])[0]["remedy"]
-            .as_str()
-            .unwrap()
-            .to_owned()
+        let problems = of_kind(&self.verdict(options)["problems"]);
+        problems[0]["remedy"].as_str().unwrap().to_owned()
     }
 
     /// Each change as `[step, nodes, in_file, replaced, in_force, if_active]`.
     fn changes(&self, options: &str) -> Value {
         let (verdict, mut changes) = (self.verdict(options), Vec::new());
-        let names = super::strings_at(&verdict["problems"], "kind");
-        for (problem, kind) in list(&verdict["problems"]).iter().zip(names) {
-            assert!(
-                problem["status"] == "warning" || kind == "min-isr-overridden",
-                "{verdict}"
-            );
+        for problem in list(&verdict["problems"]) {
+            let is_allowed = problem["status"] == "warning" || problem["kind"] == KIND;
+            assert!(is_allowed, "{verdict}");
         }
         for problem in of_kind(&verdict["problems"]) {
             let mut overrides = list(&problem["overrides"]).iter();
             let lowers =
                 overrides.any(|config| config["in_force"].as_i64() < config["replaced"].as_i64());
-            assert_eq!(
-                problem["status"],
-                if lowers { "unhealthy" } else { "warning" }
-            );
+            let status = if lowers { "unhealthy" } else { "warning" };
+            assert_eq!(problem["status"], status);
             for change in list(&problem["overrides"]) {
                 assert_eq!(change["key"], "min.insync.replicas");
                 let values = ["nodes", "in_file", "replaced", "in_force", "if_active"]
@@ -119,11 +113,8 @@ impl Cluster {
     }
 }
 
-fn of_kind(entries: &Value) -> Vec<&Value> {
-    list(entries)
-        .iter()
-        .filter(|entry| entry["kind"] == KIND)
-        .collect()
+fn of_kind(entries: &Value) -> Vec<Value> {
+    list(&rows_with(entries, "kind", KIND)).to_vec()
 }
 
 #[test]
@@ -135,15 +126,10 @@ fn a_step_that_enables_elr_lowers_the_value() {
         (by_feature, json!([[5, [11, 12], 2, 2, 1, []]])),
         ("--upgrade-feature metadata.version=4.1", json!([])),
     ] {
-        assert_eq!(
-            cluster.changes(&format!("--new-cluster {ROLL} {steps}")),
-            expected,
-            "{steps}"
-        );
+        let changes = cluster.changes(&format!("--new-cluster {ROLL} {steps}"));
+        assert_eq!(changes, expected, "{steps}");
     }
-    cluster
-        .dir
-        .shell("cat 1.properties >new.properties; echo min.insync.replicas=2 >>new.properties");
+    cluster.shell("cat 1.properties >new.properties; echo min.insync.replicas=2 >>new.properties");
     let remedied = format!(
         "--new-cluster --on 3.9.2 --then-config 1=new.properties --roll 4.4.0 --roll-brokers 4.4.0 {FINALIZE}"
     );
@@ -158,10 +144,9 @@ fn a_bootstrap_fails_until_the_remedy_is_followed() {
         cluster.verdict(&format!("{NEW} --require {requirement}"))["exit_status"].take()
     };
     assert_eq!([status("healthy"), status("passed")], [1, 1]);
-    let verdict = cluster.verdict(NEW);
-    let remedy = of_kind(&verdict["problems"])[0]["remedy"].as_str().unwrap();
+    let remedy = cluster.remedy(NEW);
     let setting = remedy.rsplit(' ').next().unwrap();
-    cluster.dir.shell(&format!("echo {setting} >>1.properties"));
+    cluster.shell(&format!("echo {setting} >>1.properties"));
     assert_eq!(status("passed"), 0);
 }
 
@@ -200,9 +185,7 @@ fn every_difference_between_the_files_counts() {
 #[test]
 fn a_later_change_of_a_file_is_overridden_too() {
     let cluster = Cluster::new(&[(1, CONTROLLER, None), (11, BROKER, None)]);
-    cluster
-        .dir
-        .shell("cat 11.properties >new.properties; echo min.insync.replicas=2 >>new.properties");
+    cluster.shell("cat 11.properties >new.properties; echo min.insync.replicas=2 >>new.properties");
     let changes = cluster.changes(&format!(
         "{NEW} --then-config 11=new.properties --roll 4.4.0"
     ));
@@ -213,22 +196,15 @@ fn a_later_change_of_a_file_is_overridden_too() {
 fn freshly_formatted_directories_are_checked() {
     let cluster = Cluster::new(&ONLY_BROKERS_HAVE_2);
     for (id, ..) in ONLY_BROKERS_HAVE_2 {
-        cluster.dir.run_ok(&format!(
-            "format --kafka 4.4.0 -t a3JhZnRzaW0tb3JhY2xlMQ -c {id}.properties"
-        ));
+        cluster.format(id, "");
     }
     assert_eq!(
         cluster.changes("--on 4.4.0"),
         json!([[1, [11, 12], 2, 2, 1, []]])
     );
-    let output = cluster
-        .dir
-        .run(&format!("diagnose --on 4.4.0 --seeds 1 {}", cluster.inputs));
-    assert_eq!(output.status.code(), Some(1));
-    assert_contains(
-        &String::from_utf8_lossy(&output.stdout),
-        "in the file: 2; in force: 1",
-    );
+    let line = format!("diagnose --on 4.4.0 --seeds 1 {}", cluster.inputs);
+    let parts = ["in the file: 2; in force: 1"];
+    cluster.dir.expect(&line, 1, &parts);
 }
 
 #[test]
@@ -305,29 +281,23 @@ fn a_lower_value_that_only_a_snapshot_has_is_reported_if_the_controller_can_have
     ] {
         let mut cluster = Cluster::collected_with(settings, release, &format!("{command}run 30s"));
         // Retention has removed the log below each snapshot.
-        cluster.dir.shell(
+        cluster.shell(
             "rm kept/a/node-*/data/__cluster_metadata-0/*.log kept/a/node-*/data/*/*.snapshot",
         );
-        KEPT_NODES.clone_into(&mut cluster.inputs);
-        assert_eq!(
-            cluster.changes("--on 4.4.0"),
-            expected,
-            "{release} {command}"
-        );
+        cluster.inputs = kept_nodes(&[1, 11]);
+        let changes = cluster.changes("--on 4.4.0");
+        assert_eq!(changes, expected, "{release} {command}");
     }
 }
 
 #[test]
 fn a_procedure_that_formats_a_new_cluster_warns() {
     let mut cluster = Cluster::new(&ONLY_BROKERS_HAVE_2);
-    cluster.dir.shell("sed -i 's/^controller.quorum.voters=1@/controller.quorum.bootstrap.servers=/' *.properties");
+    cluster.shell("sed -i 's/^controller.quorum.voters=1@/controller.quorum.bootstrap.servers=/' *.properties");
     for (id, flag) in [(1, " --standalone"), (11, ""), (12, "")] {
-        let format = "format --kafka 4.4.0 -t a3JhZnRzaW0tb3JhY2xlMQ";
-        cluster
-            .dir
-            .run_ok(&format!("{format} -c {id}.properties{flag}"));
+        cluster.format(id, flag);
     }
-    cluster.dir.shell("rm -rf data-*/__cluster_metadata-0");
+    cluster.shell("rm -rf data-*/__cluster_metadata-0");
     cluster.inputs += " --on 4.4.0 --seeds 1";
     let document = cluster.dir.json(&format!("diagnose {}", cluster.inputs));
     let procedure = &document["procedures"][0];
@@ -340,17 +310,15 @@ fn a_procedure_that_formats_a_new_cluster_warns() {
         ("", "lowers min.insync.replicas from 2 to 1"),
         (" --procedure 1", "# what to do: "),
     ] {
-        let output = cluster
-            .dir
-            .run(&format!("diagnose {}{option}", cluster.inputs));
-        assert_contains(&String::from_utf8_lossy(&output.stdout), expected);
+        let line = format!("diagnose {}{option}", cluster.inputs);
+        assert_contains(&cluster.dir.stdout(&line), expected);
     }
 }
 
 #[test]
 fn a_file_that_is_changed_under_a_dynamic_value_is_reported() {
     let cluster = Cluster::collected("4.4.0", "alter-config cluster set min.insync.replicas 1");
-    cluster.dir.shell("cat kept/a/node-11/server.properties >new.properties; echo min.insync.replicas=3 >>new.properties");
+    cluster.shell("cat kept/a/node-11/server.properties >new.properties; echo min.insync.replicas=3 >>new.properties");
     let changes = cluster.changes("--on 4.4.0 --then-config 11=new.properties --roll 4.4.0");
     assert_eq!(changes, json!([[2, [11], 3, 3, 1, []]]));
 }
@@ -368,19 +336,11 @@ fn removing_the_value_of_a_broker_is_harmless_if_the_cluster_has_the_same() {
             format!("admin alter-config broker 11 set min.insync.replicas {value}\n{other}");
         let verdict = Cluster::collected("3.9.2", &commands).verdict(&format!("{ROLL} {FINALIZE}"));
         for kind in [KIND, "removed-configs"] {
-            let mut problems = list(&verdict["problems"]).iter();
-            assert_eq!(
-                problems.any(|problem| problem["kind"] == kind),
-                is_warning,
-                "{verdict}"
-            );
+            let kinds = super::strings_at(&verdict["problems"], "kind");
+            assert_eq!(kinds.contains(&kind), is_warning, "{verdict}");
         }
-        assert_eq!(
-            verdict
-                .to_string()
-                .contains("from the dynamic value 3 to 2"),
-            is_warning
-        );
+        let text = verdict.to_string();
+        assert_eq!(text.contains("from the dynamic value 3 to 2"), is_warning);
     }
 }
 

@@ -34,8 +34,7 @@ use std::process::Output;
 use itertools::Itertools as _;
 use serde_json::Value;
 
-use crate::common::strings_at;
-use crate::workdir::{Workdir, list, repo_root};
+use crate::workdir::{Workdir, causes, list, repo_root, strings_at};
 
 /// Reads the recorded result of real Kafka for an incident, or returns `None` if the incident has none.
 fn read_recording(name: &str) -> Option<Value> {
@@ -50,8 +49,9 @@ fn strings(array: &Value) -> impl Iterator<Item = &str> {
     list(array).iter().map(|item| item.as_str().unwrap())
 }
 
-fn causes(document: &Value) -> Vec<&str> {
-    strings_at(&document["findings"], "cause")
+/// The commands of a procedure that have this action.
+fn commands(procedure: &Value, action: &str) -> Value {
+    crate::workdir::rows_with(&procedure["commands"], "action", action)
 }
 
 /// Whether every given message is shown to be kept. For killed brokers, the state is `unchecked` even then.
@@ -94,13 +94,14 @@ struct Incident(Workdir);
 
 impl Incident {
     fn new(name: &str) -> Self {
-        let dir = Workdir::new();
-        let path = repo_root().join(format!(
-            "tests/kafka-recordings/incidents/{name}/input.tar.gz"
-        ));
-        let decoder = flate2::read::GzDecoder::new(fs::File::open(path).unwrap());
-        tar::Archive::new(decoder).unpack(dir.path()).unwrap();
-        Incident(dir)
+        Incident(Workdir::recorded(&format!("incidents/{name}")))
+    }
+
+    /// The files of an incident after a shell script.
+    fn after(name: &str, script: &str) -> Self {
+        let incident = Incident::new(name);
+        incident.shell(script);
+        incident
     }
 
     fn config_files(&self) -> impl Iterator<Item = String> {
@@ -139,6 +140,15 @@ impl Incident {
             output.status.code().unwrap()
         );
         document
+    }
+
+    fn verdict(&self, line: &str) -> Value {
+        self.json(line)["verdict"].take()
+    }
+
+    /// Runs the commands of the first procedure that this diagnosis offers.
+    fn repair(&self, line: &str) {
+        self.shell(&self.text(&format!("{line} --procedure 1")));
     }
 
     /// Collects each node into `host-ID.tar.gz`, and returns these names as arguments.

@@ -7,14 +7,14 @@ use determinism::Rng;
 use itertools::Itertools as _;
 use serde_json::Value;
 
-use super::{Incident, list};
+use super::{Incident, keeps_given_messages, list};
 
 const BROKERS: [i32; 3] = [11, 12, 13];
 
 /// Three controllers and three brokers, each of which has a replica of `orders-0`.
 fn rehearse(incident: &Incident, release: &str, plan: &str) -> Value {
     let line = format!("rehearse --on {release} --now 2026-12-30 --seeds 1 {plan}");
-    incident.json(&line)["verdict"].take()
+    incident.verdict(&line)
 }
 
 #[test]
@@ -28,11 +28,8 @@ fn a_partition_that_recovers_is_kept() {
         ("--start 13 --start 11", false),
     ] {
         let verdict = rehearse(&incident, "4.4.0", &format!("{stops} {starts}"));
-        assert_eq!(
-            super::keeps_given_messages(&verdict["messages"]),
-            is_kept,
-            "{starts}"
-        );
+        let messages = &verdict["messages"];
+        assert_eq!(keeps_given_messages(messages), is_kept, "{starts}");
         assert!(!is_kept || verdict["exit_status"] == 0, "{starts}");
     }
 }
@@ -102,11 +99,7 @@ fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
         assert!(steps[3] != ("reformat", last_stopped) || !is_kept, "{plan}");
         if steps.iter().all(|(step, _)| *step != "reformat") {
             let are_all_running = holders.running.len() == BROKERS.len();
-            assert_eq!(
-                super::keeps_given_messages(messages),
-                are_all_running,
-                "{plan}"
-            );
+            assert_eq!(keeps_given_messages(messages), are_all_running, "{plan}");
             assert!(list(&messages["losses"]).is_empty(), "{plan}");
         }
         kept_count += usize::from(is_kept);

@@ -5,8 +5,8 @@
 use itertools::Itertools as _;
 use serde_json::{Value, json};
 
-use super::{Incident, causes, list, strings_at};
-use crate::workdir::assert_contains;
+use super::{Incident, causes, commands, list, strings_at};
+use crate::workdir::{assert_contains, column};
 
 /// The options for killed brokers, whose restart hits a known bug of 3.9.
 const KILLED_ON_3_9: &str = "--on 3.9.2 --accept KAFKA-18106";
@@ -66,41 +66,28 @@ fn the_last_replica_without_its_folders_starts_after_an_election() {
     let first = json!({ "partition": "orders-0", "held_by": [2, 3], "first_offset": 0, "last_offset": 19, "certain": true });
     assert_eq!(document["verdict"]["messages"]["losses"][0], first);
     let procedure = &document["procedures"][0];
-    assert_eq!(
-        (start_order(procedure).as_str(), &procedure["lossless"]),
-        ("2 3 E 1", &json!(true))
-    );
-    assert_eq!(
-        incident.exit_code("rehearse --on 3.9.2 --require no-loss"),
-        Some(1)
-    );
+    assert_eq!(start_order(procedure), "2 3 E 1");
+    assert_eq!(procedure["lossless"], true);
+    let gate = "rehearse --on 3.9.2 --require no-loss";
+    assert_eq!(incident.exit_code(gate), Some(1));
 }
 
 #[test]
 fn a_restored_last_replica_loses_only_messages_without_another_copy() {
     let incident = Incident::new("restored-last-replica");
     let procedure = &assert_diagnosis(&incident, "--on 3.9.2", "replica-behind")["procedures"][0];
-    assert_eq!(
-        (
-            start_order(procedure).as_str(),
-            lost_partitions(&procedure["then"])
-        ),
-        ("2 3 E 1 E", vec!["logs-0"])
-    );
-    let backups = list(&procedure["commands"])
-        .iter()
-        .filter(|command| command["action"] == "backup");
-    backups.for_each(|command| incident.shell(command["shell"].as_str().unwrap()));
+    assert_eq!(start_order(procedure), "2 3 E 1 E");
+    assert_eq!(lost_partitions(&procedure["then"]), ["logs-0"]);
+    for backup in list(&commands(procedure, "backup")) {
+        incident.shell(backup["shell"].as_str().unwrap());
+    }
     incident.shell("for id in 1 2 3; do diff -r data-$id backup-*-node-$id/dir-1; done");
 }
 
 #[test]
 fn wiped_combined_nodes_run_as_controllers_only_until_the_intact_broker_leads() {
-    let document = assert_diagnosis(
-        &Incident::new("two-disks-lost-combined"),
-        "--on 3.9.2",
-        "not-formatted",
-    );
+    let incident = Incident::new("two-disks-lost-combined");
+    let document = assert_diagnosis(&incident, "--on 3.9.2", "not-formatted");
     let procedure = &document["procedures"][0];
     assert_eq!(start_order(procedure), "1 2 3 E 1 2 E");
     assert_eq!(lost_partitions(&procedure["then"]), ["logs-0", "logs-1"]);
@@ -124,10 +111,8 @@ fn a_cloned_disk_gets_a_new_directory_id() {
     assert_eq!(lost_partitions(&document["verdict"]), ["logs-2"]);
     assert_eq!(document["verdict"]["missing"], json!([]));
     assert_eq!(start_order(&document["procedures"][0]), "1 2 3 E");
-    assert_eq!(
-        causes(&repair_and_diagnose(&incident, KILLED_ON_3_9)),
-        ["replicas-gone"]
-    );
+    let repaired = repair_and_diagnose(&incident, KILLED_ON_3_9);
+    assert_eq!(causes(&repaired), ["replicas-gone"]);
 }
 
 #[test]
@@ -158,16 +143,12 @@ fn executed_procedures_leave_a_healthy_cluster_with_all_messages() {
     ] {
         let incident = Incident::new(name);
         let document = assert_diagnosis(&incident, options, cause);
-        let procedures = list(&document["procedures"]);
         // The controllers' restored logs end before the broker's log begins, so the files cannot prove that they share a history.
         let is_proven_lossless = name != "controllers-restored-broker-newer";
-        assert!(
-            procedures
-                .iter()
-                .all(|procedure| procedure["lossless"] == is_proven_lossless
-                    && procedure["kind"] != "reformat"),
-            "{name}"
-        );
+        for procedure in list(&document["procedures"]) {
+            assert_eq!(procedure["lossless"], is_proven_lossless, "{name}");
+            assert_ne!(procedure["kind"], "reformat", "{name}");
+        }
         let verdict = &repair_and_diagnose(&incident, options)["verdict"];
         assert!(
             verdict["status"] == "passed" && super::keeps_given_messages(&verdict["messages"]),
@@ -178,11 +159,8 @@ fn executed_procedures_leave_a_healthy_cluster_with_all_messages() {
 
 #[test]
 fn a_conflicting_voter_set_is_the_first_finding() {
-    let document = assert_diagnosis(
-        &Incident::new("standalone-among-static-voters"),
-        "--on 4.0.0",
-        "other-voters",
-    );
+    let incident = Incident::new("standalone-among-static-voters");
+    let document = assert_diagnosis(&incident, "--on 4.0.0", "other-voters");
     assert_eq!(document["findings"][0]["cause"], "other-voters");
 }
 
@@ -190,29 +168,20 @@ fn a_conflicting_voter_set_is_the_first_finding() {
 fn no_procedure_uses_a_cluster_id_generated_by_the_docker_image() {
     let incident = Incident::new("invented-cluster-id");
     let options = "-c compose.yml --on 4.0.0 --unformatted 1,2,3";
-    assert_eq!(
-        assert_diagnosis(&incident, options, "other-cluster-id")["procedures"],
-        json!([])
-    );
-    assert_contains(
-        &incident.text(&format!("diagnose {options}")),
-        "set one KAFKA_KRAFT_CLUSTER_ID",
-    );
-    assert_eq!(
-        incident.exit_code(&format!("diagnose {options} --procedure 1")),
-        Some(2)
-    );
+    let document = assert_diagnosis(&incident, options, "other-cluster-id");
+    assert_eq!(document["procedures"], json!([]));
+    let line = format!("diagnose {options}");
+    assert_contains(&incident.text(&line), "set one KAFKA_KRAFT_CLUSTER_ID");
+    assert_eq!(incident.exit_code(&(line + " --procedure 1")), Some(2));
 }
 
 #[test]
 fn a_start_script_with_another_cluster_id_exits() {
     let incident = Incident::new("operator-cluster-id");
-    let id = std::fs::read_to_string(incident.0.path().join("cluster.id")).unwrap();
+    let id = incident.0.read("cluster.id");
     let options = format!("-c server.properties --on 3.9.2 --cluster-id={}", id.trim());
-    assert_eq!(
-        assert_diagnosis(&incident, &options, "other-cluster-id")["procedures"],
-        json!([])
-    );
+    let document = assert_diagnosis(&incident, &options, "other-cluster-id");
+    assert_eq!(document["procedures"], json!([]));
 }
 
 #[test]
@@ -230,31 +199,17 @@ fn an_assumption_is_a_warning_or_leaves_no_verdict_until_it_is_confirmed() {
         let incident = Incident::new(name);
         let line = format!("rehearse --on {release} --require healthy");
         let verdict = &incident.json(&format!("diagnose --on {release}"))["verdict"];
-        assert_eq!(
-            (
-                &verdict["status"],
-                strings_at(&verdict["assumptions"], "kind")
-            ),
-            (&json!(status), vec![kind])
-        );
+        assert_eq!(verdict["status"], status);
+        assert_eq!(strings_at(&verdict["assumptions"], "kind"), [kind]);
         let text = crate::common::unwrapped(&incident.text(&format!("diagnose --on {release}")));
-        assert!(
-            text.starts_with(if code == 0 {
-                "passed with warnings"
-            } else {
-                "no verdict"
-            }) && text.contains(&format!("--assume {kind}"))
-                && text
-                    .matches(strings_at(&verdict["assumptions"], "text")[0])
-                    .count()
-                    == 1,
-            "{text}"
-        );
+        let label = ["passed with warnings", "no verdict"][usize::from(code != 0)];
+        assert!(text.starts_with(label), "{text}");
+        assert_contains(&text, &format!("--assume {kind}"));
+        let assumption = strings_at(&verdict["assumptions"], "text")[0];
+        assert_eq!(text.matches(assumption).count(), 1, "{text}");
         assert_eq!(incident.exit_code(&line), Some(code), "{name}");
-        assert_eq!(
-            incident.json(&format!("{line} --assume {kind}"))["verdict"]["status"],
-            "passed"
-        );
+        let confirmed = incident.verdict(&format!("{line} --assume {kind}"));
+        assert_eq!(confirmed["status"], "passed");
     }
 }
 
@@ -264,10 +219,8 @@ fn a_new_container_loses_data_outside_volumes() {
     let line = "rehearse -c compose.yml --data 1=data --on 3.9.2";
     assert_eq!(incident.json(line)["verdict"]["status"], "warning");
     let verdict = &incident.json(&format!("{line} --then 4.0.0"))["verdict"];
-    assert!(
-        verdict["lossless"] == false && verdict["exit_status"] == 1,
-        "{verdict}"
-    );
+    assert_eq!(verdict["lossless"], false, "{verdict}");
+    assert_eq!(verdict["exit_status"], 1, "{verdict}");
 }
 
 #[test]
@@ -286,11 +239,8 @@ fn a_procedure_stops_only_the_node_that_it_repairs() {
     let incident = Incident::new("tiered-storage-without-plugin");
     incident.shell("echo garbage > data-2/__cluster_metadata-0/quorum-state");
     let document = assert_diagnosis(&incident, "--on 4.3.1", "damaged-file");
-    let stops = list(&document["procedures"][0]["commands"])
-        .iter()
-        .filter(|command| command["action"] == "stop");
-    let nodes: Vec<_> = stops.map(|command| command["node"].clone()).collect();
-    assert_eq!(nodes, [2]);
+    let stops = commands(&document["procedures"][0], "stop");
+    assert_eq!(column(&stops, "/node"), json!([2]));
 }
 
 /// Reduces each log directory to what the `tar` command in earlier kraftsim manuals archived. Topic segments are dropped.
@@ -313,12 +263,9 @@ fn a_legacy_archive_can_prove_a_loss_but_not_its_absence() {
     assert_eq!(healthy.json(&strict_line)["verdict"]["status"], "passed");
     reduce_to_legacy_archive(&healthy);
     let verdict = &healthy.json(line)["verdict"];
-    assert!(
-        verdict["status"] == "passed"
-            && verdict["lossless"] == true
-            && verdict["messages"]["state"] == "unchecked",
-        "{verdict}"
-    );
+    assert_eq!(verdict["status"], "passed", "{verdict}");
+    assert_eq!(verdict["lossless"], true, "{verdict}");
+    assert_eq!(verdict["messages"]["state"], "unchecked", "{verdict}");
     assert_contains(
         &healthy.text(line),
         "the metadata is kept; messages were not checked",
@@ -330,14 +277,12 @@ fn a_legacy_archive_can_prove_a_loss_but_not_its_absence() {
 #[test]
 fn the_live_copies_option_does_not_change_the_findings() {
     let incident = Incident::new("logs-with-different-starts");
-    let [stopped, live] = ["", " --live-copies"].map(|option| {
-        incident.json(&format!(
-            "diagnose --on 3.9.2 --now 2026-12-29 --seeds 1{option}"
-        ))
-    });
+    let line = "diagnose --on 3.9.2 --now 2026-12-29 --seeds 1";
+    let [stopped, running] =
+        ["", "--live-copies"].map(|flag| incident.json(&format!("{line} {flag}")));
     for key in ["nodes", "findings", "majority_holds_up_to"] {
-        assert_eq!(stopped[key], live[key], "{key}");
+        assert_eq!(stopped[key], running[key], "{key}");
     }
-    assert_eq!(live["verdict"]["exit_status"], 0);
-    assert_eq!(live["verdict"]["metadata"]["state"], "kept");
+    assert_eq!(running["verdict"]["exit_status"], 0);
+    assert_eq!(running["verdict"]["metadata"]["state"], "kept");
 }

@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 
 use super::brokers::cluster_after;
 use super::evidence::strip_segments;
-use super::{Incident, causes, list, strings_at};
+use super::{Incident, causes, strings_at};
+use crate::workdir::{assert_contains, rows_with};
 
 const OPTIONS_4_3: &str = "--on 4.3.1 --now 2026-12-29 --seeds 4";
 const OPTIONS_4_4: &str = "--on 4.4.0 --now 2026-12-30 --seeds 2";
@@ -18,9 +19,7 @@ const STRAY_FOLDER: &str = "orders-0.0123456789abcdef0123456789abcdef-stray";
 /// A cleanly stopped node with tiered storage. Its topics `orders`, `state` (compacted) and `archive` (tiered) have 40 messages each,
 /// in segments of 10. The script runs in its log directory.
 fn single_node(script: &str) -> Incident {
-    let incident = Incident::new("tiered-storage");
-    incident.shell(&format!("cd node-1; {script}"));
-    incident
+    Incident::after("tiered-storage", &format!("cd node-1; {script}"))
 }
 
 fn message_verdict(incident: &Incident, options: &str) -> Value {
@@ -28,9 +27,7 @@ fn message_verdict(incident: &Incident, options: &str) -> Value {
 }
 
 fn unknown_reasons(messages: &Value) -> BTreeSet<&str> {
-    strings_at(&messages["unknown"], "reason")
-        .into_iter()
-        .collect()
+    BTreeSet::from_iter(strings_at(&messages["unknown"], "reason"))
 }
 
 fn lost_orders(last_offset: i64, surviving_replicas: &[i32]) -> Value {
@@ -79,12 +76,8 @@ fn an_unknown_replica_is_reported_with_a_reason() {
             report["unknown"],
             json!([{ "partition": partition, "node": 1, "reason": reason }])
         );
-        assert!(
-            incident
-                .text(&format!("rehearse {OPTIONS_4_4}"))
-                .contains(partition),
-            "{script}"
-        );
+        let text = incident.text(&format!("rehearse {OPTIONS_4_4}"));
+        assert_contains(&text, partition);
     }
 }
 
@@ -109,11 +102,8 @@ fn a_copy_of_a_segment_is_unknown_under_any_name_that_kafka_does_not_load() {
         let trial = document["procedures"]
             .get(0)
             .map_or(&document["verdict"], |way| &way["then"]);
-        assert_eq!(
-            unknown_reasons(&trial["messages"]),
-            ["stray-folder"].into(),
-            "{name}"
-        );
+        let reasons = unknown_reasons(&trial["messages"]);
+        assert_eq!(reasons, ["stray-folder"].into(), "{name}");
     }
 }
 
@@ -126,10 +116,8 @@ fn a_wrong_log_start_is_a_warning() {
 
 #[test]
 fn only_a_tiered_topic_on_a_tiered_broker_may_lack_its_first_segments() {
-    assert_eq!(
-        message_verdict(&single_node("rm orders-0/*[012]0.*"), "")["losses"],
-        lost_orders(29, &[])
-    );
+    let messages = message_verdict(&single_node("rm orders-0/*[012]0.*"), "");
+    assert_eq!(messages["losses"], lost_orders(29, &[]));
     let incident = single_node("grep -v remote ../1.properties > ../new.conf");
     assert_eq!(
         message_verdict(&incident, " --then-config 1=new.conf --roll 4.4.0")["unknown"],
@@ -142,7 +130,7 @@ fn a_stray_folder_with_the_only_copy_is_renamed_back() {
     let incident = single_node(&format!("mv orders-0 {STRAY_FOLDER}"));
     let verdict = message_verdict(&incident, "");
     assert_eq!(verdict["losses"], lost_orders(39, &[1]));
-    incident.shell(&incident.text(&format!("diagnose {OPTIONS_4_4} --procedure 1")));
+    incident.repair(&format!("diagnose {OPTIONS_4_4}"));
     assert_eq!(message_verdict(&incident, "")["state"], "kept");
 }
 
@@ -164,26 +152,16 @@ fn messages_are_unchecked_if_the_input_omits_shutdown_markers() {
     ] {
         let options = format!("{options} --assume stopped");
         let (incident, line) = (Incident::new(name), format!("rehearse {options}"));
-        assert_eq!(
-            incident.json(&line)["verdict"]["messages"]["losses"] != json!([]),
-            is_lost
-        );
+        let losses = &incident.verdict(&line)["messages"]["losses"];
+        assert_eq!(*losses != json!([]), is_lost);
         strip_segments(&incident, ".");
-        let verdict = &incident.json(&line)["verdict"];
-        assert_eq!(
-            (&verdict["messages"]["state"], &verdict["exit_status"]),
-            (&json!("unchecked"), &json!(1)),
-            "{name}"
-        );
-        assert!(
-            unknown_reasons(&verdict["messages"]).contains("shutdown-marker-not-given"),
-            "{name}"
-        );
-        assert_eq!(
-            causes(&incident.json(&format!("diagnose {options}"))),
-            ["replica-behind"],
-            "{name}"
-        );
+        let verdict = incident.verdict(&line);
+        assert_eq!(verdict["messages"]["state"], "unchecked", "{name}");
+        assert_eq!(verdict["exit_status"], 1, "{name}");
+        let reasons = unknown_reasons(&verdict["messages"]);
+        assert!(reasons.contains("shutdown-marker-not-given"), "{name}");
+        let diagnosis = incident.json(&format!("diagnose {options}"));
+        assert_eq!(causes(&diagnosis), ["replica-behind"], "{name}");
     }
 }
 
@@ -191,12 +169,10 @@ fn messages_are_unchecked_if_the_input_omits_shutdown_markers() {
 fn a_partition_without_a_leader_is_unknown() {
     let incident = Incident::new("jbod-disk-replaced");
     let leaderless_partitions = || {
-        let document = incident.json(&format!("rehearse {OPTIONS_4_3}"));
-        let unknown = list(&document["verdict"]["messages"]["unknown"]).iter();
-        unknown
-            .filter(|replica| replica["reason"] == "no-leader")
-            .map(|replica| replica["partition"].to_string())
-            .collect::<BTreeSet<_>>()
+        let verdict = incident.verdict(&format!("rehearse {OPTIONS_4_3}"));
+        let replicas = rows_with(&verdict["messages"]["unknown"], "reason", "no-leader");
+        let names = strings_at(&replicas, "partition").into_iter();
+        names.map(str::to_owned).collect::<BTreeSet<_>>()
     };
     let expected = leaderless_partitions();
     strip_segments(&incident, ".");
@@ -209,10 +185,8 @@ fn empty_partitions_and_deleted_topics_are_no_loss() {
         ("empty-partitions", ""),
         ("topic-deleted-while-broker-down", " --live-copies"),
     ] {
-        let (incident, line) = (
-            Incident::new(name),
-            format!("diagnose {OPTIONS_4_3}{option}"),
-        );
+        let incident = Incident::new(name);
+        let line = format!("diagnose {OPTIONS_4_3}{option}");
         assert!(incident.run(&line).status.success(), "{name}");
         strip_segments(&incident, ".");
         assert!(incident.run(&line).status.success(), "{name}");
@@ -222,9 +196,8 @@ fn empty_partitions_and_deleted_topics_are_no_loss() {
 #[test]
 fn deleted_segments_are_a_loss_unless_the_input_omits_all_segments() {
     let incident = Incident::new("deleted-segments");
-    let messages = |option| {
-        incident.json(&format!("rehearse {OPTIONS_4_3}{option}"))["verdict"]["messages"].take()
-    };
+    let messages =
+        |option| incident.verdict(&format!("rehearse {OPTIONS_4_3}{option}"))["messages"].take();
     assert_eq!(messages("")["state"], "lost");
     assert_eq!(messages(" --live-copies"), messages(""));
     strip_segments(&incident, ".");
@@ -247,10 +220,8 @@ fn the_live_copies_option_does_not_hide_a_damaged_replica() {
         assert!(!super::keeps_given_messages(&stopped));
         let live = message_verdict(&incident, " --live-copies");
         assert_eq!(unknown_reasons(&live), unknown_reasons(&stopped));
-        assert_eq!(
-            [&live["state"], &live["losses"]],
-            [&stopped["state"], &stopped["losses"]]
-        );
+        assert_eq!(live["state"], stopped["state"]);
+        assert_eq!(live["losses"], stopped["losses"]);
     }
 }
 
@@ -260,16 +231,11 @@ fn records_in_flight_are_no_loss_unless_the_replica_that_lacks_them_is_damaged()
     let incident = Incident::new("killed-under-load");
     let line = "diagnose --on 4.4.0 --now 2026-12-30 --seeds 8";
     let document = incident.json(line);
-    assert_eq!(
-        (&document["verdict"]["exit_status"], &document["procedures"]),
-        (&json!(0), &json!([]))
-    );
+    assert_eq!(document["verdict"]["exit_status"], 0);
+    assert_eq!(document["procedures"], json!([]));
     assert!(unknown_reasons(&document["verdict"]["messages"]).contains("uncommitted-records"));
     incident.shell("find . -name replication-offset-checkpoint -delete");
-    assert_eq!(
-        incident.json(line)["verdict"]["messages"]["state"],
-        "possibly-lost"
-    );
+    assert_eq!(incident.verdict(line)["messages"]["state"], "possibly-lost");
 }
 
 #[test]

@@ -3,30 +3,24 @@
 
 use serde_json::{Value, json};
 
-use crate::workdir::{Workdir, list};
+use crate::workdir::{Workdir, column, kept_nodes, list, rows_with};
 
 /// Broker 12 is killed first, so 11 is the last in-sync replica of `orders-0`.
 const KILLS: &str = "admin create-topic orders on 11 12\nrun until stable\ncrash 12\nrun until stable\ncrash 11\nrun until stable";
 const ENABLE_ELR: &str = "admin upgrade-feature release-version 4.4\nrun until stable";
 
 fn cluster(commands: &str) -> Workdir {
-    let dir = Workdir::new();
     let start = "version 5\ncontrollers 1\nbrokers 11 12\nformat all metadata-version 3.9-IV0\nstart all\nrun until stable";
-    dir.write("a.scenario", format!("{start}\n{commands}\n"));
-    dir.run_ok("run a.scenario --keep kept");
-    dir
+    Workdir::after(&format!("{start}\n{commands}\n"))
+}
+
+pub(super) fn report(dir: &Workdir, command: &str, ids: &[i32]) -> Value {
+    let nodes = kept_nodes(ids);
+    dir.json(&format!("{command} {nodes} --on 4.4.0 --seeds 1"))
 }
 
 fn verdict(dir: &Workdir, command: &str, ids: &[i32]) -> Value {
-    let nodes: Vec<_> = ids
-        .iter()
-        .map(|id| format!("-c kept/a/node-{id}/server.properties"))
-        .collect();
-    dir.json(&format!(
-        "{command} {} --on 4.4.0 --seeds 1",
-        nodes.join(" ")
-    ))["verdict"]
-        .take()
+    report(dir, command, ids)["verdict"].take()
 }
 
 /// The wording is the subject: it names the brokers to start.
@@ -34,16 +28,11 @@ fn verdict(dir: &Workdir, command: &str, ids: &[i32]) -> Value {
 fn an_offline_partition_waits_only_for_a_broker_that_can_lead_it() {
     let fenced = |commands: &str| {
         let verdict = verdict(&cluster(commands), "diagnose", &[1]);
-        let problems = list(&verdict["problems"]).iter();
-        let fenced = problems.filter(|problem| problem["kind"] == "fenced-brokers");
-        fenced
-            .map(|problem| problem["text"].clone())
-            .collect::<Value>()
+        let fenced = rows_with(&verdict["problems"], "kind", "fenced-brokers");
+        column(&fenced, "/text")
     };
-    let (awaited, other) = (
-        "1 partition is offline until broker 11 returns",
-        "broker 12 stays down",
-    );
+    let awaited = "1 partition is offline until broker 11 returns";
+    let other = "broker 12 stays down";
     assert_eq!(fenced(KILLS), json!([awaited, other]));
     assert_eq!(
         fenced(&format!("{KILLS}\nadmin unregister-broker 11\nrun 2s")),
@@ -100,17 +89,11 @@ fn no_partition_is_stranded_if_the_controller_elects_uncleanly() {
 fn the_unregistration_of_the_last_replica_is_not_blamed_on_elr() {
     let dir = cluster(&format!("{KILLS}\n{ENABLE_ELR}"));
     let bugs = |step| {
-        let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
-        let rehearsal = dir.json(&format!("rehearse {nodes} --on 4.4.0 --seeds 1 {step}"));
+        let rehearsal = report(&dir, &format!("rehearse {step}"), &[1, 11]);
         list(&rehearsal["known_bugs_hit"]).len()
     };
-    assert_eq!(
-        [
-            bugs("--start 11"),
-            bugs("--unregister-broker 11 --start 11")
-        ],
-        [1, 0]
-    );
+    assert_eq!(bugs("--start 11"), 1);
+    assert_eq!(bugs("--unregister-broker 11 --start 11"), 0);
 }
 
 #[test]

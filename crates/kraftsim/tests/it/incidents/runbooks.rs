@@ -10,7 +10,7 @@ const TOPIC: &str = "admin create-topic orders partitions 2 replication-factor 1
 
 fn gate() -> Workdir {
     let dir = Workdir::new();
-    assert!(dir.run("examples write s").status.success());
+    dir.run_ok("examples write s");
     dir
 }
 
@@ -24,12 +24,8 @@ fn path(steps: &str) -> Workdir {
 
 #[test]
 fn the_command_log_is_not_taken_for_the_option() {
-    let output = path("log 1").command(PATH).output().unwrap();
-    let error = String::from_utf8_lossy(&output.stderr);
-    assert!(
-        error.contains("a path does not take this command"),
-        "{error}"
-    );
+    let error = path("log 1").stderr(PATH);
+    assert_contains(&error, "a path does not take this command");
 }
 
 #[test]
@@ -73,17 +69,14 @@ fn the_gate_fails_for_each_mistake() {
             let file = format!("s/runbook/{file}");
             dir.write(&file, dir.read(&file).replace(right, wrong));
         }
-        assert_eq!(dir.run(GATE).status.code(), Some(1), "{right} -> {wrong}");
+        assert_eq!(dir.status(GATE), 1, "{right} -> {wrong}");
     }
 }
 
 #[test]
 fn a_requirement_with_nothing_to_check_gives_no_verdict() {
-    check(
-        &path("roll brokers to 4.4.0; require available"),
-        PATH,
-        "no verdict",
-    );
+    let dir = path("roll brokers to 4.4.0; require available");
+    check(&dir, PATH, "no verdict");
     check(&path("require rollback"), PATH, "no verdict");
     check(&path("require messages"), PATH, "no verdict");
     let dir = path(&format!(
@@ -119,10 +112,8 @@ fn only_format_1_starts_a_node_after_a_crash() {
 #[test]
 fn a_new_file_of_a_broker_is_read_in_its_roll() {
     let dir = configurations(STATIC, "");
-    dir.write(
-        "new.properties",
-        dir.read("11.properties") + "num.io.threads=4\n",
-    );
+    let properties = dir.read("11.properties") + "num.io.threads=4\n";
+    dir.write("new.properties", properties);
     let steps = "--on 4.3.1 --then-config 11=new.properties --roll-brokers 4.4.0";
     let document = dir.json(&format!("rehearse {NEW} {steps}"));
     assert_eq!(list(&document["phases"]).len(), 2);
@@ -149,8 +140,8 @@ fn faults_settings_and_loops_take_effect() {
             "failed",
         ),
     ] {
-        let status = path(steps).run(PATH).status.code();
-        assert_eq!(status, Some(i32::from(expected == "failed")), "{steps}");
+        let status = path(steps).status(PATH);
+        assert_eq!(status, i32::from(expected == "failed"), "{steps}");
     }
 }
 
@@ -160,7 +151,6 @@ fn a_trial_rollback_returns_to_the_earlier_configuration() {
     let listener = "advertised.listeners=CONTROLLER://c1:9093\n";
     dir.write("new.properties", dir.read("1.properties") + listener);
     let steps = "--on 3.8.1 --then-config 1=new.properties --roll 3.9.2 --require rollback";
-    let output = dir.run(&format!("rehearse {NEW} {steps}"));
-    assert_eq!(output.status.code(), Some(0));
+    let output = dir.run_ok(&format!("rehearse {NEW} {steps}"));
     assert_contains(&String::from_utf8_lossy(&output.stdout), "earlier");
 }

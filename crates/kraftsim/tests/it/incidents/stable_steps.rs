@@ -4,7 +4,7 @@
 use itertools::Itertools as _;
 use serde_json::Value;
 
-use super::{Workdir, causes, list};
+use crate::workdir::{Workdir, assert_contains, causes, list};
 
 const SERVERS: &str = "c1:PORT,c2:PORT,c3:PORT";
 
@@ -29,10 +29,8 @@ fn with_setting(command: &str, release: &str, setting: &str) -> Value {
          listeners=CONTROLLER://cID:9093\ncontroller.quorum.{setting}"
     );
     let nodes = controllers(&dir, "", &lines, "-c ");
-    let mut words: Vec<&str> = command.split(' ').collect();
     let cluster = format!("--new-cluster --on {release} --seeds 4 {nodes}");
-    words.insert(1, &cluster);
-    dir.json(&words.join(" "))
+    dir.json(&format!("{command} {cluster}"))
 }
 
 /// With a timeout of 400 ms, real Kafka 3.9.2 had 41 leaders in 50 s.
@@ -51,10 +49,7 @@ fn a_leader_that_does_not_last_is_unhealthy_in_every_seed() {
         let diagnosis = with_fetch_timeout("diagnose", release, timeout);
         assert_eq!(causes(&diagnosis), ["configuration"]);
         let commands = diagnosis["procedures"][0]["commands"].to_string();
-        assert!(
-            commands.contains("controller.quorum.fetch.timeout.ms=2000"),
-            "{commands}"
-        );
+        assert_contains(&commands, "controller.quorum.fetch.timeout.ms=2000");
     }
 }
 
@@ -114,16 +109,14 @@ fn a_timeout_that_only_fast_servers_meet_is_a_warning() {
 fn a_step_waits_for_the_voters_to_report_their_endpoints() {
     let dir = Workdir::new();
     let stage = |name: &str, listeners: &[(&str, &str)], option: &str| {
-        let names: Vec<&str> = listeners.iter().map(|(name, _)| *name).collect();
-        let mut addresses = listeners
-            .iter()
-            .map(|(name, port)| format!("{name}://cID:{port}"));
+        let names = listeners.iter().map(|(name, _)| name).join(",");
+        let address = |(name, port): &(_, _)| format!("{name}://cID:{port}");
         let lines = format!(
             "controller.quorum.bootstrap.servers={}\ncontroller.listener.names={}\nlisteners={}\n\
              listener.security.protocol.map=OLD:PLAINTEXT,NEW:PLAINTEXT",
             SERVERS.replace("PORT", listeners[0].1),
-            names.join(","),
-            addresses.join(",")
+            names,
+            listeners.iter().map(address).join(",")
         );
         controllers(&dir, name, &lines, option)
     };
@@ -136,10 +129,8 @@ fn a_step_waits_for_the_voters_to_report_their_endpoints() {
         ("4.0.2", "warning"),
         ("4.4.0", "passed"),
     ] {
-        let mut steps = rolls
-            .iter()
-            .map(|configs| format!("{configs} --roll {release}"));
-        let steps = steps.join(" ");
+        let roll = |configs| format!("{configs} --roll {release}");
+        let steps = rolls.iter().map(roll).join(" ");
         let line = format!("rehearse --new-cluster --on {release} --seeds 4 {nodes} {steps}");
         let verdict = &dir.json(&line)["verdict"];
         assert_eq!(verdict["status"], status, "{release}: {verdict}");

@@ -63,16 +63,11 @@ fn a_lower_minimum_isr_fails_and_a_higher_one_is_a_warning() {
     let accepted = format!("{line} --accept min-isr-overridden");
     let (text, _) = check(&dir, &accepted, "as expected");
     assert_eq!(offered(&text), "--accept dynamic-quorum,quorum-unavailable");
-    let (text, _) = check(
-        &dir,
-        &format!("{line} --accept all,min-isr-raised"),
-        "failed",
-    );
+    let unused = format!("{line} --accept all,min-isr-raised");
+    let (text, _) = check(&dir, &unused, "failed");
     assert_contains(&text, "did not occur: min-isr-raised");
-    let dir = configurations(
-        &format!("{STATIC}min.insync.replicas=2\n"),
-        "min.insync.replicas=1\n",
-    );
+    let of_both = format!("{STATIC}min.insync.replicas=2\n");
+    let dir = configurations(&of_both, "min.insync.replicas=1\n");
     let (text, _) = check(&dir, &line, "passed with warnings");
     assert_contains(offered(&text), "min-isr-raised");
 }
@@ -131,25 +126,16 @@ fn an_alias_as_the_bootstrap_server_leaves_no_verdict_until_it_is_confirmed() {
     for command in ["rehearse", "diagnose"] {
         let line = format!("{command} {NEW} --on 4.1.2");
         let with = |server| {
-            configurations(
-                &format!("controller.quorum.bootstrap.servers={server}\n"),
-                "",
-            )
+            let servers = format!("controller.quorum.bootstrap.servers={server}\n");
+            configurations(&servers, "")
         };
         for alias in ["quorum:9093", "balancer:443"] {
-            let (text, document) = check(&with(alias), &line, "no verdict");
+            let dir = with(alias);
+            let (text, document) = check(&dir, &line, "no verdict");
             assert_contains(&text, alias);
             assert_contains(document["doubts"][0].as_str().unwrap(), alias);
-            check(
-                &with(alias),
-                &format!("{line} --accept assumption"),
-                "no verdict",
-            );
-            check(
-                &with(alias),
-                &format!("{line} --assume voter-addresses"),
-                "passed",
-            );
+            check(&dir, &format!("{line} --accept assumption"), "no verdict");
+            check(&dir, &format!("{line} --assume voter-addresses"), "passed");
         }
         check(&with("quorum:9093,c1:9093"), &line, "passed");
         check(&with("c1:9094"), &line, "failed");
@@ -169,13 +155,10 @@ fn an_injected_change_without_effect_leaves_no_verdict() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_broker_on_a_new_disk_answers_for_what_it_will_fetch() {
-    let dir = Workdir::new();
-    dir.write(
-        "a.scenario",
+    let dir = Workdir::after(
         "version 5\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until stable\n\
          admin create-topic orders on 11 12\nrun until stable\nstop 11\nrun until stable\nformat 11 again\nstop 1\n",
     );
-    dir.run_ok("run a.scenario --keep kept");
     let line = "rehearse --seeds 1 --on 4.4.0 -c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
     check(&dir, line, "passed");
     dir.shell("echo log.retention.minutes=5 >>kept/a/node-11/server.properties");
@@ -195,10 +178,8 @@ fn a_broker_on_a_new_disk_answers_for_what_it_will_fetch() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn plain_copies_that_differ_need_the_state_of_their_nodes() {
-    let dir = Workdir::new();
-    let archive = super::repo_root()
-        .join("tests/inputs/misconfigured-clusters/live-copies/live-copies.tar.xz");
-    dir.shell(&format!("tar xf '{}'", archive.display()));
+    let dir = Workdir::copy_of("tests/inputs/misconfigured-clusters/live-copies");
+    dir.shell("tar xf live-copies.tar.xz");
     let nodes = [1, 2, 3]
         .map(|id| format!("-c live/node-{id}/server.properties --data {id}=live/node-{id}"));
     let line = format!("diagnose --on 3.9.2 --seeds 2 {}", nodes.join(" "));
@@ -208,8 +189,8 @@ fn plain_copies_that_differ_need_the_state_of_their_nodes() {
     check(&dir, &format!("{line} --live-copies"), "passed");
     let (_, document) = check(&dir, &format!("{line} --assume stopped"), "failed");
     assert_eq!(document["procedures"][0]["kind"], "copy-log");
-    let both = dir.run(&format!("{line} --assume stopped --live-copies"));
-    assert_contains(&String::from_utf8_lossy(&both.stderr), "contradict");
+    let error = dir.stderr(&format!("{line} --assume stopped --live-copies"));
+    assert_contains(&error, "contradict");
 }
 
 #[cfg(feature = "full-tests")]

@@ -1,66 +1,38 @@
 //! Tests partitions that were offline when eligible leader replicas were enabled (`docs/findings/elr-enabled-while-offline.md`).
 #![cfg(feature = "full-tests")]
 
-use serde_json::Value;
-
-use crate::common::strings_at;
-use crate::workdir::Workdir;
+use super::returning_brokers::report;
+use crate::workdir::{Workdir, list, rows_with, strings_at};
 
 const FINALIZE: &str = "--release-version 4.4";
 const ENABLE: &str = "admin upgrade-feature release-version 4.4\nrun 2s";
 
 /// A cluster without ELR whose only partition is on broker 11, after these commands.
 fn cluster(commands: &str) -> Workdir {
-    let dir = Workdir::new();
     let scenario = format!(
         "version 5\ncontrollers 1\nbrokers 11 12\nformat all metadata-version 3.9-IV0\nstart all\nrun until stable\n\
          admin create-topic orders on 11\nrun until stable\n{commands}\n"
     );
-    dir.write("a.scenario", scenario);
-    dir.run_ok("run a.scenario --keep kept --accept all");
-    dir
-}
-
-fn run(dir: &Workdir, command: &str, ids: &[i32]) -> Value {
-    let nodes = ids
-        .iter()
-        .map(|id| format!(" -c kept/a/node-{id}/server.properties"));
-    let nodes: String = nodes.collect();
-    dir.json(&format!("{command}{nodes} --on 4.4.0 --seeds 1"))
+    Workdir::after_with(&scenario, "--accept all")
 }
 
 /// The result with `--require no-known-bug`, the exit status, and the number of warnings about stranded partitions.
 fn gate(dir: &Workdir, ids: &[i32], steps: &str) -> (String, u64, usize) {
-    let report = run(
-        dir,
-        format!("rehearse --require no-known-bug {steps}").trim_end(),
-        ids,
-    );
-    let verdict = &report["verdict"];
+    let command = format!("rehearse --require no-known-bug {steps}");
+    let report = report(dir, &command, ids);
     let result = report["result"].as_str().unwrap().to_owned();
-    (
-        result,
-        verdict["exit_status"].as_u64().unwrap(),
-        warnings(&report),
-    )
-}
-
-fn warnings(report: &Value) -> usize {
-    let kinds = strings_at(&report["verdict"]["problems"], "kind");
-    kinds
-        .iter()
-        .filter(|kind| **kind == "stranded-partitions")
-        .count()
+    let status = report["verdict"]["exit_status"].as_u64().unwrap();
+    let problems = &report["verdict"]["problems"];
+    let warnings = rows_with(problems, "kind", "stranded-partitions");
+    (result, status, list(&warnings).len())
 }
 
 #[test]
 fn a_killed_broker_must_return_before_elr_is_enabled() {
     let dir = cluster("crash 11\nrun 15s");
     let (all, roll) = ([1, 11, 12], "--roll-brokers 4.4.0");
-    let (early, late) = (
-        format!("--start 11 {FINALIZE}"),
-        format!("{FINALIZE} --start 11"),
-    );
+    let early = format!("--start 11 {FINALIZE}");
+    let late = format!("{FINALIZE} --start 11");
     assert_eq!(gate(&dir, &all, &early), ("passed".into(), 0, 0));
     assert_eq!(gate(&dir, &all, &late), ("known-bug".into(), 1, 1));
     // Without the broker's files, the bug can be neither shown nor ruled out.
@@ -75,13 +47,13 @@ fn the_bug_is_predicted_if_elr_was_enabled_before_the_copy() {
     let roll = "--roll-brokers 4.4.0";
     assert_eq!(gate(&dir, &[1, 11, 12], roll), ("known-bug".into(), 1, 1));
     assert_eq!(gate(&dir, &[1, 12], roll), ("failed".into(), 1, 1));
-    let diagnosis = run(&dir, "diagnose", &[1, 11, 12]);
+    let diagnosis = report(&dir, "diagnose", &[1, 11, 12]);
     assert_eq!(
         strings_at(&diagnosis["known_bugs_hit"], "name"),
         ["elr-enabled-while-offline"]
     );
     for (accepted, status) in [("KAFKA-18106", 1), ("elr-enabled-while-offline", 0)] {
-        let report = run(&dir, &format!("rehearse --accept {accepted}"), &[1, 11, 12]);
+        let report = report(&dir, &format!("rehearse --accept {accepted}"), &[1, 11, 12]);
         assert_eq!(report["result"], "known-bug");
         assert_eq!(report["verdict"]["exit_status"], status, "{accepted}");
     }

@@ -13,8 +13,9 @@ const FIVE_VOTERS: &str = "version 5\nrelease 4.3.1\ncontrollers 1 2 3 4 5\nform
 /// Keeps the five voters in `old`, and in `new` after all but the first `remaining` were removed.
 fn shrunk_quorum(remaining: i32) -> Workdir {
     let dir = Workdir::new();
-    let removals = (remaining + 1..=5).map(|id| format!("admin remove-voter {id}\n"));
-    let removals = removals.collect::<Vec<_>>().concat();
+    let removals = (remaining + 1..=5)
+        .map(|id| format!("admin remove-voter {id}\n"))
+        .join("");
     dir.write("old.scenario", format!("{FIVE_VOTERS}crash all\n"));
     dir.write(
         "new.scenario",
@@ -49,10 +50,8 @@ fn the_former_voters_join_the_survivor_one_at_a_time() {
     );
     let procedure = &document["procedures"][0];
     assert_eq!(procedure["lossless"], true, "{procedure}");
-    let steps = list(&procedure["commands"]).iter();
-    let steps =
-        steps.filter(|step| !["stop", "backup"].contains(&step["action"].as_str().unwrap()));
-    let steps: Vec<_> = steps.map(|step| step["action"].as_str().unwrap()).collect();
+    let mut steps = strings_at(&procedure["commands"], "action");
+    steps.retain(|action| !["stop", "backup"].contains(action));
     assert_eq!(steps[..10], ["start", "wait"].repeat(5), "{procedure}");
     assert_eq!(steps.len(), 14, "four voters are added: {procedure}");
     for procedure in list(&document["procedures"]) {
@@ -94,16 +93,12 @@ fn a_procedure_that_hits_a_known_bug_is_offered_only_if_the_bug_is_accepted() {
     let diagnose = |options| incident.json(&format!("diagnose --seeds 2 {arguments}{options}"));
     let accepted = diagnose(" --accept KAFKA-18106");
     assert_eq!(accepted["procedures"][0]["kind"], "move-aside");
+    let allow = "`--accept KAFKA-18106` allows that";
+    let violates = "it violates the invariant BRK-3";
     for (options, advice) in [
-        ("", "`--accept KAFKA-18106` allows that"),
-        (
-            " --accept KAFKA-19522",
-            "`--accept KAFKA-18106` allows that",
-        ),
-        (
-            " --accept KAFKA-18106 --with KAFKA-18106",
-            "it violates the invariant BRK-3",
-        ),
+        ("", allow),
+        (" --accept KAFKA-19522", allow),
+        (" --accept KAFKA-18106 --with KAFKA-18106", violates),
     ] {
         let document = diagnose(options);
         assert_eq!(document["procedures"], json!([]), "{options}");

@@ -36,9 +36,8 @@ fn a_partial_incremental_archive_is_refused() {
         let pack =
             format!("tar --listed-incremental={format}.snar --format={format} -cf host data-1");
         // The second archive omits a file only if it is older than the first archive, hence the `sleep`.
-        case.sh(&format!(
-            "sleep 0.1; {pack}; touch data-1/meta.properties; {pack}"
-        ));
+        let script = format!("sleep 0.1; {pack}; touch data-1/meta.properties; {pack}");
+        case.sh(&script);
         case.rehearse(OPTIONS, 2, &["incremental archive"]);
     }
 }

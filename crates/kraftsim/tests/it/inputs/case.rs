@@ -1,16 +1,15 @@
 //! A test case: a temporary copy of a fixture in `tests/inputs/misconfigured-clusters`, in which shell commands run.
 
+use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::{env, fs};
 
-use itertools::Itertools as _;
 use serde_json::Value;
-use tempfile::TempDir;
 
-use crate::workdir::repo_root;
+use crate::common::unwrapped;
+use crate::workdir::{PROGRAM, Workdir, list, repo_root};
 
-pub(super) struct Case(TempDir);
+pub(super) struct Case(pub(super) Workdir);
 
 /// The output of `kraftsim rehearse --json`.
 #[derive(Debug)]
@@ -19,7 +18,7 @@ pub(super) struct Report(pub(super) Value);
 impl Report {
     /// Whether a controller is active after the last step.
     pub(super) fn is_active(&self) -> bool {
-        self.0["phases"].as_array().unwrap().last().unwrap()["outcome"] == "active"
+        list(&self.0["phases"]).last().unwrap()["outcome"] == "active"
     }
 
     /// Returns the entries of `kind` in the verdict's `list` (`problems` or `not_checked`) as JSON text, or an empty string.
@@ -37,14 +36,19 @@ impl Report {
 
 impl Case {
     pub(super) fn empty() -> Self {
-        Case(tempfile::tempdir().unwrap())
+        Case(Workdir::new())
     }
 
     pub(super) fn new(name: &str) -> Self {
+        let folder = format!("tests/inputs/misconfigured-clusters/{name}");
+        Case(Workdir::copy_of(&folder))
+    }
+
+    /// Creates `compose.yml` with the services for the nodes 1 to 3. In `service`, `#` stands for the node id.
+    pub(super) fn with_services(service: &str) -> Self {
         let case = Case::empty();
-        case.sh(&format!(
-            "cp -R \"$ROOT\"/tests/inputs/misconfigured-clusters/{name}/. ."
-        ));
+        let services = ["1", "2", "3"].map(|id| service.replace('#', id));
+        case.write("compose.yml", format!("services:\n{}", services.concat()));
         case
     }
 
@@ -62,11 +66,11 @@ impl Case {
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
-        self.0.path().join(name)
+        self.0.join(name)
     }
 
     pub(super) fn write(&self, name: &str, content: impl AsRef<[u8]>) {
-        fs::write(self.path(name), content).unwrap();
+        self.0.write(name, content);
     }
 
     #[track_caller]
@@ -78,28 +82,23 @@ impl Case {
     /// whitespace collapsed.
     #[track_caller]
     pub(super) fn expect(&self, script: &str, status: i32, parts: &[&str]) -> String {
-        let bin_dir = Path::new(env!("CARGO_BIN_EXE_kraftsim")).parent().unwrap();
+        let bin_dir = Path::new(PROGRAM).parent().unwrap();
+        let path = format!("{}:{}", bin_dir.display(), env::var("PATH").unwrap());
         let output = Command::new("sh")
             .args(["-ec", script])
             .current_dir(self.0.path())
             .env_clear()
-            .env(
-                "PATH",
-                format!("{}:{}", bin_dir.display(), env::var("PATH").unwrap()),
-            )
+            .env("PATH", path)
             .env("ROOT", repo_root())
             .output()
             .unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         assert_eq!(output.status.code(), Some(status), "{script}\n{text}");
-        let normalized_text = text.split_whitespace().join(" ");
+        let words = unwrapped(&text);
         for part in parts {
-            assert!(
-                normalized_text.contains(part),
-                "{script}: no `{part}` in\n{text}"
-            );
+            assert!(words.contains(part), "{script}: no `{part}` in\n{text}");
         }
-        normalized_text
+        words
     }
 
     /// Runs a shell script, asserts its exit status, and parses its output as JSON.
@@ -118,6 +117,21 @@ impl Case {
     pub(super) fn report(&self, options: &str, status: i32) -> Report {
         let common = "kraftsim rehearse --on 4.4.0 --seeds 1 --now 2026-12-26 --json";
         self.expect(&format!("{common} {options} > report.json"), status, &[]);
-        Report(serde_json::from_slice(&fs::read(self.path("report.json")).unwrap()).unwrap())
+        Report(serde_json::from_str(&self.0.read("report.json")).unwrap())
+    }
+
+    /// Runs `diagnose`, asserts the verdict's `status` and the exit status that belongs to it, and returns the JSON.
+    #[track_caller]
+    pub(super) fn diagnose(&self, options: &str, status: &str) -> Value {
+        let exit = match status {
+            "passed" | "warning" => 0,
+            "no-verdict" => 2,
+            _ => 1,
+        };
+        let command = format!("kraftsim diagnose --seeds 2 --json {options} 2>/dev/null");
+        let document = self.json(&command, exit);
+        let verdict = &document["verdict"];
+        assert_eq!(verdict["status"], status, "{options}: {document}");
+        document
     }
 }

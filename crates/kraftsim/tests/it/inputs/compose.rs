@@ -2,6 +2,7 @@
 
 use crate::inputs::case::Case;
 
+const FILE: &str = "project/compose.yml";
 const PROJECT: &str = "-c project/compose.yml";
 /// Three controllers, each configured with different Compose syntax, and three services that `rehearse` skips.
 const CLUSTER: &str = "
@@ -40,7 +41,7 @@ services:
 fn cluster() -> Case {
     let case = Case::new("release-outside-range");
     case.sh("mkdir project; mv data-1 data-2 project");
-    case.write("project/compose.yml", CLUSTER);
+    case.write(FILE, CLUSTER);
     case.write("project/.env", "VOTERS=1@one:9093,2@two:9093,3@drei:9093");
     case.write(
         "project/three.env",
@@ -55,17 +56,11 @@ fn a_single_service_is_rehearsed() {
     let options = "-c compose.yml --data 1=data-1";
     case.rehearse(options, 0, &["apache/kafka", "on no volume"]);
     case.sh("echo '      KAFKA_ADVERTISED_LISTENERS: CONTROLLER://k:9093' >> compose.yml");
-    case.rehearse(
-        options,
-        1,
-        &["KAFKA_ADVERTISED_LISTENERS of service k in compose.yml:13"],
-    );
+    let place = "KAFKA_ADVERTISED_LISTENERS of service k in compose.yml:13";
+    case.rehearse(options, 1, &[place]);
     case.sh("echo '    command: /start.sh' >> compose.yml; touch compose.override.yml");
-    case.rehearse(
-        options,
-        0,
-        &["custom command of service k", "compose.override.yml"],
-    );
+    let parts = ["custom command of service k", "compose.override.yml"];
+    case.rehearse(options, 0, &parts);
 }
 
 #[test]
@@ -81,11 +76,8 @@ fn controllers_are_read_and_skipped_services_are_reported() {
     ];
     case.rehearse("-c project/compose.yml --data 3=data-3", 0, &messages);
     case.rehearse("-c project/compose.yml#one", 1, &["1 of 3 voters"]);
-    case.rehearse(
-        "-c project/compose.yml#broker",
-        2,
-        &["a broker does not listen as a controller"],
-    );
+    let message = "a broker does not listen as a controller";
+    case.rehearse("-c project/compose.yml#broker", 2, &[message]);
 }
 
 #[test]
@@ -107,10 +99,7 @@ fn two_clusters_are_not_rehearsed_as_one() {
         ("KAFKA_NODE_ID=1", "the same node.id"),
         (other_cluster, "different cluster ids"),
     ] {
-        case.write(
-            "project/compose.yml",
-            CLUSTER.replace("KAFKA_NODE_ID=2", line),
-        );
+        case.write(FILE, CLUSTER.replace("KAFKA_NODE_ID=2", line));
         case.rehearse(PROJECT, 2, &["services one and two", message]);
     }
 }
@@ -159,20 +148,17 @@ fn unusable_volumes_and_addresses_are_reported() {
         ),
     ] {
         case.sh("mkdir -p project/data-1/__cluster_metadata-0");
-        case.write("project/compose.yml", CLUSTER.replace(from, to));
+        case.write(FILE, CLUSTER.replace(from, to));
         case.rehearse(options, status, &[message]);
     }
     let host_network_yaml = CLUSTER.replace("    image:", "    network_mode: host\n    image:");
     case.write(
-        "project/compose.yml",
+        FILE,
         host_network_yaml.replace("${VOTERS}", "1@one:9093,2@localhost:9093,3@three:9093"),
     );
     case.rehearse(options, 0, &[]);
-    case.rehearse(
-        &format!("{options} --data 2=./data-3"),
-        2,
-        &["nodes 2 and 3 have the same directory"],
-    );
+    let message = "nodes 2 and 3 have the same directory";
+    case.rehearse(&format!("{options} --data 2=./data-3"), 2, &[message]);
 }
 
 #[test]
@@ -205,12 +191,8 @@ fn variables_override_a_mounted_file_only_in_the_apache_docker_image() {
 fn docker_images_with_defaults_need_no_variables() {
     let case = Case::new("compose-file");
     for image in ["apache/kafka", "confluentinc/confluent-local"] {
-        case.write(
-            "compose.yml",
-            format!(
-                "services:\n  k: {{image: {image}, volumes: ['./data-1:/tmp/kraft-combined-logs']}}"
-            ),
-        );
+        let service = format!("{{image: {image}, volumes: ['./data-1:/tmp/kraft-combined-logs']}}");
+        case.write("compose.yml", format!("services:\n  k: {service}"));
         case.rehearse("-c compose.yml", 0, &[image]);
     }
 }
@@ -238,44 +220,35 @@ fn unsupported_yaml_is_refused_with_a_reason() {
 
 #[test]
 fn unverified_addresses_and_commands_are_reported() {
-    // In `advertised`, `N` is replaced with the node id.
     let project = |host_prefix: &str, advertised: &str, extra_keys: &str| {
-        let case = Case::empty();
-        let services = [1, 2, 3].map(|id| {
-            let advertised = advertised.replace('N', &id.to_string());
-            format!(
-                "  k{id}:\n    image: apache/kafka:4.1.0\n{extra_keys}    environment:
-      KAFKA_NODE_ID: {id}
+        Case::with_services(&format!(
+                "  k#:\n    image: apache/kafka:4.1.0\n{extra_keys}    environment:
+      KAFKA_NODE_ID: #
       KAFKA_PROCESS_ROLES: broker,controller
       KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
-      KAFKA_LISTENERS: PLAINTEXT://:919{id},CONTROLLER://:9093
+      KAFKA_LISTENERS: PLAINTEXT://:919#,CONTROLLER://:9093
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://{advertised}
       KAFKA_CONTROLLER_QUORUM_VOTERS: 1@{host_prefix}1:9093,2@{host_prefix}2:9093,3@{host_prefix}3:9093\n"
-            )
-        });
-        case.write("compose.yml", format!("services:\n{}", services.concat()));
-        case
+))
     };
     let options = "-c compose.yml --new-cluster --require healthy";
-    project("k", "kN:919N", "").report(options, 0);
-    project("k", "localhost:919N", "").report(options, 1);
-    let non_local_address = project("k", "kN:919N", "");
+    project("k", "k#:919#", "").report(options, 0);
+    project("k", "localhost:919#", "").report(options, 1);
+    let non_local_address = project("k", "k#:919#", "");
     non_local_address.sh("sed -i s,//:9191,//203.0.113.7:9191, compose.yml");
     let notes = non_local_address
         .report(options, 0)
         .entries("not_checked", "bind-address");
     assert!(notes.contains("203.0.113.7"));
-    let report = project("k", "kafkaN:919N", "").report(options, 0);
+    let report = project("k", "kafka#:919#", "").report(options, 0);
     let notes = report.entries("not_checked", "service-host-name");
     assert!(notes.contains("kafka2"));
     for case in [
-        project("kafka.example", "kN:919N", ""),
-        project("k", "kN:919N", "    command: sleep infinity\n"),
+        project("kafka.example", "k#:919#", ""),
+        project("k", "k#:919#", "    command: sleep infinity\n"),
     ] {
         case.report(options, 2);
-        case.report(
-            &format!("{options} --assume deployment --assume voter-addresses"),
-            0,
-        );
+        let assumed = format!("{options} --assume deployment --assume voter-addresses");
+        case.report(&assumed, 0);
     }
 }

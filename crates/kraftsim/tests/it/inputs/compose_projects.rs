@@ -88,10 +88,8 @@ fn an_override_file_of_any_usual_name_is_merged() {
     let case = project("", "");
     let text = format!("services:\n  n1:\n    environment: [{FORBIDDEN_VAR}=CONTROLLER://n1:9093]");
     case.write("docker-compose.override.yaml", text);
-    assert_contains(
-        &case.report(NEW_CLUSTER, 1).startup_errors(),
-        "override.yaml:3",
-    );
+    let errors = case.report(NEW_CLUSTER, 1).startup_errors();
+    assert_contains(&errors, "override.yaml:3");
 }
 
 #[test]
@@ -118,10 +116,8 @@ fn a_voter_that_cannot_start_or_be_reached_leaves_no_quorum() {
     let case = Case::empty();
     let write_project = |keys| {
         let services = service(1, 2, "") + &service(2, 2, keys);
-        case.write(
-            "compose.yml",
-            format!("services:\n{services}networks: {{own: }}"),
-        );
+        let text = format!("services:\n{services}networks: {{own: }}");
+        case.write("compose.yml", text);
     };
     write_project("networks: [default, own]");
     assert!(case.report(NEW_CLUSTER, 0).is_active());

@@ -8,15 +8,9 @@ fn a_byte_order_mark_is_skipped() {
     let case = Case::new("byte-order-mark");
     case.sh("kraftsim rehearse --path up.path --seeds 1 --require active");
     case.rehearse("-c bom.env", 0, &[]);
-    let text = std::fs::read_to_string(case.path("bom.env"))
-        .unwrap()
-        .replace('\n', "\r\n");
-    case.write(
-        "wide.env",
-        text.encode_utf16()
-            .flat_map(u16::to_le_bytes)
-            .collect::<Vec<_>>(),
-    );
+    let text = case.0.read("bom.env").replace('\n', "\r\n");
+    let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    case.write("wide.env", wide);
     case.rehearse("-c wide.env", 0, &[]);
 }
 
@@ -53,11 +47,8 @@ fn no_line_of_an_env_file_is_silently_ignored() {
     case.sh("printf 'KAFKA_SSL_KEYSTORE_FILENAME=k\\nKAFKA_NUM_IO_THREDS=1\\n' | cat all.env - > typo.env");
     let text = case.rehearse("-c typo.env", 0, &["did you mean `KAFKA_NUM_IO_THREADS`"]);
     assert_eq!(text.matches("did you mean").count(), 1);
-    case.rehearse(
-        "-c all.env --then-config 1=typo.env",
-        0,
-        &["KAFKA_NUM_IO_THREDS"],
-    );
+    let later = "-c all.env --then-config 1=typo.env";
+    case.rehearse(later, 0, &["KAFKA_NUM_IO_THREDS"]);
     case.sh("echo source more.env >> all.env");
     case.rehearse("-c all.env", 2, &["all.env:8"]);
 }
@@ -77,23 +68,14 @@ fn the_apache_image_entry_point_is_modelled() {
         ),
         ("other-cluster-id", 1, "CLUSTER_ID is 5L6g3nShT"),
     ] {
-        case.rehearse(
-            &format!("-c {name}.env"),
-            status,
-            &["apache/kafka", message],
-        );
+        let options = format!("-c {name}.env");
+        case.rehearse(&options, status, &["apache/kafka", message]);
     }
-    case.expect(
-        "kraftsim diagnose -c other-cluster-id.env --on 4.4.0 --seeds 1",
-        1,
-        &["CLUSTER_ID is"],
-    );
+    let diagnose = "kraftsim diagnose -c other-cluster-id.env --on 4.4.0 --seeds 1";
+    case.expect(diagnose, 1, &["CLUSTER_ID is"]);
     case.rehearse("-c controller-advertises.env --image other", 0, &[]);
-    case.rehearse(
-        "-c base.env --then-config 1=other-cluster-id.env",
-        2,
-        &["CLUSTER_ID is"],
-    );
+    let later = "-c base.env --then-config 1=other-cluster-id.env";
+    case.rehearse(later, 2, &["CLUSTER_ID is"]);
     case.sh("sed s/VOTERS=1@/BOOTSTRAP_SERVERS=/ base.env > dynamic.env");
     case.rehearse("-c dynamic.env", 1, &["requires controller.quorum.voters"]);
     case.sh("sed s/PLAINTEXT:/SSL:/ derived-listeners.env > tls.env");
@@ -106,14 +88,8 @@ fn the_confluent_image_entry_point_is_modelled() {
     let case = Case::new("image-environment");
     case.sh("grep -v LOG_DIRS base.env > c.env; mkdir -p host/var/lib/kafka; mv data host/var/lib/kafka");
     let options = "-c c.env --data 1=host --image confluent";
-    case.rehearse(
-        "-c c.env --data 1=host",
-        2,
-        &[
-            "/tmp/kafka-logs",
-            "host/var/lib/kafka/data: it holds a metadata log",
-        ],
-    );
+    let hint = "host/var/lib/kafka/data: it holds a metadata log";
+    case.rehearse("-c c.env --data 1=host", 2, &["/tmp/kafka-logs", hint]);
     case.rehearse(options, 1, &["requires CLUSTER_ID"]);
     case.sh("echo CLUSTER_ID=a3JhZnRzaW0tb3JhY2xlMQ >> c.env");
     case.rehearse(options, 0, &["confluentinc/cp-kafka"]);
@@ -144,11 +120,8 @@ fn an_entry_point_formats_a_new_node() {
     case.rehearse("-c base.env --unformatted 1", 0, &["formats it"]);
     case.rehearse("-c base.env --unformatted 1 --image other", 1, &[]);
     case.sh("grep -v VOTERS base.env | sed s/KAFKA_/KAFKA_CFG_/ > standalone.env");
-    case.rehearse(
-        "-c standalone.env --unformatted 1",
-        0,
-        &["bitnami/kafka formats it"],
-    );
+    let options = "-c standalone.env --unformatted 1";
+    case.rehearse(options, 0, &["bitnami/kafka formats it"]);
     assert!(!case.path("data").exists());
 }
 
@@ -163,22 +136,16 @@ fn values_of_unavailable_config_providers_stay_unresolved() {
     case.rehearse("-c local", 2, &["cannot read ./missing"]);
     case.rehearse("-c local --data 1=data-1", 0, &["num.io.threads"]);
     case.sh("echo 'node.id=${strimzisecrets:a/b:id}' >> 1.properties");
-    case.rehearse(
-        "-c 1.properties",
-        2,
-        &["node.id is needed", "1.properties:13"],
-    );
+    let parts = ["node.id is needed", "1.properties:13"];
+    case.rehearse("-c 1.properties", 2, &parts);
 }
 
 #[test]
 fn an_invalid_schedule_line_is_rejected() {
     let case = Case::new("drive-bad-line");
     let drive = "kraftsim drive --kafka 4.4.0 < s.jsonl";
-    let output = case.expect(
-        drive,
-        2,
-        &["line 1: invalid JSON", "line 2: no valid `init`"],
-    );
+    let parts = ["line 1: invalid JSON", "line 2: no valid `init`"];
+    let output = case.expect(drive, 2, &parts);
     assert!(!output.contains("jackson"));
     let init = "\u{feff}{\"cmd\":\"init\",\"nodes\":[1]}\r\n\n";
     for bad_line in [
@@ -208,11 +175,8 @@ fn an_unmodelled_release_is_not_treated_as_a_typo() {
             ("3.4", "reads the directories of Kafka 3.4"),
             ("3.5.2", "rehearsed from a restart on a modelled release"),
         ] {
-            let text = case.expect(
-                &format!("kraftsim {command} {release}"),
-                2,
-                &["is not modelled", message],
-            );
+            let line = format!("kraftsim {command} {release}");
+            let text = case.expect(&line, 2, &["is not modelled", message]);
             assert!(!text.contains("did you mean"), "{text}");
         }
     }

@@ -7,7 +7,7 @@ use files::archive;
 use raft_log::batch::read_batches;
 
 use crate::inputs::case::Case;
-use crate::workdir::repo_root;
+use crate::workdir::repo_file;
 
 const SEGMENT: &str = "data/__cluster_metadata-0/00000000000000000000.log";
 
@@ -44,19 +44,16 @@ fn sparse_files_and_hard_links_are_read_from_archives() {
             });
             let files = result.unwrap().unwrap().1.into_complete_files().unwrap();
             assert_eq!(files.len(), names.len());
-            assert!(
-                files
-                    .iter()
-                    .all(|file| file.content.as_deref() == Some(&expected)),
-                "{format}"
-            );
+            for file in &files {
+                assert!(file.content.as_deref() == Some(&expected), "{format}");
+            }
         }
     }
 }
 
 #[test]
 fn the_documented_collect_commands_preserve_the_verdict() {
-    let manual = fs::read_to_string(repo_root().join("docs/upgrades.md")).unwrap();
+    let manual = repo_file("docs/upgrades.md");
     let line = |start: &str| manual.lines().find(|line| line.starts_with(start)).unwrap();
     let case = combined_node();
     let report = |data: &str| case.report(&format!("-c c --data 1={data}"), 0).0;
@@ -64,8 +61,7 @@ fn the_documented_collect_commands_preserve_the_verdict() {
     for start in ["kraftsim collect ", "kubectl exec ", "docker exec "] {
         let (_, arguments) = line(start).split_once("kraftsim collect -c ").unwrap();
         let (_config, output) = arguments.split_once(' ').unwrap();
-        let program = env!("CARGO_BIN_EXE_kraftsim");
-        case.sh(&format!("'{program}' collect -c c {output}"));
+        case.sh(&format!("kraftsim collect -c c {output}"));
         let actual = report("host-1.tar.gz");
         assert_eq!(actual["verdict"], expected["verdict"]);
         assert_eq!(actual["verdict"]["messages"]["state"], "kept");
@@ -78,11 +74,8 @@ fn topic_data_is_neither_loaded_nor_counted() {
     let case = combined_node();
     case.sh("rm -f data-1/.kafka_cleanshutdown; truncate -s 20G data-1/orders-0/00000000000000000000.log; tar -Sczf t data-1");
     for (index, data) in ["data-1", "t"].into_iter().enumerate() {
-        case.expect(
-            &format!("kraftsim inspect {data}"),
-            0,
-            &["not inspected: 1", "no damage"],
-        );
+        let inspect = format!("kraftsim inspect {data}");
+        case.expect(&inspect, 0, &["not inspected: 1", "no damage"]);
         // Without its shutdown marker, the disk looks restored.
         let options = format!("-c c --data 1={data} --keep kept-{index} --accept restored-disks");
         case.rehearse(&options, 0, &[]);
@@ -144,11 +137,8 @@ fn oversized_input_is_refused_before_loading() {
         &format!("{rehearse} --data 1=t --data 2=t --data 3=."),
     ] {
         // Limit virtual memory, so that the command fails differently if it loads even one of the files.
-        let text = case.expect(
-            &format!("ulimit -v 2000000; kraftsim {command}"),
-            2,
-            &["which is the limit"],
-        );
+        let limited = format!("ulimit -v 2000000; kraftsim {command}");
+        let text = case.expect(&limited, 2, &["which is the limit"]);
         assert!(!text.contains("out of memory"), "{text}");
     }
 }

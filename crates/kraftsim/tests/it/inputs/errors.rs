@@ -41,11 +41,8 @@ fn an_error_is_explained_by_its_name_code_exception_line_or_cause() {
         assert_eq!(error["code"], 104, "{query}");
         assert_eq!(error["causes"][0], "other-cluster-id", "{query}");
     }
-    case.expect(
-        "kraftsim explain INCONSISTENT_CLUSTER",
-        2,
-        &["INCONSISTENT_CLUSTER_ID"],
-    );
+    let incomplete = "kraftsim explain INCONSISTENT_CLUSTER";
+    case.expect(incomplete, 2, &["INCONSISTENT_CLUSTER_ID"]);
     let output = case.expect("kraftsim explain zzzz", 2, &["lists all names"]);
     assert!(!output.contains("did you mean"), "{output}");
 }

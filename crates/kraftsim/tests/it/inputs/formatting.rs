@@ -1,11 +1,8 @@
 //! Tests storage formatting by `--new-cluster`, by a start script and by the entry point of a Docker image.
 
-use std::fmt::Write as _;
-
 use crate::inputs::case::Case;
-use crate::workdir::assert_contains;
+use crate::workdir::{CLUSTER_ID, assert_contains};
 
-const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 const OTHER_ID: &str = "b3RoZXItY2x1c3Rlci1pZA";
 
 fn properties(id: i32, quorum: &str) -> String {
@@ -17,25 +14,18 @@ fn properties(id: i32, quorum: &str) -> String {
 
 #[test]
 fn a_new_cluster_needs_no_directory_and_writes_none() {
-    let case = Case::empty();
     for quorum in [
-        "controller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093",
-        "controller.quorum.bootstrap.servers=c1:9093,c2:9093,c3:9093",
+        "voters=1@c1:9093,2@c2:9093,3@c3:9093",
+        "bootstrap.servers=c1:9093,c2:9093,c3:9093",
     ] {
-        let mut options = "--roll 4.4.0".to_owned();
-        for id in 1..=3 {
-            case.write(&format!("{id}.properties"), properties(id, quorum));
-            write!(options, " -c {id}.properties").unwrap();
-        }
+        let case = Case::with_controllers(quorum);
+        let options = "--roll 4.4.0 -c 1.properties -c 2.properties -c 3.properties";
         let report = case.report(&format!("{options} --new-cluster"), 0);
         assert!(report.is_active(), "{quorum}");
         assert!(!case.path("data-1").exists());
-        case.rehearse(&options, 2, &["--new-cluster"]);
-        case.rehearse(
-            &format!("{options} --unformatted all"),
-            2,
-            &["--new-cluster"],
-        );
+        case.rehearse(options, 2, &["--new-cluster"]);
+        let unformatted = format!("{options} --unformatted all");
+        case.rehearse(&unformatted, 2, &["--new-cluster"]);
     }
 }
 
@@ -46,13 +36,9 @@ fn a_start_script_exits_on_the_volume_of_another_cluster() {
     case.sh(&format!(
         "kraftsim format --kafka 4.4.0 -c c -t {CLUSTER_ID}"
     ));
-    assert!(
-        case.report(&format!("-c c --cluster-id {CLUSTER_ID}"), 0)
-            .is_active()
-    );
-    let errors = case
-        .report(&format!("-c c --cluster-id {OTHER_ID}"), 1)
-        .startup_errors();
+    let report = |id, status| case.report(&format!("-c c --cluster-id {id}"), status);
+    assert!(report(CLUSTER_ID, 0).is_active());
+    let errors = report(OTHER_ID, 1).startup_errors();
     assert_contains(&errors, CLUSTER_ID);
     assert_contains(&errors, OTHER_ID);
     let diagnose = format!("kraftsim diagnose --on 4.4.0 -c c --cluster-id {OTHER_ID}");

@@ -3,52 +3,22 @@
 
 use serde_json::Value;
 
-use crate::common::strings_at;
 use crate::inputs::case::Case;
+use crate::workdir::{CLUSTER_ID, Workdir, causes, strings_at};
 
 const CONFIGS: &str = "-c 1.properties -c 2.properties -c 3.properties";
 const VOTERS: &str = "voters=1@c1:9093,2@c2:9093,3@c3:9093";
-const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
-
-#[track_caller]
-fn diagnose(case: &Case, options: &str, status: &str) -> Value {
-    let exit = match status {
-        "passed" | "warning" => 0,
-        "no-verdict" => 2,
-        _ => 1,
-    };
-    let document = case.json(
-        &format!("kraftsim diagnose --seeds 2 --json {options} 2>/dev/null"),
-        exit,
-    );
-    assert_eq!(
-        document["verdict"]["status"], status,
-        "{options}: {document}"
-    );
-    document
-}
-
-fn causes(document: &Value) -> Vec<&str> {
-    strings_at(&document["findings"], "cause")
-}
 
 fn procedures(document: &Value) -> Vec<&str> {
     strings_at(&document["procedures"], "kind")
 }
 
-/// A cluster of one combined node, stopped after `commands`. Its configuration is `k/s/node-1/server.properties`.
+/// A cluster of one combined node, stopped after `commands`. Its configuration is `kept/a/node-1/server.properties`.
 fn stopped_node(release: &str, commands: &str) -> Case {
-    let case = Case::empty();
     let start =
         "controllers 1\nbrokers 1\nformat all\nstart all\nrun until unfenced brokers within 30s";
-    case.write(
-        "s.scenario",
-        format!("version 5\nenvironment ideal\n{start}\n{commands}\nrun 5s\nstop 1\n"),
-    );
-    case.sh(&format!(
-        "kraftsim run s.scenario --kafka {release} --keep k"
-    ));
-    case
+    let text = format!("version 5\nenvironment ideal\n{start}\n{commands}\nrun 5s\nstop 1\n");
+    Case(Workdir::after_with(&text, &format!("--kafka {release}")))
 }
 
 #[test]
@@ -73,11 +43,7 @@ fn a_super_user_must_be_able_to_match_a_certificate() {
              authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer $(echo '{lines}') |
              tee -a 1.properties 2.properties 3.properties"
         ));
-        diagnose(
-            &case,
-            &format!("--on 3.9.2 --new-cluster {CONFIGS}"),
-            status,
-        );
+        case.diagnose(&format!("--on 3.9.2 --new-cluster {CONFIGS}"), status);
     }
 }
 
@@ -92,7 +58,7 @@ fn only_a_class_of_kafka_needs_its_package() {
         case.sh(&format!(
             "echo 'authorizer.class.name={class}' >> 1.properties"
         ));
-        diagnose(&case, "--on 4.4.0 --new-cluster -c 1.properties", status);
+        case.diagnose("--on 4.4.0 --new-cluster -c 1.properties", status);
     }
 }
 
@@ -107,10 +73,8 @@ fn a_voter_without_a_host_is_stored_at_localhost() {
             "-c 1.properties -c 2.properties --unformatted 2 --start 2 --add-voter 2 --keep k";
         assert_eq!(case.report(steps, 0).0["verdict"]["status"], status);
         let kept = "--on 4.4.0 -c k/ending-1/node-1/server.properties -c k/ending-1/node-2/server.properties";
-        assert_eq!(
-            causes(&diagnose(&case, kept, status)).contains(&"other-address"),
-            host.is_empty()
-        );
+        let is_named = causes(&case.diagnose(kept, status)).contains(&"other-address");
+        assert_eq!(is_named, host.is_empty());
     }
 }
 
@@ -122,11 +86,8 @@ fn a_broker_of_an_older_release_needs_a_newer_one() {
          kraftsim format --kafka 4.0.2 -c 1.properties -t {CLUSTER_ID} --standalone
          kraftsim format --kafka 3.9.2 -c 2.properties -t {CLUSTER_ID}"
     ));
-    let document = diagnose(
-        &case,
-        "--on 1=4.0.2 --on 2=3.9.2 -c 1.properties -c 2.properties",
-        "unhealthy",
-    );
+    let options = "--on 1=4.0.2 --on 2=3.9.2 -c 1.properties -c 2.properties";
+    let document = case.diagnose(options, "unhealthy");
     assert!(causes(&document).contains(&"unsupported-metadata-version"));
     assert!(document["findings"].to_string().contains("4.0-IV3"));
     assert_eq!(procedures(&document), ["change-release"]);
@@ -137,12 +98,9 @@ fn changed_static_voters_on_3_7_have_a_procedure() {
     let case = Case::with_controllers("voters=1@c1:9093,2@c2:9093");
     case.sh("kraftsim rehearse --new-cluster --on 3.7.2 --seeds 1 -c 1.properties -c 2.properties --keep k
          cp -R k/ending-1/node-*/data-* .; sed -i '/voters/s/$/,3@c3:9093/' 1.properties 2.properties");
-    let document = diagnose(
-        &case,
-        // On this release, the run of the procedure violates CB-1 through that bug.
-        "--on 3.7.2 --accept KAFKA-17333 -c 1.properties -c 2.properties",
-        "unhealthy",
-    );
+    // On this release, the run of the procedure violates CB-1 through that bug.
+    let options = "--on 3.7.2 --accept KAFKA-17333 -c 1.properties -c 2.properties";
+    let document = case.diagnose(options, "unhealthy");
     assert_eq!(causes(&document)[0], "other-voters");
     assert_eq!(procedures(&document)[0], "change-config");
 }
@@ -150,18 +108,15 @@ fn changed_static_voters_on_3_7_have_a_procedure() {
 #[test]
 fn a_removed_topic_config_is_named_before_the_upgrade() {
     let create = "create-topic orders config message.timestamp.difference.max.ms 60000";
+    let deleted = format!("{create}\nrun 2s\ndelete-topic orders");
     for (commands, release, is_named) in [
-        (create.to_owned(), "3.9.2", false),
-        (create.to_owned(), "4.0.2", true),
-        (create.to_owned(), "4.3.1", true),
-        (
-            format!("{create}\nrun 2s\ndelete-topic orders"),
-            "4.0.2",
-            false,
-        ),
+        (create, "3.9.2", false),
+        (create, "4.0.2", true),
+        (create, "4.3.1", true),
+        (&deleted, "4.0.2", false),
     ] {
-        let output = stopped_node("3.9.2", &commands).sh(&format!(
-            "kraftsim rehearse --on 3.9.2 --roll {release} --seeds 1 -c k/s/node-1/server.properties --json || [ $? = 1 ]"
+        let output = stopped_node("3.9.2", commands).sh(&format!(
+            "kraftsim rehearse --on 3.9.2 --roll {release} --seeds 1 -c kept/a/node-1/server.properties --json || [ $? = 1 ]"
         ));
         assert_eq!(
             output.contains("KAFKA-19851"),
@@ -174,23 +129,18 @@ fn a_removed_topic_config_is_named_before_the_upgrade() {
 #[test]
 fn a_broker_exits_on_an_empty_partition_metadata() {
     let case = stopped_node("4.4.0", "create-topic t");
-    let options = "-c k/s/node-1/server.properties --require healthy";
+    let options = "-c kept/a/node-1/server.properties --require healthy";
     case.report(options, 0);
-    case.sh(": > k/s/node-1/data/t-0/partition.metadata");
+    case.sh(": > kept/a/node-1/data/t-0/partition.metadata");
     case.report(options, 1);
 }
 
 /// A Compose project of three controllers without a cluster id. In `extra`, `#` is the node id.
 fn project(image: &str, extra: &str) -> Case {
-    let service = format!(
+    Case::with_services(&format!(
         "  c#:\n    image: {image}\n    volumes: [./data-#:/var/lib/kafka/data]\n    {extra}\n    environment:\n      KAFKA_NODE_ID: '#'
       KAFKA_PROCESS_ROLES: controller\n      KAFKA_LISTENERS: CONTROLLER://:9093\n      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
-      KAFKA_LOG_DIRS: /var/lib/kafka/data\n      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@c1:9093,2@c2:9093,3@c3:9093\n"
-    );
-    let case = Case::empty();
-    let services = ["1", "2", "3"].map(|id| service.replace('#', id));
-    case.write("compose.yml", format!("services:\n{}", services.concat()));
-    case
+      KAFKA_LOG_DIRS: /var/lib/kafka/data\n      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@c1:9093,2@c2:9093,3@c3:9093\n"))
 }
 
 #[test]
@@ -200,11 +150,7 @@ fn a_command_may_give_all_nodes_one_cluster_id() {
         "command: sh -c '. /id.sh && /etc/confluent/docker/run'",
     );
     for option in ["--new-cluster", "--unformatted 1,2,3"] {
-        diagnose(
-            &case,
-            &format!("--on 3.9.2 -c compose.yml {option}"),
-            "warning",
-        );
+        case.diagnose(&format!("--on 3.9.2 -c compose.yml {option}"), "warning");
     }
     case.sh(&format!(
         "printf '%s\\n' node.id=1 process.roles=controller listeners=C://:9093 controller.listener.names=C log.dirs=data-1 \
@@ -222,11 +168,8 @@ fn the_user_of_an_image_must_be_able_to_format_a_bind_mount() {
     ] {
         let case = project("apache/kafka", extra);
         case.sh(&format!("mkdir -m {mode} data-1"));
-        diagnose(
-            &case,
-            "--on 4.4.0 -c compose.yml --unformatted 1,2,3",
-            status,
-        );
+        let options = "--on 4.4.0 -c compose.yml --unformatted 1,2,3";
+        case.diagnose(options, status);
     }
 }
 
@@ -234,9 +177,6 @@ fn the_user_of_an_image_must_be_able_to_format_a_bind_mount() {
 fn an_unknown_image_with_voters_needs_its_roles() {
     let case = project("quay.io/debezium/kafka", "");
     case.sh("sed -i s/KAFKA_PROCESS_ROLES/NODE_ROLE/ compose.yml");
-    case.rehearse(
-        "--new-cluster -c compose.yml",
-        2,
-        &["KAFKA_PROCESS_ROLES", "debezium"],
-    );
+    let parts = ["KAFKA_PROCESS_ROLES", "debezium"];
+    case.rehearse("--new-cluster -c compose.yml", 2, &parts);
 }

@@ -5,28 +5,27 @@
 use determinism::Rng;
 
 use crate::inputs::case::Case;
-use crate::workdir::list;
+use crate::workdir::{Workdir, causes};
 
 const NODES: &str =
-    "--seeds 1 -c kept/before/node-1/server.properties -c kept/before/node-11/server.properties";
+    "--seeds 1 -c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
 const DIAGNOSE_CONTROLLER: &str =
-    "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties";
+    "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/a/node-1/server.properties";
 const CREATE_WITH_CONFIG: &str = "create-topic orders config retention.ms 1000";
 const CREATE: &str = "create-topic orders";
 /// Reconfigures the controller to write a snapshot after every batch, and restarts it.
 const RESTART: &str = "set 1 metadata.log.max.record.bytes.between.snapshots 1\nrestart 1\nrun 5s";
 const DELETE: &str = "delete-topic orders";
 
-/// Runs the admin `requests` and saves the nodes' directories in `kept/before`. Also writes `after.scenario`, which adds a restart.
+/// Runs the admin `requests` and saves the nodes' directories in `kept/a`. Also writes `after.scenario`, which adds a restart.
 fn cluster(release: &str, snapshot_bytes: u32, requests: &[&str]) -> Case {
-    let (case, requests) = (Case::empty(), requests.join("\nrun 200ms\ntry "));
+    let requests = requests.join("\nrun 200ms\ntry ");
     let scenario = format!(
         "version 5\nenvironment ideal\nrelease {release}\ncontrollers 1\nbrokers 11\nset metadata.log.max.record.bytes.between.snapshots {snapshot_bytes}\n\
          format all\nstart all\nrun until unfenced brokers within 30s\ntry {requests}\nrun 1s\ntry stop 11\nstop 1\n"
     );
-    case.write("before.scenario", &scenario);
+    let case = Case(Workdir::after(&scenario));
     case.write("after.scenario", scenario + "start all\nrun 5s\n");
-    case.sh("kraftsim run before.scenario --keep kept");
     case
 }
 
@@ -39,9 +38,7 @@ fn rehearse_no_loss(case: &Case, steps: &str, status: i32) {
 fn has_warning(case: &Case, release: &str) -> bool {
     let command =
         format!("kraftsim diagnose --on {release} {NODES} --json 2>/dev/null || [ $? = 1 ]");
-    list(&case.json(&command, 0)["findings"])
-        .iter()
-        .any(|finding| finding["cause"] == "unsafe-restart")
+    causes(&case.json(&command, 0)).contains(&"unsafe-restart")
 }
 
 #[test]
@@ -68,14 +65,11 @@ fn an_upgrade_can_introduce_the_replay_bug() {
 
 #[test]
 fn an_upgrade_warns_about_a_broker_missing_from_the_input() {
-    let case = cluster(
-        "3.7.2",
-        1_000_000,
-        &[RESTART, CREATE_WITH_CONFIG, DELETE, CREATE],
-    );
+    let requests = [RESTART, CREATE_WITH_CONFIG, DELETE, CREATE];
+    let case = cluster("3.7.2", 1_000_000, &requests);
     let warns = |steps: &str| {
         let command = format!(
-            "kraftsim rehearse --on 3.7.2 {steps} --seeds 1 -c kept/before/node-1/server.properties --json 2>/dev/null"
+            "kraftsim rehearse --on 3.7.2 {steps} --seeds 1 -c kept/a/node-1/server.properties --json 2>/dev/null"
         );
         let problems = &case.json(&command, 0)["verdict"]["problems"];
         crate::common::strings_at(problems, "kind").contains(&"irregularity")
@@ -159,11 +153,8 @@ fn a_damaged_broker_passes_after_the_recommended_request() {
                 let requests = [&[RESTART, setup], &history[..], &[restart, last_request]].concat();
                 let case = cluster("4.4.0", 1_000_000, &requests);
                 assert_eq!(has_warning(&case, "4.4.0"), status == 1, "{requests:?}");
-                case.expect(
-                    &format!("kraftsim diagnose --on 4.4.0 {NODES}"),
-                    status,
-                    &[],
-                );
+                let diagnose = format!("kraftsim diagnose --on 4.4.0 {NODES}");
+                case.expect(&diagnose, status, &[]);
             }
         }
     }

@@ -19,12 +19,8 @@ fn assert_effect(case: &Case, steps: &str, has_effect: bool) {
     } else {
         i32::from(!has_effect)
     };
-    let report = Report(case.json(&command, status));
-    assert_eq!(
-        report.entries("problems", "no-effect").is_empty(),
-        has_effect,
-        "{steps}"
-    );
+    let problems = Report(case.json(&command, status)).entries("problems", "no-effect");
+    assert_eq!(problems.is_empty(), has_effect, "{steps}");
 }
 
 #[test]
@@ -49,11 +45,8 @@ fn a_roll_passes_only_if_its_node_finally_runs_the_target_release() {
     }
     assert_effect(&case, "--on 4.3.1 --stop 3 --roll 4.4.0", true);
     assert_effect(&case, "--on 4.3.1 --stop 3 --roll 4.4.0 --roll 4.4.0", true);
-    assert_effect(
-        &case,
-        "--on 4.3.1 --roll 4.4.0 1 --stop 3 --roll 3=4.4.0",
-        false,
-    );
+    let stopped_later = "--on 4.3.1 --roll 4.4.0 1 --stop 3 --roll 3=4.4.0";
+    assert_effect(&case, stopped_later, false);
     assert_effect(&case, "--on 4.3.1 --roll 3=4.4.0 1", false);
 }
 
@@ -62,11 +55,8 @@ fn a_configuration_that_no_process_reads_has_no_effect() {
     let case = static_quorum();
     case.sh("(cat 1.properties; echo num.io.threads=4) > new.properties");
     for id in 1..=2 {
-        assert_effect(
-            &case,
-            &format!("--on 4.4.0 --then-config 1=new.properties --roll 4.4.0 {id}"),
-            id == 1,
-        );
+        let steps = format!("--on 4.4.0 --then-config 1=new.properties --roll 4.4.0 {id}");
+        assert_effect(&case, &steps, id == 1);
     }
 }
 

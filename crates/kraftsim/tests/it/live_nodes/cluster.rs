@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use itertools::Itertools as _;
 use protocol::controller::{ConfigResource, ControllerRequest, ResourceKind, SetConfigs};
 use protocol::message::Errors;
 use protocol::transit::request_frame;
@@ -70,16 +71,12 @@ impl LiveCluster {
     }
 
     pub(super) fn configure(&self, node: i32, extra_properties: &str) {
-        let voters: Vec<String> = self
-            .ports
-            .iter()
-            .map(|(node, port)| format!("{node}@localhost:{port}"))
-            .collect();
+        let voter = |(node, port)| format!("{node}@localhost:{port}");
         let text = format!(
             "process.roles=controller\nnode.id={node}\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://:{}\n\
              controller.quorum.voters={}\nlog.dirs=data-{node}\n{extra_properties}\n",
             self.ports[&node],
-            voters.join(",")
+            self.ports.iter().map(voter).join(",")
         );
         self.folder.write(&format!("{node}.properties"), text);
     }
@@ -95,7 +92,7 @@ impl LiveCluster {
     fn spawn(&self, line: &str, output_file: &str) -> Child {
         let output = File::create(self.path(output_file)).unwrap();
         self.folder
-            .command(line.trim_end())
+            .command(line)
             .stdout(output.try_clone().unwrap())
             .stderr(output)
             .spawn()
@@ -158,10 +155,8 @@ impl LiveCluster {
     /// Retries a config write on all nodes until one acknowledges it, and returns that node's id.
     pub(super) fn commit_config(&self, value: &str) -> i32 {
         wait_for("a write", || {
-            self.children
-                .keys()
-                .copied()
-                .find(|node| try_write(&mut self.connect(*node), value))
+            let mut nodes = self.children.keys().copied();
+            nodes.find(|node| try_write(&mut self.connect(*node), value))
         })
     }
 }

@@ -51,10 +51,8 @@ fn three_nodes_keep_their_writes_through_a_kill_and_a_shutdown() {
     });
     for recording in ["1", "2", "3", "again"] {
         let (code, output) = cluster.run(&format!("live --replay {recording}.jsonl"));
-        assert!(
-            code == 0 && output.starts_with("passed: the same outputs"),
-            "{output}"
-        );
+        let is_same = output.starts_with("passed: the same outputs");
+        assert!(code == 0 && is_same, "{output}");
     }
 }
 
@@ -64,56 +62,34 @@ fn a_replay_detects_changed_inputs_and_rules() {
     cluster.start(1, "--record a.jsonl");
     cluster.commit_config("7000001");
     cluster.kill(1, "INT");
-    for file in [
-        "a.jsonl",
-        "data-1/__cluster_metadata-0/00000000000000000000.log",
-    ] {
+    for file in ["a.jsonl", &format!("data-1/{FIRST_SEGMENT}")] {
         let metadata = fs::metadata(cluster.path(file)).unwrap();
         assert_eq!(metadata.permissions().mode() & 0o777, 0o600, "{file}");
     }
-    cluster.expect(
-        "live --replay a.jsonl --report a.html",
-        0,
-        "node 1 exits: stopped",
-    );
-    let report = fs::read_to_string(cluster.path("a.html")).unwrap();
+    let line = "live --replay a.jsonl --report a.html";
+    cluster.expect(line, 0, "node 1 exits: stopped");
+    let report = cluster.folder.read("a.html");
     assert!(report.contains("passed:</strong> the same outputs"));
-    cluster.expect(
-        "live --replay a.jsonl --kafka 4.3.1",
-        1,
-        "other outputs at line",
-    );
-    let text = fs::read_to_string(cluster.path("a.jsonl")).unwrap();
+    let line = "live --replay a.jsonl --kafka 4.3.1";
+    cluster.expect(line, 1, "other outputs at line");
+    let text = cluster.folder.read("a.jsonl");
     let without_requests: String = text
         .split_inclusive('\n')
         .filter(|line| !line.contains("\"request\""))
         .collect();
+    let other_time = text.replacen("\"wall_clock_ms\":1", "\"wall_clock_ms\":2", 1);
+    let unknown_input = text.replacen("\"raft\"", "\"rafter\"", 1);
+    let newer = text.replacen("\"kraftsim-live\":1", "\"kraftsim-live\":2", 1);
     for (recording, code, message) in [
-        (without_requests, 1, "other outputs"),
-        (
-            text.replacen("\"wall_clock_ms\":1", "\"wall_clock_ms\":2", 1),
-            1,
-            "other outputs",
-        ),
-        (text[..text.len() - 5].to_owned(), 0, "has not exited"),
-        (
-            text.replacen("\"raft\"", "\"rafter\"", 1),
-            2,
-            "an unknown input",
-        ),
-        (
-            text.replacen("\"kraftsim-live\":1", "\"kraftsim-live\":2", 1),
-            2,
-            "a newer kraftsim",
-        ),
-        (
-            text.split_inclusive('\n').next().unwrap().to_owned(),
-            2,
-            "no step",
-        ),
-        (String::new(), 2, "line 1"),
+        (without_requests.as_str(), 1, "other outputs"),
+        (&other_time, 1, "other outputs"),
+        (&text[..text.len() - 5], 0, "has not exited"),
+        (&unknown_input, 2, "an unknown input"),
+        (&newer, 2, "a newer kraftsim"),
+        (text.split_inclusive('\n').next().unwrap(), 2, "no step"),
+        ("", 2, "line 1"),
     ] {
-        fs::write(cluster.path("b.jsonl"), recording).unwrap();
+        cluster.folder.write("b.jsonl", recording);
         cluster.expect("live --replay b.jsonl", code, message);
     }
 }
@@ -186,10 +162,7 @@ fn a_directory_in_use_or_with_a_log_from_another_program_is_refused() {
     assert_refused(&cluster, "--allow-foreign-log");
     fs::remove_file(&marker_file).unwrap();
     assert_refused(&cluster, "--allow-foreign-log");
-    assert_eq!(
-        fs::read(cluster.path(&format!("data-1/{FIRST_SEGMENT}"))).unwrap(),
-        log
-    );
+    assert_eq!(cluster.read_segment(1), log);
     cluster.start(1, "--allow-foreign-log");
     cluster.commit_config("7000003");
 }
@@ -225,11 +198,8 @@ fn unsafe_setups_are_refused_before_anything_is_written() {
         ("log.dirs=elsewhere", "is not formatted"),
     ] {
         cluster.configure(1, lines);
-        cluster.expect(
-            "live -c 1.properties --kafka 4.4.0 --record a.jsonl",
-            2,
-            message,
-        );
+        let line = "live -c 1.properties --kafka 4.4.0 --record a.jsonl";
+        cluster.expect(line, 2, message);
         assert!(!cluster.path("a.jsonl").exists() && !cluster.path("data-1/.lock").exists());
     }
 }

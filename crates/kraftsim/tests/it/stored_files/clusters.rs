@@ -1,58 +1,32 @@
 //! Path files and the archives of `collect` describe the same clusters.
 #![cfg(feature = "full-tests")]
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{files_of, releases_since};
-use crate::workdir::list;
-
-fn column(rows: &Value, pointer: &str) -> Value {
-    list(rows)
-        .iter()
-        .map(|row| row.pointer(pointer).cloned())
-        .collect()
-}
+use crate::workdir::column;
 
 #[test]
 fn a_path_file_has_the_same_phases() {
     let (old, next, new) = ("3.9.2", "4.0.2", "4.4.0");
-    let steps = json!([old, next, new, new, new, new, new, new, new]);
+    let steps = (
+        json!([old, next, new, new, new, new, new, new, new]),
+        json!([21, 21, 21, 21, 21, 22, 21, 21, 21]),
+    );
+    let upgrade = (json!([old, next, new, new]), json!([21, 21, 21, 33]));
     // No release between these two has changed a path file.
-    for (release, name, releases, levels) in [
-        (
-            "0.1.0",
-            "steps",
-            steps,
-            json!([21, 21, 21, 21, 21, 22, 21, 21, 21]),
-        ),
-        ("0.1.0", "restart", json!([old]), json!([21])),
-        (
-            "0.1.0",
-            "to-4.4",
-            json!([old, next, new, new]),
-            json!([21, 21, 21, 33]),
-        ),
-        (
-            "0.1.5",
-            "to-4.4",
-            json!([old, next, new, new]),
-            json!([21, 21, 21, 33]),
-        ),
-        ("0.1.5", "brokers", json!([old, old]), json!([21, 21])),
+    for (release, name, expected) in [
+        ("0.1.0", "steps", steps),
+        ("0.1.0", "restart", (json!([old]), json!([21]))),
+        ("0.1.0", "to-4.4", upgrade.clone()),
+        ("0.1.5", "to-4.4", upgrade),
+        ("0.1.5", "brokers", (json!([old, old]), json!([21, 21]))),
     ] {
         let line = format!("rehearse --seeds 1 --path simulations/upgrades/{name}.path");
         let report = files_of(release).json(&line);
-        assert_eq!(
-            column(&report["phases"], "/nodes/1/release"),
-            releases,
-            "{release}: {name}"
-        );
-        let phases = &report["outcomes"][0]["phases"];
-        assert_eq!(
-            column(phases, "/quorum/metadata_version"),
-            levels,
-            "{release}: {name}"
-        );
+        let releases = column(&report["phases"], "/nodes/1/release");
+        let levels = column(&report["outcomes"][0]["phases"], "/quorum/metadata_version");
+        assert_eq!((releases, levels), expected, "{release}: {name}");
     }
 }
 
@@ -62,10 +36,8 @@ fn collected_archives_give_a_cluster_that_starts_with_its_metadata() {
         let files = files_of(release);
         let input = "--seeds 1 --on 4.4.0 host-1.tar.gz host-2.tar.gz host-3.tar.gz";
         let report = files.json(&format!("rehearse {input}"));
-        assert_eq!(
-            report["outcomes"][0]["phases"][0]["quorum"]["metadata_version"], 33,
-            "{release}"
-        );
+        let quorum = &report["outcomes"][0]["phases"][0]["quorum"];
+        assert_eq!(quorum["metadata_version"], 33, "{release}");
         for report in [report, files.json(&format!("diagnose {input}"))] {
             assert_eq!(report["verdict"]["metadata"]["state"], "kept", "{release}");
         }

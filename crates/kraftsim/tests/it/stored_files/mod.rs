@@ -37,21 +37,12 @@ fn unpack(archive: &str, files: &Workdir) {
 
 /// A temporary copy of the files of a release.
 pub(crate) fn files_of(release: &str) -> Workdir {
-    let (files, last) = (
-        Workdir::new(),
-        RELEASES.iter().position(|name| *name == release).unwrap(),
-    );
+    let files = Workdir::new();
+    let last = RELEASES.iter().position(|name| *name == release).unwrap();
     for archive in &RELEASES[last.min(FIRST_LAYER - 1)..=last] {
         unpack(archive, &files);
     }
     files
-}
-
-/// The exit status of a command, and its stdout followed by its stderr.
-pub(crate) fn output(files: &Workdir, line: &str) -> (i32, String) {
-    let output = files.run(line);
-    let text = String::from_utf8([output.stdout, output.stderr].concat());
-    (output.status.code().unwrap(), text.unwrap())
 }
 
 #[test]
@@ -89,10 +80,7 @@ fn a_file_of_a_newer_version_is_refused_and_unchanged() {
             _ => format!("version 99\n{old}"),
         };
         files.write(file, &newer);
-        let (status, text) = output(&files, line);
-        assert_eq!(status, 2, "{line}: {text}");
-        crate::workdir::assert_contains(&text, "version 99");
-        crate::workdir::assert_contains(&text, "newer kraftsim");
+        files.expect(line, 2, &["version 99", "newer kraftsim"]);
         assert_eq!(files.read(file), newer);
         files.write(file, old);
     }

@@ -1,20 +1,18 @@
 //! Scenarios keep their runs.
 
 use std::collections::BTreeSet;
-use std::fs;
 
 use serde_json::Value;
 
 use super::{RELEASES, files_of};
-use crate::workdir::{list, repo_root};
+use crate::workdir::{list, repo_file, repo_root};
 
 /// The default tier runs one in so many of the short scenarios.
 const SAMPLE_STEP: usize = 20;
 const MAX_SAMPLE_EVENTS: u64 = 2_000;
 
 fn table(name: &str) -> Vec<Vec<String>> {
-    let text =
-        fs::read_to_string(repo_root().join("tests/inputs/stored-files").join(name)).unwrap();
+    let text = repo_file(&format!("tests/inputs/stored-files/{name}"));
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     lines
         .map(|line| line.split('\t').map(str::to_owned).collect())
@@ -74,7 +72,7 @@ fn scenarios_keep_their_events_transcripts_and_verdicts() {
             let text = files.read(&row[1]);
             if found.contains("events") && !text.lines().any(|line| line.starts_with("version ")) {
                 files.write(&row[1], format!("version 1\n{text}"));
-                let run = &files.json(&format!("run {}", row[1]))["scenarios"][0];
+                let run = &files.run_result(&row[1]);
                 assert!(!change(row, run).contains("events"), "{row:?}");
             }
         }
@@ -97,24 +95,18 @@ fn each_kind_of_change_is_noticed() {
         ),
     ] {
         files.write(name, edited);
-        assert_eq!(
-            change(row, &files.json(&format!("run {name}"))["scenarios"][0]),
-            expected
-        );
+        assert_eq!(change(row, &files.run_result(name)), expected);
     }
 }
 
 #[test]
 fn migrate_accepts_a_stopped_check_on_request() {
-    let (files, name) = (
-        files_of("0.1.3"),
-        "simulations/museum/PARTIAL-BOOTSTRAP.scenario",
-    );
-    let status = || files.run(&format!("run {name}")).status.code();
-    files.run_ok(&format!("migrate {name}"));
-    assert_eq!(status(), Some(2));
-    files.run_ok(&format!("migrate --expect-violations {name}"));
-    assert_eq!(status(), Some(0));
+    let files = files_of("0.1.3");
+    let name = "simulations/museum/PARTIAL-BOOTSTRAP.scenario";
+    for (option, status) in [("", 2), ("--expect-violations", 0)] {
+        files.run_ok(&format!("migrate {option} {name}"));
+        files.expect(&format!("run {name}"), status, &[]);
+    }
 }
 
 /// Their seeds had other runs, so their events are not compared.

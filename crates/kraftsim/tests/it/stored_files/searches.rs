@@ -5,9 +5,8 @@ use std::fs;
 use determinism::Digest;
 use serde_json::{Value, json};
 
-use super::{files_of, output, releases_since};
-use crate::common::strings_at;
-use crate::workdir::{Workdir, assert_contains, list};
+use super::{files_of, releases_since};
+use crate::workdir::{Workdir, assert_contains, list, strings_at};
 
 fn read_json(files: &Workdir, name: &str) -> Value {
     serde_json::from_str(&files.read(name)).unwrap()
@@ -20,10 +19,8 @@ fn edit_shard(files: &Workdir, name: &str, change: impl Fn(&mut Value)) {
     change(&mut shard);
     let (text, mut digest) = (shard.to_string(), Digest::new());
     digest.write_bytes(text.as_bytes());
-    files.write(
-        name,
-        format!("{{\"checksum\":{},{}", digest.value(), &text[1..]),
-    );
+    let signed = format!("{{\"checksum\":{},{}", digest.value(), &text[1..]);
+    files.write(name, signed);
 }
 
 /// Checks the report of a single shard against its file.
@@ -33,11 +30,8 @@ fn assert_reported(files: &Workdir, name: &str, release: &str) {
     let ranges = stored["hashes"].as_object().unwrap().values();
     let ran: u64 = ranges.map(|hashes| list(hashes).len() as u64).sum();
     let results = report["results"].as_object().unwrap().values();
-    assert_eq!(
-        results.filter_map(Value::as_u64).sum::<u64>(),
-        ran,
-        "{name}"
-    );
+    let total: u64 = results.filter_map(Value::as_u64).sum();
+    assert_eq!(total, ran, "{name}");
     assert_eq!(report["ran"], ran, "{name}");
     for key in ["failed", "new", "events"] {
         assert!(
@@ -53,7 +47,6 @@ fn assert_reported(files: &Workdir, name: &str, release: &str) {
         list(&stored["failures"]).len()
     );
 
-    let (status, text) = output(files, &format!("merge {name}"));
     let [from, to] = ["from", "to"].map(|key| shard["seeds"][key].as_u64().unwrap());
     // No known bug is accepted, whatever the shard's release has accepted by default.
     let known_bugs = report["results"]["known-bug"].as_u64().unwrap();
@@ -66,19 +59,14 @@ fn assert_reported(files: &Workdir, name: &str, release: &str) {
         (true, false) => 2,
         _ => 1,
     };
-    assert_eq!(
-        (status, &report["passed"]),
-        (expected, &json!(expected == 0)),
-        "{name}: {text}"
-    );
+    let text = files.expect(&format!("merge {name}"), expected, &[]);
+    assert_eq!(report["passed"], expected == 0, "{name}: {text}");
     assert_contains(&text, &format!("kraftsim {release} ran {ran} of"));
     for failure in list(&stored["distinct"]) {
         let [id, symptom] =
             ["id", "symptom"].map(|key| failure["violation"][key].as_str().unwrap());
-        assert_contains(
-            &text,
-            &format!("{id} {symptom} in seeds {}", failure["seeds"][0]),
-        );
+        let seed = &failure["seeds"][0];
+        assert_contains(&text, &format!("{id} {symptom} in seeds {seed}"));
     }
     let entries = |key: &str| stored[key].as_array().into_iter().flatten();
     let causes = entries("failed_for").flat_map(|entry| list(&entry[0]));
@@ -107,31 +95,20 @@ fn every_result_of_every_shard_is_reported() {
 fn shards_of_several_releases_and_campaigns_are_reported_together() {
     let files = files_of("0.1.5");
     files.write("first.json", files_of("0.1.1").read("shards/bug-1.json"));
-    let line = "merge first.json shards/bug-2.json";
-    let (status, text) = output(
-        &files,
-        &format!("{line} --report page.html --coverage new.tsv"),
-    );
-    assert_eq!(status, 1, "{text}");
-    assert_contains(&text, "kraftsim 0.1.1 and 0.1.5 ran 4 of 4 seeds");
-    assert_contains(
-        &text,
-        "--profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 448",
-    );
+    let line = "merge first.json shards/bug-2.json --report page.html --coverage new.tsv";
+    let rerun = "--profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 448";
+    let parts = ["kraftsim 0.1.1 and 0.1.5 ran 4 of 4 seeds", rerun];
+    files.expect(line, 1, &parts);
     assert_contains(&files.read("page.html"), "KAFKA-20839");
     assert_contains(&files.read("new.tsv"), "\n4\t");
 
     // A failure in a campaign of fewer files is not lost.
     let line = "merge shards/tiny-1.json shards/tiny-2.json first.json";
     let report = files.json(line);
-    assert_eq!(
-        (&report["failed"], &report["foreign"][0]["failed"]),
-        (&json!(0), &json!(1))
-    );
-    assert_eq!(
-        (output(&files, line).0, &report["passed"]),
-        (1, &json!(false))
-    );
+    assert_eq!(report["failed"], 0);
+    assert_eq!(report["foreign"][0]["failed"], 1);
+    assert_eq!(report["passed"], false);
+    assert_eq!(files.status(line), 1);
 }
 
 #[test]
@@ -139,11 +116,8 @@ fn an_unfinished_shard_is_not_continued_with_other_runs() {
     let files = files_of("0.1.4");
     let before = files.read("shards/tiny-2.json");
     let options = "--profile profiles/tiny.toml --kafka 4.4.0 --new-only --seeds 1..25";
-    let (status, text) = output(
-        &files,
-        &format!("explore {options} --shard 2/3 --out shards/tiny-2.json"),
-    );
-    assert_eq!(status, 2, "{text}");
+    let line = format!("explore {options} --shard 2/3 --out shards/tiny-2.json");
+    let text = files.expect(&line, 2, &[]);
     assert_contains(&text, "continue it with kraftsim 0.1.4");
     assert_contains(&text, "kraftsim merge shards/tiny-2.json");
     assert_eq!(files.read("shards/tiny-2.json"), before);
@@ -154,10 +128,7 @@ fn an_unfinished_shard_is_not_continued_with_other_runs() {
 fn the_failure_of_a_new_shard_can_be_run_under_another_revision() {
     let files = Workdir::new();
     let search = "explore --profile bootstrap --new-only --with MUTANT-BOOTSTRAP-LACKS-A-RECORD --seeds 1..4";
-    assert_eq!(
-        output(&files, &format!("{search} --shard 1/1 --out shard")).0,
-        1
-    );
+    files.expect(&format!("{search} --shard 1/1 --out shard"), 1, &[]);
     let original = files.read("shard");
     let other_revision: fn(&mut Value) = |shard| shard["revision"] = json!(campaign::REVISION + 1);
     let other_build: fn(&mut Value) = |shard| shard["summary"]["hashes"]["1"][0] = json!(1);
@@ -166,11 +137,8 @@ fn the_failure_of_a_new_shard_can_be_run_under_another_revision() {
         edit_shard(&files, "shard", change);
         let failure = &files.json("merge shard")["distinct"][0];
         let command = failure["command"].as_str().unwrap();
-        let run = files.json(&format!(
-            "run {}",
-            command.strip_prefix("kraftsim run ").unwrap()
-        ));
-        let ids = strings_at(&run["scenarios"][0]["violations"], "id");
+        let run = files.run_result(command.strip_prefix("kraftsim run ").unwrap());
+        let ids = strings_at(&run["violations"], "id");
         assert!(ids.contains(&failure["id"].as_str().unwrap()), "{ids:?}");
     }
 }
@@ -185,7 +153,7 @@ fn a_new_failure_folder_is_repeated_without_its_seed() {
     let line = format!("run {folder}/shrunk.scenario");
     let stored = read_json(&files, &format!("{folder}/failure.json"));
     assert_eq!(stored["again"], json!([format!("kraftsim {line}")]));
-    assert_eq!(output(&files, &line).0, 1);
+    assert_eq!(files.status(&line), 1);
 }
 
 #[test]
@@ -195,28 +163,20 @@ fn the_lines_of_a_resume_file_are_kept_and_reported_but_skip_no_seed() {
         let stored = files.read("failures/seeds-that-ran.txt");
         let line = "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seed 447 --effort 0 --resume";
         let report = files.json(line);
-        assert_eq!(
-            (&report["ran"], &report["failed_earlier"]),
-            (&json!(1), &json!([]))
-        );
+        assert_eq!(report["ran"], 1);
+        assert_eq!(report["failed_earlier"], json!([]));
         let search = &report["other_revisions"][0];
         assert_eq!(search["ran"][0]["from"], 447, "{release}");
-        assert_eq!(
-            search["failed"],
-            json!([{"from": 448, "to": 449}]),
-            "{release}"
-        );
+        let failed = json!([{"from": 448, "to": 449}]);
+        assert_eq!(search["failed"], failed, "{release}");
 
-        let text = output(&files, line).1;
+        let text = files.output(line).1;
         assert_contains(&text, "ran all of these seeds");
         assert_contains(&text, "kraftsim 0.1.5 repeats them");
         assert_eq!(text.matches("an earlier search").count(), 1, "{text}");
         let written = files.read("failures/seeds-that-ran.txt");
-        assert!(
-            stored
-                .lines()
-                .all(|line| written.lines().any(|other| other == line))
-        );
+        let is_kept = |line| written.lines().any(|other| other == line);
+        assert!(stored.lines().all(is_kept));
     }
 }
 
@@ -263,11 +223,9 @@ fn a_rule_set_selects_the_same_bootstrap_source() {
             ("4.4.0+both_files=LegacyFile", "legacy-file"),
             ("simulations/kip-1170/final.toml", "zero-checkpoint"),
         ] {
-            let report = files.json(&format!("run state-4.scenario --kafka {rules}"));
-            assert_eq!(
-                report["scenarios"][0]["outcome"]["bootstrap_source"], source,
-                "{release}: {rules}"
-            );
+            let outcome =
+                &files.run_result(&format!("state-4.scenario --kafka {rules}"))["outcome"];
+            assert_eq!(outcome["bootstrap_source"], source, "{release}: {rules}");
         }
     }
 }

@@ -1,35 +1,26 @@
 //! `rehearse`, `diagnose` and `collect`.
 
+use itertools::Itertools as _;
 use serde_json::json;
 
-use super::{folder, snapshot};
-use crate::workdir::{Workdir, repo_root};
+use super::snapshot;
+use crate::workdir::{Workdir, assert_contains, kept_nodes, repo_root};
 
 const QUICK: &str = "--now 2026-12-17 --seeds 1";
 
 /// A copy of a cluster in `tests/inputs/misconfigured-clusters`.
 fn cluster(name: &str) -> Workdir {
-    let (dir, source) = (
-        folder(),
-        repo_root()
-            .join("tests/inputs/misconfigured-clusters")
-            .join(name),
-    );
+    let dir = Workdir::with_examples();
+    let source = repo_root().join(format!("tests/inputs/misconfigured-clusters/{name}"));
     dir.shell(&format!("cp -R '{}'/. .", source.display()));
     dir
 }
 
 /// The archives `1.tar.gz` to `3.tar.gz` of three stopped controllers.
 fn collected() -> Workdir {
-    let dir = Workdir::new();
     let text = "version 5\nenvironment ideal\nseed 1000\ncontrollers 1 2 3\nformat all\nstart all\nrun 5s\nstop all\n";
-    dir.write("a.scenario", text);
-    dir.run_ok("run a.scenario --bless --keep kept");
-    for id in 1..=3 {
-        dir.run_ok(&format!(
-            "collect -c kept/a/node-{id}/server.properties -o {id}.tar.gz"
-        ));
-    }
+    let dir = Workdir::after_with(text, "--bless");
+    dir.collect_kept(&[1, 2, 3]);
     dir
 }
 
@@ -38,18 +29,14 @@ fn a_rehearsal_begins_with_its_status() {
     let line = "rehearse 1.tar.gz 2.tar.gz 3.tar.gz --on 4.4.0 --now 2026-12-17 --seeds 1 --kill 1";
     snapshot(&collected(), "rehearse-passed", line, 0);
     let line = "rehearse --path simulations/upgrades/to-4.4.path --seeds 1";
-    snapshot(&folder(), "rehearse-warning", line, 0);
+    snapshot(&Workdir::with_examples(), "rehearse-warning", line, 0);
 }
 
 #[test]
 fn a_failed_rehearsal_names_the_cause_and_the_action() {
     let line = format!("rehearse -c 1.properties --on 3.9.2 --roll 4.4.0 {QUICK}");
-    snapshot(
-        &cluster("small-segments-upgrade"),
-        "rehearse-exit",
-        &line,
-        1,
-    );
+    let dir = cluster("small-segments-upgrade");
+    snapshot(&dir, "rehearse-exit", &line, 1);
     let line = format!("rehearse -c 1.properties --on 3.9.2 {QUICK}");
     snapshot(&cluster("damaged-log"), "rehearse-loss", &line, 1);
 }
@@ -73,37 +60,25 @@ fn a_collection_says_what_is_missing() {
 
 #[test]
 fn a_rehearsal_blames_the_step_that_does_the_harm() {
-    let dir = Workdir::new();
     let text = "version 5\nenvironment ideal\nrelease 3.9.1\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\n\
         run until unfenced brokers within 30s\ncreate-topic orders partitions 1 replication-factor 2\nrun 5s\nstop all\n";
-    dir.write("a.scenario", text);
-    dir.run_ok("run a.scenario --bless --keep k");
-    let nodes = [1, 11, 12].map(|id| format!("-c k/a/node-{id}/server.properties"));
-    let start = format!(
-        "rehearse {} --on 3.9.1 --accept KAFKA-18106 {QUICK}",
-        nodes.join(" ")
-    );
-    for (steps, status, headline) in [
+    let dir = Workdir::after_with(text, "--bless");
+    let nodes = kept_nodes(&[1, 11, 12]);
+    let start = format!("rehearse {nodes} --on 3.9.1 --accept KAFKA-18106 {QUICK}");
+    for (steps, headline) in [
         (
             "--then 4.2.1 --release-version 4.2 --roll 3.9.1",
-            1,
             "step 4 cannot roll back to 3.9.1, because step 3 has finalized",
         ),
         (
             "--stop 12 --reformat 11 --start 12",
-            1,
             "step 4 lets an empty replica lead 1 partition (orders-0)",
         ),
     ] {
         let output = dir.run(&format!("{start} {steps}"));
-        assert_eq!(output.status.code(), Some(status), "{steps}");
+        assert_eq!(output.status.code(), Some(1), "{steps}");
         let text = String::from_utf8_lossy(&output.stdout);
-        let words: Vec<&str> = text
-            .lines()
-            .take(3)
-            .flat_map(str::split_whitespace)
-            .collect();
-        assert!(words.join(" ").contains(headline), "{text}");
+        assert_contains(&text.lines().take(3).join(" "), headline);
     }
 }
 

@@ -17,14 +17,6 @@ use std::process::Command;
 
 use crate::workdir::{PROGRAM, Workdir, repo_root};
 
-/// A folder in which `simulations` leads to the examples.
-fn folder() -> Workdir {
-    let dir = Workdir::new();
-    let link = dir.path().join("simulations");
-    std::os::unix::fs::symlink(repo_root().join("simulations"), link).unwrap();
-    dir
-}
-
 /// Runs a command line in a pipe, and compares its output with the snapshot `name`. The full tier also runs it in a narrow terminal.
 #[track_caller]
 fn snapshot(dir: &Workdir, name: &str, arguments: &str, status: i32) {

@@ -1,11 +1,9 @@
 //! `explain` knows the refusals whose messages are plain strings in the model's code.
 
-use std::fs;
-
 use itertools::Itertools as _;
 
-use super::tools::explained;
-use crate::workdir::{assert_contains, repo_root};
+use super::tools::{explained, sources};
+use crate::workdir::assert_contains;
 
 /// Beginnings of strings that are not refusals, or only parts of a message that is known as a whole.
 const OTHER_STRINGS: [&str; 12] = [
@@ -47,18 +45,12 @@ const EXAMPLES: [(&str, &str); 4] = [
 
 /// The code of each file at or below a path in `crates`, without comments and tests.
 fn files(path: &str) -> Vec<String> {
-    let path = repo_root().join("crates").join(path);
-    let Ok(entries) = fs::read_dir(&path) else {
-        let text = fs::read_to_string(path).unwrap();
+    let code = |text: &String| {
         let lines = text.lines().take_while(|line| *line != "mod tests {");
         let mut code = lines.filter(|line| !line.trim_start().starts_with("//"));
-        return vec![code.join("\n")];
+        code.join("\n")
     };
-    let entries = entries.map(Result::unwrap);
-    let entries = entries.filter(|entry| !entry.file_name().to_string_lossy().contains("tests"));
-    entries
-        .flat_map(|entry| files(entry.path().to_str().unwrap()))
-        .collect()
+    sources(path).iter().map(code).collect()
 }
 
 fn strings(code: &str) -> Vec<String> {

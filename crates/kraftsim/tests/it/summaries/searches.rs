@@ -1,6 +1,6 @@
 //! `sweep`, `exhaust` and `shrink`.
 
-use super::{folder, snapshot, snapshot_masked};
+use super::{snapshot, snapshot_masked};
 use crate::workdir::{Workdir, assert_contains};
 
 const ADDS_USER: &str = "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrun until stable\nadmin set-credential alice SCRAM-SHA-256\n";
@@ -8,7 +8,7 @@ const ADDS_USER: &str = "version 5\nenvironment ideal\ncontrollers 1\nformat all
 const LOSES_USER: &str = "version 5\nenvironment ideal\ncontrollers 1\nformat all with 4.4.0 scram alice\nstart all on 4.3.1\nrun until stable\n";
 
 fn scenarios() -> Workdir {
-    let dir = folder();
+    let dir = Workdir::with_examples();
     for (name, start, end) in [
         ("user", ADDS_USER, "expect scram-user alice\n"),
         ("epoch", ADDS_USER, "expect epoch at-most 1\n"),
@@ -30,12 +30,8 @@ fn sweep() {
 
 #[test]
 fn a_sweep_blames_no_fault_for_what_fails_anyway() {
-    snapshot(
-        &scenarios(),
-        "sweep-without-fault",
-        "sweep typo.scenario",
-        1,
-    );
+    let line = "sweep typo.scenario";
+    snapshot(&scenarios(), "sweep-without-fault", line, 1);
 }
 
 #[test]
@@ -57,25 +53,16 @@ fn exhaust() {
 fn an_incomplete_search_says_what_it_has_covered() {
     let line = "exhaust user.scenario --max-memory 1 --jobs 1";
     let without_coverage = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "#");
-    snapshot_masked(
-        &scenarios(),
-        "exhaust-incomplete",
-        line,
-        130,
-        without_coverage,
-    );
+    let dir = scenarios();
+    snapshot_masked(&dir, "exhaust-incomplete", line, 130, without_coverage);
 }
 
 #[test]
 fn shrink() {
     let dir = scenarios();
     snapshot(&dir, "shrink-green", "shrink user.scenario", 1);
-    snapshot(
-        &dir,
-        "shrink-red",
-        "shrink format.scenario --effort 20000",
-        0,
-    );
+    let line = "shrink format.scenario --effort 20000";
+    snapshot(&dir, "shrink-red", line, 0);
 }
 
 #[test]
@@ -84,29 +71,22 @@ fn the_report_of_a_failed_sweep_opens_a_failing_run() {
     let result = dir.json("sweep epoch.scenario --report a.html");
     let endings = result["endings"].as_array().unwrap();
     assert!(endings.iter().any(|ending| ending["passed"] == true));
-    let failed = endings
-        .iter()
-        .find(|ending| ending["failed"] == true)
-        .unwrap();
-    let first = format!(
-        r#""runs":[{{"file":"epoch.scenario","title":{}"#,
-        failed["outcome"]
-    );
+    let failed = endings.iter().find(|ending| ending["failed"] == true);
+    let title = &failed.unwrap()["outcome"];
+    let first = format!(r#""runs":[{{"file":"epoch.scenario","title":{title}"#);
     assert!(dir.read("a.html").contains(&first), "{first}");
 }
 
 #[test]
 fn the_short_command_of_a_path_repeats_its_violation() {
     let dir = scenarios();
-    let output = dir.run("exhaust user.scenario --crashes 0 --drops 0 --power-losses 1");
-    let text = String::from_utf8(output.stdout).unwrap();
+    let text = dir.stdout("exhaust user.scenario --crashes 0 --drops 0 --power-losses 1");
     let step = |label| {
         text.lines()
             .find_map(|line| line.trim().strip_prefix(label))
             .unwrap()
     };
-    let words = shlex::split(step("repeat")).unwrap();
-    let repeated = dir.command(&words[1]).args(&words[2..]).output().unwrap();
+    let repeated = dir.run(step("repeat").trim().strip_prefix("kraftsim ").unwrap());
     assert_eq!(repeated.status.code(), Some(1));
     assert_contains(&String::from_utf8(repeated.stdout).unwrap(), step("seen"));
 }

@@ -7,15 +7,15 @@ use itertools::Itertools as _;
 use kraftsim::{Console, Exit, Style};
 use serde_json::Value;
 
-use super::{assert_fits, folder, run, snapshot, snapshot_masked, without_numbers};
-use crate::workdir::{PROGRAM, PROPERTIES, assert_contains, repo_root};
+use super::{assert_fits, run, snapshot, snapshot_masked, without_numbers};
+use crate::workdir::{PROGRAM, PROPERTIES, Workdir, assert_contains, repo_root};
 
 const FORMAT: &str = "format -c 1.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1 --timestamp-ms 0 \
     --directory-id b8tRS7h4TJ2Vt43Dp85v2A";
 
 #[test]
 fn matrix() {
-    let dir = folder();
+    let dir = Workdir::with_examples();
     snapshot(&dir, "matrix-green", "matrix --jobs 1 --kafka 4.4.0", 0);
     let line = "matrix --jobs 1 --kafka 4.3.1,4.4.0 --accept none";
     snapshot(&dir, "matrix-red", line, 1);
@@ -23,7 +23,7 @@ fn matrix() {
 
 #[test]
 fn explain() {
-    let dir = folder();
+    let dir = Workdir::with_examples();
     snapshot(&dir, "explain-index", "explain", 0);
     snapshot(&dir, "explain-bug", "explain KAFKA-20839", 0);
     snapshot(&dir, "explain-command", "explain 'run until'", 0);
@@ -34,7 +34,7 @@ fn explain() {
 
 #[test]
 fn storage_commands_and_inspect() {
-    let dir = folder();
+    let dir = Workdir::with_examples();
     dir.write("1.properties", PROPERTIES);
     snapshot(&dir, "info-red", "info -c 1.properties --kafka 4.3.1", 1);
     snapshot(&dir, "format-red", &format!("{FORMAT} --standalone"), 1);
@@ -48,12 +48,8 @@ fn storage_commands_and_inspect() {
     snapshot(&dir, "inspect-red", "inspect other --brief", 1);
     let line = "version-mapping --kafka 4.4.0 --release-version 9.9";
     snapshot(&dir, "version-mapping-red", line, 1);
-    snapshot(
-        &dir,
-        "version-mapping-green",
-        "version-mapping --kafka 4.4.0",
-        0,
-    );
+    let line = "version-mapping --kafka 4.4.0";
+    snapshot(&dir, "version-mapping-green", line, 0);
     let line = "feature-dependencies --kafka 4.4.0 --feature eligible.leader.replicas.version";
     snapshot(&dir, "feature-dependencies-green", &format!("{line}=1"), 0);
     snapshot(&dir, "feature-dependencies-red", &format!("{line}=9"), 1);
@@ -61,21 +57,16 @@ fn storage_commands_and_inspect() {
 
 #[test]
 fn bench() {
-    let dir = folder();
-    snapshot_masked(
-        &dir,
-        "bench-green",
-        "bench activate3 --runs 1",
-        0,
-        without_numbers,
-    );
+    let dir = Workdir::with_examples();
+    let line = "bench activate3 --runs 1";
+    snapshot_masked(&dir, "bench-green", line, 0, without_numbers);
     // A benchmark judges nothing, so only its arguments can be wrong.
     snapshot(&dir, "bench-red", "bench activate", 2);
 }
 
 #[test]
 fn drive() {
-    let dir = folder();
+    let dir = Workdir::with_examples();
     let election = r#"{"cmd":"init","nodes":[1,2,3],"clock":0}
 {"cmd":"run","ms":3000}
 "#;
@@ -96,7 +87,7 @@ fn drive() {
 
 #[test]
 fn each_help_fits_a_pipe_and_a_narrow_terminal() {
-    let dir = folder();
+    let dir = Workdir::with_examples();
     let root = <cli::cli::Cli as clap::CommandFactory>::command();
     let names = root.get_subcommands().map(clap::Command::get_name);
     for arguments in names
@@ -122,37 +113,32 @@ pub(super) fn explained(arguments: &[&str]) -> Option<String> {
     (exit == Exit::Success).then(|| String::from_utf8(out).unwrap())
 }
 
-/// The Rust code in a file or a folder below `crates`.
-fn source(path: &str) -> String {
+/// The text of each file at or below a path in `crates`, except for the files of tests.
+pub(super) fn sources(path: &str) -> Vec<String> {
     let path = repo_root().join("crates").join(path);
     let Ok(entries) = fs::read_dir(&path) else {
-        return fs::read_to_string(path).unwrap();
+        return vec![fs::read_to_string(path).unwrap()];
     };
-    let paths = entries.map(|entry| entry.unwrap().path().display().to_string());
-    paths
-        .filter(|path| !path.contains("tests"))
-        .map(|path| source(&path))
+    let entries = entries.map(Result::unwrap);
+    let entries = entries.filter(|entry| !entry.file_name().to_string_lossy().contains("tests"));
+    entries
+        .flat_map(|entry| sources(entry.path().to_str().unwrap()))
         .collect()
+}
+
+fn source(path: &str) -> String {
+    sources(path).concat()
 }
 
 #[test]
 fn each_page_fits() {
     let index: Value = serde_json::from_str(&explained(&["--json"]).unwrap()).unwrap();
-    let lists = index
-        .as_object()
-        .unwrap()
-        .values()
-        .filter_map(Value::as_array);
-    let bugs = index["harms"]
-        .as_object()
-        .unwrap()
-        .keys()
-        .map(String::as_str);
-    let names = lists.flatten().filter_map(Value::as_str).chain(bugs);
-    for name in names
-        .chain(["activation", "KIP-1170"])
-        .collect::<BTreeSet<_>>()
-    {
+    let [lists, bugs] = [&index, &index["harms"]].map(|value| value.as_object().unwrap());
+    let names = lists.values().filter_map(Value::as_array).flatten();
+    let mut names: BTreeSet<&str> = names.filter_map(Value::as_str).collect();
+    names.extend(bugs.keys().map(String::as_str));
+    names.extend(["activation", "KIP-1170"]);
+    for name in names {
         assert_fits(&explained(&[name]).expect(name), 100);
     }
     assert_fits(&explained(&["--verbose"]).unwrap(), 100);
