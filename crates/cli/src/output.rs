@@ -6,6 +6,7 @@ use files::new_folder::{check_new_file, replace_file};
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
 use records::NodeId;
+use serde_json::Value;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Prints why a scenario cannot run, and returns [`Exit::BadInput`].
@@ -44,4 +45,22 @@ pub(crate) fn overwrite(source: &ScenarioText, text: &str, command: &str) -> Res
             .at(&source.name)
             .advice(advice)
     })
+}
+
+/// Joins JSON objects into one, with their keys in order. A `null` adds no key.
+pub(crate) fn joined(objects: impl IntoIterator<Item = Value>) -> Value {
+    let entries = objects.into_iter().filter_map(|object| match object {
+        Value::Object(entries) => Some(entries),
+        _ => None,
+    });
+    entries.flatten().collect()
+}
+
+/// Leaves out those of `keys` whose value is `null` or an empty list.
+pub(crate) fn without_empty(mut object: Value, keys: &[&str]) -> Value {
+    let is_empty = |value: &Value| value.is_null() || value.as_array().is_some_and(Vec::is_empty);
+    if let Some(entries) = object.as_object_mut() {
+        entries.retain(|key, value| !(keys.contains(&key.as_str()) && is_empty(value)));
+    }
+    object
 }

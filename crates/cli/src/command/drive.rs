@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use crate::drive::schedule::{MAX_LINE_BYTES, ScheduleLines, ScheduleSession};
+use crate::drive::schedule::{MAX_LINE_BYTES, ScheduleSession, read_lines};
 use clap::Args;
 use engine::judge::{Batch, Exits, Judgement, Policy, stop_warnings};
 use itertools::join;
@@ -43,7 +43,7 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
     policy.exits = Exits::Unpermitted;
     let mut session = ScheduleSession::new(args.kafka.rules());
     let (mut error_count, mut errors) = (0, Vec::new());
-    for (number, line) in (1_u64..).zip(ScheduleLines::new(io::stdin().lock(), MAX_LINE_BYTES)) {
+    for (number, line) in (1_u64..).zip(read_lines(io::stdin().lock(), MAX_LINE_BYTES)) {
         let line =
             line.map_err(|error| Diagnosis::new(format!("cannot read the schedule: {error}")))?;
         if let Some(response) = session.line(&line) {

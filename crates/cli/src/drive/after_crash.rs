@@ -8,7 +8,7 @@ use quorum_controller::{Controller, EventKind};
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 
-use super::Call;
+use super::call::Call;
 use super::driver_node::fault_call;
 
 /// Drains the event queue of a paused controller whose process has crashed, and returns the resulting faults.

@@ -1,11 +1,11 @@
-use listener::Event;
+use listener::{Event, UpgradeMode};
 use node::{Listener, RaftCall, RaftObserver};
 use quorum_controller::EventKind;
 use releases::Rules;
 use releases::bootstrap::ZeroCheckpointUse;
 use releases::listener::SnapshotBatches;
 
-use super::{Call, ReadBatch};
+use super::call::{Call, ReadBatch};
 
 /// Records the calls between a replica and its listener during one iteration of the Raft thread or the controller thread.
 #[derive(Debug)]
@@ -73,19 +73,22 @@ impl RaftObserver for CallRecorder {
             } => Call::PrepareAppend {
                 epoch,
                 records: records.to_vec(),
-                outcome: outcome.clone().map_err(|error| error.to_string()),
+                last_offset: outcome.as_ref().ok().copied(),
+                error: outcome.as_ref().err().map(ToString::to_string),
             },
             RaftCall::SchedulePreparedAppend => Call::SchedulePreparedAppend,
-            RaftCall::Resign { epoch } => Call::Resign { epoch },
+            RaftCall::Resign { epoch } => Call::Resign {
+                args: epoch.to_string(),
+            },
             RaftCall::UpgradeKRaftVersion {
                 epoch,
                 version,
                 mode,
-            } => Call::UpgradeKRaftVersion {
-                epoch,
-                version,
-                mode,
-            },
+            } => {
+                let validate_only = mode == UpgradeMode::ValidateOnly;
+                let args = format!("{epoch} KRAFT_VERSION_{version} {validate_only}");
+                Call::UpgradeKRaftVersion { args }
+            }
         });
     }
 

@@ -8,10 +8,12 @@ use node::NodeConfig;
 use raft_log::batch::Batch;
 use raft_log::log::is_segment_file;
 use records::{NodeId, Uuid};
+use scenario::action::QuorumKind;
 use storage_tool::{FormatRequest, PresetValues, QuorumFlag, SeededValues, plan};
 use world::SimDisk;
 
-use super::{CommandRefusal, QuorumKind, Setup};
+use super::exception::Exception;
+use super::setup::Setup;
 
 /// The log directory of every node. Each node has its own disk.
 const LOG_DIR: &str = "/kafka";
@@ -37,7 +39,7 @@ pub(super) fn port(node: NodeId) -> i32 {
     9000 + node.0
 }
 
-pub(super) fn node_config(setup: &Setup, node: NodeId) -> Result<NodeConfig, CommandRefusal> {
+pub(super) fn node_config(setup: &Setup, node: NodeId) -> Result<NodeConfig, Exception> {
     let (quorum_key, voter_prefix): (_, fn(NodeId) -> String) = match setup.quorum {
         QuorumKind::Static => ("controller.quorum.voters", |id| format!("{id}@")),
         QuorumKind::Dynamic => ("controller.quorum.bootstrap.servers", |_| String::new()),
@@ -60,10 +62,10 @@ pub(super) fn node_config(setup: &Setup, node: NodeId) -> Result<NodeConfig, Com
     let exception =
         "java.lang.reflect.InvocationTargetException; java.lang.IllegalArgumentException";
     let mut server = ServerConfig::parse(&setup.rules, entries)
-        .map_err(|error| CommandRefusal::with_exception(exception, error))?;
+        .map_err(|error| Exception::new(exception, error))?;
     if server.node_id != node {
         let configured_id = server.node_id;
-        return Err(CommandRefusal::refused(format!(
+        return Err(Exception::illegal_argument(format!(
             "node {node} cannot have node.id={configured_id}"
         )));
     }
@@ -77,7 +79,7 @@ pub(super) fn format_disk(
     setup: &Setup,
     config: &NodeConfig,
     replacements: u64,
-) -> Result<SimDisk, CommandRefusal> {
+) -> Result<SimDisk, Exception> {
     let node = config.node_id();
     let quorum = match setup.quorum {
         QuorumKind::Static => QuorumFlag::None,
@@ -105,19 +107,19 @@ pub(super) fn format_disk(
         &mut disk,
         &mut random,
     )
-    .map_err(CommandRefusal::refused)?;
+    .map_err(Exception::illegal_argument)?;
     plan.write(&mut disk, &mut random)
-        .map_err(CommandRefusal::refused)?;
+        .map_err(Exception::illegal_argument)?;
     Ok(disk)
 }
 
-pub(super) fn read_log_batches(disk: &mut SimDisk) -> Result<Vec<Batch>, CommandRefusal> {
+pub(super) fn read_log_batches(disk: &mut SimDisk) -> Result<Vec<Batch>, Exception> {
     let mut batches = Vec::new();
     for name in segment_names(disk) {
         let path = format!("{METADATA_PARTITION_DIR}/{name}");
-        let bytes = disk.read(&path).map_err(CommandRefusal::refused)?;
+        let bytes = disk.read(&path).map_err(Exception::illegal_argument)?;
         for batch in raft_log::batch::read_batches(&name, &bytes, 0) {
-            batches.push(batch.map_err(CommandRefusal::refused)?);
+            batches.push(batch.map_err(Exception::illegal_argument)?);
         }
     }
     Ok(batches)
@@ -130,17 +132,17 @@ fn segment_names(disk: &mut SimDisk) -> Vec<String> {
 }
 
 /// Truncates the log before the batch that contains `offset`, as if the rest had not been flushed.
-pub(super) fn truncate_log_from(disk: &mut SimDisk, offset: i64) -> Result<(), CommandRefusal> {
+pub(super) fn truncate_log_from(disk: &mut SimDisk, offset: i64) -> Result<(), Exception> {
     for name in segment_names(disk) {
         let path = format!("{METADATA_PARTITION_DIR}/{name}");
-        let bytes = disk.read(&path).map_err(CommandRefusal::refused)?;
+        let bytes = disk.read(&path).map_err(Exception::illegal_argument)?;
         let kept_bytes: usize = raft_log::batch::read_batches(&name, &bytes, 0)
             .map_while(Result::ok)
             .filter(|batch| batch.last_offset() < offset)
             .map(|batch| batch.size())
             .sum();
         disk.truncate(&path, kept_bytes as u64)
-            .map_err(CommandRefusal::refused)?;
+            .map_err(Exception::illegal_argument)?;
     }
     Ok(())
 }

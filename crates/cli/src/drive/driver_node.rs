@@ -2,15 +2,15 @@ use std::collections::{BTreeMap, VecDeque};
 
 use node::Node;
 use quorum_controller::{EventKind, FatalFault};
-use raft::message::{Errors, Response};
-use raft::{Draw, Draws, Replica};
+use raft::message::Errors;
+use raft::{Draw, Draws};
 use records::NodeId;
-use world::{Machine, PendingMessage};
+use serde_json::Value;
+use world::PendingMessage;
 
+use super::call::{Call, ReadBatch};
 use super::call_recorder::{CallRecorder, Handling};
-use super::{
-    Call, ControllerState, NodeState, OperationOutcome, RandomPurpose, ReadBatch, ReplicaState,
-};
+use super::state::{NodeEvents, NodeState, ReplicaState};
 
 /// The driver's bookkeeping for a node: its inbox, its open requests, and the events to report in the next command response.
 #[derive(Clone, Debug, Default)]
@@ -28,9 +28,9 @@ pub(super) struct DriverNode {
     pub preset_random_values: Vec<i32>,
     /// The client requests that await a response, by the request number that the world assigned.
     pub pending: BTreeMap<u32, PendingRequest>,
-    /// The unreported results of client requests, each with its operation id.
-    pub outcomes: Vec<(u64, OperationOutcome)>,
-    random_values: Vec<(RandomPurpose, Draw)>,
+    /// The unreported results of client requests.
+    pub outcomes: Vec<Value>,
+    random_values: Vec<String>,
     calls: Vec<(u64, Call)>,
     next_call_number: u64,
     /// The listener events that the controller has not handled yet, each as its call number and its batches.
@@ -62,10 +62,7 @@ pub(super) enum InboxItem {
     /// The process has received the message but not handled it yet.
     Delivered,
     /// A client request whose response does not depend on the state of the replica.
-    PrecomputedResponse {
-        operation: u64,
-        outcome: OperationOutcome,
-    },
+    PrecomputedResponse(Value),
 }
 
 /// A client request that awaits its response. `operation` is the id under which the result is reported.
@@ -75,8 +72,6 @@ pub(super) enum PendingRequest {
     Replica { operation: u64, version: i16 },
     /// A request to the controller. The response contains the complete result.
     Controller { operation: u64 },
-    /// A feature update, whose errors are reported as a result rather than as an exception.
-    FeatureUpdate { operation: u64 },
 }
 
 impl DriverNode {
@@ -139,10 +134,11 @@ impl DriverNode {
         number
     }
 
-    pub(crate) fn record_random_values(&mut self, purpose: RandomPurpose, rng: &mut Draws) {
-        let log = rng.take_log();
+    /// `purpose` is `raft` for the replica's timeouts, or `placer` for the controller's placement of partitions.
+    pub(crate) fn record_random_values(&mut self, purpose: &str, rng: &mut Draws) {
+        let describe = |draw: Draw| format!("{purpose} {} {}", draw.bound, draw.value);
         self.random_values
-            .extend(log.into_iter().map(|draw| (purpose, draw)));
+            .extend(rng.take_log().into_iter().map(describe));
     }
 
     pub(crate) fn record_callbacks(&mut self, recorder: CallRecorder) {
@@ -230,56 +226,25 @@ impl DriverNode {
         }
     }
 
-    pub(crate) fn record_replica_response(&mut self, number: u32, response: Response) {
-        if let Some(PendingRequest::Replica { operation, version }) = self.pending.remove(&number) {
-            let outcome = OperationOutcome::Raft { version, response };
-            self.outcomes.push((operation, outcome));
-        }
-    }
-
     /// Returns the state of the node, and clears its calls, results and random numbers, which are reported only once.
-    pub(crate) fn take_state(&mut self, node: NodeId, machine: Option<&Machine>) -> NodeState {
-        let process = machine.and_then(|machine| machine.process()?.model());
-        let replica_state = process.map(|process| self.replica_state(process));
-        NodeState {
-            node,
+    pub(crate) fn take_state(
+        &mut self,
+        node: NodeId,
+        process: Option<&Node>,
+    ) -> (NodeState, NodeEvents) {
+        let inbox = self.inbox.iter().map(|(id, _)| *id).collect();
+        let state = NodeState {
+            node: node.0,
             up: process.is_some() && self.status != ProcessStatus::Failed,
-            standing: replica_state,
+            replica: process
+                .map(|process| ReplicaState::new(process, inbox, self.paused_by_command)),
+        };
+        let events = NodeEvents {
             calls: self.calls.drain(..).map(|(_, call)| call).collect(),
-            operations: std::mem::take(&mut self.outcomes),
+            ops: std::mem::take(&mut self.outcomes),
             draws: std::mem::take(&mut self.random_values),
-        }
-    }
-
-    fn replica_state(&self, process: &Node) -> ReplicaState {
-        let replica: &Replica = process.replica();
-        let (log, wait_state) = (replica.log(), replica.wait_state());
-        ReplicaState {
-            role: replica.role().name(),
-            epoch: replica.epoch(),
-            leader: replica.leader(),
-            voted: replica.voted_key().map(|key| key.id),
-            high_watermark: replica.high_watermark(),
-            log_end: log.end_offset(),
-            log_start: log.start_offset(),
-            last_epoch: log.last_epoch().ok(),
-            snapshot: log.latest_snapshot_id(),
-            voters: replica.voters().voter_ids().collect(),
-            kraft_version: replica.log_kraft_version(),
-            next_poll_within: wait_state.timeout_ms.unwrap_or(-1),
-            woken: wait_state.woken,
-            inbox: self.inbox.iter().map(|(id, _)| *id).collect(),
-            controller: process.controller().map(|controller| {
-                let offsets = controller.offsets();
-                ControllerState {
-                    active: controller.is_active(),
-                    claim_epoch: controller.claim_epoch(),
-                    last_stable_offset: offsets.last_stable_offset(),
-                    features: controller.finalized_at(offsets.last_stable_offset()),
-                    held: self.paused_by_command,
-                }
-            }),
-        }
+        };
+        (state, events)
     }
 }
 

@@ -1,9 +1,12 @@
 use raft::message::{ApiKey, Request, Response};
 use raft_log::batch::Batch;
 use records::NodeId;
+use serde_json::{Value, json};
 use world::PendingMessage;
 
-use super::{DropFilter, MessageSide};
+use super::bodies;
+use super::setup::Setup;
+use crate::output::without_empty;
 
 /// A message that was sent, and that no command has delivered or dropped yet.
 #[derive(Clone, Debug)]
@@ -18,23 +21,23 @@ pub(super) struct InFlight {
 
 /// The content of a message.
 #[derive(Clone, Debug, PartialEq)]
-pub enum MessagePayload {
+pub(super) enum MessagePayload {
     Request(Request),
     Response(Response),
 }
 
 impl MessagePayload {
-    pub fn api(&self) -> ApiKey {
+    pub(super) fn api(&self) -> ApiKey {
         match self {
             MessagePayload::Request(request) => request.api(),
             MessagePayload::Response(response) => response.api(),
         }
     }
 
-    pub fn kind(&self) -> MessageSide {
+    fn kind(&self) -> &'static str {
         match self {
-            MessagePayload::Request(_) => MessageSide::Request,
-            MessagePayload::Response(_) => MessageSide::Response,
+            MessagePayload::Request(_) => "request",
+            MessagePayload::Response(_) => "response",
         }
     }
 
@@ -48,28 +51,50 @@ impl MessagePayload {
     }
 }
 
-/// A message without its payload.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct MessageSummary {
-    pub id: u64,
-    pub kind: MessageSide,
-    pub api: ApiKey,
-    pub from: NodeId,
-    pub to: NodeId,
-    /// For a response, the id of its request.
-    pub in_reply_to: Option<u64>,
+/// A filter for messages. A message must match every field that is set.
+pub(super) struct DropFilter {
+    pub from: Option<NodeId>,
+    pub to: Option<NodeId>,
+    /// The sender or the receiver.
+    pub node: Option<NodeId>,
+    pub api: Option<ApiKey>,
+    /// `request` or `response`.
+    pub kind: Option<&'static str>,
+    /// Whether the message contains batches of metadata records, as opposed to control records or none.
+    pub data: Option<bool>,
 }
 
 impl InFlight {
-    pub(crate) fn summary(&self, id: u64) -> MessageSummary {
-        MessageSummary {
-            id,
-            kind: self.payload.kind(),
-            api: self.payload.api(),
-            from: self.message.from,
-            to: self.to,
-            in_reply_to: self.in_reply_to,
-        }
+    /// The message without its payload.
+    pub(super) fn summary(&self, id: u64) -> Value {
+        let summary = json!({
+            "id": id,
+            "kind": self.payload.kind(),
+            "api": self.payload.api().name(),
+            "from": self.message.from.0,
+            "to": self.to.0,
+            "in_reply_to": self.in_reply_to,
+        });
+        without_empty(summary, &["in_reply_to"])
+    }
+
+    pub(super) fn to_json(&self, id: u64, setup: &Setup) -> Value {
+        let (mut message, version) = (self.summary(id), self.version);
+        message["version"] = version.into();
+        message["correlation"] = self.correlation_id.into();
+        message["body"] = match &self.payload {
+            MessagePayload::Request(request) => {
+                bodies::request_json(request, version, &setup.rules)
+            }
+            MessagePayload::Response(response) => bodies::response_json(response, version, setup),
+        };
+        let describe = |batch: &Batch| {
+            let control = if batch.is_control() { " control" } else { "" };
+            let (base, last) = (batch.base_offset(), batch.last_offset());
+            format!("{base}-{last}@{}{control}", batch.leader_epoch())
+        };
+        message["batches"] = self.payload.batches().map(describe).collect();
+        without_empty(message, &["batches"])
     }
 }
 

@@ -7,23 +7,33 @@ use node::{Components, Node, NodeRng, StartRefusal, Termination};
 use quorum_controller::{BackgroundWork, Controller, ControllerRng, IdSource};
 use raft::RaftFault;
 use records::NodeId;
+use serde_json::Value;
 use world::{DownReason, Machine};
 
 use super::driver_node::ProcessStatus;
-use super::state_machine::process_of;
-use super::{
-    CommandRefusal, CommandResult, Drive, ListenerKind, RestartDirectory, after_crash, directories,
-};
+use super::exception::Exception;
+use super::state_machine::{Drive, process_of};
+use super::{after_crash, directories};
+
+/// The log directory with which a process restarts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum RestartDirectory {
+    Kept,
+    /// A newly formatted directory with the same directory id.
+    Wiped,
+    /// A newly formatted directory with a new directory id.
+    Replaced,
+}
 
 impl Drive {
-    /// Queues the next random numbers of the node's replica, or of its next process if the node is down.
+    /// Queues the next random numbers of the node's replica, or of its next process if the node is down. Each is reduced modulo its bound.
     pub(super) fn preset_random_values(
         &mut self,
         node: NodeId,
         values: Vec<i32>,
-    ) -> Result<CommandResult, CommandRefusal> {
+    ) -> Result<Value, Exception> {
         if values.is_empty() {
-            return Ok(CommandResult::Done);
+            return Ok(Value::Null);
         }
         self.driver_node_mut(node)?;
         let applied = self.world.with_node(node, |process, _, _| {
@@ -35,18 +45,18 @@ impl Drive {
                 .preset_random_values
                 .extend(values);
         }
-        Ok(CommandResult::Done)
+        Ok(Value::Null)
     }
 
     /// Whether the node has a process that can be crashed. A process that failed at startup counts as one.
-    fn has_process(&mut self, node: NodeId) -> Result<bool, CommandRefusal> {
+    fn has_process(&mut self, node: NodeId) -> Result<bool, Exception> {
         let has_failed_at_startup =
             self.driver_node_mut(node)?.status == ProcessStatus::FailedAtStartup;
         Ok(has_failed_at_startup || self.process(node).is_some())
     }
 
     /// Starts a process on the node's existing log directory.
-    pub(super) fn start(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
+    pub(super) fn start(&mut self, node: NodeId) -> Result<(), Exception> {
         self.driver_node_mut(node)?.start_process();
         directories::node_config(&self.setup, node)?;
         let (components, rng) = (self.components(), self.node_rng(node)?);
@@ -55,23 +65,23 @@ impl Drive {
         let refusal = match self.world.machine(node).and_then(Machine::down_reason) {
             Some(DownReason::Refused(StartRefusal::Raft(
                 fault @ (RaftFault::Open(_) | RaftFault::Corrupt(_)),
-            ))) => return Err(CommandRefusal::from_start_fault(fault)),
+            ))) => return Err(Exception::from_start_fault(fault)),
             Some(DownReason::Refused(StartRefusal::Raft(fault))) => {
-                CommandRefusal::from_start_fault(fault)
+                Exception::from_start_fault(fault)
             }
             // A snapshot file is missing. If renaming it failed, the node stays down; otherwise its status becomes `FailedAtStartup`.
             Some(DownReason::Refused(StartRefusal::Disk(
                 error @ DiskError::NotFound { operation, .. },
             ))) => {
-                let refusal = CommandRefusal::with_exception("java.io.UncheckedIOException", error);
+                let refusal = Exception::new("java.io.UncheckedIOException", error);
                 if *operation == Operation::Rename {
                     return Err(refusal);
                 }
                 refusal
             }
-            Some(DownReason::Refused(refusal)) => return Err(CommandRefusal::refused(refusal)),
+            Some(DownReason::Refused(refusal)) => return Err(Exception::illegal_argument(refusal)),
             Some(DownReason::Ended(Termination::Hangs { reason, .. })) => {
-                CommandRefusal::non_terminating(reason)
+                Exception::non_terminating(reason)
             }
             _ => {
                 self.record_random_values(node);
@@ -84,16 +94,16 @@ impl Drive {
     }
 
     fn components(&self) -> Components {
-        match self.setup.listener {
-            ListenerKind::Recorder => Components::Recorder,
-            ListenerKind::Controller => Components::Controller {
-                background_work: BackgroundWork::Everything,
-                fatal_faults: FaultPolicy::Logged,
-            },
+        if !self.setup.has_controller {
+            return Components::Recorder;
+        }
+        Components::Controller {
+            background_work: BackgroundWork::Everything,
+            fatal_faults: FaultPolicy::Logged,
         }
     }
 
-    fn node_rng(&mut self, node: NodeId) -> Result<NodeRng, CommandRefusal> {
+    fn node_rng(&mut self, node: NodeId) -> Result<NodeRng, Exception> {
         let setup_seed = self.setup.seed;
         let driver_node = self.driver_node_mut(node)?;
         // The seed must equal that of the Java harness, whose arithmetic wraps around.
@@ -121,15 +131,15 @@ impl Drive {
         &mut self,
         node: NodeId,
         keep_below: Option<i64>,
-    ) -> Result<CommandResult, CommandRefusal> {
+    ) -> Result<Value, Exception> {
         let now = self.now();
         if !self.has_process(node)? {
-            return Err(CommandRefusal::Down(node));
+            return Err(Exception::down(node));
         }
         let driver_node = self
             .nodes
             .get_mut(&node)
-            .ok_or(CommandRefusal::NoSuchNode(node))?;
+            .ok_or_else(|| Exception::no_such_node(node))?;
         let process = process_of(&self.world, node);
         let controller = process.and_then(Node::controller);
         if let Some(controller) = controller.filter(|_| driver_node.is_controller_paused()) {
@@ -150,15 +160,16 @@ impl Drive {
             directories::truncate_log_from(disk, offset)?;
             self.observer.disk_replaced(self.world.now(), node);
         }
-        Ok(CommandResult::Done)
+        Ok(Value::Null)
     }
 
+    /// Starts the process. A running one is crashed first, with `keep_below`.
     pub(super) fn restart(
         &mut self,
         node: NodeId,
         keep_below: Option<i64>,
         directory: RestartDirectory,
-    ) -> Result<CommandResult, CommandRefusal> {
+    ) -> Result<Value, Exception> {
         if self.has_process(node)? {
             self.crash(node, keep_below)?;
         }
@@ -175,6 +186,6 @@ impl Drive {
             self.observer.disk_replaced(self.world.now(), node);
         }
         self.start(node)?;
-        Ok(CommandResult::Done)
+        Ok(Value::Null)
     }
 }

@@ -5,36 +5,23 @@
 //! polls of its replica, random numbers come from `java.util.Random`, directory ids are fixed, and a node has neither a metadata loader
 //! nor a registration manager.
 //!
-//! Create a [`Drive`] from a [`Setup`], and execute [`DriveCommand`]s to get [`CommandResponse`]s. The nodes run in a
+//! [`schedule`] parses the commands, and `Drive` executes them and responds in JSON. The nodes run in a
 //! [manually driven world](world::World::manual), in which an [observer](engine::observer::Observer) checks the invariants.
 
 mod after_crash;
+mod bodies;
 mod call;
 mod call_recorder;
-mod command;
 mod directories;
 mod driver_node;
+mod exception;
 mod in_flight;
 mod lifecycle;
 mod network;
 mod polling;
-mod refusal;
-mod response;
+mod results;
 mod run;
 pub mod schedule;
 mod setup;
 mod state;
 mod state_machine;
-
-pub use call::{Call, ReadBatch};
-pub use command::{
-    ClientRequest, ControllerOperation, DriveCommand, DropFilter, LogBytes, MessageSide,
-    RestartDirectory, RunPlan, StopCondition,
-};
-pub use in_flight::{MessagePayload, MessageSummary};
-pub use refusal::CommandRefusal;
-pub use response::{CommandResponse, CommandResult, SentMessage};
-pub use scenario::action::QuorumKind;
-pub use setup::{ListenerKind, Setup, StartKind, Trace};
-pub use state::{ControllerState, NodeState, OperationOutcome, RandomPurpose, ReplicaState};
-pub use state_machine::Drive;

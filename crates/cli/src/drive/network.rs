@@ -1,36 +1,57 @@
 //! Sending, delivering and dropping messages.
 
+use std::sync::Arc;
+
 use node::{Destination, Node, Payload};
 use quorum_controller::{ControllerRequest, ControllerResponse};
 use raft::message::{ApiKey, Errors, Request, Response};
 use records::NodeId;
 use releases::raft::LostFetchSnapshot::TimesOut;
+use serde_json::{Value, json};
 use world::{ADMINISTRATOR, AdminRequest, PendingMessage};
 
 use super::directories::port;
 use super::driver_node::{InboxItem, PendingRequest};
+use super::exception::Exception;
 use super::in_flight::{InFlight, MessagePayload};
-use super::{
-    ClientRequest, CommandRefusal, CommandResult, ControllerOperation, Drive, OperationOutcome,
-    SentMessage,
-};
+use super::results;
+use super::state_machine::Drive;
+
+/// A client request to a replica.
+pub(super) enum ClientRequest {
+    /// A Raft request for the metadata partition.
+    Raft(Request),
+    /// A request for a partition other than the metadata partition.
+    Misaddressed {
+        api: ApiKey,
+        cluster_id: Option<Arc<str>>,
+    },
+    /// A request that the simulator does not support, with its description.
+    Unavailable(String),
+}
+
+/// A request to a controller, or why it is invalid or not supported. The Java harness assigns the operation id before it finds that out.
+pub(super) type ControllerOperation = Result<ControllerRequest, Exception>;
+
+/// The result for a message whose receiver is down, or no longer awaits that response.
+fn lost() -> Value {
+    json!({ "lost": true })
+}
 
 /// Converts a request from `latest_version` to `version`. Fields that the two versions do not share are lost.
 fn convert_to_version(
     request: Request,
     version: i16,
     latest_version: i16,
-) -> Result<Request, CommandRefusal> {
+) -> Result<Request, Exception> {
     let mut request = request
         .at_version(version)
-        .map_err(CommandRefusal::unsupported_version)?;
+        .map_err(Exception::unsupported_version)?;
     let is_older_version = version < latest_version;
     match &mut request {
         Request::EndQuorumEpoch(end) if is_older_version => end.preferred_candidates.clear(),
         Request::Fetch(_) if version < 15 => {
-            return Err(CommandRefusal::unsupported_version(
-                "a replica that fetches",
-            ));
+            return Err(Exception::unsupported_version("a replica that fetches"));
         }
         _ => {}
     }
@@ -70,22 +91,16 @@ fn response_to_empty_request(request: &ControllerRequest) -> Option<ControllerRe
 
 impl Drive {
     /// Puts the new Raft messages of a process in flight, and records its responses to client requests.
-    pub(super) fn collect_messages(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
+    pub(super) fn collect_messages(&mut self, node: NodeId) -> Result<(), Exception> {
         let mut raft_thread_failed = false;
         for mut message in self.world.take_pending() {
             match message.payload.clone() {
                 Payload::ControllerReply { number, outcome } => {
-                    let driver_node = self.driver_node_mut(node)?;
-                    let outcome = match driver_node.pending.remove(&number) {
-                        Some(PendingRequest::Controller { operation }) => {
-                            (operation, OperationOutcome::Controller(outcome))
-                        }
-                        Some(PendingRequest::FeatureUpdate { operation }) => {
-                            (operation, OperationOutcome::FeatureUpdate(outcome))
-                        }
-                        Some(PendingRequest::Replica { .. }) | None => continue,
-                    };
-                    driver_node.outcomes.push(outcome);
+                    let pending = self.driver_node_mut(node)?.pending.remove(&number);
+                    if let Some(PendingRequest::Controller { operation }) = pending {
+                        let result = results::of_controller(operation, &outcome, &self.setup.rules);
+                        self.driver_node_mut(node)?.outcomes.push(result);
+                    }
                 }
                 _ if raft_thread_failed => {}
                 Payload::RaftRequest {
@@ -99,7 +114,7 @@ impl Drive {
                     let receiver = nodes.find(|id| port(**id) == i32::from(address.port));
                     let Some(receiver) = receiver.copied() else {
                         // The Java harness's network throws an exception, which terminates the replica's thread.
-                        let refusal = CommandRefusal::NobodyThere(address.to_string());
+                        let refusal = format!("nobody listens at {address}");
                         self.driver_node_mut(node)?.fail_raft_thread(&refusal);
                         raft_thread_failed = true;
                         continue;
@@ -107,7 +122,7 @@ impl Drive {
                     let version = request.api().latest_version(&self.setup.rules.raft);
                     let request = request
                         .at_version(version)
-                        .map_err(CommandRefusal::unsupported_version)?;
+                        .map_err(Exception::unsupported_version)?;
                     message.to = Some(receiver);
                     self.send(InFlight {
                         message,
@@ -136,12 +151,15 @@ impl Drive {
         message: PendingMessage,
         correlation_id: i32,
         response: Response,
-    ) -> Result<(), CommandRefusal> {
+    ) -> Result<(), Exception> {
         match message.to {
             Some(ADMINISTRATOR) => {
                 let number = correlation_id.cast_unsigned();
-                self.driver_node_mut(node)?
-                    .record_replica_response(number, response);
+                let pending = self.driver_node_mut(node)?.pending.remove(&number);
+                if let Some(PendingRequest::Replica { operation, version }) = pending {
+                    let result = results::of_replica(operation, &response, version, &self.setup);
+                    self.driver_node_mut(node)?.outcomes.push(result);
+                }
             }
             Some(to) => {
                 let Some((id, version)) = self.open_requests.remove(&message.connection()) else {
@@ -164,26 +182,18 @@ impl Drive {
     fn send(&mut self, in_flight: InFlight) {
         let id = self.next_message_id;
         self.next_message_id += 1;
-        self.new_messages.push(SentMessage {
-            brief: in_flight.summary(id),
-            version: in_flight.version,
-            correlation: in_flight.correlation_id,
-            payload: in_flight.payload.clone(),
-        });
+        self.new_messages.push(in_flight.to_json(id, &self.setup));
         self.in_flight_messages.insert(id, in_flight);
     }
 
-    pub(super) fn take_in_flight(&mut self, id: u64) -> Result<InFlight, CommandRefusal> {
+    pub(super) fn take_in_flight(&mut self, id: u64) -> Result<InFlight, Exception> {
         self.in_flight_messages
             .remove(&id)
-            .ok_or(CommandRefusal::NotInFlight(id))
+            .ok_or_else(|| Exception::illegal_argument(format!("message {id} is not in flight")))
     }
 
-    pub(super) fn deliver(
-        &mut self,
-        id: u64,
-        version: Option<i16>,
-    ) -> Result<CommandResult, CommandRefusal> {
+    /// Delivers the message `id` to its receiver. `version` is that of a request; `None` for the latest.
+    pub(super) fn deliver(&mut self, id: u64, version: Option<i16>) -> Result<Value, Exception> {
         let InFlight {
             mut message,
             to,
@@ -193,13 +203,13 @@ impl Drive {
             ..
         } = self.take_in_flight(id)?;
         if self.running_node(to).is_err() {
-            return Ok(CommandResult::Lost);
+            return Ok(lost());
         }
         match payload {
             MessagePayload::Request(Request::ApiVersions) => {
                 // In Kafka, the server layer handles this request, not the Raft client.
                 let Some(process) = self.process(to) else {
-                    return Ok(CommandResult::Lost);
+                    return Ok(lost());
                 };
                 let response = Response::ApiVersions(process.replica().api_versions_response());
                 self.open_requests
@@ -207,7 +217,7 @@ impl Drive {
                 if let Some(response_message) = message.make_response(response.clone()) {
                     self.send_response(to, response_message, correlation_id, response)?;
                 }
-                return Ok(CommandResult::Done);
+                return Ok(Value::Null);
             }
             MessagePayload::Request(request) => {
                 let version = version.unwrap_or(latest_version);
@@ -220,21 +230,17 @@ impl Drive {
                     .insert(message.connection(), (id, version));
             }
             MessagePayload::Response(_) if !self.world.is_awaited(&message) => {
-                return Ok(CommandResult::Lost);
+                return Ok(lost());
             }
             MessagePayload::Response(_) => {}
         }
         let item = InboxItem::PendingMessage(message);
         self.driver_node_mut(to)?.inbox.push_back((id, item));
-        Ok(CommandResult::Done)
+        Ok(Value::Null)
     }
 
     /// Queues the error response that Kafka's network channel generates when the connection for message `id` is lost.
-    pub(super) fn fail(
-        &mut self,
-        id: u64,
-        error: Option<Errors>,
-    ) -> Result<CommandResult, CommandRefusal> {
+    pub(super) fn fail(&mut self, id: u64, error: Option<Errors>) -> Result<Value, Exception> {
         let in_flight = self.take_in_flight(id)?;
         let requester = match in_flight.payload {
             MessagePayload::Request(_) => in_flight.message.from,
@@ -243,15 +249,15 @@ impl Drive {
         let is_fetch_snapshot = in_flight.payload.api() == ApiKey::FetchSnapshot;
         let message = in_flight.message;
         if self.process(requester).is_none() || !self.world.is_awaited(&message) {
-            return Ok(CommandResult::Lost);
+            return Ok(lost());
         }
         if is_fetch_snapshot && self.setup.rules.raft.lost_fetch_snapshot == TimesOut {
-            return Err(CommandRefusal::refused("no error response exists"));
+            return Err(Exception::illegal_argument("no error response exists"));
         }
-        let error = error.ok_or_else(|| CommandRefusal::refused("there is no such error"))?;
+        let error = error.ok_or_else(|| Exception::illegal_argument("there is no such error"))?;
         let item = InboxItem::Failure { message, error };
         self.driver_node_mut(requester)?.inbox.push_back((id, item));
-        Ok(CommandResult::Done)
+        Ok(Value::Null)
     }
 
     /// Queues a client request in the inbox of a replica. It has no message id, so the inbox lists it as 0.
@@ -260,7 +266,7 @@ impl Drive {
         node: NodeId,
         version: Option<i16>,
         request: ClientRequest,
-    ) -> Result<CommandResult, CommandRefusal> {
+    ) -> Result<Value, Exception> {
         self.running_node(node)?;
         let request = match request {
             ClientRequest::Raft(request) => request,
@@ -268,7 +274,7 @@ impl Drive {
                 return self.reject_wrong_partition(node, version, api, cluster_id.as_deref());
             }
             ClientRequest::Unavailable(description) => {
-                return Err(CommandRefusal::Unavailable(description));
+                return Err(Exception::unavailable(description));
             }
         };
         let latest_version = request.api().latest_version(&self.setup.rules.raft);
@@ -284,7 +290,7 @@ impl Drive {
                 .inbox
                 .push_back((0, InboxItem::PendingMessage(message)));
         }
-        Ok(CommandResult::Operation(operation))
+        Ok(json!({ "op": operation }))
     }
 
     fn reject_wrong_partition(
@@ -293,20 +299,18 @@ impl Drive {
         version: Option<i16>,
         api: ApiKey,
         cluster_id: Option<&str>,
-    ) -> Result<CommandResult, CommandRefusal> {
+    ) -> Result<Value, Exception> {
         let version = version.unwrap_or_else(|| api.latest_version(&self.setup.rules.raft));
         let error = match cluster_id {
             Some(id) if id != self.setup.cluster_id => Errors::INCONSISTENT_CLUSTER_ID,
             _ => Errors::INVALID_REQUEST,
         };
         let operation = self.next_operation_id();
-        let outcome = OperationOutcome::Raft {
-            version,
-            response: Response::failed(api, error),
-        };
-        let item = InboxItem::PrecomputedResponse { operation, outcome };
+        let response = Response::failed(api, error);
+        let result = results::of_replica(operation, &response, version, &self.setup);
+        let item = InboxItem::PrecomputedResponse(result);
         self.running_node(node)?.inbox.push_back((0, item));
-        Ok(CommandResult::Operation(operation))
+        Ok(json!({ "op": operation }))
     }
 
     /// Sends a client request to a controller, whose thread handles it immediately unless it is paused.
@@ -314,25 +318,21 @@ impl Drive {
         &mut self,
         node: NodeId,
         request: ControllerOperation,
-    ) -> Result<CommandResult, CommandRefusal> {
+    ) -> Result<Value, Exception> {
         self.running_node(node)?;
         if self.process(node).and_then(Node::controller).is_none() {
-            return Err(CommandRefusal::NoController(node));
+            return Err(Exception::illegal_argument(format!(
+                "node {node} has no controller"
+            )));
         }
         let operation = self.next_operation_id();
-        let request = match request {
-            ControllerOperation::Request(request) => request,
-            ControllerOperation::Refused(refusal) => return Err(refusal),
-        };
+        let request = request?;
         if let Some(response) = response_to_empty_request(&request) {
-            let outcome = (operation, OperationOutcome::Controller(Ok(response)));
+            let outcome = results::of_controller(operation, &Ok(response), &self.setup.rules);
             self.driver_node_mut(node)?.outcomes.push(outcome);
-            return Ok(CommandResult::Operation(operation));
+            return Ok(json!({ "op": operation }));
         }
-        let pending = match &request {
-            ControllerRequest::UpdateFeatures(_) => PendingRequest::FeatureUpdate { operation },
-            _ => PendingRequest::Controller { operation },
-        };
+        let pending = PendingRequest::Controller { operation };
         let (number, messages) = self.send_request(node, AdminRequest::Controller(request));
         for message in messages {
             self.world.deliver(message);
@@ -345,13 +345,13 @@ impl Drive {
             } = message.payload
             {
                 let exception = "org.apache.kafka.common.errors.NotControllerException";
-                return Err(CommandRefusal::with_exception(exception, error));
+                return Err(Exception::new(exception, error));
             }
         }
         self.driver_node_mut(node)?.pending.insert(number, pending);
         self.drain_controller_events(node)?;
         self.collect_messages(node)?;
-        Ok(CommandResult::Operation(operation))
+        Ok(json!({ "op": operation }))
     }
 
     /// Sends a request from the simulated admin client. Returns the request number and the undelivered messages.

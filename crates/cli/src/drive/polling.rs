@@ -3,21 +3,22 @@
 use node::{Node, Termination, Thread};
 use quorum_controller::{Controller, ControllerRng, IdSource};
 use records::NodeId;
+use serde_json::{Value, json};
 
 use super::call_recorder::CallRecorder;
 use super::driver_node::{DriverNode, InboxItem};
-use super::state_machine::process_of;
-use super::{CommandRefusal, CommandResult, Drive, RandomPurpose};
+use super::exception::Exception;
+use super::state_machine::{Drive, process_of};
 
 impl Drive {
     /// Runs one iteration of the replica with the next item of its inbox, if any. After that, the controller handles all its events.
-    pub(super) fn poll(&mut self, node: NodeId) -> Result<CommandResult, CommandRefusal> {
+    pub(super) fn poll(&mut self, node: NodeId) -> Result<Value, Exception> {
         let next_item = self.running_node(node)?.inbox.pop_front();
         let next_item = next_item.map(|(id, item)| {
             match item {
                 InboxItem::PendingMessage(message) => drop(self.world.deliver(message)),
                 InboxItem::Failure { message, error } => drop(self.world.fail(&message, error)),
-                InboxItem::Delivered | InboxItem::PrecomputedResponse { .. } => return (id, item),
+                InboxItem::Delivered | InboxItem::PrecomputedResponse(_) => return (id, item),
             }
             (id, InboxItem::Delivered)
         });
@@ -25,7 +26,7 @@ impl Drive {
         let (outcome, recorder) = self.run_thread(node, Thread::Raft);
         let process = process_of(&self.world, node);
         let was_handled = process.is_some_and(|process| match next_item {
-            Some((_, InboxItem::PrecomputedResponse { .. })) => {
+            Some((_, InboxItem::PrecomputedResponse(_))) => {
                 outcome.is_ok() && process.replica().is_running()
             }
             _ => process.inbox_length() == 0,
@@ -34,9 +35,7 @@ impl Drive {
         let driver_node = self.driver_node_mut(node)?;
         match next_item {
             Some(entry) if !was_handled => driver_node.inbox.push_front(entry),
-            Some((_, InboxItem::PrecomputedResponse { operation, outcome })) => {
-                driver_node.outcomes.push((operation, outcome));
-            }
+            Some((_, InboxItem::PrecomputedResponse(result))) => driver_node.outcomes.push(result),
             _ => {}
         }
         driver_node.record_callbacks(recorder);
@@ -46,10 +45,10 @@ impl Drive {
         }
         self.record_random_values(node);
         self.drain_node(node)?;
-        Ok(CommandResult::Polled {
-            handled: id.filter(|_| was_handled),
-            next_poll_within: wait_state.and_then(|wait| wait.timeout_ms).unwrap_or(-1),
-        })
+        Ok(json!({
+            "handled": if was_handled { id } else { None },
+            "next_poll_within": wait_state.and_then(|wait| wait.timeout_ms).unwrap_or(-1),
+        }))
     }
 
     fn run_thread(
@@ -75,20 +74,20 @@ impl Drive {
         };
         self.world.with_node(node, |process, _, _| {
             process.as_listener(|replica| {
-                driver_node.record_random_values(RandomPurpose::Raft, replica.draws_mut());
+                driver_node.record_random_values("raft", replica.draws_mut());
             });
         });
     }
 
     /// Collects the replica's outgoing messages, runs all due controller events, and collects the resulting messages.
-    pub(super) fn drain_node(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
+    pub(super) fn drain_node(&mut self, node: NodeId) -> Result<(), Exception> {
         self.collect_messages(node)?;
         self.drain_controller_events(node)?;
         self.collect_messages(node)
     }
 
     /// Runs the controller until no event is due. All controllers generate their UUIDs from one shared counter.
-    pub(super) fn drain_controller_events(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
+    pub(super) fn drain_controller_events(&mut self, node: NodeId) -> Result<(), Exception> {
         let now = self.now();
         if self.driver_node_mut(node)?.is_controller_paused() {
             return Ok(());
@@ -104,7 +103,7 @@ impl Drive {
             self.with_controller_rng(node, |rng, _| rng.ids = IdSource::Counted(id_count));
             let (_, recorder) = self.run_thread(node, Thread::Controller);
             let new_id_count = self.with_controller_rng(node, |rng, driver_node| {
-                driver_node.record_random_values(RandomPurpose::Placer, &mut rng.placer);
+                driver_node.record_random_values("placer", &mut rng.placer);
                 match rng.ids {
                     IdSource::Counted(last) => Some(last),
                     IdSource::Drawn(_) => None, // Random UUIDs, which the driver never uses.

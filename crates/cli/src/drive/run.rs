@@ -1,24 +1,53 @@
 use node::Node;
 use quorum_controller::Controller;
+use records::NodeId;
+use serde_json::{Value, json};
 
 use super::driver_node::ProcessStatus;
-use super::{CommandRefusal, CommandResult, Drive, RunPlan, StopCondition};
+use super::exception::Exception;
+use super::in_flight::DropFilter;
+use super::state_machine::Drive;
+use crate::output::without_empty;
 
 /// Maximum number of deliveries, drops, polls and clock advances in one run. A run with more is assumed not to terminate.
 const MAX_STEPS: usize = 1_000_000;
 
+/// The parameters of a `run` command, which delivers messages in id order and polls nodes until all are idle, then advances the
+/// clock, and repeats.
+pub(super) struct RunPlan {
+    /// The duration of the run, in simulated ms.
+    pub ms: i64,
+    /// The amount by which each step advances the clock, in ms.
+    pub step_ms: i64,
+    /// Messages that are dropped instead of delivered.
+    pub drop: Vec<DropFilter>,
+    /// A condition that ends the run before `ms` has elapsed.
+    pub until: Option<StopCondition>,
+}
+
+/// A stop condition: some node matches every field that is set.
+pub(super) struct StopCondition {
+    pub node: Option<NodeId>,
+    pub role: Option<&'static str>,
+    pub min_epoch: Option<i32>,
+    /// Minimum high watermark.
+    pub high_watermark: Option<i64>,
+    /// Whether the node is the active controller.
+    pub active: Option<bool>,
+}
+
 impl Drive {
     /// Delivers messages, polls nodes and advances the clock until `plan.ms` has elapsed or the stop condition is met.
-    pub(super) fn run(&mut self, plan: &RunPlan) -> Result<CommandResult, CommandRefusal> {
+    pub(super) fn run(&mut self, plan: &RunPlan) -> Result<Value, Exception> {
         if plan.ms > 0 && plan.step_ms <= 0 {
             let step_ms = plan.step_ms;
-            return Err(CommandRefusal::refused(format!(
+            return Err(Exception::illegal_argument(format!(
                 "run by steps of {step_ms} ms would never end: expected at least 1"
             )));
         }
         let clock_advances = plan.ms / plan.step_ms.max(1);
         if clock_advances > MAX_STEPS as i64 {
-            return Err(CommandRefusal::refused(format!(
+            return Err(Exception::illegal_argument(format!(
                 "run would move the clock {clock_advances} times: at most {MAX_STEPS} are taken"
             )));
         }
@@ -33,10 +62,9 @@ impl Drive {
             self.advance(step_ms)?;
             steps.push(format!("advance {step_ms}"));
         };
-        Ok(CommandResult::Ran {
-            did: steps,
-            reached: plan.until.is_some().then_some(condition_met),
-        })
+        let reached = plan.until.is_some().then_some(condition_met);
+        let result = json!({ "did": steps, "reached": reached });
+        Ok(without_empty(result, &["reached"]))
     }
 
     /// Returns whether the stop condition was met.
@@ -44,12 +72,12 @@ impl Drive {
         &mut self,
         plan: &RunPlan,
         steps: &mut Vec<String>,
-    ) -> Result<bool, CommandRefusal> {
+    ) -> Result<bool, Exception> {
         let mut is_first_round = true;
         loop {
             let step_count = steps.len();
             if step_count > MAX_STEPS {
-                return Err(CommandRefusal::non_terminating(format!(
+                return Err(Exception::non_terminating(format!(
                     "{step_count} steps of a run, the clock shows {} ms",
                     self.now_ms
                 )));
@@ -98,7 +126,7 @@ impl Drive {
             let Some(process) = self.process(*node).filter(|_| is_healthy) else {
                 return false;
             };
-            let (replica, role) = (process.replica(), until.role.as_ref());
+            let (replica, role) = (process.replica(), until.role);
             let active = process.controller().map(Controller::is_active);
             until.node.is_none_or(|expected| expected == *node)
                 && role.is_none_or(|role| role == replica.role().name())

@@ -1,102 +1,105 @@
+//! The state of a node in the format of the Java harness, which prints -1 for an unknown number.
+
 use std::collections::BTreeMap;
 
-use quorum_controller::RequestError;
-use raft::Draw;
-use raft::message::Response;
-use records::{NodeId, OffsetAndEpoch};
+use node::Node;
+use serde::Serialize;
+use serde_json::Value;
 
-use super::Call;
+use super::call::{Call, format_snapshot_id};
 
-/// The state of a node, with the events since the last response.
-#[derive(Clone, Debug, PartialEq)]
-pub struct NodeState {
-    pub node: NodeId,
+/// The part of a node's state that every response could repeat.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct NodeState {
+    pub node: i32,
     pub up: bool,
-    /// The state of the replica; `None` if the node has no process.
-    pub standing: Option<ReplicaState>,
+    /// `None` if the node has no process.
+    #[serde(flatten)]
+    pub replica: Option<ReplicaState>,
+}
+
+/// What has happened on a node since it was last reported.
+#[derive(Debug, Serialize)]
+pub(super) struct NodeEvents {
     /// The calls between the replica and its listener.
     pub calls: Vec<Call>,
     /// The id and the result of each completed client request.
-    pub operations: Vec<(u64, OperationOutcome)>,
+    pub ops: Vec<Value>,
     /// The random numbers that the node generated.
-    pub draws: Vec<(RandomPurpose, Draw)>,
+    pub draws: Vec<String>,
 }
 
-impl NodeState {
-    /// Whether there are events to report: calls, results of client requests, or random numbers.
-    pub(super) fn has_events(&self) -> bool {
-        !(self.calls.is_empty() && self.operations.is_empty() && self.draws.is_empty())
+impl NodeEvents {
+    pub(super) fn is_empty(&self) -> bool {
+        self.calls.is_empty() && self.ops.is_empty() && self.draws.is_empty()
     }
-
-    pub(super) fn without_events(&self) -> NodeState {
-        NodeState {
-            node: self.node,
-            up: self.up,
-            standing: self.standing.clone(),
-            calls: Vec::new(),
-            operations: Vec::new(),
-            draws: Vec::new(),
-        }
-    }
-}
-
-/// The purpose of a random number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RandomPurpose {
-    /// Randomized timeouts of the Raft replica.
-    Raft,
-    /// Placement of partition replicas on brokers by the controller.
-    Placer,
 }
 
 /// The state of a replica and its controller.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReplicaState {
-    pub role: &'static str,
-    pub epoch: i32,
-    pub leader: Option<NodeId>,
-    /// The candidate that this replica voted for.
-    pub voted: Option<NodeId>,
-    pub high_watermark: Option<i64>,
-    pub log_end: i64,
-    pub log_start: i64,
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct ReplicaState {
+    role: &'static str,
+    epoch: i32,
+    leader: i32,
+    voted: i32,
+    high_watermark: i64,
+    log_end: i64,
+    log_start: i64,
     /// The leader epoch at the end of the log; `None` if it cannot be determined.
-    pub last_epoch: Option<i32>,
-    /// The id of the latest snapshot.
-    pub snapshot: Option<OffsetAndEpoch>,
-    pub voters: Vec<NodeId>,
-    /// The latest `kraft.version` in the log.
-    pub kraft_version: i16,
+    last_epoch: Option<i32>,
+    snapshot: Option<String>,
+    voters: String,
+    kraft_version: String,
     /// The poll timeout: how long the last poll would have waited for a message, in ms; −1 before the first poll.
-    pub next_poll_within: i64,
+    next_poll_within: i64,
     /// Whether a wakeup is pending, so that the replica must be polled immediately.
-    pub woken: bool,
+    woken: bool,
     /// The ids of the delivered messages that the replica has not handled yet.
-    pub inbox: Vec<u64>,
-    pub controller: Option<ControllerState>,
+    inbox: Vec<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    controller: Option<ControllerState>,
 }
 
-/// The state of a quorum controller.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ControllerState {
-    pub active: bool,
-    /// The epoch in which the controller claimed leadership.
-    pub claim_epoch: Option<i32>,
-    pub last_stable_offset: i64,
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct ControllerState {
+    active: bool,
+    claim_epoch: i32,
+    last_stable_offset: i64,
     /// The finalized features at `last_stable_offset`.
-    pub features: Option<BTreeMap<String, i16>>,
+    features: Option<BTreeMap<String, i16>>,
     /// Whether the controller's thread is paused by a `hold` command.
-    pub held: bool,
+    held: bool,
 }
 
-/// The result of a client request.
-#[derive(Clone, Debug, PartialEq)]
-pub enum OperationOutcome {
-    Raft {
-        version: i16,
-        response: Response,
-    },
-    Controller(Result<quorum_controller::ControllerResponse, RequestError>),
-    /// The response of a controller to a feature update.
-    FeatureUpdate(Result<quorum_controller::ControllerResponse, RequestError>),
+impl ReplicaState {
+    pub(super) fn new(process: &Node, inbox: Vec<u64>, held: bool) -> Self {
+        let replica = process.replica();
+        let (log, wait_state) = (replica.log(), replica.wait_state());
+        ReplicaState {
+            role: replica.role().name(),
+            epoch: replica.epoch(),
+            leader: replica.leader().map_or(-1, |id| id.0),
+            voted: replica.voted_key().map_or(-1, |key| key.id.0),
+            high_watermark: replica.high_watermark().unwrap_or(-1),
+            log_end: log.end_offset(),
+            log_start: log.start_offset(),
+            last_epoch: log.last_epoch().ok(),
+            snapshot: log.latest_snapshot_id().map(format_snapshot_id),
+            voters: itertools::join(replica.voters().voter_ids(), " "),
+            kraft_version: format!("KRAFT_VERSION_{}", replica.log_kraft_version()),
+            next_poll_within: wait_state.timeout_ms.unwrap_or(-1),
+            woken: wait_state.woken,
+            inbox,
+            controller: process.controller().map(|controller| {
+                let last_stable_offset = controller.offsets().last_stable_offset();
+                ControllerState {
+                    active: controller.is_active(),
+                    claim_epoch: controller.claim_epoch().unwrap_or(-1),
+                    last_stable_offset,
+                    features: controller.finalized_at(last_stable_offset),
+                    held,
+                }
+            }),
+        }
+    }
 }

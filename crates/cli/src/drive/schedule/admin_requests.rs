@@ -14,8 +14,8 @@ use releases::client::{ClientFormats, FixedReplicationFactor, TopicNaming};
 use releases::controller_api_versions;
 use serde_json::{Map, Value};
 
-use super::exceptions::Exception;
-use crate::drive::{CommandRefusal, ControllerOperation};
+use crate::drive::exception::Exception;
+use crate::drive::network::ControllerOperation;
 
 // The codes for `ANY` and `MATCH`, which are valid in ACL filters but not in ACL bindings.
 const ANY: i8 = 1;
@@ -143,14 +143,12 @@ pub(super) fn read_complete(
         Ok(request) => request,
         Err(unmodelled) => {
             let description = format!("a {kind} with {}", unmodelled.0);
-            return Ok(ControllerOperation::Refused(CommandRefusal::Unavailable(
-                description,
-            )));
+            return Ok(Err(Exception::unavailable(description)));
         }
     };
     Ok(match harness_rejection_reason(&request) {
-        Some(text) => ControllerOperation::Refused(CommandRefusal::illegal_argument(text)),
-        None => ControllerOperation::Request(request),
+        Some(text) => Err(Exception::illegal_argument(text)),
+        None => Ok(request),
     })
 }
 

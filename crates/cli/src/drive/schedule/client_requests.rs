@@ -12,10 +12,10 @@ use releases::Rules;
 use releases::raft::PreVote;
 use serde_json::Value;
 
-use super::bodies::{TOPIC, TOPIC_ID};
-use super::exceptions::Exception;
 use super::fields::as_i32;
-use crate::drive::ClientRequest;
+use crate::drive::bodies::{TOPIC, TOPIC_ID};
+use crate::drive::exception::Exception;
+use crate::drive::network::ClientRequest;
 
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exception> {
     let name = command.get("api").ok_or(Exception::NullPointer("api"))?;

@@ -4,7 +4,7 @@ use records::NodeId;
 use scenario::nearest;
 use serde_json::{Map, Value};
 
-use super::exceptions::Exception;
+use crate::drive::exception::Exception;
 
 /// The fields of all commands. As in the Java harness for real Kafka, a field that belongs to another command is ignored.
 const COMMAND_FIELDS: [&str; 52] = [

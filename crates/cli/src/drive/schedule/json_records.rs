@@ -6,9 +6,9 @@ use records::metadata::{NoOpRecord, RecordKind, VersionedRecord, valid_versions}
 use releases::Rules;
 use serde_json::Value;
 
-use super::exceptions::Exception;
 use super::fields::Fields;
 use super::limits;
+use crate::drive::exception::Exception;
 
 /// Parses a command's `records` list, and appends as many no-op records as its `noops` field specifies.
 pub(super) fn parse(fields: &Fields<'_>, rules: &Rules) -> Result<Vec<VersionedRecord>, Exception> {
@@ -43,8 +43,7 @@ fn read_record(value: &Value, rules: &Rules) -> Result<VersionedRecord, Exceptio
         return Err(Exception::NullPointer("data"));
     }
     let bytes = recorded::record(value).map_err(|error| to_exception(&error))?;
-    VersionedRecord::decode_without_string_limit(&bytes)
-        .map_err(|error| Exception::runtime(error.to_string()))
+    VersionedRecord::decode_without_string_limit(&bytes).map_err(Exception::runtime)
 }
 
 /// Maps an encoding error to the exception that Kafka's JSON converters throw.

@@ -6,14 +6,15 @@ use quorum_controller::{
     Endpoint, FeatureUpdate, NewTopic, SetConfigs, UpdateFeatures,
 };
 use records::NodeId;
+use records::feature::VersionRange;
+use releases::Rules;
 use serde_json::Value;
 
 use super::admin_requests;
-use super::context::ScheduleContext;
-use super::exceptions::Exception;
 use super::fields::{Fields, spelling_hint, type_error};
 use crate::drive::directories::uuid;
-use crate::drive::{CommandRefusal, ControllerOperation};
+use crate::drive::exception::Exception;
+use crate::drive::network::ControllerOperation;
 
 /// The operations whose arguments are fields of the command. All others take a Kafka request as JSON in `request`.
 const SHORTHAND_OPERATIONS: [&str; 7] = [
@@ -28,30 +29,28 @@ const SHORTHAND_OPERATIONS: [&str; 7] = [
 
 pub(super) fn parse(
     fields: &Fields<'_>,
-    context: &ScheduleContext,
+    rules: &Rules,
+    features: &[(String, VersionRange)],
 ) -> Result<ControllerOperation, Exception> {
     let request = match fields.text("op")?.unwrap_or_default() {
-        "registerController" => controller_registration(fields, context)?,
+        "registerController" => controller_registration(fields, features)?,
         "updateFeatures" => feature_update(fields)?,
-        "registerBroker" => broker_registration(fields, context)?,
+        "registerBroker" => broker_registration(fields, features)?,
         "unregisterBroker" => fields
             .number("id")?
             .map(|id| ControllerRequest::UnregisterBroker(NodeId(id))),
         "heartbeat" => heartbeat(fields)?,
         "createTopic" => new_topic(fields)?,
         "setConfig" => return parse_set_configs(fields),
-        other => return parse_method_call(other, fields, context),
+        other => return parse_method_call(other, fields, rules),
     };
     // `None` means that a field is missing. The error is deferred, because the Java harness assigns the operation id first.
-    Ok(match request {
-        Some(request) => ControllerOperation::Request(request),
-        None => ControllerOperation::Refused(CommandRefusal::Incomplete),
-    })
+    Ok(request.ok_or_else(Exception::incomplete))
 }
 
 fn controller_registration(
     fields: &Fields<'_>,
-    context: &ScheduleContext,
+    features: &[(String, VersionRange)],
 ) -> Result<Option<ControllerRequest>, Exception> {
     let incarnation = fields.number::<i32>("incarnation")?;
     Ok(fields.number("id")?.map(|id| {
@@ -60,14 +59,14 @@ fn controller_registration(
             incarnation_id: uuid(9, incarnation.unwrap_or(id).into()),
             zk_migration_ready: false,
             endpoints: vec![endpoint("CONTROLLER", 9000, id)],
-            features: context.supported_features(),
+            features: features.to_vec(),
         })
     }))
 }
 
 fn broker_registration(
     fields: &Fields<'_>,
-    context: &ScheduleContext,
+    features: &[(String, VersionRange)],
 ) -> Result<Option<ControllerRequest>, Exception> {
     let incarnation = fields.number::<i32>("incarnation")?;
     // `previous_epoch` is validated but unused, because the Java harness sends requests of version 0, which lack it.
@@ -77,7 +76,7 @@ fn broker_registration(
             broker_id: NodeId(id),
             incarnation_id: uuid(7, incarnation.unwrap_or(id).into()),
             endpoints: vec![endpoint("PLAINTEXT", 10_000, id)],
-            features: context.supported_features(),
+            features: features.to_vec(),
             rack: Some(String::new()), // The Java harness leaves the default of the request.
             log_dirs: vec![uuid(8, id.into())],
             previous_epoch: None,
@@ -167,7 +166,7 @@ fn parse_set_configs(fields: &Fields<'_>) -> Result<ControllerOperation, Excepti
     let kind = fields.keyword("resource", &RESOURCE_KINDS)?;
     let name = fields.text("name")?.unwrap_or_default().to_owned();
     let Some(values) = fields.entries("set")? else {
-        return Ok(ControllerOperation::Refused(CommandRefusal::Incomplete));
+        return Ok(Err(Exception::incomplete()));
     };
     let values = values.iter().map(|(key, value)| {
         let error = || type_error(&format!("the value of `{key}`"), "a string", value);
@@ -175,39 +174,39 @@ fn parse_set_configs(fields: &Fields<'_>) -> Result<ControllerOperation, Excepti
     });
     let values = values.collect::<Result<_, Exception>>()?;
     let Some(kind) = kind.unwrap_or(Some(ResourceKind::Topic)) else {
-        let description = "the configuration of groups and of client metrics".to_owned();
-        let refusal = CommandRefusal::Unavailable(description);
-        return Ok(ControllerOperation::Refused(refusal));
+        let description = "the configuration of groups and of client metrics";
+        return Ok(Err(Exception::unavailable(description)));
     };
     let resource = ConfigResource { kind, name };
-    Ok(ControllerOperation::Request(ControllerRequest::SetConfigs(
-        SetConfigs { resource, values },
-    )))
+    Ok(Ok(ControllerRequest::SetConfigs(SetConfigs {
+        resource,
+        values,
+    })))
 }
 
 /// Parses an operation that is named after a method of Kafka's `Controller`. Its request has the format of Kafka's JSON converters.
 fn parse_method_call(
     operation: &str,
     fields: &Fields<'_>,
-    context: &ScheduleContext,
+    rules: &Rules,
 ) -> Result<ControllerOperation, Exception> {
     fields.number::<i16>("version")?; // Validated but unused.
     let request = fields.get("request").unwrap_or(&Value::Null);
-    let release_line = context.rules.features.line;
+    let release_line = rules.features.line;
     if let Some(api) = admin_requests::api_for_operation(operation) {
         return admin_requests::read_complete(api, request, release_line);
     }
     if let Some(request) = admin_requests::read_partial(operation, request, release_line)? {
-        return Ok(ControllerOperation::Request(request));
+        return Ok(Ok(request));
     }
     let refusal = if OTHER_METHODS.contains(&operation) {
-        CommandRefusal::Unavailable(format!("the controller's operation {operation}"))
+        Exception::unavailable(format!("the controller's operation {operation}"))
     } else {
         let names = SHORTHAND_OPERATIONS.into_iter().chain(OTHER_METHODS);
         let hint = spelling_hint(operation, names.chain(admin_requests::operation_names()));
-        CommandRefusal::illegal_argument(format!("unknown operation `{operation}`{hint}"))
+        Exception::illegal_argument(format!("unknown operation `{operation}`{hint}"))
     };
-    Ok(ControllerOperation::Refused(refusal))
+    Ok(Err(refusal))
 }
 
 /// The request methods of `Controller` that `admin_requests::OPERATIONS` does not list (`4.4:metadata/…/controller/Controller.java`).

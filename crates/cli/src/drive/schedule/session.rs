@@ -1,19 +1,18 @@
 use invariants::{Invariants, Violation};
-use records::feature::UnstableFeatureVersions;
 use releases::Rules;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::context::ScheduleContext;
-use super::exceptions::Exception;
 use super::limits::MAX_LINE_BYTES;
 use super::lines::ScheduleLine;
-use super::{commands, responses, setup};
-use crate::drive::{CommandResponse, CommandResult, Drive, DriveCommand, RunPlan};
+use super::{commands, setup};
+use crate::drive::exception::Exception;
+use crate::drive::state_machine::Drive;
+use crate::output::{joined, without_empty};
 
 /// Executes a schedule, a sequence of JSON commands, and returns a JSON response for each command.
 #[derive(Clone, Debug)]
 pub struct ScheduleSession {
-    context: ScheduleContext,
+    rules: Rules,
     drive: Option<Drive>,
     clock_before_init_ms: i64,
     bad_input: Option<String>,
@@ -23,10 +22,7 @@ impl ScheduleSession {
     /// Creates a session without nodes. The `init` command creates them.
     pub fn new(rules: Rules) -> Self {
         ScheduleSession {
-            context: ScheduleContext {
-                rules,
-                unstable: UnstableFeatureVersions::Disabled,
-            },
+            rules,
             drive: None,
             clock_before_init_ms: 0,
             bad_input: None,
@@ -40,7 +36,7 @@ impl ScheduleSession {
 
     /// The checks of the run; `None` before `init`.
     pub fn invariants(&self) -> Option<&Invariants> {
-        Some(self.drive.as_ref()?.observer().invariants())
+        Some(self.drive.as_ref()?.observer.invariants())
     }
 
     /// The error message if the last line was not a valid command. `None` for a valid command, even if a node refused it.
@@ -71,77 +67,96 @@ impl ScheduleSession {
     /// Executes one command.
     pub fn execute(&mut self, command: &Value) -> Value {
         let name = command["cmd"].as_str().unwrap_or_default();
-        match self.dispatch(name, command) {
-            Ok(response) => responses::to_json(Some(name), &response, None, &self.context),
-            Err(error) => self.error_response(Some(name), &error),
-        }
+        let (ok, result) = match self.dispatch(name, command) {
+            Err(error) => return self.error_response(Some(name), &error),
+            Ok(Ok(result)) => (true, result),
+            Ok(Err(error)) if name == "state" => {
+                (false, json!({ "nodes": [], "error": error.to_string() }))
+            }
+            Ok(Err(error)) => (false, json!({ "error": error.to_string() })),
+        };
+        let changes = match &mut self.drive {
+            Some(drive) if name != "state" => drive.take_changes(),
+            _ => Value::Null,
+        };
+        joined([
+            json!({ "cmd": name, "ok": ok }),
+            result,
+            changes,
+            self.take_sent(),
+        ])
     }
 
-    fn dispatch(&mut self, name: &str, command: &Value) -> Result<CommandResponse, Exception> {
+    /// The outer error prevents the execution. The inner one is its result.
+    fn dispatch(
+        &mut self,
+        name: &str,
+        command: &Value,
+    ) -> Result<Result<Value, Exception>, Exception> {
         match (&mut self.drive, name) {
-            (None, "init") => self.init(command),
-            (None, _) => self.execute_before_init(command),
+            (None, "init") => {
+                let setup = setup::parse(command, &self.rules).inspect_err(|error| {
+                    self.bad_input.get_or_insert_with(|| error.to_string());
+                })?;
+                Ok(self.drive.insert(Drive::new(setup)).create_nodes())
+            }
+            (None, _) => self.execute_before_init(name, command).map(Ok),
             (Some(_), "init") => Err(Exception::UnexpectedCommand(
                 "a cluster is set up already".to_owned(),
             )),
-            (Some(drive), _) => match commands::parse(command, &self.context) {
-                Ok(command) => Ok(drive.execute(command)),
-                Err(error) => {
-                    self.bad_input = error.bad_input_message();
-                    let node =
-                        commands::required_running_node(command).filter(|_| !error.is_malformed());
-                    let node_refusal = node.and_then(|node| drive.refusal_of(node));
-                    Err(node_refusal.map_or(error, |refusal| Exception::from_refusal(&refusal)))
+            (Some(drive), _) => {
+                match commands::parse(command, &self.rules, &drive.setup.supported_features) {
+                    Ok(action) => Ok(action(drive)),
+                    Err(error) => {
+                        self.bad_input = error.bad_input_message();
+                        if !error.is_malformed()
+                            && let Some(node) = commands::required_running_node(command)
+                        {
+                            drive.running_node(node)?;
+                        }
+                        Err(error)
+                    }
                 }
-            },
+            }
         }
-    }
-
-    fn init(&mut self, command: &Value) -> Result<CommandResponse, Exception> {
-        let setup = setup::parse(command, &self.context.rules).inspect_err(|error| {
-            self.bad_input.get_or_insert_with(|| error.to_string());
-        })?;
-        if command["unstable"] == true {
-            self.context.unstable = UnstableFeatureVersions::Enabled;
-        }
-        let (drive, response) = Drive::new(setup);
-        self.drive = Some(drive);
-        Ok(response)
     }
 
     /// Handles a command that precedes `init`. No node exists yet, so only the clock can change.
-    fn execute_before_init(&mut self, command: &Value) -> Result<CommandResponse, Exception> {
+    fn execute_before_init(&mut self, name: &str, command: &Value) -> Result<Value, Exception> {
         self.bad_input = Some("no valid `init` precedes this command".to_owned());
         let needs_node = commands::required_running_node(command).is_some();
-        let result = match commands::parse(command, &self.context) {
-            Ok(DriveCommand::Advance { ms } | DriveCommand::Run(RunPlan { ms, .. })) => {
+        match (commands::parse(command, &self.rules, &[]), name) {
+            (Ok(_), "advance" | "run") => {
+                let ms = command["ms"].as_i64().unwrap_or(0);
                 self.clock_before_init_ms = self.clock_before_init_ms.saturating_add(ms);
-                CommandResult::Done
+                Ok(Value::Null)
             }
-            Ok(DriveCommand::State(None)) => CommandResult::State {
-                nodes: Vec::new(),
-                in_flight: Vec::new(),
-            },
-            Err(error) if error.is_malformed() || !needs_node => return Err(error),
-            _ => return Err(Exception::illegal_argument("no such node")),
-        };
-        Ok(self.response_before_init(result))
-    }
-
-    fn response_before_init(&self, result: CommandResult) -> CommandResponse {
-        CommandResponse {
-            outcome: Ok(result),
-            changed: None,
-            now_ms: self.clock_before_init_ms,
-            sent: Vec::new(),
+            (Ok(_), "state") if command["node"].is_null() => {
+                Ok(json!({ "nodes": [], "in_flight": [] }))
+            }
+            (Err(error), _) if error.is_malformed() || !needs_node => Err(error),
+            _ => Err(Exception::illegal_argument("no such node")),
         }
     }
 
-    /// Builds the response to a failed command. The response still contains the pending messages and state changes.
+    /// The keys `now` and `sent` of a response: the simulated time in ms since 1970, and the messages since the last response.
+    fn take_sent(&mut self) -> Value {
+        let (now, sent) = match &mut self.drive {
+            Some(drive) => (drive.now_ms, std::mem::take(&mut drive.new_messages)),
+            None => (self.clock_before_init_ms, Vec::new()),
+        };
+        Value::from_iter([("now", Value::from(now)), ("sent", sent.into())])
+    }
+
+    /// The response to a command that was not executed. It still contains the pending messages and state changes. `name` is `None` if
+    /// the line is unreadable.
     fn error_response(&mut self, name: Option<&str>, error: &Exception) -> Value {
         self.bad_input = error.bad_input_message().or(self.bad_input.take());
-        let pending = self.drive.as_mut().map(Drive::take_pending);
-        let pending = pending.unwrap_or_else(|| self.response_before_init(CommandResult::Done));
-        responses::to_json(name, &pending, Some(error), &self.context)
+        joined([
+            without_empty(json!({ "cmd": name, "ok": false }), &["cmd"]),
+            self.drive.as_mut().map_or_default(Drive::take_changes),
+            self.take_sent(),
+            json!({ "error": error.to_string() }),
+        ])
     }
 }

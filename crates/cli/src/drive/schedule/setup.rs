@@ -1,37 +1,44 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
+use records::feature::UnstableFeatureVersions;
 use releases::{Rules, is_known_key};
+use scenario::action::QuorumKind;
 use scenario::nearest_key;
 use serde_json::{Map, Value};
 
-use super::exceptions::Exception;
 use super::fields::{Fields, as_i32, type_error};
 use super::limits;
-use crate::drive::{ListenerKind, QuorumKind, Setup, StartKind, Trace};
+use crate::drive::exception::Exception;
+use crate::drive::setup::Setup;
 
-/// Parses the `init` command, which creates the cluster.
+const DEFAULT_CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
+
+/// Parses the `init` command, which creates the cluster. The defaults are those of the Java harness.
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> {
     let fields = Fields::from_command(command)?;
-    let nodes = fields.required("nodes", id_list)?;
+    let mut nodes = fields.required("nodes", id_list)?;
     let observers = id_list(&fields, "observers")?.unwrap_or_default();
     let node_ids = unique_node_ids(&nodes, &observers)?;
-    let mut defaults = Setup::new(rules.clone(), nodes);
-    defaults.nodes.sort_unstable();
+    nodes.sort_unstable();
     let quorums = [
         ("static", QuorumKind::Static),
         ("dynamic", QuorumKind::Dynamic),
     ];
-    let mut properties = match fields.entries("props")? {
+    let properties = match fields.entries("props")? {
         Some(entries) => parse_properties("props", entries)?,
         None => BTreeMap::new(),
     };
-    let setup = Setup {
+    let mut setup = Setup {
+        rules: rules.clone(),
+        supported_features: Vec::new(),
+        nodes,
+        properties,
         observers,
         quorum: fields
             .keyword("quorum", &quorums)?
             .unwrap_or(QuorumKind::Static),
-        seed: fields.integer("seed")?.unwrap_or(defaults.seed),
+        seed: fields.integer("seed")?.unwrap_or(1),
         node_properties: by_node(&fields, "node_props", &node_ids, |value| {
             let error = || type_error("`node_props` of a node", "an object", value);
             parse_properties("node_props", value.as_object().ok_or_else(error)?)
@@ -42,33 +49,28 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
         scram: scram_options(&fields)?,
         cluster_id: fields
             .text("cluster_id")?
-            .map_or(defaults.cluster_id, str::to_owned),
-        clock_ms: fields.integer("clock")?.unwrap_or(defaults.clock_ms),
-        start: match fields.flag("start")? {
-            Some(false) => StartKind::WhenTold, // Each node stays down until its first `restart` command.
-            _ => StartKind::AtOnce,
-        },
-        listener: match fields.flag("controller")? {
-            Some(false) => ListenerKind::Recorder,
-            _ => ListenerKind::Controller,
-        },
-        trace: match fields.flag("trace")? {
-            Some(true) => Trace::Changes,
-            _ => Trace::Off,
-        },
-        properties: {
-            if fields.flag("unstable")? == Some(true) {
-                // Set both names of the property, which Kafka 3.8 renamed. A release ignores the name that it does not define.
-                for kind in ["feature", "metadata"] {
-                    let key = format!("unstable.{kind}.versions.enable");
-                    properties.insert(key, "true".to_owned());
-                }
-            }
-            properties
-        },
-        rules: defaults.rules,
-        nodes: defaults.nodes,
+            .unwrap_or(DEFAULT_CLUSTER_ID)
+            .to_owned(),
+        clock_ms: fields.integer("clock")?.unwrap_or(1_700_000_000_000),
+        starts_nodes: fields.flag("start")?.unwrap_or(true),
+        has_controller: fields.flag("controller")?.unwrap_or(true),
+        traces_changes: fields.flag("trace")?.unwrap_or(false),
     };
+    let mut unstable = UnstableFeatureVersions::Disabled;
+    if fields.flag("unstable")? == Some(true) {
+        unstable = UnstableFeatureVersions::Enabled;
+        // Set both names of the property, which Kafka 3.8 renamed. A release ignores the name that it does not define.
+        for kind in ["feature", "metadata"] {
+            let key = format!("unstable.{kind}.versions.enable");
+            setup.properties.insert(key, "true".to_owned());
+        }
+    }
+    let mut supported = rules.features.supported_features(unstable);
+    supported.sort_by_key(|(name, _)| *name);
+    let supported = supported
+        .into_iter()
+        .map(|(name, range)| (name.to_owned(), range));
+    setup.supported_features = supported.collect();
     fields.check_no_unknown()?;
     Ok(setup)
 }

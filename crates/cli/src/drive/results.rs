@@ -5,18 +5,40 @@ use protocol::wire::Message;
 use protocol::wire::controller_rpc::{ControllerMessage, UpdateFeaturesRequest};
 use quorum_controller::request::{ConfigResource, HeartbeatReply};
 use quorum_controller::{ApiError, ControllerResponse, ErrorCode, RequestError};
+use raft::message::Response;
 use records::feature::ReleaseLine;
 use releases::Rules;
 use releases::client::{ClientFormats, ReplyText};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::bodies;
+use super::setup::Setup;
 
 /// Selects the fields of the newest version of any API.
 const NEWEST_VERSION: i16 = i16::MAX;
 
+/// The report on the client request `op` to a replica.
+pub(super) fn of_replica(op: u64, response: &Response, version: i16, setup: &Setup) -> Value {
+    json!({ "op": op, "result": bodies::response_json(response, version, setup) })
+}
+
+/// The report on the client request `op` to a controller.
+pub(super) fn of_controller(
+    op: u64,
+    outcome: &Result<ControllerResponse, RequestError>,
+    rules: &Rules,
+) -> Value {
+    match outcome {
+        Ok(response) => json!({ "op": op, "result": result_json(response, rules) }),
+        Err(error) => match error_result_json(error) {
+            Some(result) => json!({ "op": op, "result": result }),
+            None => json!({ "op": op, "error": exception_text(error) }),
+        },
+    }
+}
+
 /// The result of a request. The Java harness prints Java objects as text, and RPC responses as JSON.
-pub(super) fn result_json(response: &ControllerResponse, rules: &Rules) -> Value {
+fn result_json(response: &ControllerResponse, rules: &Rules) -> Value {
     let line = rules.features.line;
     match response {
         ControllerResponse::Done => Value::Null,
@@ -122,7 +144,7 @@ fn heartbeat_reply(reply: HeartbeatReply, line: ReleaseLine) -> String {
 }
 
 /// The response for an error that Kafka's controller returns as a result. `None` if the controller throws an exception instead.
-pub(super) fn error_result_json(error: &RequestError) -> Option<Value> {
+fn error_result_json(error: &RequestError) -> Option<Value> {
     let RequestError::InvalidUpdateVersion { .. } = error else {
         return None;
     };
@@ -133,7 +155,7 @@ pub(super) fn error_result_json(error: &RequestError) -> Option<Value> {
 }
 
 /// Formats an error with the class name of the exception that Kafka's controller throws for it.
-pub(super) fn exception_text(error: &RequestError) -> String {
+fn exception_text(error: &RequestError) -> String {
     let exception = match error {
         RequestError::NotController { .. } => "NotControllerException",
         RequestError::TimedOut => "TimeoutException",

@@ -6,10 +6,9 @@ use raft::wire::{self, Message};
 use records::OffsetAndEpoch;
 use releases::Rules;
 use releases::raft::PreVote;
-use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::context::ScheduleContext;
+use super::setup::Setup;
 
 pub(super) const TOPIC: &str = "__cluster_metadata";
 pub(super) const TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
@@ -47,16 +46,8 @@ fn pre_4_0_field_name((name, value): (String, Value)) -> (String, Value) {
     }
 }
 
-#[derive(Serialize)]
-#[serde(rename_all = "camelCase")]
-struct SupportedFeature {
-    name: String,
-    min_version: i16,
-    max_version: i16,
-}
-
 /// The JSON of a response, without its `errorMessage` fields.
-pub(super) fn response_json(response: &Response, version: i16, context: &ScheduleContext) -> Value {
+pub(super) fn response_json(response: &Response, version: i16, setup: &Setup) -> Value {
     let mut message = response.clone();
     if let Response::FetchSnapshot(fetch) = &mut message
         && let Some(partition) = &mut fetch.partition
@@ -74,13 +65,10 @@ pub(super) fn response_json(response: &Response, version: i16, context: &Schedul
         // A Kafka server lists all its supported features, whereas the replica reports only `kraft.version`.
         remove_key(&mut body, "supportedFeatures");
         if versions.kraft_version.is_some() {
-            let features = context.supported_features().into_iter();
-            let features = features.map(|(name, range)| SupportedFeature {
-                name,
-                min_version: range.min,
-                max_version: range.max,
-            });
-            body["supportedFeatures"] = features.map(files::to_json).collect();
+            let features = setup.supported_features.iter().map(|(name, range)| {
+json!({ "name": name, "minVersion": range.min, "maxVersion": range.max })
+});
+            body["supportedFeatures"] = features.collect();
         }
     }
     body
