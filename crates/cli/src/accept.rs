@@ -1,10 +1,10 @@
 //! `--accept`, and what every command says about the known bugs that it has hit.
 
 use clap::Args;
-use engine::judge::{Acceptance, AcceptedBugs, KnownBugsHit, canonical_name};
+use engine::judge::{AcceptedBugs, KnownBugsHit, canonical_name};
 use invariants::known_failures::findings;
 use releases::{KNOWN_BUGS, harm};
-use serde::Serialize;
+use serde_json::{Value, json};
 use terminal::Diagnosis;
 
 const ALL: &str = "all";
@@ -71,22 +71,15 @@ pub(crate) fn resolve(names: &[&str]) -> Result<Option<AcceptedBugs>, Diagnosis>
     Ok((!names.is_empty()).then(|| AcceptedBugs::named(names)))
 }
 
-/// An entry of the JSON key `known_bugs_hit`.
-#[derive(Serialize)]
-pub(crate) struct KnownBugDocument {
-    name: String,
-    severity: Option<&'static str>,
-    harm: Option<&'static str>,
-    acceptance: &'static str,
-}
-
 /// The value of the JSON key `known_bugs_hit`.
-pub(crate) fn known_bugs_document(bugs: &KnownBugsHit) -> Vec<KnownBugDocument> {
-    let entry = |(name, acceptance): (&str, Acceptance)| KnownBugDocument {
-        name: name.to_owned(),
-        severity: harm(name).map(|harm| harm.severity.name()),
-        harm: harm(name).map(|harm| harm.sentence),
-        acceptance: acceptance.name(),
-    };
-    bugs.iter().map(entry).collect()
+pub(crate) fn known_bugs_document(bugs: &KnownBugsHit) -> Value {
+    let entries = bugs.iter().map(|(name, acceptance)| {
+        json!({
+            "name": name,
+            "severity": harm(name).map(|harm| harm.severity.name()),
+            "harm": harm(name).map(|harm| harm.sentence),
+            "acceptance": acceptance.name(),
+        })
+    });
+    entries.collect()
 }

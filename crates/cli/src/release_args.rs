@@ -20,13 +20,13 @@ pub struct ReleaseArgs {
     pub kafka: Release,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: OverrideArgs,
+    pub overrides: OverrideArgs,
 }
 
 impl ReleaseArgs {
     /// The rules of the release, with the bug and rule overrides applied.
     pub fn rules(&self) -> Result<Rules, CommandError> {
-        Ok(self.quirks.rules_of(self.kafka)?)
+        Ok(self.overrides.rules_of(self.kafka)?)
     }
 }
 

@@ -11,11 +11,12 @@ use engine::judge::{AcceptedBugs, Batch, Conclusion, Doubt, ResultCounts, RunRes
 use files::new_folder::check_different;
 use itertools::join;
 use serde::Serialize;
+use serde_json::Value;
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 use viewer::summary::{Block, Summary, Tone};
 
 use self::junit::Case;
-use crate::accept::{KnownBugDocument, known_bugs_document};
+use crate::accept::known_bugs_document;
 use crate::output::strings;
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::problems::sentence;
@@ -90,7 +91,7 @@ pub(crate) struct BatchDocument {
     passed: bool,
     result: Option<RunResult>,
     results: ResultCounts,
-    known_bugs_hit: Vec<KnownBugDocument>,
+    known_bugs_hit: Value,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     doubts: Vec<String>,
 }

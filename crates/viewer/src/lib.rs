@@ -1,6 +1,6 @@
 //! Writes interactive reports of simulation runs. A report is a single HTML file that works offline.
 //!
-//! [`Recording`] serializes a run, and [`write()`] embeds the runs in the HTML, CSS and JavaScript sources from `page/`. If the report
+//! [`Recording`] serializes a run, and [`Report::write`] embeds the runs in the HTML, CSS and JavaScript sources from `page/`. If the report
 //! contains the simulator as a WebAssembly module, the reader can edit and rerun a scenario: the report then calls [`handle_request`]
 //! through `exports`. Without the module, the report shows only the recorded runs.
 //!
@@ -48,6 +48,7 @@ pub use request::handle_request;
 pub use result_section::ResultSection;
 pub use saved::with_options;
 use serde::Serialize;
+use serde_json::{Value, json};
 use world::TraceOptions;
 
 const PLACEHOLDERS: [&str; 7] = [
@@ -123,21 +124,6 @@ pub struct PlaygroundScenario {
     pub text: String,
 }
 
-/// Writes a report that shows `grids` above `runs`. `command_line` generated the runs; it is `None` if they come from files.
-pub fn write(
-    out: &mut impl Write,
-    runs: &[Recording<'_>],
-    grids: &[Grid],
-    command_line: Option<&str>,
-) -> io::Result<()> {
-    Report {
-        grids,
-        made_by: command_line,
-        ..Report::default()
-    }
-    .write(out, runs)
-}
-
 impl Report<'_> {
     /// Writes the report with these runs as HTML.
     pub fn write(&self, out: &mut impl Write, runs: &[Recording<'_>]) -> io::Result<()> {
@@ -147,8 +133,7 @@ impl Report<'_> {
             .map(|run| run.to_report_run(self, runs_with_files))
             .collect();
         let summaries: Vec<_> = runs.iter().map(ReportRun::summary).collect();
-        let page_index = page_index(summaries.as_slice(), self.grids, self.made_by);
-        write_page(out, self, &page_index, |out| {
+        write_page(out, self, &summaries, |out| {
             runs.iter().enumerate().try_for_each(|(index, run)| {
                 write!(out, "<script type=\"text/plain\" id=\"run-{index}\">")?;
                 write_compressed(out, run)?;
@@ -160,18 +145,13 @@ impl Report<'_> {
 
 /// Writes a playground page. The build must include the simulator: see [`has_simulator`].
 pub fn write_playground(out: &mut impl Write, scenarios: &[PlaygroundScenario]) -> io::Result<()> {
-    write_page(
-        out,
-        &Report::default(),
-        &page_index(scenarios, &[], None),
-        |_| Ok(()),
-    )
+    write_page(out, &Report::default(), scenarios, |_| Ok(()))
 }
 
 fn write_page<W: Write>(
     out: &mut W,
     report: &Report<'_>,
-    page_index: &impl Serialize,
+    runs: &[impl Serialize],
     mut write_runs: impl FnMut(&mut W) -> io::Result<()>,
 ) -> io::Result<()> {
     let mut rest = PAGE;
@@ -189,7 +169,7 @@ fn write_page<W: Write>(
                 }
             }
             "/*TIMES*/" => distributions::write_html(out, report.distributions)?,
-            "/*ABOUT*/" => write_json(out, page_index)?,
+            "/*ABOUT*/" => write_json(out, &page_index(runs, report))?,
             "/*RUNS*/" => write_runs(out)?,
             "/*SIMULATOR*/" => out.write_all(SIMULATOR.as_bytes())?,
             _ => SCRIPTS
@@ -201,28 +181,14 @@ fn write_page<W: Write>(
 }
 
 /// The data that a report loads before it opens a run: the summaries, the selectable Kafka releases and known bugs, and the tables.
-#[derive(Serialize)]
-struct PageIndex<'a, R> {
-    runs: &'a [R],
-    releases: Vec<&'a str>,
-    #[serde(rename = "quirks")]
-    known_bugs: Vec<(&'a str, &'a str)>,
-    grids: &'a [Grid],
-    made_by: Option<&'a str>,
-}
-
-fn page_index<'a, R>(
-    runs: &'a [R],
-    grids: &'a [Grid],
-    command_line: Option<&'a str>,
-) -> PageIndex<'a, R> {
-    PageIndex {
-        runs,
-        releases: Release::ALL.map(Release::name).into(),
-        known_bugs: KNOWN_BUGS.iter().map(|bug| (bug.id, bug.summary)).collect(),
-        grids,
-        made_by: command_line,
-    }
+fn page_index(runs: &[impl Serialize], report: &Report<'_>) -> Value {
+    json!({
+        "runs": runs,
+        "releases": Release::ALL.map(Release::name)[..],
+        "quirks": KNOWN_BUGS.iter().map(|bug| [bug.id, bug.summary]).collect::<Value>(),
+        "grids": report.grids,
+        "made_by": report.made_by,
+    })
 }
 
 /// Writes a run as compressed JSON in base64. The report decodes it only when the reader opens the run.

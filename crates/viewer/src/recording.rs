@@ -13,6 +13,7 @@ use scenario::{LineColumn, Problem, Scenario};
 use search::{ScenarioInputs, cause_of_violation};
 use serde::Serialize;
 use serde::ser::{SerializeMap, Serializer};
+use serde_json::{Value, json};
 
 use crate::batches::{Batches, FilePart, to_i64};
 use crate::budget::Budget;
@@ -21,7 +22,7 @@ use crate::events::EventEncoder;
 use crate::saved::{Download, DownloadError};
 use crate::{MappedSlice, Report};
 
-/// A finished run of a scenario. It serializes to the JSON that the report reads.
+/// A finished run of a scenario.
 #[derive(Clone, Copy, Debug)]
 pub struct Recording<'a> {
     /// The name of the scenario file.
@@ -73,13 +74,6 @@ impl Recording<'_> {
     }
 }
 
-impl Serialize for Recording<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.to_report_run(&Report::default(), 1)
-            .serialize(serializer)
-    }
-}
-
 /// A recording with the settings and size limits of its report.
 pub(crate) struct ReportRun<'a> {
     recording: Recording<'a>,
@@ -88,25 +82,6 @@ pub(crate) struct ReportRun<'a> {
     passed: bool,
     embedding: Embedding,
     budget: Option<Budget>,
-}
-
-#[derive(Serialize)]
-struct Summary<'a> {
-    file: &'a str,
-    title: Option<&'a str>,
-    #[serde(rename = "held")]
-    passed: bool,
-    result: &'static str,
-    events: usize,
-}
-
-/// The options that the report sends to the simulator to rerun the scenario.
-#[derive(Serialize)]
-struct RunOptions<'a> {
-    release: Option<&'a str>,
-    /// The known bugs to inject into the release; `without` lists those to remove.
-    with: &'a [String],
-    without: &'a [String],
 }
 
 #[derive(Serialize)]
@@ -177,11 +152,12 @@ impl Serialize for ReportRun<'_> {
             Download::Unavailable(DownloadError::LoadsFiles)
         };
         map.serialize_entry("saved", &download)?;
-        let run_options = RunOptions {
-            release: options.release.map(Release::name),
-            with: &options.bug_overrides().with,
-            without: &options.bug_overrides().without,
-        };
+        // The report sends these options to the simulator to rerun the scenario.
+        let run_options = json!({
+            "release": options.release.map(Release::name),
+            "with": options.bug_overrides().with,
+            "without": options.bug_overrides().without,
+        });
         map.serialize_entry("choices", &run_options)?;
         map.serialize_entry("held", &self.passed)?;
         map.serialize_entry("result", self.judgement.result().name())?;
@@ -223,15 +199,15 @@ impl Serialize for ReportRun<'_> {
 }
 
 impl ReportRun<'_> {
-    pub(crate) fn summary(&self) -> impl Serialize {
+    pub(crate) fn summary(&self) -> Value {
         let outcome = self.recording.outcome;
-        Summary {
-            file: self.recording.file,
-            title: outcome.title.as_deref(),
-            passed: self.passed,
-            result: self.judgement.result().name(),
-            events: outcome.journal.len(),
-        }
+        json!({
+            "file": self.recording.file,
+            "title": outcome.title,
+            "held": self.passed,
+            "result": self.judgement.result(),
+            "events": outcome.journal.len(),
+        })
     }
 
     /// Writes the events, the state changes, and the batches to which both refer. Returns the kinds of content that were omitted.
@@ -296,21 +272,12 @@ fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Resul
     Ok(())
 }
 
-#[derive(Serialize)]
-struct KnownBugJson {
-    severity: String,
-    harm: &'static str,
-}
-
-fn known_bugs(judgement: &Judgement) -> BTreeMap<String, KnownBugJson> {
+fn known_bugs(judgement: &Judgement) -> Value {
     let bugs = judgement.known_bugs();
     let entries = bugs.iter().filter_map(|(name, _)| {
         let harm = releases::harm(name)?;
-        let bug = KnownBugJson {
-            severity: harm.severity.to_string(),
-            harm: harm.sentence,
-        };
-        Some((name.to_owned(), bug))
+        let bug = json!({ "severity": harm.severity.to_string(), "harm": harm.sentence });
+        Some((name, bug))
     });
     entries.collect()
 }

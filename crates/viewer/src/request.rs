@@ -7,7 +7,8 @@ use engine::playback::{Files, Options, run};
 use engine::run::BugOverrides;
 use releases::Release;
 use scenario::{Problem, parse};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
+use serde_json::json;
 
 use crate::{Embedding, Recording, Report};
 
@@ -46,14 +47,8 @@ pub fn handle_request(request: &str) -> String {
     })
 }
 
-#[derive(Serialize)]
-struct ErrorResponse<'a> {
-    problem: &'a str,
-    line: Option<usize>,
-}
-
 fn error_response(problem: &str, line: Option<usize>) -> String {
-    serde_json::to_string(&ErrorResponse { problem, line }).expect("the keys are strings")
+    json!({ "problem": problem, "line": line }).to_string()
 }
 
 fn run_request(request: &Request) -> Result<String, Problem> {

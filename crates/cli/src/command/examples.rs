@@ -9,7 +9,7 @@ use engine::describe::{counted, shell};
 use files::new_folder::NewFolder;
 use files::scenarios;
 use scenario::nearest;
-use serde::Serialize;
+use serde_json::{Value, json};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 use viewer::summary::{Block, Summary, Table, Tone, whole};
 
@@ -172,27 +172,13 @@ fn title(content: &[u8]) -> String {
     title.or_else(|| first("# ")).unwrap_or_default().to_owned()
 }
 
-#[derive(Serialize)]
-struct Example {
-    name: &'static str,
-    title: String,
-}
-
-#[derive(Serialize)]
-struct Document {
-    examples: Vec<Example>,
-}
-
 fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let mut files = select(&args.names)?;
     files.retain(|(name, _)| is_scenario(name) || is_upgrade_path(name));
     if args.output.format() == OutputFormat::Json {
-        let rows = files.iter().map(|(name, content)| Example {
-            name,
-            title: title(content),
-        });
-        let examples = rows.collect();
-        files::json::print(console, &Document { examples })?;
+        let row = |(name, content): &EmbeddedFile| json!({ "name": name, "title": title(content) });
+        let examples: Value = files.iter().map(row).collect();
+        files::json::print(console, &json!({ "examples": examples }))?;
         return Ok(Exit::Success);
     }
     let sample = format!("This includes the sample cluster in {SAMPLE_DIR}/three-controllers.");

@@ -97,7 +97,7 @@ pub struct ExhaustArgs {
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: OverrideArgs,
+    pub overrides: OverrideArgs,
     /// Write the counterexample, or a path that fails an expectation, as a scenario
     #[arg(long, value_name = "FILE")]
     pub write: Option<PathBuf>,
@@ -142,7 +142,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     args.vary.check_release(args.kafka)?;
     args.observe.check(&source)?;
     let (jobs, started_at) = (Jobs::new(args.jobs)?, Instant::now());
-    let mut options = args.quirks.options(args.kafka)?;
+    let mut options = args.overrides.options(args.kafka)?;
     options.questions = args.observe.questions();
     let (scenario, inputs) = match parse_with_files(&source) {
         Ok(parsed) => parsed,
@@ -213,7 +213,7 @@ fn output_results(
     let summary = render::summary((search, args.bounds()), reproducer, written);
     let verdict = CommandOutcome::new("exhaust", &search.results.batch, &summary)
         .accepting(&args.accept.accept);
-    let document = || document::document((reproducer.source, args.bounds()), search);
+    let document = || document::document(reproducer.source, args.bounds(), search);
     let exit = args.output.give(console, &verdict, document)?;
     write_result.transpose()?;
     Ok(exit)

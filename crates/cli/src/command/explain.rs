@@ -19,12 +19,13 @@ use clap::Args;
 use invariants::known_failures::findings;
 use invariants::{Invariants, Skip};
 use releases::{KnownBug, Mutant, Release, RuleRow};
+use serde_json::{Value, json};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use viewer::summary::Summary;
 
-use self::document::{Description, Name};
+use self::document::Name;
 use self::index::Kind;
-use self::parts::{InvariantEntry, List, reference_rules};
+use self::parts::{InvariantEntry, reference_rules};
 use self::tickets::Ticket;
 use crate::output_args::{OutputArgs, OutputFormat};
 
@@ -58,7 +59,7 @@ enum Topic {
     /// An optional introduction, and the rules that differ.
     Comparison(Option<&'static str>, compare::Comparison),
     KnownBug(&'static KnownBug),
-    Description(Description),
+    Description(Name, &'static str),
     Ticket(Ticket),
     Invariants(Vec<InvariantEntry>),
     Errors(errors::Explanation),
@@ -81,7 +82,7 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
         (query, _) => find(query)?,
     };
     match args.output.format() {
-        OutputFormat::Json => print_json(&topic, console)?,
+        OutputFormat::Json => files::json::print(console, &document(&topic))?,
         OutputFormat::Text => {
             let mut page = page(&topic);
             // A command can share its name with something else, as `observers` does with an assumption.
@@ -128,7 +129,7 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
     if let Ok(bug) = KnownBug::named(name) {
         return Ok(Topic::KnownBug(bug));
     }
-    let summary = |name, summary| Ok(Topic::Description(Description::new(name, summary)));
+    let summary = |name, summary| Ok(Topic::Description(name, summary));
     if let Some(mutant) = Mutant::named(name) {
         return summary(Name::Mutant(mutant.name()), mutant.summary());
     }
@@ -201,7 +202,7 @@ fn page(topic: &Topic) -> Summary {
         Topic::Activation(rows) => pages::activation(rows),
         Topic::Comparison(introduction, comparison) => comparison.page(*introduction),
         Topic::KnownBug(bug) => pages::known_bug(bug),
-        Topic::Description(description) => pages::description(description),
+        Topic::Description(name, summary) => pages::description(name, summary),
         Topic::Ticket(ticket) => pages::ticket(ticket),
         Topic::Invariants(entries) => parts::combined(entries.iter().map(pages::invariant)),
         Topic::Conditions(conditions) => conditions.page(),
@@ -211,26 +212,23 @@ fn page(topic: &Topic) -> Summary {
     }
 }
 
-fn print_json(topic: &Topic, console: &mut Console) -> Result<(), CommandError> {
-    use files::json::print;
+fn document(topic: &Topic) -> Value {
     match topic {
-        Topic::List(Kind::Invariants) => {
-            print(console, &document::invariants(&Invariants::catalogue()))
-        }
-        Topic::List(Kind::Conditions) => print(console, &conditions::all().document()),
-        Topic::List(Kind::Errors) => print(console, &errors::all().document()),
-        Topic::List(Kind::Commands) => print(console, &List::Commands(commands::all())),
-        Topic::Commands(commands) => print(console, &List::Commands(commands.clone())),
-        Topic::Index | Topic::List(_) => print(console, &document::index(&reference_rules())),
-        Topic::Release(release) => print(console, &document::release(*release)),
-        Topic::KnownBug(bug) => print(console, &document::known_bug(bug)),
-        Topic::Conditions(conditions) => print(console, &conditions.document()),
-        Topic::Errors(errors) => print(console, &errors.document()),
-        Topic::Comparison(_, comparison) => print(console, &comparison.document()),
-        Topic::Ticket(ticket) => print(console, ticket),
-        Topic::Definition(definition) => print(console, definition),
-        Topic::Invariants(invariants) => print(console, &document::invariants(invariants)),
-        Topic::Rule(rows) | Topic::Activation(rows) => print(console, &document::rules(rows)),
-        Topic::Description(description) => print(console, description),
+        Topic::List(Kind::Invariants) => document::invariants(&Invariants::catalogue()),
+        Topic::List(Kind::Conditions) => conditions::all().document(),
+        Topic::List(Kind::Errors) => errors::all().document(),
+        Topic::List(Kind::Commands) => json!({ "commands": commands::all() }),
+        Topic::Commands(commands) => json!({ "commands": commands }),
+        Topic::Index | Topic::List(_) => document::index(&reference_rules()),
+        Topic::Release(release) => document::release(*release),
+        Topic::KnownBug(bug) => document::known_bug(bug),
+        Topic::Conditions(conditions) => conditions.document(),
+        Topic::Errors(errors) => errors.document(),
+        Topic::Comparison(_, comparison) => comparison.document(),
+        Topic::Ticket(ticket) => json!(ticket),
+        Topic::Definition(definition) => json!(definition),
+        Topic::Invariants(invariants) => document::invariants(invariants),
+        Topic::Rule(rows) | Topic::Activation(rows) => document::rules(rows),
+        Topic::Description(name, summary) => document::description(name, summary),
     }
 }

@@ -1,7 +1,7 @@
 //! `kraftsim feature-dependencies`: prints the dependencies of feature levels, as `kafka-storage` does.
 
 use clap::Args;
-use serde::Serialize;
+use serde_json::{Value, json};
 use storage_tool::{FeatureDependencies, feature_dependencies};
 use terminal::{CommandError, Console, Exit};
 
@@ -31,8 +31,8 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
     });
     match args.output.format() {
         OutputFormat::Json => {
-            let features = results.iter().map(entry).collect();
-            files::json::print(console, &Document { features })?;
+            let features: Value = results.iter().map(entry).collect();
+            files::json::print(console, &json!({ "features": features }))?;
         }
         OutputFormat::Text => results
             .iter()
@@ -69,29 +69,8 @@ fn describe_level(name: &str, level: i16, metadata_version: Option<&str>) -> Str
     )
 }
 
-#[derive(Serialize)]
-struct Requirement {
-    feature: &'static str,
-    level: i16,
-}
-
-#[derive(Serialize)]
-struct Entry<'a> {
-    feature: &'a str,
-    level: i16,
-    requires: Vec<Requirement>,
-}
-
-#[derive(Serialize)]
-struct Document<'a> {
-    features: Vec<Entry<'a>>,
-}
-
-fn entry(dependencies: &FeatureDependencies) -> Entry<'_> {
-    let requirement = |&(feature, level, _)| Requirement { feature, level };
-    Entry {
-        feature: &dependencies.name,
-        level: dependencies.level,
-        requires: dependencies.dependencies.iter().map(requirement).collect(),
-    }
+fn entry(feature: &FeatureDependencies) -> Value {
+    let requirement = |&(feature, level, _)| json!({ "feature": feature, "level": level });
+    let requires: Value = feature.dependencies.iter().map(requirement).collect();
+    json!({ "feature": feature.name, "level": feature.level, "requires": requires })
 }

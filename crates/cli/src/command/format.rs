@@ -16,8 +16,7 @@ use rehearse::input::config_file::read_config;
 use rehearse::input::system_draws::SystemEntropy;
 use releases::Rules;
 use releases::storage::BootstrapListing;
-use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use storage_tool::{
     AlreadyFormatted, FormatError, FormatPlan, FormatRequest, PlannedDirectory, PresetValues,
     QuorumFlag, ValueSource, plan,
@@ -213,12 +212,6 @@ fn check_ids_used(
     Ok(())
 }
 
-#[derive(Serialize)]
-struct Refusal<'a> {
-    release: &'static str,
-    refusal: &'a str,
-}
-
 /// Prints why kafka-storage refuses a command to standard error.
 pub(super) fn refuse(console: &mut Console, label: &str, reason: &str) -> std::io::Result<()> {
     let text = Layout::new(Style::Plain).summary(&Summary::new(Tone::Bad, label, reason));
@@ -233,7 +226,7 @@ fn print_refusal(
     match args.output.format() {
         OutputFormat::Json => {
             let release = args.release.kafka.name();
-            files::json::print(console, &Refusal { release, refusal })?;
+            files::json::print(console, &json!({ "release": release, "refusal": refusal }))?;
         }
         OutputFormat::Text => refuse(console, "not formatted", refusal)?,
     }
@@ -292,67 +285,30 @@ fn print_records(plan: &FormatPlan, console: &mut Console) -> Result<(), Command
     Ok(())
 }
 
-#[derive(Serialize)]
-struct WrittenFile {
-    name: String,
-    size: Option<u64>,
-}
-
-#[derive(Serialize)]
-struct FormattedDirectory<'a> {
-    path: &'a str,
-    kind: &'static str,
-    directory_id: Option<String>,
-    files: Vec<WrittenFile>,
-}
-
-#[derive(Serialize)]
-struct UnreadableDirectory<'a> {
-    path: &'a str,
-    problem: &'a str,
-}
-
-#[derive(Serialize)]
-struct Version {
-    name: &'static str,
-    level: i16,
-}
-
-#[derive(Serialize)]
-struct Document<'a> {
-    release: &'static str,
-    metadata_version: Version,
-    bootstrap_records: Vec<Value>,
-    directories: Vec<FormattedDirectory<'a>>,
-    unreadable: Vec<UnreadableDirectory<'a>>,
-}
-
-fn document(rules: &Rules, plan: &FormatPlan, disk: &mut StdDisk) -> impl Serialize {
+fn document(rules: &Rules, plan: &FormatPlan, disk: &mut StdDisk) -> Value {
     let records = plan.bootstrap_records.iter();
     let records = records.map(|record| files::json::record(record, Secrets::Redacted));
     let unreadable = plan.unreadable.iter();
-    let unreadable = unreadable.map(|(path, problem)| UnreadableDirectory { path, problem });
+    let unreadable = unreadable.map(|(path, problem)| json!({ "path": path, "problem": problem }));
     let directories = plan.directories.iter().map(|directory| {
         let PlannedDirectory { path, kind, meta } = directory;
         let files = plan.files_of(path).into_iter().map(|name| {
             let size = disk.size(&format!("{path}/{name}")).ok().flatten();
-            WrittenFile { name, size }
+            json!({ "name": name, "size": size })
         });
-        FormattedDirectory {
-            path,
-            kind: kind.name(),
-            directory_id: meta.directory_id.map(|id| id.to_string()),
-            files: files.collect(),
-        }
+        json!({
+            "path": path,
+            "kind": kind.name(),
+            "directory_id": meta.directory_id.map(|id| id.to_string()),
+            "files": files.collect::<Value>(),
+        })
     });
-    Document {
-        release: rules.release.name(),
-        metadata_version: Version {
-            name: plan.version.name,
-            level: plan.version.version.0,
-        },
-        bootstrap_records: records.collect(),
-        directories: directories.collect(),
-        unreadable: unreadable.collect(),
-    }
+    let directories: Value = directories.collect();
+    json!({
+        "release": rules.release.name(),
+        "metadata_version": { "name": plan.version.name, "level": plan.version.version.0 },
+        "bootstrap_records": records.collect::<Value>(),
+        "directories": directories,
+        "unreadable": unreadable.collect::<Value>(),
+    })
 }

@@ -1,13 +1,12 @@
 //! `kraftsim info`: shows the same information as `kafka-storage info`.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::Args;
 use disk::StdDisk;
 use itertools::join;
 use rehearse::input::config_file::read_config;
-use serde::Serialize;
+use serde_json::json;
 use storage_tool::{DirectoryInfo, info};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -28,13 +27,6 @@ pub struct InfoArgs {
     pub output: OutputArgs,
 }
 
-#[derive(Serialize)]
-struct Document<'a> {
-    directories: &'a [String],
-    metadata: Option<BTreeMap<&'static str, String>>,
-    problems: &'a [String],
-}
-
 /// Runs the command. If there is a problem with the directories, the status is 1, as in kafka-storage.
 pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let rules = args.release.rules()?;
@@ -53,11 +45,11 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
         .map_err(|error| Diagnosis::new(format!("cannot read the directories: {error}")))?;
     match args.output.format() {
         OutputFormat::Json => {
-            let document = Document {
-                directories: &report.directories,
-                metadata: report.metadata,
-                problems: &report.problems,
-            };
+            let document = json!({
+                "directories": report.directories,
+                "metadata": report.metadata,
+                "problems": report.problems,
+            });
             files::json::print(console, &document)?;
         }
         OutputFormat::Text => print(&report, console)?,

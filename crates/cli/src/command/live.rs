@@ -60,8 +60,8 @@ fn serve(
             .at(location.display().to_string())
             .advice(error.advice())
     };
-    let overrides = args.override_args().overrides()?;
-    let rules = args.override_args().rules_of(release)?;
+    let overrides = args.overrides.overrides()?;
+    let rules = args.overrides.rules_of(release)?;
     let config = read_config(&rules, path)?.map_err(|error| {
         Diagnosis::new(error.to_string())
             .at(path.display().to_string())

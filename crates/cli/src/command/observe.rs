@@ -76,10 +76,7 @@ fn serialize<S: Serializer>(
         Answer::Holds(holds) => json!(holds),
         Answer::Features(levels) => json!(levels),
         Answer::Voters(ids) => json!(node_numbers(ids)),
-        Answer::Bootstrap(outcome) => {
-            crate::command::outcomes::serialize(outcome, serde_json::value::Serializer)
-                .unwrap_or_default()
-        }
+        Answer::Bootstrap(outcome) => crate::command::outcomes::document(outcome),
         Answer::Unknown(_) => Value::Null,
     };
     serializer.collect_map(

@@ -13,6 +13,7 @@ use itertools::Itertools as _;
 use releases::{Release, RuleChange};
 use scenario::Command;
 use serde::{Serialize, Serializer};
+use serde_json::{Value, json};
 use terminal::Console;
 
 use crate::output::node_numbers;
@@ -84,47 +85,30 @@ pub(crate) fn most_frequent_first(mut rows: Vec<Row>) -> Vec<Row> {
     rows
 }
 
-#[derive(Serialize)]
-struct ReplacedRecord {
-    formatted: String,
-    committed: String,
+fn serialize<S: Serializer>(outcome: &BootstrapOutcome, out: S) -> Result<S::Ok, S::Error> {
+    document(outcome).serialize(out)
 }
 
-#[derive(Serialize)]
-struct OutcomeDocument {
-    bootstrap_source: Option<&'static str>,
-    lost: Vec<String>,
-    replaced: Vec<ReplacedRecord>,
-    added: Vec<String>,
-    exited: Vec<i32>,
-}
-
-pub(crate) fn serialize<S: Serializer>(
-    outcome: &BootstrapOutcome,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
+pub(crate) fn document(outcome: &BootstrapOutcome) -> Value {
     let (mut lost, mut replaced, mut added) = (Vec::new(), Vec::new(), Vec::new());
     for difference in &outcome.differences {
         match difference {
             Difference::Replaced(old, new) => {
-                replaced.push(ReplacedRecord {
-                    formatted: old.to_string(),
-                    committed: new.to_string(),
-                });
+                replaced
+                    .push(json!({ "formatted": old.to_string(), "committed": new.to_string() }));
             }
             Difference::Added(item) => added.push(item.to_string()),
             Difference::Lost(item) => lost.push(item.to_string()),
             _ => {}
         }
     }
-    OutcomeDocument {
-        bootstrap_source: outcome.source.map(invariants::SourceKind::name),
-        lost,
-        replaced,
-        added,
-        exited: node_numbers(&outcome.exited),
-    }
-    .serialize(serializer)
+    json!({
+        "bootstrap_source": outcome.source.map(invariants::SourceKind::name),
+        "lost": lost,
+        "replaced": replaced,
+        "added": added,
+        "exited": node_numbers(&outcome.exited),
+    })
 }
 
 /// The command-line flags that reproduce `options`, each preceded by a space.

@@ -3,7 +3,7 @@
 use clap::Args;
 use rehearse::input::system_draws::random_uuid;
 use releases::Release;
-use serde::Serialize;
+use serde_json::json;
 use terminal::{CommandError, Console, Exit};
 
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -20,16 +20,11 @@ pub struct RandomUuidArgs {
     pub output: OutputArgs,
 }
 
-#[derive(Serialize)]
-struct Document {
-    uuid: String,
-}
-
 /// Runs the command.
 pub fn run(args: &RandomUuidArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let uuid = random_uuid().to_string();
     match args.output.format() {
-        OutputFormat::Json => files::json::print(console, &Document { uuid })?,
+        OutputFormat::Json => files::json::print(console, &json!({ "uuid": uuid }))?,
         OutputFormat::Text => writeln!(console.out, "{uuid}")?,
     }
     Ok(Exit::Success)

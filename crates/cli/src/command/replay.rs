@@ -52,7 +52,7 @@ pub struct ReplayArgs {
     pub kafka: Option<Release>,
     /// The known bugs of the second run.
     #[command(flatten)]
-    pub quirks: OverrideArgs,
+    pub overrides: OverrideArgs,
     /// The output format.
     #[command(flatten)]
     pub output: OutputArgs,
@@ -83,7 +83,7 @@ pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandErro
         detail,
         ..Options::default()
     };
-    let overrides = args.quirks.overrides()?;
+    let overrides = args.overrides.overrides()?;
     let changed = Options {
         release: args.kafka,
         ..original.clone().with_bug_overrides(overrides)

@@ -192,7 +192,7 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
         },
         is_timed: args.vary.is_table() && args.seeds.is_none(),
         questions: args.observe.questions(),
-        ..args.quirks.options(args.kafka)?
+        ..args.overrides.options(args.kafka)?
     })
 }
 

@@ -39,7 +39,7 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
     let source = scenarios::find_one(&args.scenario)?;
     args.vary.check_release(args.kafka)?;
     args.observe.check(&source)?;
-    let (jobs, mut options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
+    let (jobs, mut options) = (Jobs::new(args.jobs)?, args.overrides.options(args.kafka)?);
     options.questions = args.observe.questions();
     let builds = Builds::new(args.jars.bound.iter().copied().chain(args.kafka));
     let setting = (&options, &jobs, &builds);
@@ -63,7 +63,7 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
             .doubts
             .extend(outcomes::doubts(&unused, &requested));
         outcomes::warn_unused_rules(console, &unused, "every run is")?;
-        output_results(args, (secrets, &builds), &results, unused, console)
+        output_results(args, (secrets, &builds), &results, &unused, console)
     };
     let variant = args.vary.only(&source)?;
     match search(args, setting, &variant, |results, unused| {
@@ -79,7 +79,7 @@ fn output_results(
     args: &SweepArgs,
     (secrets, builds): (Secrets, &Builds),
     results: &Results<'_>,
-    unused_rules: Vec<String>,
+    unused_rules: &[String],
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let (source, sweep) = (results.source, results.sweep);
@@ -90,7 +90,7 @@ fn output_results(
     if args.write.is_some() && results.batch.failed_count() > 0 {
         builds.print_rerun_hint(console)?;
     }
-    let summary = render::summary(results, &unused_rules);
+    let summary = render::summary(results, unused_rules);
     let save_result = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(results)?;
         let html_options = html::HtmlOptions {
@@ -104,7 +104,7 @@ fn output_results(
     });
     let verdict =
         CommandOutcome::new("sweep", &results.batch, &summary).accepting(&args.accept.accept);
-    let document = || render::document(results, builds.caveats(), unused_rules);
+    let document = || render::document(results, builds.caveats().as_ref(), unused_rules);
     let exit = args.output.give(console, &verdict, document)?;
     if args.output.is_text() {
         builds.print_limitations(console)?;

@@ -1,8 +1,7 @@
 //! `kraftsim version-mapping`: prints the default feature levels of a metadata.version, as `kafka-storage` does.
 
 use clap::Args;
-use serde::Serialize;
-use serde_json::{Map, Value};
+use serde_json::{Value, json};
 use storage_tool::version_mapping;
 use terminal::{CommandError, Console, Exit};
 
@@ -23,13 +22,6 @@ pub struct VersionMappingArgs {
     pub output: OutputArgs,
 }
 
-#[derive(Serialize)]
-struct Document {
-    release_version: String,
-    metadata_version: i16,
-    features: Map<String, Value>,
-}
-
 /// Runs the command.
 pub fn run(args: &VersionMappingArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let rules = args.release.rules()?;
@@ -42,16 +34,11 @@ pub fn run(args: &VersionMappingArgs, console: &mut Console) -> Result<Exit, Com
     };
     match args.output.format() {
         OutputFormat::Json => {
-            let features: Map<String, Value> = mapping
-                .features
-                .iter()
-                .map(|(name, level)| ((*name).to_owned(), Value::from(*level)))
-                .collect();
-            let document = Document {
-                release_version: mapping.release_version,
-                metadata_version: mapping.metadata_version.0,
-                features,
-            };
+            let document = json!({
+                "release_version": mapping.release_version,
+                "metadata_version": mapping.metadata_version.0,
+                "features": Value::from_iter(mapping.features),
+            });
             files::json::print(console, &document)?;
         }
         OutputFormat::Text => {

@@ -2,7 +2,6 @@
 
 use engine::describe::{counted, nodes};
 use itertools::Itertools as _;
-use records::NodeId;
 use scenario::action::{Declaration, MachineAction, MessageFault, NetworkAction, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Scenario};
@@ -247,10 +246,9 @@ fn changes(changes: &ScenarioChanges) -> Block {
         ),
     }];
     if !changes.started_nodes.is_empty() {
-        let ids: Vec<NodeId> = changes.started_nodes.iter().copied().map(NodeId).collect();
         notes.push(format!(
             "The search starts {}, which the scenario leaves down.",
-            nodes(&ids)
+            nodes(&changes.started_nodes)
         ));
     }
     if !changes.moved_lines.is_empty() {

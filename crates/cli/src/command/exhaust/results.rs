@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use engine::judge::{Checks, Doubt, Policy};
 use engine::playback::Options;
+use records::NodeId;
 use scenario::{Command, LineColumn, Scenario};
 use search::exhaust::{ExhaustiveSearch, PathEnd, SearchResult};
 use serde::Serialize;
@@ -12,34 +13,26 @@ use crate::command::observe::{self, Group};
 use crate::command::outcomes::{self, Row};
 
 /// The limit that stopped a search before all its paths had run.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(rename_all = "lowercase")]
 pub(super) enum Limit {
     Time,
     Memory,
     Signal,
 }
 
-impl Limit {
-    pub(super) fn name(self) -> &'static str {
-        ["time", "memory", "signal"][self as usize]
-    }
-}
-
 /// How the search differs from a run of the scenario.
-#[derive(Default, Serialize)]
+#[derive(Default)]
 pub(super) struct ScenarioChanges {
-    pub(super) started_nodes: Vec<i32>,
+    pub(super) started_nodes: Vec<NodeId>,
     /// The line numbers of the `expect` lines that are checked at the end of every path.
     pub(super) moved_lines: Vec<usize>,
     pub(super) partitioned: bool,
     /// The line at which the faults begin; `None` for the end of the scenario.
     pub(super) from_line: Option<usize>,
-    #[serde(skip)]
     pub(super) is_line_chosen: bool,
     /// Whether the environment draws its times from the seed, which all paths share.
-    #[serde(skip)]
     pub(super) has_seeded_times: bool,
-    #[serde(rename = "unreached_without_fault")]
     pub(super) unmet_liveness_property: Option<&'static str>,
 }
 
@@ -52,7 +45,7 @@ impl ScenarioChanges {
     ) -> Self {
         let expectations = search.expectations.iter();
         ScenarioChanges {
-            started_nodes: search.started.iter().map(|id| id.0).collect(),
+            started_nodes: search.started.iter().copied().collect(),
             moved_lines: expectations
                 .map(|expectation| LineColumn::from_offset(text, expectation.span.start).line)
                 .collect(),

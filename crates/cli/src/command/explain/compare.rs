@@ -6,13 +6,14 @@ use std::iter::zip;
 use engine::describe::counted;
 use itertools::join;
 use releases::{Harm, KNOWN_BUGS, Release, RuleRow, Rules};
-use serde::Serialize;
+use serde_json::{Value, json};
 use upgrade::Hazard;
 use viewer::summary::{Block, Summary, Table};
 
-use super::harms::HarmDocument;
+use super::harms;
 use super::parts::{behaviour_step, titled};
 use super::terms::{self, Definition};
+use crate::output::{joined, without_empty};
 
 /// The rules that affect controller activation, in addition to those of the `bootstrap` component.
 const ACTIVATION_RULES: [&str; 8] = [
@@ -50,32 +51,6 @@ pub(super) struct Comparison {
     other_diffs: Vec<(String, Vec<String>, Option<Harm>)>,
     /// The side effects of an upgrade from the first release to the second.
     side_effects: Vec<Definition>,
-}
-
-#[derive(Serialize)]
-struct RuleDifference {
-    rule: String,
-    question: &'static str,
-    behaviours: Vec<&'static str>,
-}
-
-#[derive(Serialize)]
-struct OtherDifference<'a> {
-    #[serde(rename = "what")]
-    label: &'a str,
-    values: &'a [String],
-    #[serde(flatten)]
-    harm: Option<HarmDocument>,
-}
-
-#[derive(Serialize)]
-struct Document<'a> {
-    releases: Vec<&'static str>,
-    rules: Vec<RuleDifference>,
-    #[serde(rename = "others")]
-    other_diffs: Vec<OtherDifference<'a>>,
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    side_effects: &'a [Definition],
 }
 
 impl Comparison {
@@ -174,26 +149,27 @@ impl Comparison {
         }))
     }
 
-    pub(super) fn document(&self) -> impl Serialize {
-        let rules = self.rows.iter().map(|row| RuleDifference {
-            rule: row[0].full_name(),
-            question: row[0].question,
-            behaviours: row.iter().map(|rule| rule.behaviour.name).collect(),
+    pub(super) fn document(&self) -> Value {
+        let rules = self.rows.iter().map(|row| {
+            json!({
+                "rule": row[0].full_name(),
+                "question": row[0].question,
+                "behaviours": row.iter().map(|rule| rule.behaviour.name).collect::<Value>(),
+            })
         });
-        let other_diffs = self
-            .other_diffs
-            .iter()
-            .map(|(label, values, harm)| OtherDifference {
-                label,
-                values,
-                harm: harm.map(HarmDocument::from),
-            });
-        Document {
-            releases: self.release_names.clone(),
-            rules: rules.collect(),
-            other_diffs: other_diffs.collect(),
-            side_effects: &self.side_effects,
-        }
+        let others = self.other_diffs.iter().map(|(label, values, harm)| {
+            joined([
+                json!({ "what": label, "values": values }),
+                harms::document(*harm),
+            ])
+        });
+        let document = json!({
+            "releases": self.release_names,
+            "rules": rules.collect::<Value>(),
+            "others": others.collect::<Value>(),
+            "side_effects": self.side_effects,
+        });
+        without_empty(document, &["side_effects"])
     }
 }
 

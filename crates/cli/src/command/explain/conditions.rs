@@ -1,10 +1,10 @@
 //! Explains the conditions that scenario commands such as `expect` and `never` accept.
 
 use scenario::condition_table::{CONDITIONS, OLDER_NAMES, standard_name};
-use serde::Serialize;
+use serde_json::{Value, json};
 use viewer::summary::{Block, Summary};
 
-use super::parts::{List, combined, titled};
+use super::parts::{combined, titled};
 
 pub(super) const OPERATORS_HELP: &str = "\
 `no` negates a condition, and `and` combines two. A COUNT is `7`, `at-least 7` or `at-most 7`. \
@@ -43,14 +43,6 @@ pub(super) fn find(query: &str) -> Option<Explanation> {
     (!rows.is_empty()).then_some(Explanation(rows))
 }
 
-#[derive(Serialize)]
-struct Entry {
-    condition: Option<&'static str>,
-    syntax: &'static str,
-    older_name: Option<&'static str>,
-    summary: &'static str,
-}
-
 impl Explanation {
     pub(super) fn page(&self) -> Summary {
         let pages = self.0.iter().map(|(syntax, meaning)| {
@@ -59,13 +51,15 @@ impl Explanation {
         combined(pages).with(Block::note(OPERATORS_HELP))
     }
 
-    pub(super) fn document(&self) -> impl Serialize {
-        let rows = self.0.iter().map(|(syntax, meaning)| Entry {
-            condition: keywords(syntax).next(),
-            syntax,
-            older_name: older_name(syntax),
-            summary: meaning,
+    pub(super) fn document(&self) -> Value {
+        let rows = self.0.iter().map(|(syntax, meaning)| {
+            json!({
+                "condition": keywords(syntax).next(),
+                "syntax": syntax,
+                "older_name": older_name(syntax),
+                "summary": meaning,
+            })
         });
-        List::Conditions(rows.collect())
+        json!({ "conditions": rows.collect::<Value>() })
     }
 }

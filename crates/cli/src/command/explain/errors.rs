@@ -4,6 +4,7 @@ use files::symptom::Symptom;
 use protocol::message::Errors;
 use rehearse::diagnose::Cause;
 use serde::Serialize;
+use serde_json::{Value, json};
 use viewer::summary::{Block, Summary, Table};
 
 use super::parts::{combined, titled};
@@ -178,19 +179,6 @@ impl Entry {
     }
 }
 
-#[derive(Serialize)]
-struct CauseDocument {
-    name: &'static str,
-    meaning: &'static str,
-}
-
-#[derive(Serialize)]
-struct Document<'a> {
-    cause: Option<CauseDocument>,
-    errors: &'a [Entry],
-    reasons: &'a [Entry],
-}
-
 impl Explanation {
     pub(super) fn page(&self) -> Summary {
         let errors = self.errors.iter().map(Entry::page);
@@ -207,16 +195,10 @@ impl Explanation {
         page.with(Table::new(["possible reason", "to do"], reasons))
     }
 
-    pub(super) fn document(&self) -> impl Serialize {
-        let cause = self.cause.map(|cause| CauseDocument {
-            name: cause.name(),
-            meaning: cause.description(),
-        });
-        Document {
-            cause,
-            errors: &self.errors,
-            reasons: &self.reasons,
-        }
+    pub(super) fn document(&self) -> Value {
+        let describe =
+            |cause: Cause| json!({ "name": cause.name(), "meaning": cause.description() });
+        json!({ "cause": self.cause.map(describe), "errors": self.errors, "reasons": self.reasons })
     }
 }
 

@@ -3,41 +3,23 @@
 use std::collections::BTreeMap;
 
 use releases::Harm;
-use serde::Serialize;
+use serde_json::{Value, json};
 use upgrade::Hazard;
 use viewer::summary::Block;
 
 use crate::problems::known_bug_steps;
 
-/// The keys `severity` and `harm` in JSON.
-#[derive(Clone, Copy, Serialize)]
-pub(super) struct HarmDocument {
-    severity: &'static str,
-    harm: &'static str,
-}
-
-impl From<Harm> for HarmDocument {
-    fn from(harm: Harm) -> Self {
-        HarmDocument {
-            severity: harm.severity.name(),
-            harm: harm.sentence,
-        }
-    }
-}
-
-impl HarmDocument {
-    /// `None` unless `name` is a known bug or a finding.
-    pub(super) fn of(name: &str) -> Option<Self> {
-        releases::harm(name).map(Self::from)
-    }
+/// The keys `severity` and `harm` in JSON; `null` without a harm.
+pub(super) fn document(harm: Option<Harm>) -> Value {
+    harm.map_or_default(|harm| json!({ "severity": harm.severity.name(), "harm": harm.sentence }))
 }
 
 /// The value of the key `harms` of a document that lists known bugs.
-pub(super) type HarmsByName = BTreeMap<&'static str, HarmDocument>;
-
-pub(super) fn by_name(names: impl Iterator<Item = &'static str>) -> HarmsByName {
-    let harms = names.filter_map(|name| Some((name, HarmDocument::of(name)?)));
-    harms.collect()
+pub(super) fn by_name(names: impl Iterator<Item = &'static str>) -> BTreeMap<&'static str, Value> {
+    let known = names.filter(|name| releases::harm(name).is_some());
+    known
+        .map(|name| (name, document(releases::harm(name))))
+        .collect()
 }
 
 /// The known bugs that `--with` and `--without` do not take.

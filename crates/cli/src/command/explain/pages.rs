@@ -7,7 +7,7 @@ use invariants::Invariants;
 use releases::{KNOWN_BUGS, KnownBug, Release, RuleRow, history};
 use viewer::summary::{Block, Summary, Table};
 
-use super::document::{Description, Name, releases_with};
+use super::document::{Name, releases_with};
 use super::parts::{InvariantEntry, behaviour_step, titled};
 use super::tickets::Ticket;
 use super::{compare, harms, markdown};
@@ -87,8 +87,9 @@ pub(super) fn known_bug(bug: &KnownBug) -> Summary {
     page.with_all(steps.into_iter().flatten())
 }
 
-pub(super) fn description(description: &Description) -> Summary {
-    let (name, kind) = match description.name {
+pub(super) fn description(name: &Name, summary: &str) -> Summary {
+    let is_finding = matches!(name, Name::Finding(_));
+    let (name, kind) = match *name {
         Name::Skipped(name) => (name, "a skipped check"),
         Name::Mutant(name) => (
             name,
@@ -96,8 +97,7 @@ pub(super) fn description(description: &Description) -> Summary {
         ),
         Name::Finding(name) => (name, "a known bug that --with and --without cannot switch"),
     };
-    let is_finding = matches!(description.name, Name::Finding(_));
-    titled(name, description.summary)
+    titled(name, summary)
         .with_all(harms::steps(name).filter(|_| is_finding))
         .with(Block::step("kind", kind))
 }

@@ -1,21 +1,10 @@
 //! What the pages and the documents of several kinds of name share.
 
 use releases::{Behaviour, Release, Rules};
-use serde::Serialize;
 use viewer::summary::{Block, Summary, Tone};
 
 /// The id, description and source of an invariant.
 pub(super) type InvariantEntry = (&'static str, &'static str, &'static str);
-
-/// A document that has only a list. The variant determines the JSON key.
-#[derive(Serialize)]
-#[serde(rename_all = "lowercase")]
-pub(super) enum List<T> {
-    Commands(Vec<T>),
-    Conditions(Vec<T>),
-    Invariants(Vec<T>),
-    Rules(Vec<T>),
-}
 
 /// A page that begins with a name and its plain sentence.
 pub(super) fn titled(name: &str, text: impl AsRef<str>) -> Summary {

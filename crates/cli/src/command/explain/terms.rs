@@ -3,10 +3,11 @@
 use rehearse::UnknownReason;
 use rehearse::diagnose::ProcedureKind;
 use serde::Serialize;
+use serde_json::Value;
 use upgrade::Hazard;
 use viewer::summary::{Block, Summary};
 
-use super::harms::{self, HarmDocument};
+use super::harms;
 use super::parts::titled;
 
 const KNOWN_BUG: &str = "A bug of Kafka that kraftsim recognises as the cause of a failure. Rust and JSON also call it a hazard.";
@@ -44,7 +45,7 @@ pub(super) struct Definition {
     kind: Kind,
     summary: String,
     #[serde(flatten)]
-    harm: Option<HarmDocument>,
+    harm: Value,
     #[serde(skip_serializing_if = "Option::is_none")]
     workaround: Option<&'static str>,
 }
@@ -77,7 +78,10 @@ pub(super) fn find(query: &str) -> Option<Definition> {
     };
     Some(Definition {
         workaround: Hazard::named(&name).and_then(|hazard| hazard.workaround),
-        harm: HarmDocument::of(&name).filter(|_| matches!(kind, Kind::RealNodeBug)),
+        harm: match kind {
+            Kind::RealNodeBug => harms::document(releases::harm(&name)),
+            _ => Value::Null,
+        },
         name,
         kind,
         summary,

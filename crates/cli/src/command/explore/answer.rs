@@ -91,7 +91,7 @@ impl Findings<'_> {
             let entry =
                 |row: &HazardRow| self.bug("known bug", row.name, row.paths, row.first_seed);
             answer.extend(checklist.blocks(&args.upgrade.pairs(args.quorum), &entry));
-            answer.extend(upgrade::outcome_table(summary));
+            answer.push(upgrade::outcome_table(summary));
             answer.push(Block::note(SAMPLE_NOTE));
             let rollbacks = [table.rollback_table()];
             answer.push(Block::details("the table of rollbacks", rollbacks));
@@ -174,10 +174,7 @@ impl Findings<'_> {
 
     /// Counts the known bugs of the releases; `None` if the only one follows at once, and for a comparison, which lists them.
     fn describe_bugs(&self, hazards: &[HazardRow]) -> Option<String> {
-        let (bugs, injected) = (
-            self.batch.known_bugs(),
-            self.args.override_args().injected_bugs(),
-        );
+        let (bugs, injected) = (self.batch.known_bugs(), self.args.overrides.injected_bugs());
         let hit = hazards.iter().filter(|row| row.paths > 0);
         let mut names: BTreeSet<&str> = bugs.iter().map(|(name, _)| name).collect();
         names.extend(hit.clone().map(|row| row.name));

@@ -180,7 +180,7 @@ pub struct ExploreArgs {
     pub effort: EffortArgs,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: OverrideArgs,
+    pub overrides: OverrideArgs,
     /// Write the run of one seed as a scenario; running it gives the same events and the same hash
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub write: Option<PathBuf>,
@@ -202,10 +202,6 @@ pub struct ExploreArgs {
 }
 
 impl ExploreArgs {
-    pub(super) fn override_args(&self) -> &OverrideArgs {
-        &self.quirks
-    }
-
     pub(super) fn is_verbose(&self) -> bool {
         self.output.detail() == terminal::Detail::Verbose
     }
@@ -213,9 +209,9 @@ impl ExploreArgs {
     /// Undoes an injected bug or a changed rule. A changed rule is fixed instead of removed, so that its release keeps its name.
     pub(super) fn revert(&mut self, id: &'static str) {
         if id.parse::<releases::RuleChange>().is_ok() {
-            self.quirks.mended.push(id);
+            self.overrides.mended.push(id);
         }
-        self.quirks.planted.retain(|injected| *injected != id);
+        self.overrides.planted.retain(|injected| *injected != id);
     }
 
     /// The shrinking budget, in simulated events. `is_reduced` lowers the default, but never an explicit `--effort`.
@@ -278,10 +274,10 @@ impl ExploreArgs {
         let mut args = self.clone();
         if let Some((_, mut to)) = self.upgrade.sources_and_targets() {
             for release in to.0.iter_mut().filter(|release| !release.runs_on_jars()) {
-                *release = self.override_args().apply_rules(*release)?;
+                *release = self.overrides.apply_rules(*release)?;
             }
             args.upgrade.to = Some(to);
-            args.quirks.rules.clear();
+            args.overrides.rules.clear();
         }
         if args.kafka.is_empty() && !args.table && !args.runs_upgrade_paths() {
             args.kafka.push(ReleaseSet(
@@ -307,8 +303,8 @@ impl ExploreArgs {
                 *release = jars.bind(jars.base().with_jars(number));
                 continue;
             }
-            *release = self.override_args().apply_rules(*release)?;
-            args.quirks.rules.clear();
+            *release = self.overrides.apply_rules(*release)?;
+            args.overrides.rules.clear();
         }
         Ok(args)
     }
@@ -415,8 +411,8 @@ impl ExploreArgs {
         parts.extend(self.brokers.then(|| "--brokers".to_owned()));
         parts.extend(self.unsupported.then(|| "--unsupported".to_owned()));
         parts.extend(crate::release_args::override_flags(
-            &self.override_args().added_ids(),
-            self.override_args().fixed_bugs(),
+            &self.overrides.added_ids(),
+            self.overrides.fixed_bugs(),
         ));
         parts.join(" ")
     }

@@ -29,7 +29,7 @@ impl ExploreArgs {
             return Vec::new();
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
-        let injected = self.override_args().injected_bugs().iter().copied();
+        let injected = self.overrides.injected_bugs().iter().copied();
         injected
             .filter(|id| KnownBug::named(id).is_ok_and(is_in_all))
             .collect()
@@ -124,9 +124,9 @@ impl ExploreArgs {
 
     fn bug_overrides(&self, releases: &[Release]) -> Result<BugOverrides, Diagnosis> {
         for release in releases {
-            self.override_args().rules_of(*release)?;
+            self.overrides.rules_of(*release)?;
         }
-        let mut overrides = self.override_args().overrides()?;
+        let mut overrides = self.overrides.overrides()?;
         if self.new_only {
             overrides = overrides.without_known_bugs(releases);
         }

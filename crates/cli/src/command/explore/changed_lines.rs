@@ -6,6 +6,7 @@ use campaign::{ChangedLine, Executed, Summary};
 use engine::describe::counted;
 use itertools::join;
 use serde::Serialize;
+use serde_json::{Value, json};
 use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
@@ -142,48 +143,28 @@ impl ExecutedMethods {
     }
 }
 
-#[derive(Serialize)]
-struct Entry<'a> {
-    build: usize,
-    class: &'a str,
-    method: &'a str,
-    file: Option<&'a str>,
-    line: Option<u16>,
-    removed: bool,
-    guard: bool,
-    executed: Executed,
-}
-
-#[derive(Serialize)]
-pub(super) struct Document<'a> {
-    measured_seeds: u64,
-    /// `None` if no seed was measured, so that a pipeline cannot take that for zero.
-    not_executed: Option<usize>,
-    partly_executed: Option<usize>,
-    lines: Vec<Entry<'a>>,
-    not_measured: &'a BTreeSet<String>,
-    problems: &'a BTreeSet<String>,
-}
-
-pub(super) fn document(summary: &Summary) -> Document<'_> {
+pub(super) fn document(summary: &Summary) -> Value {
     let changes = &summary.changed_lines;
+    // A count is `null` if no seed was measured, so that a pipeline cannot take that for zero.
     let count = |executed| (changes.seeds > 0).then(|| changes.count(executed));
-    let lines = changes.lines.iter().map(|line| Entry {
-        build: line.build + 1,
-        class: &line.class,
-        method: &line.method,
-        file: line.file.as_deref(),
-        line: line.line,
-        removed: line.is_removed,
-        guard: line.guard_places > 0,
-        executed: line.executed(),
+    let lines = changes.lines.iter().map(|line| {
+        json!({
+            "build": line.build + 1,
+            "class": line.class,
+            "method": line.method,
+            "file": line.file,
+            "line": line.line,
+            "removed": line.is_removed,
+            "guard": line.guard_places > 0,
+            "executed": line.executed(),
+        })
     });
-    Document {
-        measured_seeds: changes.seeds,
-        not_executed: count(Executed::No),
-        partly_executed: count(Executed::Partly),
-        lines: lines.collect(),
-        not_measured: &changes.unmeasured,
-        problems: &changes.problems,
-    }
+    json!({
+        "measured_seeds": changes.seeds,
+        "not_executed": count(Executed::No),
+        "partly_executed": count(Executed::Partly),
+        "lines": lines.collect::<Value>(),
+        "not_measured": changes.unmeasured,
+        "problems": changes.problems,
+    })
 }

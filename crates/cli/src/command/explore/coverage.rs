@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use campaign::coverage::MIN_SEEDS;
 use campaign::{CoveragePoint, Ledger, Summary};
-use serde::Serialize;
+use serde_json::{Value, json};
 use viewer::summary::{Block, Tone};
 
 const MIN_SEEDS_TO_REPORT_UNREACHED: u64 = 100;
@@ -28,13 +28,7 @@ fn unreached<'a>(summary: &Summary, goals: &'a BTreeSet<CoveragePoint>) -> Vec<&
         .collect()
 }
 
-#[derive(Serialize)]
-pub(super) struct Document<'a> {
-    reached: BTreeMap<&'a str, BTreeMap<&'a str, u64>>,
-    not_reached: Vec<String>,
-}
-
-pub(super) fn document<'a>(summary: &'a Summary, goals: &BTreeSet<CoveragePoint>) -> Document<'a> {
+pub(super) fn document(summary: &Summary, goals: &BTreeSet<CoveragePoint>) -> Value {
     let mut counts_by_kind: BTreeMap<&str, BTreeMap<&str, u64>> = BTreeMap::new();
     for (point, count) in summary.coverage.iter() {
         counts_by_kind
@@ -43,12 +37,8 @@ pub(super) fn document<'a>(summary: &'a Summary, goals: &BTreeSet<CoveragePoint>
             .insert(&point.what, count.times);
     }
     let unreached = unreached(summary, goals).into_iter();
-    Document {
-        reached: counts_by_kind,
-        not_reached: unreached
-            .map(|point| format!("{}: {}", point.kind, point.what))
-            .collect(),
-    }
+    let unreached = unreached.map(|point| format!("{}: {}", point.kind, point.what));
+    json!({ "reached": counts_by_kind, "not_reached": unreached.collect::<Value>() })
 }
 
 /// The coverage points that the campaign missed. They need `--verbose` unless there is a coverage file.

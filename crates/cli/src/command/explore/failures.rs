@@ -12,7 +12,7 @@ use invariants::known_failures::findings;
 use releases::KNOWN_BUGS;
 use search::{InputFiles, ShrunkScenario};
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use terminal::Diagnosis;
 use viewer::summary::Block;
 
@@ -24,6 +24,7 @@ use crate::command::run::html::REPORT_FILE;
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
 use crate::command::shrink::{Shrinker, run_shrunk_scenario};
+use crate::output::without_empty;
 use crate::problems::ProblemDescription;
 use crate::verdict::headline;
 
@@ -135,7 +136,7 @@ fn shrinker_for<'a>(
         |deadline: Instant| now + deadline.saturating_duration_since(now) / remaining as u32;
     // An injected bug gets the full budget, because users inject a bug to get its shortest reproducer.
     let causes = &failure.violation.known_bugs;
-    let injected_bugs = args.override_args().injected_bugs();
+    let injected_bugs = args.overrides.injected_bugs();
     let is_injected = causes.iter().any(|id| injected_bugs.contains(&id.as_str()));
     let budget = args.shrink_budget(args.has_jars() || !causes.is_empty() && !is_injected);
     // A hang is not shrunk, because every attempt would wait for the JVM watchdog.
@@ -409,44 +410,33 @@ fn document(
     }
 }
 
-#[derive(Serialize)]
-pub(super) struct Entry<'a> {
-    id: &'a str,
-    #[serde(rename = "place")]
-    normalized_message: &'a str,
-    seeds: u64,
-    symptom: &'a str,
-    first_seeds: &'a [u64],
-    folder: Option<String>,
-    existed: bool,
-    commands: Option<u64>,
-    known_bugs: &'a [String],
-    grouped_with: Option<&'a String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    changed_methods: Option<&'a ExecutedMethods>,
-}
-
 impl FailureFolder {
     /// The JSON entry for `failure`; `None` if it does not belong to this folder's group of failures.
-    pub(super) fn document<'a>(&'a self, failure: &'a DistinctFailure) -> Option<Entry<'a>> {
+    pub(super) fn document(&self, failure: &DistinctFailure) -> Option<Value> {
         let position = self.failures.iter().position(|member| member == failure)?;
         let earlier = self.existing_folders[position].as_ref();
-        let written = self.written.as_ref().filter(|_| earlier.is_none());
-        Some(Entry {
-            id: &failure.violation.id,
-            normalized_message: &failure.violation.normalized_message,
-            seeds: failure.count,
-            symptom: &failure.violation.symptom,
-            first_seeds: &failure.seeds,
-            folder: earlier
-                .or(self.folder.as_ref())
-                .map(|folder| folder.display().to_string()),
-            existed: self.folder.is_some() && written.is_none(),
-            commands: written.map(|written| written.command_count),
-            known_bugs: &failure.violation.known_bugs,
-            grouped_with: (position > 0).then(|| &self.failures[0].violation.id),
-            changed_methods: self.changed_methods.as_ref().filter(|_| earlier.is_none()),
-        })
+        let (folder, written, changed_methods) = match earlier {
+            Some(_) => (earlier, None, None),
+            None => (
+                self.folder.as_ref(),
+                self.written.as_ref(),
+                self.changed_methods.as_ref(),
+            ),
+        };
+        let entry = json!({
+            "id": failure.violation.id,
+            "place": failure.violation.normalized_message,
+            "seeds": failure.count,
+            "symptom": failure.violation.symptom,
+            "first_seeds": failure.seeds,
+            "folder": folder.map(|folder| folder.display().to_string()),
+            "existed": self.folder.is_some() && written.is_none(),
+            "commands": written.map(|written| written.command_count),
+            "known_bugs": failure.violation.known_bugs,
+            "grouped_with": (position > 0).then(|| &self.failures[0].violation.id),
+            "changed_methods": changed_methods,
+        });
+        Some(without_empty(entry, &["changed_methods"]))
     }
 
     pub(super) fn has_folder(&self) -> bool {

@@ -1,20 +1,20 @@
 //! Validates the options and reports the results of `explore` when it runs real Kafka jars instead of the model.
 
-use std::collections::BTreeMap;
-
 use campaign::{Change, ComparedFailure, ProfileKind, Summary};
 use engine::describe::counted;
 use invariants::Skip;
 use releases::Release;
 use search::explore::Profile;
-use serde::Serialize;
+use serde_json::{Value, json};
 use terminal::Diagnosis;
 use viewer::summary::{Block, Tone};
 
 use super::arguments::ExploreArgs;
-use super::{changed_lines, comparison, signatures, verdict};
+use super::document::seed_counts;
+use super::{changed_lines, comparison, signatures};
 use crate::command::run::kafka_logs::printable;
 use crate::jars_args;
+use crate::output::joined;
 
 impl ExploreArgs {
     /// The releases in `--kafka`, `--from` and `--to` that run real jars.
@@ -62,7 +62,7 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         }
         return Ok(());
     }
-    let overrides = args.override_args();
+    let overrides = &args.overrides;
     if args.new_only || !overrides.added_ids().is_empty() || !overrides.fixed_bugs().is_empty() {
         let message = "known bugs and rules cannot be switched in jars";
         return Err(Diagnosis::new(message).advice(
@@ -147,63 +147,38 @@ pub(super) fn blocks(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
     blocks
 }
 
-#[derive(Serialize)]
-struct LoggedFault<'a> {
-    signature: &'a str,
-    seeds: u64,
-    example_seed: u64,
-    stack_trace: &'a str,
-}
-
-#[derive(Serialize)]
-pub(super) struct Document<'a> {
-    not_on_real_nodes: Vec<&'static str>,
-    seeds_with_real_nodes: u64,
-    jars_notes: Vec<String>,
-    logged_faults: Vec<LoggedFault<'a>>,
-    #[serde(flatten)]
-    baseline: Option<BaselineResult<'a>>,
-}
-
-#[derive(Serialize)]
-struct BaselineResult<'a> {
-    introduced: u64,
-    comparison: &'a [ComparedFailure],
-    compared_seeds: u64,
-    diverged: u64,
-    differences: &'a campaign::Differences,
-    changed_classes: usize,
-    classes_not_loaded: Vec<&'a str>,
-    changed_lines: changed_lines::Document<'a>,
-    fixed: BTreeMap<String, verdict::SeedCount>,
-    shared: BTreeMap<String, verdict::SeedCount>,
-}
-
-pub(super) fn document<'a>(args: &ExploreArgs, summary: &'a Summary) -> Option<Document<'a>> {
-    let baseline = args.baseline.map(|_| BaselineResult {
-        introduced: summary.failed,
-        comparison: &summary.compared,
-        compared_seeds: summary.compared_seed_count(),
-        diverged: summary.diverged,
-        differences: &summary.differences,
-        changed_classes: summary.changed_classes.len(),
-        classes_not_loaded: comparison::unloaded_classes(summary),
-        changed_lines: changed_lines::document(summary),
-        fixed: verdict::document(&summary.fixed),
-        shared: verdict::document(&summary.shared),
+/// The keys for real nodes; `null` on the model.
+pub(super) fn document(args: &ExploreArgs, summary: &Summary) -> Value {
+    if !args.has_jars() {
+        return Value::Null;
+    }
+    let faults = summary.logged_faults.iter().map(|(signature, fault)| {
+        json!({
+            "signature": signature,
+            "seeds": fault.count,
+            "example_seed": fault.earliest,
+            "stack_trace": fault.violation.stack_trace,
+        })
     });
-    let faults = summary.logged_faults.iter();
-    let faults = faults.map(|(signature, fault)| LoggedFault {
-        signature,
-        seeds: fault.count,
-        example_seed: fault.earliest,
-        stack_trace: &fault.violation.stack_trace,
+    let real_nodes = json!({
+        "not_on_real_nodes": jars_args::limitations(),
+        "seeds_with_real_nodes": seeds_with_real_nodes(summary),
+        "jars_notes": jars_args::notes(args.jars()),
+        "logged_faults": faults.collect::<Value>(),
     });
-    args.has_jars().then(|| Document {
-        logged_faults: faults.collect(),
-        not_on_real_nodes: jars_args::limitations().to_vec(),
-        seeds_with_real_nodes: seeds_with_real_nodes(summary),
-        jars_notes: jars_args::notes(args.jars()),
-        baseline,
-    })
+    let comparison = args.baseline.map(|_| {
+        json!({
+            "introduced": summary.failed,
+            "comparison": summary.compared,
+            "compared_seeds": summary.compared_seed_count(),
+            "diverged": summary.diverged,
+            "differences": summary.differences,
+            "changed_classes": summary.changed_classes.len(),
+            "classes_not_loaded": comparison::unloaded_classes(summary),
+            "changed_lines": changed_lines::document(summary),
+            "fixed": seed_counts(summary.fixed.iter()),
+            "shared": seed_counts(summary.shared.iter()),
+        })
+    });
+    joined([real_nodes, comparison.into()])
 }

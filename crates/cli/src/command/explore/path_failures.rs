@@ -18,7 +18,7 @@ use super::failures::{FailureFile, SHRUNK_NAME, run_command, scenario_text, writ
 use super::meaning::NO_INVARIANT;
 use super::verdict::Failure;
 
-/// A group of upgrade paths with the same failure. The JSON keys match `failures::Entry`, but `normalized_message` is always empty.
+/// A group of upgrade paths with the same failure. The JSON keys match those of other failures, but `normalized_message` is always empty.
 #[derive(Serialize)]
 pub(super) struct FailedPath {
     id: String,

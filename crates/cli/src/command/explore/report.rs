@@ -1,20 +1,20 @@
 //! Saves the failures and prints the result of a campaign (one randomized simulation per seed), run locally or merged from shards.
 
-use std::collections::BTreeMap;
-
 use campaign::{Campaign, Ledger, Runner, Seeds, StopReason, Summary};
 use engine::judge::{Batch, RunResult};
 use serde::Serialize;
+use serde_json::{Value, json};
 use terminal::{CommandError, Console, Exit, progress_bar};
 
 use super::answer::Findings;
 use super::arguments::ExploreArgs;
 use super::failures::{self, FailureFolder};
-use super::path_failures::{self, FailedPath};
-use super::{as_scenario, coverage, document, jars, upgrade, verdict};
+use super::path_failures;
+use super::{as_scenario, coverage, document, jars, upgrade};
+use crate::command::run;
 use crate::command::run::document::Trace;
 use crate::command::run::html::HtmlOptions;
-use crate::command::{checks, run};
+use crate::output::joined;
 use crate::verdict::{CommandOutcome, exit_status};
 
 /// Writes the failures and the report, and prints the result. `earlier` has the verdicts and the failing seeds of earlier `--resume` runs.
@@ -98,36 +98,13 @@ pub(super) fn conclude(
     Ok(exit)
 }
 
+/// A trace can be large, so it is written without a copy as a [`Value`].
 #[derive(Serialize)]
 struct Document<'a> {
     #[serde(flatten)]
-    faults: Option<document::Document<'a>>,
-    #[serde(flatten)]
-    paths: Option<upgrade::Document<'a>>,
-    revision: u32,
-    rules_not_consulted: &'a [String],
-    accept: &'a [&'static str],
-    #[serde(rename = "excused")]
-    accepted: BTreeMap<String, verdict::SeedCount>,
-    switched_off: BTreeMap<String, verdict::SeedCount>,
-    skipped: BTreeMap<String, verdict::SeedCount>,
-    exemptions: BTreeMap<String, verdict::SeedCount>,
-    checks: checks::Document,
-    #[serde(flatten)]
-    jars: Option<jars::Document<'a>>,
-    failed_earlier: &'a [Seeds],
-    other_revisions: Vec<campaign::ForeignSearch>,
-    distinct: DistinctFailures<'a>,
-    coverage: coverage::Document<'a>,
+    results: Value,
     #[serde(skip_serializing_if = "Option::is_none")]
     trace: Option<Trace<'a>>,
-}
-
-#[derive(Serialize)]
-#[serde(untagged)]
-enum DistinctFailures<'a> {
-    Seeds(Vec<failures::Entry<'a>>),
-    Paths(&'a [FailedPath]),
 }
 
 /// Prints the result as text or JSON, writes the files of a single seed, and returns the summary and the status.
@@ -166,46 +143,50 @@ fn print(
     }
     let verdict = CommandOutcome::new("explore", findings.batch, &answer).accepting(&args.accept);
     let trace = traced_run.map(|report| Trace(&report.outcome.journal));
-    let exit = args
-        .output
-        .give(console, &verdict, || json_document(findings, trace))?;
+    let exit = args.output.give(console, &verdict, || Document {
+        results: json_results(findings),
+        trace,
+    })?;
     Ok((answer, exit))
 }
 
-fn json_document<'a>(findings: &Findings<'a>, trace: Option<Trace<'a>>) -> Document<'a> {
+fn json_results(findings: &Findings<'_>) -> Value {
     let Findings {
         args,
         summary,
-        stop_reason,
-        earlier_failures,
         ledger,
-        folders,
-        paths,
         ..
     } = *findings;
-    let is_upgrade = args.runs_upgrade_paths();
-    let entry = |failure| folders.iter().find_map(|folder| folder.document(failure));
-    let distinct = if is_upgrade {
-        DistinctFailures::Paths(paths)
+    let (results, distinct) = if args.runs_upgrade_paths() {
+        (
+            upgrade::document(args, summary, findings.stop_reason),
+            json!(findings.paths),
+        )
     } else {
-        DistinctFailures::Seeds(summary.distinct.iter().filter_map(entry).collect())
+        let entry = |failure| {
+            findings
+                .folders
+                .iter()
+                .find_map(|folder| folder.document(failure))
+        };
+        (
+            document::of_faults(args, summary, findings.stop_reason),
+            summary.distinct.iter().filter_map(entry).collect(),
+        )
     };
-    Document {
-        faults: (!is_upgrade).then(|| document::document(args, summary, stop_reason)),
-        paths: is_upgrade.then(|| upgrade::document(args, summary, stop_reason)),
-        revision: campaign::REVISION,
-        rules_not_consulted: &summary.without_effect,
-        accept: &args.accept,
-        accepted: verdict::document(&summary.excused),
-        switched_off: verdict::document(&summary.switched_off),
-        skipped: verdict::skips(&summary.skipped, false),
-        exemptions: verdict::skips(&summary.skipped, true),
-        checks: checks::document(&summary.checks()),
-        jars: jars::document(args, summary),
-        failed_earlier: earlier_failures,
-        other_revisions: ledger.foreign_searches(),
-        distinct,
-        coverage: coverage::document(summary, ledger.coverage_targets()),
-        trace,
-    }
+    let bugs = json!({
+        "revision": campaign::REVISION,
+        "rules_not_consulted": summary.without_effect,
+        "accept": args.accept,
+        "excused": document::seed_counts(summary.excused.iter()),
+        "switched_off": document::seed_counts(summary.switched_off.iter()),
+    });
+    let failures = json!({
+        "failed_earlier": findings.earlier_failures,
+        "other_revisions": ledger.foreign_searches(),
+        "distinct": distinct,
+        "coverage": coverage::document(summary, ledger.coverage_targets()),
+    });
+    let (checks, jars) = (document::checks(summary), jars::document(args, summary));
+    joined([results, bugs, checks, jars, failures])
 }

@@ -41,7 +41,7 @@ pub(super) fn warn(
         )?;
     }
     if summary.failed == 0 {
-        outcomes::warn_pedantic_bugs(console, args.override_args().injected_bugs())?;
+        outcomes::warn_pedantic_bugs(console, args.overrides.injected_bugs())?;
     }
     // The first line of the result names injected bugs too.
     let mut rules = summary.without_effect.clone();
@@ -60,7 +60,7 @@ impl ExploreArgs {
         releases: &[releases::Release],
         selection: &search::explore::Selection,
     ) -> Result<Vec<Control>, Diagnosis> {
-        let overrides = self.override_args().overrides()?;
+        let overrides = self.overrides.overrides()?;
         let lists = self.upgrade.sources_and_targets().into_iter();
         let path_releases = lists.flat_map(|(from, to)| [from.0, to.0].concat());
         let changes =

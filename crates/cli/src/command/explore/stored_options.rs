@@ -10,12 +10,12 @@ use jvm::Jars;
 use node::external::DriverError;
 use releases::Release;
 use search::explore::QuorumKind;
-use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use crate::jars_args::PREFIX;
+use crate::output::strings;
 
 const BOOLEAN_OPTIONS: [&str; 3] = ["new-only", "unsupported", "brokers"];
 const VALUE_OPTIONS: [&str; 10] = [
@@ -30,27 +30,6 @@ const VALUE_OPTIONS: [&str; 10] = [
     "with",
     "without",
 ];
-
-/// The options in a shard file.
-#[derive(Serialize)]
-#[serde(rename_all = "kebab-case")]
-struct StoredOptions<'a> {
-    profile: &'a str,
-    profile_file: Option<String>,
-    kafka: Vec<String>,
-    situation: Vec<&'static str>,
-    voters: Vec<String>,
-    quorum: Vec<String>,
-    with: &'a [&'static str],
-    without: &'a [&'static str],
-    new_only: bool,
-    unsupported: bool,
-    brokers: bool,
-    accept: Option<&'a [&'static str]>,
-    from: Option<Vec<String>>,
-    to: Option<Vec<String>>,
-    baseline: Option<Vec<String>>,
-}
 
 /// Serializes the options that determine a seed's run. A profile file is embedded, since `kraftsim merge` may run without it.
 pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
@@ -71,24 +50,23 @@ pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
         None => kafka = stored_names(args.kafka.iter().flat_map(|set| &set.0))?,
     }
     let baseline = args.baseline.map(|jars| stored_names([&jars]));
-    let options = StoredOptions {
-        profile: name.trim_start_matches("./"),
-        profile_file: text,
-        kafka,
-        situation: args.situation_names(),
-        voters: Vec::from_iter(args.voters.map(|voters| voters.to_string())),
-        quorum: Vec::from_iter(args.quorum.map(QuorumKind::name).map(str::to_owned)),
-        with: args.override_args().injected_bugs(),
-        without: args.override_args().fixed_bugs(),
-        new_only: args.new_only,
-        unsupported: args.unsupported,
-        brokers: args.brokers,
-        accept: (!args.accept.is_empty()).then_some(&args.accept),
-        from,
-        to,
-        baseline: baseline.transpose()?,
-    };
-    Ok(serde_json::to_value(options).expect("all keys are strings"))
+    Ok(json!({
+        "profile": name.trim_start_matches("./"),
+        "profile-file": text,
+        "kafka": kafka,
+        "situation": args.situation_names(),
+        "voters": strings(args.voters),
+        "quorum": args.quorum.map(QuorumKind::name).as_slice(),
+        "with": args.overrides.injected_bugs(),
+        "without": args.overrides.fixed_bugs(),
+        "new-only": args.new_only,
+        "unsupported": args.unsupported,
+        "brokers": args.brokers,
+        "accept": (!args.accept.is_empty()).then_some(&args.accept),
+        "from": from,
+        "to": to,
+        "baseline": baseline.transpose()?,
+    }))
 }
 
 #[derive(Parser)]

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use campaign::{Campaign, ResultCounts, Runner, Seeds, StopReason, Summary};
+use campaign::{Campaign, Runner, StopReason, Summary};
 use engine::describe::counted;
-use engine::judge::{Batch, RunResult};
+use engine::judge::Batch;
+use itertools::iproduct;
 use releases::Release;
 use search::explore::{QuorumKind, Selection, Situation};
-use serde::Serialize;
+use serde_json::{Value, json};
 use terminal::{CommandError, Console, Exit};
 use viewer::summary::{Block, Table};
 
@@ -81,11 +82,11 @@ pub(super) fn run(
         }
     }
     progress.finish_and_clear();
-    let total = Total::new(args, &rows, planned_cells, started_at.elapsed());
+    let (elapsed, total) = (started_at.elapsed(), Total::new(args, &rows, planned_cells));
     let answer = answer(args, &rows, &total);
     let verdict = CommandOutcome::new("explore", &total.batch, &answer).accepting(&args.accept);
     args.output
-        .give(console, &verdict, || document(args, &rows, &total))
+        .give(console, &verdict, || document(args, &rows, &total, elapsed))
 }
 
 fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
@@ -104,46 +105,35 @@ fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
         selected => selected.to_vec(),
     };
     let mut cells = Vec::new();
-    for releases in sets {
-        for &voters in &voters {
-            for &quorum in &quorums {
-                for situation in &situations {
-                    let selection = Selection {
-                        situations: vec![*situation],
-                        voters: Some(voters),
-                        quorum: Some(quorum),
-                    };
-                    cells.push(Cell {
-                        releases: releases.clone(),
-                        voters,
-                        quorum,
-                        situation: *situation,
-                        campaign: args.campaign(&releases.0, &selection)?,
-                        selection,
-                    });
-                }
-            }
-        }
+    for (releases, voters, quorum, situation) in iproduct!(sets, voters, quorums, situations) {
+        let selection = Selection {
+            situations: vec![situation],
+            voters: Some(voters),
+            quorum: Some(quorum),
+        };
+        cells.push(Cell {
+            campaign: args.campaign(&releases.0, &selection)?,
+            releases,
+            voters,
+            quorum,
+            situation,
+            selection,
+        });
     }
     Ok(cells)
 }
 
 struct Total {
-    cell_count: usize,
     /// Includes the cells that were skipped after Ctrl-C or the time limit (`--for`).
     planned_cells: usize,
     seed_count: u64,
     batch: Batch,
     /// The seeds that give the exit status 1.
     failed: u64,
-    events: u64,
-    simulated_us: u64,
-    elapsed: Duration,
-    interrupted: bool,
 }
 
 impl Total {
-    fn new(args: &ExploreArgs, rows: &[Row], planned_cells: usize, elapsed: Duration) -> Self {
+    fn new(args: &ExploreArgs, rows: &[Row], planned_cells: usize) -> Self {
         let sum = |field: fn(&Summary) -> u64| rows.iter().map(|row| field(&row.summary)).sum();
         let mut batch = Batch::default();
         for row in rows {
@@ -154,16 +144,9 @@ impl Total {
         batch.is_incomplete |= rows.len() < planned_cells;
         Total {
             batch,
-            cell_count: rows.len(),
             planned_cells,
             seed_count: sum(Summary::seed_count),
             failed: sum(|summary| summary.failed),
-            events: sum(|summary| summary.events),
-            simulated_us: sum(|summary| summary.simulated_us),
-            elapsed,
-            interrupted: rows
-                .iter()
-                .any(|row| row.stop_reason == StopReason::Interrupted),
         }
     }
 }
@@ -173,10 +156,10 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> viewer::summary::S
         counted(total.seed_count, "seed"),
         counted(total.planned_cells as u64, "cell"),
     );
-    let cells = if total.cell_count == total.planned_cells {
+    let cells = if rows.len() == total.planned_cells {
         planned
     } else {
-        format!("{} of {planned}", total.cell_count)
+        format!("{} of {planned}", rows.len())
     };
     let mut parts = vec![match total.failed {
         _ if total.seed_count == 0 => "nothing was checked".to_owned(),
@@ -243,83 +226,44 @@ fn failures(args: &ExploreArgs, rows: &[Row]) -> Vec<Failure> {
     failures.into_values().collect()
 }
 
-#[derive(Serialize)]
-struct FailedSeed<'a> {
-    seed: u64,
-    result: &'static str,
-    violations: Vec<&'a str>,
-    command: String,
-}
-
-#[derive(Serialize)]
-struct CellDocument<'a> {
-    kafka: Vec<&'static str>,
-    voters: u64,
-    quorum: &'static str,
-    situation: &'static str,
-    ran: u64,
-    result: Option<&'static str>,
-    results: ResultCounts,
-    failed: u64,
-    violations: BTreeMap<&'a str, u64>,
-    events: u64,
-    simulated_us: u64,
-    hash: String,
-    took_ms: u64,
-    failures: Vec<FailedSeed<'a>>,
-}
-
-#[derive(Serialize)]
-struct Document<'a> {
-    profile: String,
-    seeds: Seeds,
-    cells: Vec<CellDocument<'a>>,
-    ran: u64,
-    failed: u64,
-    events: u64,
-    simulated_us: u64,
-    took_ms: u64,
-    interrupted: bool,
-}
-
-fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
+fn document(args: &ExploreArgs, rows: &[Row], total: &Total, elapsed: Duration) -> Value {
     let cells = rows.iter().map(|row| {
-        let (cell, summary, elapsed) = (&row.cell, &row.summary, row.elapsed);
+        let Row { cell, summary, .. } = row;
         let failing = summary.failures.iter().map(|result| {
             let ids = result.violations.iter().map(|record| record.id.as_str());
-            FailedSeed {
-                seed: result.seed,
-                result: result.result().name(),
-                violations: ids.collect(),
-                command: cell.command(args, result.seed),
-            }
+            json!({
+                "seed": result.seed,
+                "result": result.result(),
+                "violations": ids.collect::<Value>(),
+                "command": cell.command(args, result.seed),
+            })
         });
-        CellDocument {
-            kafka: cell.releases.0.iter().copied().map(Release::name).collect(),
-            voters: cell.voters,
-            quorum: cell.quorum.name(),
-            situation: cell.situation.name(),
-            ran: summary.seed_count(),
-            result: summary.result().map(RunResult::name),
-            results: summary.results,
-            failed: summary.failed,
-            violations: seeds_by_invariant(summary),
-            events: summary.events,
-            simulated_us: summary.simulated_us,
-            hash: format!("{:016x}", summary.hash()),
-            took_ms: elapsed.as_millis() as u64,
-            failures: failing.collect(),
-        }
+        json!({
+            "kafka": cell.releases.0.iter().copied().map(Release::name).collect::<Value>(),
+            "voters": cell.voters,
+            "quorum": cell.quorum.name(),
+            "situation": cell.situation.name(),
+            "ran": summary.seed_count(),
+            "result": summary.result(),
+            "results": summary.results,
+            "failed": summary.failed,
+            "violations": seeds_by_invariant(summary),
+            "events": summary.events,
+            "simulated_us": summary.simulated_us,
+            "hash": format!("{:016x}", summary.hash()),
+            "took_ms": row.elapsed.as_millis() as u64,
+            "failures": failing.collect::<Value>(),
+        })
     });
-    Document {
-        profile: args.profile.name().to_owned(),
-        seeds: args.seeds,
-        cells: cells.collect(),
-        ran: total.seed_count,
-        failed: total.failed,
-        events: total.events,
-        simulated_us: total.simulated_us,
-        took_ms: total.elapsed.as_millis() as u64,
-        interrupted: total.interrupted,
-    }
+    json!({
+        "profile": args.profile.name(),
+        "seeds": args.seeds,
+        "cells": cells.collect::<Value>(),
+        "ran": total.seed_count,
+        "failed": total.failed,
+        "events": rows.iter().map(|row| row.summary.events).sum::<u64>(),
+        "simulated_us": rows.iter().map(|row| row.summary.simulated_us).sum::<u64>(),
+        "took_ms": elapsed.as_millis() as u64,
+        "interrupted": rows.iter().any(|row| row.stop_reason == StopReason::Interrupted),
+    })
 }

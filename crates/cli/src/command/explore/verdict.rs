@@ -1,15 +1,13 @@
 //! Describes the distinct failures of a campaign, and the known bugs that it has accepted.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
-use campaign::{Counts, FailureGroup, Summary, ViolationRecord};
+use campaign::{FailureGroup, Summary, ViolationRecord};
 use determinism::Time;
 use engine::describe::counted;
 use invariants::LoggedFault;
 use itertools::join;
 use releases::{Severity, harm};
-use serde::Serialize;
 use viewer::summary::{Block, Cell, Table, Tone};
 
 use super::arguments::ExploreArgs;
@@ -43,7 +41,7 @@ fn origin_of(
     first: &ViolationRecord,
 ) -> (Option<&'static str>, Option<String>) {
     let likely = comparison::describe_likely_causes(&first.likely_causes);
-    let injected = args.override_args().injected_bugs();
+    let injected = args.overrides.injected_bugs();
     let is_injected = |name: &String| injected.contains(&name.as_str());
     let (origin, text) = if comparison::is_consequence(summary, &first.signature) {
         (Some("consequence"), "seen only after an introduced failure")
@@ -238,29 +236,4 @@ impl Entry {
         let runs = self.section.run.into_iter();
         runs.fold(Cell::from(&self.name), Cell::opening)
     }
-}
-
-#[derive(Serialize)]
-pub(super) struct SeedCount {
-    seeds: u64,
-    first_seed: u64,
-}
-
-/// Like [`document`], for either the exemptions or the other skips.
-pub(super) fn skips(counts: &Counts<String>, are_exemptions: bool) -> BTreeMap<String, SeedCount> {
-    let is_exemption = |name: &str| {
-        let mut skips = invariants::Skip::ALL.iter();
-        skips.any(|skip| skip.name() == name && skip.is_exemption())
-    };
-    let mut skips = document(counts);
-    skips.retain(|name, _| is_exemption(name) == are_exemptions);
-    skips
-}
-
-pub(super) fn document(counts: &Counts<String>) -> BTreeMap<String, SeedCount> {
-    let entries = counts.iter().map(|(name, count)| {
-        let (seeds, first_seed) = (count.times, count.first_seed);
-        (name.clone(), SeedCount { seeds, first_seed })
-    });
-    entries.collect()
 }

@@ -35,7 +35,7 @@ pub struct LiveArgs {
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: OverrideArgs,
+    pub overrides: OverrideArgs,
     /// Listen on and connect to non-loopback addresses; anyone who reaches the port can change the metadata
     #[arg(long)]
     pub allow_remote: bool,
@@ -59,10 +59,4 @@ pub struct LiveArgs {
     /// How much is written to standard error: off, error, warn, info, debug, or trace for every message [default: info; off in a replay]
     #[arg(long, value_name = "LEVEL")]
     pub log_level: Option<LevelFilter>,
-}
-
-impl LiveArgs {
-    pub(super) fn override_args(&self) -> &OverrideArgs {
-        &self.quirks
-    }
 }

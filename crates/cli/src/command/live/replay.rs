@@ -53,7 +53,7 @@ pub(super) fn run(
         .file;
     let (start, mut reader) = Reader::open(BufReader::new(file)).map_err(corruption_error)?;
     let files = start.files().map_err(corruption_error)?;
-    let node = node_start(args, &args.override_args().overrides()?, &start).map_err(read_error)?;
+    let node = node_start(args, &args.overrides.overrides()?, &start).map_err(read_error)?;
     let (id, release) = (node.config.node_id(), node.rules.release);
     let mut run = ExternalRun::start(node, &files);
     let is_other_model = start.model_revision != MODEL_REVISION;

@@ -82,7 +82,7 @@ pub struct RunArgs {
     pub baseline: Option<Release>,
     /// The bug and rule overrides. If any is set, the expected output is not compared.
     #[command(flatten)]
-    pub quirks: OverrideArgs,
+    pub overrides: OverrideArgs,
     /// Turn the wire encoding of messages on or off, whatever the scenarios say
     #[arg(long, value_name = "on|off", value_parser = parse_wire)]
     pub wire: Option<Wire>,

@@ -2,7 +2,7 @@
 
 use engine::describe::counted;
 use scenario::action::EnvironmentKind;
-use serde::Serialize;
+use serde_json::{Value, json};
 use viewer::summary::{Block, Table};
 use viewer::{Bin, DistributionRow, DistributionTable};
 
@@ -141,66 +141,23 @@ pub(super) fn blocks(report: &RunReport) -> Vec<Block> {
 }
 
 /// A figure is `null` if its rank is a failure.
-#[derive(Serialize)]
-struct Figures {
-    count: u64,
-    failed: u64,
-    min: Option<u64>,
-    median: Option<u64>,
-    p99: Option<u64>,
-    max: Option<u64>,
+fn figures(values: &Distribution) -> Value {
+    let [min, median, p99, max] = values.figures();
+    let (count, failed) = (values.count(), values.failed);
+    json!({ "count": count, "failed": failed, "min": min, "median": median, "p99": p99, "max": max })
 }
 
-impl From<&Distribution> for Figures {
-    fn from(values: &Distribution) -> Self {
-        let [min, median, p99, max] = values.figures();
-        Figures {
-            count: values.count(),
-            failed: values.failed,
-            min,
-            median,
-            p99,
-            max,
-        }
-    }
-}
-
-#[derive(Serialize)]
-struct Wait {
-    line: usize,
-    command: String,
-    time_us: Figures,
-}
-
-#[derive(Serialize)]
-pub(super) struct Document {
-    waits: Vec<Wait>,
-    first_writable_us: Figures,
-    unwritable_us: Figures,
-    longest_outage_us: Figures,
-    elections: Figures,
-    elections_without_winner: Figures,
-    outages_cut_short: u64,
-    seeds_not_measured: u64,
-}
-
-pub(super) fn document(report: &RunReport, seeds: &SeedRuns) -> Document {
+pub(super) fn document(report: &RunReport, seeds: &SeedRuns) -> Value {
     let (measurements, text) = (&seeds.measurements, report.display_text());
-    let waits = measurements
-        .lines(&text)
-        .map(|(line, command, times)| Wait {
-            line,
-            command: command.to_owned(),
-            time_us: times.into(),
-        });
-    Document {
-        waits: waits.collect(),
-        first_writable_us: (&measurements.first_writable).into(),
-        unwritable_us: (&measurements.unwritable).into(),
-        longest_outage_us: (&measurements.longest_outage).into(),
-        elections: (&measurements.elections).into(),
-        elections_without_winner: (&measurements.undecided_elections).into(),
-        outages_cut_short: measurements.open_outages,
-        seeds_not_measured: unmeasured(seeds),
-    }
+    let wait = |(line, command, times)| json!({ "line": line, "command": command, "time_us": figures(times) });
+    json!({
+        "waits": measurements.lines(&text).map(wait).collect::<Value>(),
+        "first_writable_us": figures(&measurements.first_writable),
+        "unwritable_us": figures(&measurements.unwritable),
+        "longest_outage_us": figures(&measurements.longest_outage),
+        "elections": figures(&measurements.elections),
+        "elections_without_winner": figures(&measurements.undecided_elections),
+        "outages_cut_short": measurements.open_outages,
+        "seeds_not_measured": unmeasured(seeds),
+    })
 }

@@ -101,21 +101,12 @@ pub(crate) fn all_runs(reports: &[RunReport]) -> Vec<&RunReport> {
 }
 
 /// Where a scenario fails: only on the tested build (`Introduced`), only on the baseline (`Fixed`), or on both (`Shared`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "lowercase")]
 pub(crate) enum Change {
     Introduced,
     Fixed,
     Shared,
-}
-
-impl Change {
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Change::Introduced => "introduced",
-            Change::Fixed => "fixed",
-            Change::Shared => "shared",
-        }
-    }
 }
 
 /// The release on which a command starts nodes, if it names one.

@@ -1,7 +1,6 @@
 //! The answer for several combinations: one table.
 
 mod cell;
-mod document;
 mod rows;
 mod scenario_cell;
 
@@ -11,6 +10,7 @@ use std::path::Path;
 use engine::describe::counted;
 use engine::judge::Batch;
 use files::json::Secrets;
+use serde_json::{Value, json};
 use terminal::{CommandError, Console, Exit};
 use viewer::summary::{Block, Summary, whole};
 
@@ -291,7 +291,8 @@ impl Table<'_> {
             ..CommandOutcome::new(self.command, &batch, &summary).accepting(accept)
         };
         let exit = output.give(console, &verdict, || {
-            document::document(self.file, &self.cells)
+            let cells: Value = self.cells.iter().map(Cell::document).collect();
+            json!({ "file": self.file, "combinations": cells })
         })?;
         if let Some((file, access)) = saved.transpose()? {
             access.warn(file, console);

@@ -3,12 +3,11 @@
 use engine::describe::counted;
 use engine::judge::{JudgedViolation, Judgement, RunResult};
 use engine::playback::Options;
-use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::result::ShrinkResult;
-use crate::accept::{KnownBugDocument, known_bugs_document};
+use crate::accept::known_bugs_document;
 use crate::command::checks::{self, skip_blocks};
 use crate::problems::{ProblemDescription, known_bug_steps, sentence};
 
@@ -114,47 +113,28 @@ pub(super) fn nothing_to_shrink(file: &str, judgement: &Judgement) -> Summary {
     .with_all(skip_blocks(&judgement.checks()))
 }
 
-#[derive(Serialize)]
-struct Document<'a> {
-    file: &'a str,
-    violation: Option<Value>,
-    commands_before: usize,
-    commands: usize,
-    runs: u64,
-    #[serde(rename = "is_given")]
-    is_unchanged: bool,
+pub(super) fn document(
+    file: &str,
+    shrunk: &ShrinkResult,
+    scenario: &str,
     interrupted: bool,
-    scenario: &'a str,
-    expectation: Option<&'a str>,
-    known_bugs: &'a [&'static str],
-    checks: checks::Document,
-    known_bugs_hit: Vec<KnownBugDocument>,
-    result: &'static str,
-    effort_exhausted: bool,
-}
-
-pub(super) fn document<'a>(
-    file: &'a str,
-    shrunk: &'a ShrinkResult,
-    scenario: &'a str,
-    interrupted: bool,
-) -> impl Serialize {
-    let violation = shrunk.violation.as_ref();
-    Document {
-        file,
-        violation: violation
-            .map(|entry| files::json::violation_with_bugs(&entry.violation, &shrunk.bugs)),
-        commands_before: shrunk.commands_before,
-        commands: shrunk.commands,
-        runs: shrunk.runs,
-        is_unchanged: shrunk.is_unchanged,
-        interrupted,
-        scenario,
-        expectation: shrunk.expectation.as_deref(),
-        known_bugs: &shrunk.bugs,
-        checks: checks::document(&shrunk.judgement.checks()),
-        known_bugs_hit: known_bugs_document(&shrunk.judgement.known_bugs()),
-        result: shrunk.judgement.result().name(),
-        effort_exhausted: shrunk.is_cut_short,
-    }
+) -> Value {
+    let violation = (shrunk.violation.as_ref())
+        .map(|entry| files::json::violation_with_bugs(&entry.violation, &shrunk.bugs));
+    json!({
+        "file": file,
+        "violation": violation,
+        "commands_before": shrunk.commands_before,
+        "commands": shrunk.commands,
+        "runs": shrunk.runs,
+        "is_given": shrunk.is_unchanged,
+        "interrupted": interrupted,
+        "scenario": scenario,
+        "expectation": shrunk.expectation,
+        "known_bugs": shrunk.bugs,
+        "checks": checks::document(&shrunk.judgement.checks()),
+        "known_bugs_hit": known_bugs_document(&shrunk.judgement.known_bugs()),
+        "result": shrunk.judgement.result(),
+        "effort_exhausted": shrunk.is_cut_short,
+    })
 }

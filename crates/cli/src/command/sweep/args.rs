@@ -55,7 +55,7 @@ pub struct SweepArgs {
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: OverrideArgs,
+    pub overrides: OverrideArgs,
     /// Write the first scenario of each failing outcome into this new folder
     #[arg(long, value_name = "DIR")]
     pub write: Option<PathBuf>,

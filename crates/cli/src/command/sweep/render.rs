@@ -1,17 +1,17 @@
 //! The answer of a sweep (one run per injected fault), as a summary or as JSON.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use engine::describe::counted;
 use engine::judge::RunResult;
-use serde::Serialize;
+use serde_json::{Value, json};
 use viewer::summary::{Block, Summary, Table};
 
 use super::results::{Group, Results};
 use crate::builds::JarsCaveats;
+use crate::command::checks;
 use crate::command::findings::{Answer, lost_responses};
-use crate::command::{checks, outcomes};
-use crate::output::strings;
+use crate::output::{joined, strings, without_empty};
 use crate::verdict::BatchDocument;
 
 pub(super) fn summary(results: &Results<'_>, unused_rules: &[String]) -> Summary {
@@ -113,81 +113,47 @@ fn details(results: &Results<'_>) -> Vec<Block> {
     blocks
 }
 
-#[derive(Serialize)]
-struct GroupDocument<'a> {
-    #[serde(rename = "ending")]
-    raw_outcome: &'a str,
-    outcome: &'a str,
-    #[serde(flatten)]
-    batch: BatchDocument,
-    runs: u64,
-    first: String,
-    commands: Vec<String>,
-    failed: bool,
-    recovery: Vec<String>,
-    known_bugs: &'a [&'static str],
-    unacknowledged_lines: &'a BTreeSet<usize>,
-    unjudged_lines: &'a BTreeMap<usize, usize>,
-    #[serde(rename = "again")]
-    repeat_command: String,
-}
-
-#[derive(Serialize)]
-struct Document<'a> {
-    file: &'a str,
-    without_fault: &'a str,
-    #[serde(rename = "unreached_without_fault")]
-    unmet_liveness_property: Option<&'static str>,
-    #[serde(rename = "endings")]
-    groups: Vec<GroupDocument<'a>>,
-    outcomes: Vec<outcomes::Row>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    observed: Vec<crate::command::observe::Group>,
-    checks: checks::Document,
-    #[serde(flatten)]
-    jars: Option<JarsCaveats>,
-    runs_with_added_wait: usize,
-    runs_with_repeated_request: usize,
-    interrupted: bool,
-    rules_not_consulted: Vec<String>,
+fn group_document(results: &Results<'_>, group: &Group<'_>) -> Value {
+    let outcome = match group.result() {
+        _ if group.has_failed() || group.is_unacknowledged() => &group.trial.run.text,
+        RunResult::KnownBug => "known bug",
+        _ => "passed",
+    };
+    let ending = json!({ "ending": group.trial.run.text, "outcome": outcome });
+    let details = json!({
+        "runs": group.count(),
+        "first": group.first_fault.to_string(),
+        "commands": strings(&group.trial.fault),
+        "failed": group.has_failed(),
+        "recovery": strings(&group.trial.recovery),
+        "known_bugs": group.causes,
+        "unacknowledged_lines": group.lost_requests,
+        "unjudged_lines": group.unjudged_lines,
+        "again": results.repeat_command(&group.trial),
+    });
+    joined([ending, json!(BatchDocument::of(&group.batch)), details])
 }
 
 pub(super) fn document(
     results: &Results<'_>,
-    jars: Option<JarsCaveats>,
-    unused_rules: Vec<String>,
-) -> impl Serialize {
-    let rows = results.groups.iter().map(|group| GroupDocument {
-        raw_outcome: &group.trial.run.text,
-        outcome: match group.result() {
-            _ if group.has_failed() || group.is_unacknowledged() => &group.trial.run.text,
-            RunResult::KnownBug => "known bug",
-            _ => "passed",
-        },
-        batch: BatchDocument::of(&group.batch),
-        runs: group.count(),
-        first: group.first_fault.to_string(),
-        commands: strings(&group.trial.fault),
-        failed: group.has_failed(),
-        recovery: strings(&group.trial.recovery),
-        known_bugs: &group.causes,
-        unacknowledged_lines: &group.lost_requests,
-        unjudged_lines: &group.unjudged_lines,
-        repeat_command: results.repeat_command(&group.trial),
+    jars: Option<&JarsCaveats>,
+    unused_rules: &[String],
+) -> Value {
+    let groups = results.groups.iter();
+    let endings = json!({
+        "file": results.source.name,
+        "without_fault": results.sweep.without.text,
+        "unreached_without_fault": results.sweep.unmet_liveness_property(),
+        "endings": groups.map(|group| group_document(results, group)).collect::<Value>(),
+        "outcomes": results.outcome_rows(),
+        "observed": results.observed(),
+        "checks": checks::document(&results.outcomes.checks),
     });
-    let fault_free_run = &results.sweep.without;
-    Document {
-        file: &results.source.name,
-        without_fault: &fault_free_run.text,
-        unmet_liveness_property: results.sweep.unmet_liveness_property(),
-        groups: rows.collect(),
-        outcomes: results.outcome_rows(),
-        observed: results.observed(),
-        checks: checks::document(&results.outcomes.checks),
-        jars,
-        runs_with_added_wait: results.waiting_runs,
-        runs_with_repeated_request: results.retrying_runs,
-        interrupted: results.batch.is_incomplete,
-        rules_not_consulted: unused_rules,
-    }
+    let totals = json!({
+        "runs_with_added_wait": results.waiting_runs,
+        "runs_with_repeated_request": results.retrying_runs,
+        "interrupted": results.batch.is_incomplete,
+        "rules_not_consulted": unused_rules,
+    });
+    joined([without_empty(endings, &["observed"]), json!(jars), totals])
 }

@@ -1,17 +1,16 @@
 //! The text and the JSON of the test plan.
 
-use std::collections::BTreeSet;
-
 use engine::describe::{counted, shell};
 use engine::judge::{Batch, Conclusion};
 use itertools::join;
 use releases::Release;
-use serde::Serialize;
+use serde_json::{Value, json};
 use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
 use super::cases::{Part, Search};
 use super::row::{Row, SEEDS};
 use crate::command::outcomes::describe_unused;
+use crate::output::joined;
 use crate::problems::acceptance_steps;
 use crate::verdict::{BatchDocument, headline};
 
@@ -171,42 +170,18 @@ fn cells(row: &Row<'_>) -> [Cell; 5] {
     ]
 }
 
-#[derive(Serialize)]
-struct TestDocument<'a> {
-    number: usize,
-    part: Part,
-    title: &'a str,
-    runs: u64,
-    violated: BTreeSet<String>,
-    bootstrap_sources: &'a BTreeSet<&'static str>,
-    #[serde(flatten)]
-    verdict: BatchDocument,
-}
-
-#[derive(Serialize)]
-struct Document<'a> {
-    release: &'static str,
-    tests: Vec<TestDocument<'a>>,
-    rules_not_consulted: &'a [String],
-}
-
-pub(super) fn document<'a>(
-    release: Release,
-    rows: &'a [Row<'a>],
-    unused: &'a [String],
-) -> impl Serialize {
-    let tests = rows.iter().map(|row| TestDocument {
-        number: row.case.number,
-        part: row.case.part,
-        title: &row.case.title,
-        runs: row.batch.results().total(),
-        violated: row.violated(),
-        bootstrap_sources: &row.sources,
-        verdict: BatchDocument::of(&row.verdict()),
+pub(super) fn document(release: Release, rows: &[Row<'_>], unused: &[String]) -> Value {
+    let tests = rows.iter().map(|row| {
+        let test = json!({
+            "number": row.case.number,
+            "part": row.case.part,
+            "title": row.case.title,
+            "runs": row.batch.results().total(),
+            "violated": row.violated(),
+            "bootstrap_sources": row.sources,
+        });
+        joined([test, json!(BatchDocument::of(&row.verdict()))])
     });
-    Document {
-        release: release.name(),
-        tests: tests.collect(),
-        rules_not_consulted: unused,
-    }
+    let tests: Value = tests.collect();
+    json!({ "release": release.name(), "tests": tests, "rules_not_consulted": unused })
 }

@@ -2,13 +2,16 @@
 
 use crate::command::observe::Group;
 use crate::command::run::report::RunReport;
-use crate::verdict::headline;
+use crate::output::{joined, without_empty};
+use crate::verdict::{BatchDocument, headline};
 use engine::judge::{Batch, Conclusion};
 use scenario::axis::Combination;
-use std::collections::BTreeSet;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
 use viewer::summary::{Summary, Tone};
 
 /// How long a line has waited.
+#[derive(serde::Serialize)]
 pub(crate) struct Wait {
     pub(crate) line: usize,
     pub(crate) command: String,
@@ -53,6 +56,21 @@ impl Cell {
         } else {
             Summary::new(Tone::Faint, "cannot be set up", text)
         }
+    }
+
+    pub(super) fn document(&self) -> Value {
+        let values: BTreeMap<_, _> = self.combination.values.iter().cloned().collect();
+        let details = json!({
+            "cause": self.cause,
+            "waits": self.waits,
+            "observed": self.observed,
+            "again": self.repeat_command,
+        });
+        joined([
+            json!({ "values": values, "set_up": self.is_set_up }),
+            json!(BatchDocument::of(&self.batch)),
+            without_empty(details, &["observed"]),
+        ])
     }
 
     pub(super) fn time(&self, line: usize) -> Option<u64> {
