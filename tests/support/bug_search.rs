@@ -6,7 +6,7 @@ use std::fs;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use cli::command::explore::bundled_recipe;
+use campaign::bundled_recipe;
 use engine::judge::AcceptedBugs;
 use engine::playback::{Options, run};
 use engine::run::BugOverrides;

@@ -22,7 +22,8 @@ pub struct Campaign {
 #[derive(Clone, Debug)]
 #[expect(clippy::large_enum_variant, reason = "a campaign has one")]
 enum Kind {
-    Faults(Slots),
+    /// A round-robin of profiles. The seed selects one slot.
+    Faults(Vec<Slot>),
     Upgrades(GeneratedPaths),
 }
 
@@ -33,14 +34,8 @@ struct Slot {
     exploration: Arc<Exploration>,
 }
 
-/// A round-robin of profiles. The seed selects one slot.
-#[derive(Clone, Debug)]
-struct Slots(Vec<Slot>);
-
-impl Slots {
-    fn of(&self, seed: u64) -> &Slot {
-        &self.0[(seed % self.0.len() as u64) as usize]
-    }
+fn slot_of(slots: &[Slot], seed: u64) -> &Slot {
+    &slots[(seed % slots.len() as u64) as usize]
 }
 
 /// Spreads the slots of each profile over the round, so that even a few seeds are a fair sample.
@@ -60,10 +55,6 @@ fn round_robin(profiles: Vec<(&str, Exploration, usize)>) -> Vec<Slot> {
 }
 
 impl Campaign {
-    fn new(kind: Kind, accepted: AcceptedBugs) -> Self {
-        Campaign { kind, accepted }
-    }
-
     /// A campaign that injects faults into clusters. With `new_only`, it accepts every known bug.
     pub fn from_exploration(exploration: Exploration, new_only: bool) -> Self {
         let slot = Slot {
@@ -89,13 +80,14 @@ impl Campaign {
         } else {
             AcceptedBugs::NONE
         };
-        Campaign::new(Kind::Faults(Slots(slots)), accepted)
+        let kind = Kind::Faults(slots);
+        Campaign { kind, accepted }
     }
 
     /// Sets the known causes whose failures do not fail the campaign.
     #[must_use]
     pub fn accepting(self, accepted: AcceptedBugs) -> Self {
-        Campaign::new(self.kind, accepted)
+        Campaign { accepted, ..self }
     }
 
     pub fn accepted(&self) -> &AcceptedBugs {
@@ -105,7 +97,7 @@ impl Campaign {
     /// The generator of the seed's fault-injection run; `None` if the campaign runs upgrade paths.
     pub(crate) fn exploration(&self, seed: u64) -> Option<&Exploration> {
         match &self.kind {
-            Kind::Faults(slots) => Some(&slots.of(seed).exploration),
+            Kind::Faults(slots) => Some(&slot_of(slots, seed).exploration),
             Kind::Upgrades(_) => None,
         }
     }
@@ -149,14 +141,15 @@ impl Campaign {
             bug_overrides,
             releases,
         };
-        Ok(Campaign::new(Kind::Upgrades(upgrades), AcceptedBugs::NONE))
+        let (kind, accepted) = (Kind::Upgrades(upgrades), AcceptedBugs::NONE);
+        Ok(Campaign { kind, accepted })
     }
 
     /// The coverage points that a sufficiently long campaign must reach.
     pub fn coverage_targets(&self) -> BTreeSet<CoveragePoint> {
         match &self.kind {
             Kind::Faults(slots) => {
-                let targets = slots.of(0).exploration.coverage_goals();
+                let targets = slots[0].exploration.coverage_goals();
                 targets.into_iter().map(CoveragePoint::from).collect()
             }
             Kind::Upgrades(_) => BTreeSet::new(),
@@ -166,7 +159,7 @@ impl Campaign {
     /// The release-specific behaviors (rules) that [`Self::run_seed`] can vary to test whether they affect a run.
     pub fn rules(&self) -> Vec<ActiveRule> {
         match &self.kind {
-            Kind::Faults(slots) => slots.of(0).exploration.active_rules(),
+            Kind::Faults(slots) => slots[0].exploration.active_rules(),
             Kind::Upgrades(_) => Vec::new(),
         }
     }
@@ -174,7 +167,7 @@ impl Campaign {
     /// Runs a seed and attributes its failures to known causes. Each of `rules` counts as covered if varying it changes the run.
     pub fn run_seed(&self, seed: u64, rules: &[ActiveRule]) -> SeedResult {
         match &self.kind {
-            Kind::Faults(slots) => self.fault_result(slots.of(seed), seed, rules),
+            Kind::Faults(slots) => self.fault_result(slot_of(slots, seed), seed, rules),
             Kind::Upgrades(paths) => paths.result(seed, &self.accepted),
         }
     }
@@ -215,7 +208,7 @@ impl Campaign {
     /// Runs a seed and returns the hash of the run, without attributing failures to known bugs.
     pub(crate) fn run_and_hash(&self, seed: u64) -> u64 {
         match &self.kind {
-            Kind::Faults(slots) => slots.of(seed).exploration.run_seed(seed).hash,
+            Kind::Faults(slots) => slot_of(slots, seed).exploration.run_seed(seed).hash,
             Kind::Upgrades(paths) => paths.verdict(seed, &self.accepted).hash,
         }
     }
@@ -242,7 +235,7 @@ impl Campaign {
         let Kind::Faults(slots) = &self.kind else {
             return self.shrink_path((seed, None), 0, &|| true);
         };
-        let Slot { label, exploration } = slots.of(seed);
+        let Slot { label, exploration } = slot_of(slots, seed);
         let outcome = exploration.run_seed(seed);
         let mut description = format!("seed {seed}: {label}{}\n", outcome.drawn);
         let recovery = outcome

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 /// The lines in which the patched builds differ from the baseline.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChangedLines {
     /// Number of seeds in which execution was measured.
     pub seeds: u64,
@@ -20,7 +19,6 @@ pub struct ChangedLines {
 
 /// One changed line, or all changes of a method that has no line numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChangedLine {
     /// The position of the build among the patched ones, from 0.
     pub build: usize,

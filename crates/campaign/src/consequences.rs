@@ -56,26 +56,23 @@ impl Summary {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use crate::result::{SeedResult, ViolationRecord};
+    use crate::tests::summary_of;
 
     /// Returns the first and the worst invariant of each group. Each element of `seeds` lists the violations of one seed.
     fn groups(seeds: &[&[&str]]) -> Vec<[String; 2]> {
-        let mut summary = Summary::default();
-        for (seed, ids) in (1..).zip(seeds) {
+        let summary = summary_of((1..).zip(seeds).map(|(seed, ids)| {
             let violations = (1..).zip(*ids).map(|(at_us, id)| ViolationRecord {
                 id: (*id).to_owned(),
                 at_us,
                 ..ViolationRecord::default()
             });
-            summary
-                .merge(Summary::of(&SeedResult {
-                    seed,
-                    violations: violations.collect(),
-                    ..SeedResult::default()
-                }))
-                .unwrap();
-        }
+            SeedResult {
+                seed,
+                violations: violations.collect(),
+                ..SeedResult::default()
+            }
+        }));
         summary
             .groups()
             .iter()

@@ -20,7 +20,6 @@ const WRITE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The files that a [`Ledger`] keeps.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct LedgerFiles {
     /// The directory of the resume file, and the key of this campaign in that file.
     pub resume: Option<(PathBuf, String)>,

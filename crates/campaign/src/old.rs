@@ -77,21 +77,17 @@ pub(crate) fn add_missing_results(summary: &mut Summary, options: &Value) {
 
 #[cfg(test)]
 mod tests {
-    use crate::{SeedResult, Summary};
+    use crate::SeedResult;
+    use crate::tests::summary_of;
 
     #[test]
     fn a_shard_without_results_counts_no_seed_with_an_accepted_bug_as_passed() {
         let derive = |accepted: &[&[&str]]| {
-            let mut summary = Summary::default();
-            for (seed, names) in (1..).zip(accepted) {
-                let excused = crate::result::to_strings(names.iter().copied());
-                let result = SeedResult {
-                    seed,
-                    excused,
-                    ..SeedResult::default()
-                };
-                summary.merge(Summary::of(&result)).unwrap();
-            }
+            let mut summary = summary_of((1..).zip(accepted).map(|(seed, names)| SeedResult {
+                seed,
+                excused: crate::result::to_strings(names.iter().copied()),
+                ..SeedResult::default()
+            }));
             let exact = std::mem::take(&mut summary.results).known_bug;
             super::add_missing_results(&mut summary, &serde_json::Value::Null);
             assert_eq!(summary.results.total(), summary.seed_count());

@@ -71,20 +71,8 @@ pub(super) fn parse_recipe(text: &str) -> Result<Recipe, String> {
         files::format_version::check(version)
             .map_err(|newer| file.error_at(&file.entries["version"], &newer.to_string()))?;
     }
-    for (old, new) in ALIASES {
-        if let Some(value) = file.entries.remove(old)
-            && let Some(other) = file.entries.insert(new.to_owned(), value)
-        {
-            return Err(file.duplicate_error(&other, old, new));
-        }
-    }
-    for (old, new) in FAULT_ALIASES {
-        if let Some(value) = file.faults.remove(old)
-            && let Some(other) = file.faults.insert(new.to_owned(), value)
-        {
-            return Err(file.duplicate_error(&other, old, new));
-        }
-    }
+    rename_keys(text, &mut file.entries, &ALIASES)?;
+    rename_keys(text, &mut file.faults, &FAULT_ALIASES)?;
     file.check_keys()?;
     let recipe = Recipe {
         voters: file.required(
@@ -114,6 +102,20 @@ pub(super) fn parse_recipe(text: &str) -> Result<Recipe, String> {
     };
     recipe.check().map_err(|error| file.recipe_error(&error))?;
     Ok(recipe)
+}
+
+fn rename_keys(text: &str, entries: &mut Entries, aliases: &[(&str, &str)]) -> Result<(), String> {
+    for &(old, new) in aliases {
+        if let Some(value) = entries.remove(old)
+            && let Some(other) = entries.insert(new.to_owned(), value)
+        {
+            let line = line_of(text, other.span().start);
+            return Err(format!(
+                "line {line}: `{old}` is an earlier name of `{new}`; remove one of them"
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn numbers(value: &Value) -> Option<Vec<u64>> {
@@ -206,11 +208,6 @@ impl ProfileFile<'_> {
             Ok((fault.clone(), weight))
         });
         weights.collect()
-    }
-
-    fn duplicate_error(&self, value: &Spanned<Value>, old: &str, new: &str) -> String {
-        let message = format!("`{old}` is an earlier name of `{new}`; remove one of them");
-        self.error_at(value, &message)
     }
 
     fn value_error(&self, key: &str, value: &Spanned<Value>, expected: &str) -> String {

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
+use determinism::Time;
 use engine::judge::{Acceptance, FailureKey, Judgement, RunKind, RunResult, Status};
 use invariants::outputs::Outputs;
 use invariants::{LoggedFault, Violation};
 use node::ExitReason;
+use releases::ActiveRule;
 use search::Failure;
 use search::explore::CoverageEvent;
 use serde::{Deserialize, Serialize};
@@ -323,6 +325,16 @@ impl ViolationRecord {
         }
     }
 
+    /// What happened, with its time and its node.
+    pub fn event(&self) -> String {
+        let node = self.node.map_or_default(|node| format!(" on node {node}"));
+        format!(
+            "After {}{node}: {}",
+            Time::from_micros(self.at_us),
+            self.what
+        )
+    }
+
     /// The key of the violation in the JSON objects `shared` and `fixed`, such as `EXIT-1 process-exits EndlessLoop`.
     pub(crate) fn label(&self) -> String {
         let exit = self.exit.as_ref().map(|exit| format!(" {exit}"));
@@ -348,19 +360,13 @@ impl ViolationRecord {
 
 impl fmt::Display for ViolationRecord {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let node = self.node.map(|node| format!(" on node {node}"));
+        let node = self.node.map_or_default(|node| format!(" on node {node}"));
         let verb = if self.is_logged_fault() {
             ""
         } else {
             " violated"
         };
-        write!(
-            f,
-            "{}{verb}{}: {}",
-            self.id,
-            node.unwrap_or_default(),
-            self.what
-        )
+        write!(f, "{}{verb}{node}: {}", self.id, self.what)
     }
 }
 
@@ -390,6 +396,12 @@ impl From<CoverageEvent> for CoveragePoint {
             kind: kind.to_owned(),
             what,
         }
+    }
+}
+
+impl From<&ActiveRule> for CoveragePoint {
+    fn from(rule: &ActiveRule) -> Self {
+        CoverageEvent::from(*rule).into()
     }
 }
 

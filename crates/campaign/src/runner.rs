@@ -3,7 +3,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use releases::ActiveRule;
-use search::explore::CoverageEvent;
 use serde::Serialize;
 use terminal::Diagnosis;
 
@@ -82,6 +81,12 @@ impl Runner {
             .is_some_and(|deadline| Instant::now() + reserved >= deadline)
     }
 
+    /// When the next of `count` tasks must end, if they share the remaining time equally.
+    pub fn next_deadline(&self, count: usize) -> Option<Instant> {
+        let now = Instant::now();
+        Some(now + self.deadline?.saturating_duration_since(now) / count as u32)
+    }
+
     /// Runs the seeds. `observe` receives each result in seed order, with the summary of all earlier seeds.
     ///
     /// # Panics
@@ -119,8 +124,7 @@ impl Runner {
         observe: &mut dyn FnMut(&SeedResult, &Summary),
     ) -> StopReason {
         let mut uncovered_rules = self.rules.clone();
-        uncovered_rules
-            .retain(|rule| summary.coverage.times(&CoverageEvent::from(*rule).into()) == 0);
+        uncovered_rules.retain(|rule| summary.coverage.times(&rule.into()) == 0);
         let mut is_saturated = false;
         let on_result = |result: SeedResult| {
             observe(&result, summary);

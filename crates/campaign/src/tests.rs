@@ -1,5 +1,13 @@
 use crate::{CoveragePoint, Overlap, SeedResult, Summary};
 
+pub(crate) fn summary_of(results: impl IntoIterator<Item = SeedResult>) -> Summary {
+    let mut summary = Summary::default();
+    for result in results {
+        summary.merge(Summary::of(&result)).unwrap();
+    }
+    summary
+}
+
 #[test]
 fn coverage_is_saturated_when_the_second_half_of_the_seeds_adds_no_point() {
     let mut summary = Summary::default();

@@ -2,14 +2,14 @@
 
 use std::io;
 
-use engine::describe::shell;
+use engine::describe::{escape_unprintable, shell};
 use jvm::Jars;
 use releases::Release;
 use serde::Serialize;
 use terminal::{Console, Diagnosis};
 use viewer::summary::Block;
 
-use crate::jars_args::{self, JvmGuard, PREFIX};
+use crate::jars_args::{self, PREFIX};
 
 /// Parses `jars:DIR`, the name of a release, or the path of a rule-set file (a release with user-defined behaviour).
 pub(crate) fn parse_release(text: &str) -> Result<Release, String> {
@@ -37,21 +37,24 @@ pub(crate) fn overrides_on_jars_error() -> Diagnosis {
 /// The releases of a command that run real Kafka jars. Dropping this stops their JVMs.
 pub(crate) struct Builds {
     releases: Vec<Release>,
-    jvm_guard: JvmGuard,
+}
+
+impl Drop for Builds {
+    fn drop(&mut self) {
+        self.jars().for_each(Jars::shut_down);
+    }
 }
 
 impl Builds {
     /// Collects the releases that run real jars, and ignores the modelled ones.
     pub(crate) fn new(releases: impl IntoIterator<Item = Release>) -> Self {
-        let releases: Vec<_> = releases
-            .into_iter()
-            .filter(|release| release.runs_on_jars())
-            .collect();
-        let jvm_guard = JvmGuard::new(releases.iter().copied());
-        Builds {
-            releases,
-            jvm_guard,
-        }
+        let mut releases = Vec::from_iter(releases);
+        releases.retain(|release| release.runs_on_jars());
+        Builds { releases }
+    }
+
+    fn jars(&self) -> impl Iterator<Item = &'static Jars> {
+        self.releases.iter().copied().filter_map(Jars::for_release)
     }
 
     /// Rebinds the releases so that equal class paths share one release name, and different class paths get different names.
@@ -111,7 +114,14 @@ impl Builds {
 
     /// Prints the warnings about each build on standard error.
     pub(crate) fn print_notes(&self, console: &mut Console) -> io::Result<()> {
-        self.jvm_guard.print_notes(console)
+        for jars in self.jars() {
+            let path = jars.path().to_string_lossy();
+            for note in jars.notes() {
+                let (path, note) = (escape_unprintable(&path), escape_unprintable(&note));
+                writeln!(console.err, "note: {path}: {note}")?;
+            }
+        }
+        Ok(())
     }
 
     /// Prints the checks and faults that do not apply to real nodes.

@@ -4,11 +4,11 @@ use std::io::Write as _;
 use std::path::Path;
 
 use clap::Args;
-use engine::describe::{escape_unprintable, shell};
+use engine::describe::shell;
 use invariants::Skip;
 use jvm::Jars;
 use releases::Release;
-use terminal::{Console, Diagnosis};
+use terminal::Diagnosis;
 
 /// Marks a class path where an option expects a release name, as in `jars:kafka/libs`.
 pub(crate) const PREFIX: &str = "jars:";
@@ -60,37 +60,6 @@ pub(crate) fn binding_flags(releases: &[Release]) -> String {
     bindings
         .flat_map(|binding| [" --jars ".to_owned(), shell::path(binding)])
         .collect()
-}
-
-/// The jars that a command uses. Their JVMs are killed when this is dropped.
-pub(crate) struct JvmGuard(Vec<&'static Jars>);
-
-impl JvmGuard {
-    pub(crate) fn new(releases: impl IntoIterator<Item = Release>) -> Self {
-        JvmGuard(releases.into_iter().filter_map(Jars::for_release).collect())
-    }
-
-    /// Prints the warnings about each build on standard error.
-    pub(crate) fn print_notes(&self, console: &mut Console) -> std::io::Result<()> {
-        for jars in &self.0 {
-            let path = jars.path().to_string_lossy();
-            for note in jars.notes() {
-                writeln!(
-                    console.err,
-                    "note: {}: {}",
-                    escape_unprintable(&path),
-                    escape_unprintable(&note)
-                )?;
-            }
-        }
-        Ok(())
-    }
-}
-
-impl Drop for JvmGuard {
-    fn drop(&mut self) {
-        self.0.iter().for_each(|jars| jars.shut_down());
-    }
 }
 
 /// The warnings that the runs so far have produced about these jars.

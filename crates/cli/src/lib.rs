@@ -14,8 +14,9 @@ mod builds;
 pub mod cli;
 pub mod command;
 mod command_line;
-mod defaulted_args;
+
 pub mod drive;
+mod given_args;
 mod help;
 pub mod jars_args;
 pub mod log_args;

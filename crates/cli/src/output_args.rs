@@ -1,7 +1,9 @@
 //! The options for printing reports.
 
-use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
+use clap::{Arg, ArgAction, Args};
 use terminal::Detail;
+
+use crate::given_args::GivenArgs;
 
 /// The format of the results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,8 +19,9 @@ pub struct OutputArgs {
     /// Print one JSON document instead of text
     #[arg(long)]
     json: bool,
+    /// Only some commands have `--verbose`, so it is not declared here.
     #[command(flatten)]
-    verbose: Verbose,
+    given: GivenArgs,
 }
 
 impl OutputArgs {
@@ -35,13 +38,13 @@ impl OutputArgs {
     pub(crate) fn merge(&mut self, other: &OutputArgs) {
         self.json |= other.json;
         if other.detail() == Detail::Verbose {
-            self.verbose = other.verbose;
+            self.given = other.given.clone();
         }
     }
 
     /// How much a summary shows.
     pub(crate) fn detail(&self) -> Detail {
-        self.verbose.0
+        Detail::verbose_if(self.given.contains(VERBOSE))
     }
 }
 
@@ -54,29 +57,4 @@ pub(crate) fn verbose_flag() -> Arg {
         .short('v')
         .action(ArgAction::SetTrue)
         .help("Also print what the summary leaves out")
-}
-
-/// The value of `--verbose`. It declares no flag, because only some commands have one.
-#[derive(Clone, Copy, Debug)]
-struct Verbose(Detail);
-
-impl FromArgMatches for Verbose {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let is_set = matches!(matches.try_get_one(VERBOSE), Ok(Some(true)));
-        Ok(Verbose(Detail::verbose_if(is_set)))
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        Self::from_arg_matches(matches).map(|value| *self = value)
-    }
-}
-
-impl Args for Verbose {
-    fn augment_args(command: Command) -> Command {
-        command
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        command
-    }
 }

@@ -79,6 +79,15 @@ impl Variant {
         flags.collect()
     }
 
+    /// The command that runs this variant.
+    pub(crate) fn run_command(&self) -> String {
+        format!(
+            "kraftsim run{} {}",
+            self.flags(),
+            shell::path(&self.source.path)
+        )
+    }
+
     /// Refuses a value that does not fit its line of a scenario.
     pub(crate) fn check_scenario(&self) -> Result<(), Diagnosis> {
         let parsed = scenario::parse(&self.source.text);
@@ -123,12 +132,11 @@ impl VaryArgs {
             .iter()
             .flat_map(|axis| axis.values.iter().flatten());
         let release = values.find(|value| is_rule_file(value) || value.parse::<Release>().is_ok());
-        release
-            .filter(|_| forced.is_some())
-            .map_or(Ok(()), |release| {
-                let message = format!("--kafka would replace the release {release} of --vary");
-                Err(Diagnosis::new(message).advice("leave out --kafka"))
-            })
+        if let (Some(release), Some(_)) = (release, forced) {
+            let message = format!("--kafka would replace the release {release} of --vary");
+            return Err(Diagnosis::new(message).advice("leave out --kafka"));
+        }
+        Ok(())
     }
 
     /// Refuses the options that are given, because they are for one combination.

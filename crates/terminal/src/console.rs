@@ -40,6 +40,12 @@ impl<'a> Console<'a> {
         self.out.write_all(layout.summary(summary).as_bytes())
     }
 
+    /// Prints a summary to standard error, for a command whose standard output has other content.
+    pub fn print_aside(&mut self, summary: &Summary, detail: Detail) -> io::Result<()> {
+        let layout = Layout::new(Style::Plain).with_detail(detail);
+        self.err.write_all(layout.summary(summary).as_bytes())
+    }
+
     /// Prints blocks that have no headline, such as a listing.
     pub fn print_blocks(&mut self, blocks: &[Block]) -> io::Result<()> {
         let text = Layout::new(self.style).blocks(blocks);

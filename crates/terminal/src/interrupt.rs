@@ -1,5 +1,6 @@
 //! Handles Ctrl-C and shows progress bars for long commands.
 
+use std::borrow::Cow;
 use std::io::IsTerminal as _;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -36,7 +37,7 @@ pub fn progress_bar(count: u64, template: &str) -> ProgressBar {
 }
 
 /// Shows `activity` and the elapsed time while `work` runs.
-pub fn with_progress<R>(activity: &'static str, work: impl FnOnce() -> R) -> R {
+pub fn with_progress<R>(activity: impl Into<Cow<'static, str>>, work: impl FnOnce() -> R) -> R {
     let _bar = progress_bar(0, "{msg}, {elapsed}").with_message(activity);
     work()
 }

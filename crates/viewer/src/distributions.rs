@@ -13,7 +13,6 @@ const FAILED_WIDTH: usize = 56;
 
 /// The measurements of one scenario. All text is plain, and must hold no secrets.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct DistributionTable {
     pub title: String,
     /// The heading of each of a row's cells.
@@ -24,40 +23,24 @@ pub struct DistributionTable {
 
 /// One measurement: its figures, and its histogram.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct DistributionRow {
     pub label: String,
     pub cells: Vec<String>,
-    bins: Vec<Bin>,
-    failed: u64,
+    /// They are adjacent and equally wide.
+    pub bins: Vec<Bin>,
+    /// The number of measurements without a value.
+    pub failed: u64,
 }
 
-/// A bar of a histogram.
+/// A bar of a histogram: `count` values lie between `low` and `high`, inclusive.
 #[derive(Clone, Debug)]
 pub struct Bin {
-    low: String,
-    high: String,
-    count: u64,
-}
-
-impl Bin {
-    /// `count` values lie between `low` and `high`, inclusive.
-    pub fn new(low: String, high: String, count: u64) -> Self {
-        Bin { low, high, count }
-    }
+    pub low: String,
+    pub high: String,
+    pub count: u64,
 }
 
 impl DistributionRow {
-    /// `bins` are adjacent and equally wide. `failed` is the number of measurements without a value.
-    pub fn new(label: String, cells: Vec<String>, bins: Vec<Bin>, failed: u64) -> Self {
-        DistributionRow {
-            label,
-            cells,
-            bins,
-            failed,
-        }
-    }
-
     fn write_histogram(&self, out: &mut impl Write) -> io::Result<()> {
         let counts = self.bins.iter().map(|bin| bin.count);
         let tallest = counts.fold(self.failed, u64::max).max(1);
@@ -104,21 +87,6 @@ impl DistributionRow {
 }
 
 impl DistributionTable {
-    /// Each row needs one cell for each heading. `notes` are shown below the table.
-    pub fn new(
-        title: String,
-        headings: &'static [&'static str],
-        rows: Vec<DistributionRow>,
-        notes: Vec<String>,
-    ) -> Self {
-        DistributionTable {
-            title,
-            headings,
-            rows,
-            notes,
-        }
-    }
-
     fn write_html(&self, out: &mut impl Write, is_open: bool) -> io::Result<()> {
         write!(
             out,
@@ -170,9 +138,23 @@ mod tests {
     #[test]
     fn text_is_escaped_and_a_single_outlier_has_a_bar() {
         let text = || "<b>".to_owned();
-        let bins = [1_000_000, 0, 1].map(|count| Bin::new(text(), text(), count));
-        let row = DistributionRow::new(text(), vec![text()], bins.into(), 1);
-        let table = DistributionTable::new(text(), &["<b>"], vec![row], vec![text()]);
+        let bins = [1_000_000, 0, 1].map(|count| Bin {
+            low: text(),
+            high: text(),
+            count,
+        });
+        let row = DistributionRow {
+            label: text(),
+            cells: vec![text()],
+            bins: bins.into(),
+            failed: 1,
+        };
+        let table = DistributionTable {
+            title: text(),
+            headings: &["<b>"],
+            rows: vec![row],
+            notes: vec![text()],
+        };
         let mut html = Vec::new();
         write_html(&mut html, &[table]).expect("memory is writable");
         let html = String::from_utf8_lossy(&html);

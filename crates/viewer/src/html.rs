@@ -5,23 +5,18 @@ use std::fmt::{self, Write};
 use crate::summary::{Block, GLUE, Summary, Table, Tone};
 use determinism::escape_unprintable;
 
-use crate::ResultSection;
-
-impl fmt::Display for ResultSection {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let class = class(Some(self.summary.tone));
-        let only_run = if self.is_of_only_run {
-            " data-only-run"
-        } else {
-            ""
-        };
+/// The element `#result`.
+pub(crate) fn result_section(summary: &Summary, is_of_only_run: bool) -> impl fmt::Display {
+    fmt::from_fn(move |out| {
+        let class = class(Some(summary.tone));
+        let only_run = if is_of_only_run { " data-only-run" } else { "" };
         write!(
-            f,
+            out,
             r#"<section id="result"{class} aria-label="Result"{only_run}>"#
         )?;
-        write_summary(f, &self.summary, 1)?;
-        f.write_str("</section>")
-    }
+        write_summary(out, summary, 1)?;
+        out.write_str("</section>")
+    })
 }
 
 fn write_summary(out: &mut impl Write, summary: &Summary, level: usize) -> fmt::Result {
@@ -161,7 +156,9 @@ mod tests {
     #[test]
     fn every_text_is_escaped() {
         let name = "<b>&";
-        let summary = Summary::new(Tone::Bad, name, name).opening(0).with_all([
+        let mut summary = Summary::new(Tone::Bad, name, name);
+        summary.run = Some(0);
+        summary.extend([
             Block::text(format!("`{name}` and ` {name}")),
             Block::step(name, name),
             Block::command(name, name),
@@ -170,7 +167,7 @@ mod tests {
             Table::new([name], [[Cell::from(name).opening(0)]]).into(),
             Summary::new(Tone::Warning, name, name).into(),
         ]);
-        let html = ResultSection::from(summary).to_string();
+        let html = result_section(&summary, false).to_string();
         assert!(!html.contains(name), "{html}");
         assert_eq!(html.matches("&lt;b>&amp;").count(), 16, "{html}");
     }

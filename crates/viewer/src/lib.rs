@@ -25,7 +25,7 @@ mod recording;
 mod redact;
 mod report;
 mod request;
-mod result_section;
+
 mod saved;
 pub mod summary;
 
@@ -45,7 +45,7 @@ use recording::ReportRun;
 use releases::{KNOWN_BUGS, Release};
 pub use report::Report;
 pub use request::handle_request;
-pub use result_section::ResultSection;
+
 pub use saved::with_options;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -164,8 +164,9 @@ fn write_page<W: Write>(
         match placeholder {
             "/*STYLE*/" => out.write_all(STYLE.as_bytes())?,
             "/*RESULT*/" => {
-                if let Some(verdict) = report.verdict {
-                    write!(out, "{verdict}")?;
+                if let Some(summary) = report.summary {
+                    let section = html::result_section(summary, report.is_of_only_run);
+                    write!(out, "{section}")?;
                 }
             }
             "/*TIMES*/" => distributions::write_html(out, report.distributions)?,
@@ -223,9 +224,9 @@ mod tests {
     fn a_playground_is_not_a_report() {
         let (mut playground, mut report) = (Vec::new(), Vec::new());
         write_playground(&mut playground, &[]).expect("memory can be written");
-        let verdict = ResultSection::from(crate::summary::Summary::section(""));
+        let verdict = crate::summary::Summary::section("");
         let with_verdict = Report {
-            verdict: Some(&verdict),
+            summary: Some(&verdict),
             ..Report::default()
         };
         with_verdict

@@ -20,6 +20,7 @@ use crate::budget::Budget;
 use crate::embedded::{Embedding, Omission};
 use crate::events::EventEncoder;
 use crate::saved::{Download, DownloadError};
+use crate::summary::Tone;
 use crate::{MappedSlice, Report};
 
 /// A finished run of a scenario.
@@ -41,10 +42,10 @@ impl<'a> Recording<'a> {
     /// Attaches the report's settings and size limits. The limits are divided among the `run_count` runs that load files.
     pub(crate) fn to_report_run(self, report: &Report<'_>, run_count: usize) -> ReportRun<'a> {
         // The scenario of a rehearsal expects nothing, so only its command can say that it failed.
-        let command_failed = report.verdict.is_some_and(|verdict| {
-            verdict.summary.tone == crate::summary::Tone::Bad
-                && (verdict.is_of_only_run || !self.loaded.is_empty())
-        });
+        let command_failed = report
+            .summary
+            .is_some_and(|summary| summary.tone == Tone::Bad)
+            && (report.is_of_only_run || !self.loaded.is_empty());
         let judgement = self.judgement();
         let output_matches = self.outcome.mismatches.is_empty() || !self.scenario.has_transcript();
         ReportRun {
@@ -55,9 +56,6 @@ impl<'a> Recording<'a> {
             budget: (!self.loaded.is_empty()).then(|| Budget::shared_by(run_count)),
         }
     }
-}
-
-impl Recording<'_> {
     /// The verdict with the causes of its violations. Output is compared only if the scenario has a transcript.
     fn judgement(self) -> Judgement {
         let mut judgement = self.outcome.judgement.clone();

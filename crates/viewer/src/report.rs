@@ -1,11 +1,13 @@
-use crate::{DistributionTable, Embedding, Grid, ResultSection};
+use crate::summary::Summary;
+use crate::{DistributionTable, Embedding, Grid};
 
 /// The content and options of an HTML report that apply to all of its runs.
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct Report<'a> {
     /// The verdict at the top of the report. If it is set, the individual runs show no verdict.
-    pub verdict: Option<&'a ResultSection>,
+    pub summary: Option<&'a Summary>,
+    /// Whether `summary` is about the report's only run, which is then not presented as one example of many.
+    pub is_of_only_run: bool,
     pub grids: &'a [Grid],
     pub distributions: &'a [DistributionTable],
     /// The command line that generated the runs; `None` if they come from scenario files.

@@ -9,7 +9,7 @@ fn allocations_per_event_are_bounded() {
     let bug_overrides = || BugOverrides::default().without_known_bugs(&releases);
     let from_profile = |profile| Exploration::new(profile, &releases, bug_overrides()).unwrap();
     let with_clients = Exploration::from_recipe(
-        cli::command::explore::bundled_recipe("chaos3"),
+        campaign::bundled_recipe("chaos3"),
         &releases,
         bug_overrides(),
     )

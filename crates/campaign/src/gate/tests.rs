@@ -7,6 +7,7 @@ use super::tally::tally;
 use super::verdicts::apply_verdicts;
 use crate::build_run::remove_accepted_signatures;
 use crate::result::BuildRun;
+use crate::tests::summary_of;
 use crate::{Change, SeedResult, Summary, ViolationRecord};
 
 /// Counts the campaigns, out of 1,000 with 200 seeds each, that classify a failure as introduced. The failure rates are per
@@ -100,6 +101,16 @@ fn run(signatures: &str) -> BuildRun {
     }
 }
 
+/// The result of a seed with these violations on the patched build and on the baseline.
+fn compared(seed: u64, patched: &str, baseline: &str) -> SeedResult {
+    SeedResult {
+        seed,
+        violations: run(patched).violations,
+        baseline: Some(run(baseline)),
+        ..SeedResult::default()
+    }
+}
+
 #[test]
 fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
     let mut summary = Summary::default();
@@ -107,12 +118,7 @@ fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
         .into_iter()
         .zip(1..)
     {
-        let result = SeedResult {
-            seed,
-            violations: run(patched).violations,
-            baseline: Some(run(other)),
-            ..SeedResult::default()
-        };
+        let result = compared(seed, patched, other);
         let stored = serde_json::to_string(&Summary::of(&result)).unwrap();
         summary
             .merge(serde_json::from_str(&stored).unwrap())
@@ -135,15 +141,11 @@ fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
 
 #[test]
 fn a_likely_known_cause_rules_out_a_regression_only_with_evidence() {
-    let mut violations = run("abc").violations;
-    for violation in &mut violations[1..] {
+    let mut result = compared(0, "abc", "");
+    for violation in &mut result.violations[1..] {
         violation.likely_causes = vec!["MISSING-EPOCHS".to_owned()];
     }
-    let result = SeedResult {
-        violations,
-        baseline: Some(run("")),
-        ..SeedResult::default()
-    };
+
     let [_, mut known, mut inherited] = tally([result].iter()).try_into().unwrap();
     assert!(!known.is_possible_regression());
     assert!(inherited.is_possible_regression());
@@ -167,23 +169,15 @@ fn accepting_a_signature_keeps_other_violations() {
 
 #[test]
 fn a_rare_failure_with_a_confirmed_cause_is_no_possible_regression() {
-    let mut violations = run("a").violations;
-    violations[0].known_bugs = vec!["RECORD-AFTER-CHECKPOINT".to_owned()];
-    violations[0].likely_causes = violations[0].known_bugs.clone();
-    let mut results = vec![SeedResult {
-        violations,
-        baseline: Some(run("")),
-        ..SeedResult::default()
-    }];
+    let mut results = vec![compared(0, "a", "")];
+    let violation = &mut results[0].violations[0];
+    violation.known_bugs = vec!["RECORD-AFTER-CHECKPOINT".to_owned()];
+    violation.likely_causes = violation.known_bugs.clone();
     let [mut known] = tally(results.iter()).try_into().unwrap();
     known.search.failed = 2;
     assert!(!known.is_possible_regression());
 
-    results.push(SeedResult {
-        seed: 1,
-        violations: run("a").violations,
-        ..results[0].clone()
-    });
+    results.push(compared(1, "a", ""));
     let [with_unnamed_seed] = tally(results.iter()).try_into().unwrap();
     assert!(with_unnamed_seed.is_possible_regression());
 }
@@ -234,16 +228,7 @@ fn a_logged_fault_is_a_warning_unless_it_is_introduced() {
 
 #[test]
 fn a_failure_after_an_introduced_one_keeps_its_own_seed_and_group() {
-    let mut summary = Summary::default();
-    for (patched, seed) in ["a", "ab"].into_iter().zip(1..) {
-        let result = SeedResult {
-            seed,
-            violations: run(patched).violations,
-            baseline: Some(run("")),
-            ..SeedResult::default()
-        };
-        summary.merge(Summary::of(&result)).unwrap();
-    }
+    let mut summary = summary_of([compared(1, "a", ""), compared(2, "ab", "")]);
     let mut failures = tally(summary.pending.iter());
     (failures[0].result, failures[1].result) = (Change::Introduced, Change::Consequence);
     summary.resolve_pending(|result| apply_verdicts(&failures, result));

@@ -9,6 +9,7 @@ use super::sample::is_sampled;
 use super::verdicts::{Builds, Comparison, Failures};
 use crate::jobs::Jobs;
 use crate::result::BuildRun;
+use crate::tests::summary_of;
 use crate::{Change, ComparedFailure, SeedResult, Summary, ViolationRecord};
 
 /// Each array is `[patched, baseline]`.
@@ -108,10 +109,7 @@ impl Scripted {
     }
 
     fn compare(&self, deadline: Option<Instant>) -> Summary {
-        let mut summary = Summary::default();
-        for seed in 0..self.seeds.len() as u64 {
-            summary.merge(Summary::of(&self.result(seed))).unwrap();
-        }
+        let mut summary = summary_of((0..self.seeds.len() as u64).map(|seed| self.result(seed)));
         let jobs = Jobs::without_interrupt_handler(Some(1)).unwrap();
         Comparison::new(self, &jobs, deadline).conclude(&mut summary);
         summary

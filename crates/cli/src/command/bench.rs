@@ -5,7 +5,7 @@ pub(crate) mod process;
 
 use campaign::{Campaign, ProfileKind, bundled_recipe};
 use clap::Args;
-use clap::builder::{PossibleValuesParser, TypedValueParser as _};
+use clap::builder::PossibleValuesParser;
 use determinism::{Digest, Time};
 use engine::describe::counted;
 use releases::Release;
@@ -15,6 +15,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 use upgrade::{Brokers, Generator};
 use viewer::summary::{Block, Summary, Tone};
 
+use crate::given_args::one_of;
 use crate::output_args::{OutputArgs, OutputFormat};
 
 /// Arguments of `kraftsim bench`.
@@ -25,7 +26,7 @@ use crate::output_args::{OutputArgs, OutputFormat};
 )]
 pub struct BenchArgs {
     /// The workloads to run; all by default
-    #[arg(value_name = "WORKLOAD", value_parser = workload_parser())]
+    #[arg(value_name = "WORKLOAD", value_parser = one_of(&BENCHMARKS.map(|(benchmark, _)| benchmark), Benchmark::name))]
     pub workloads: Vec<Benchmark>,
     /// Number of runs per workload, with the seeds 1 to N
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
@@ -140,16 +141,6 @@ fn all_profiles_campaign() -> Campaign {
     Campaign::from_profiles(profiles.collect(), false)
 }
 
-fn workload_parser() -> impl clap::builder::TypedValueParser<Value = Benchmark> {
-    let values = BENCHMARKS.map(|(benchmark, _)| benchmark.name());
-    PossibleValuesParser::new(values).map(|name| {
-        let entry = BENCHMARKS
-            .iter()
-            .find(|(benchmark, _)| benchmark.name() == name);
-        entry.expect("the possible values are workloads").0
-    })
-}
-
 #[derive(Serialize)]
 struct Measurement {
     workload: &'static str,
@@ -172,11 +163,7 @@ struct Measurement {
 /// Runs the command.
 pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError> {
     if let Some(file) = &args.library {
-        return Ok(if growth::run_like_library(file)? {
-            Exit::Success
-        } else {
-            Exit::Failed
-        });
+        return Ok(Exit::failed_if((!growth::run_like_library(file)?).into()));
     }
     if let Some(names) = &args.growth {
         let rows = growth::measure(names).map_err(|error| Diagnosis::new(error.to_string()))?;

@@ -11,7 +11,7 @@ use files::json::Secrets;
 use files::new_folder::{Access, check_new_file, discard_partial_file, write_error};
 use rehearse::input::collect::{Checksums, Collector, Masking, Report};
 use terminal::diagnosis::MAX_LISTED;
-use terminal::{CommandError, Console, Diagnosis, Exit, Interrupt, Layout, Style};
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit, Interrupt};
 use viewer::summary::{Block, Summary, Tone, whole};
 
 /// The number of partition folders to read between two progress lines. A progress bar needs a TTY, which `kubectl exec` may lack.
@@ -99,8 +99,7 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
         collector.write(console.out, &mut progress)?
     };
     // Standard output may be the archive.
-    let text = Layout::new(Style::Plain).summary(&summary(&report));
-    console.err.write_all(text.as_bytes())?;
+    console.print_aside(&summary(&report), Detail::Brief)?;
     Ok(Exit::Success)
 }
 

@@ -9,7 +9,7 @@ use engine::judge::{Batch, Exits, Judgement, Policy, stop_warnings};
 use itertools::join;
 use releases::Release;
 use terminal::diagnosis::MAX_LISTED;
-use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 use viewer::summary::{Block, Summary};
 
 use crate::accept::AcceptArgs;
@@ -62,8 +62,7 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
         exit = exit_status(&Batch::from(judgement.kind()));
         // A schedule that was not understood must not look like a success.
         if error_count == 0 || judgement.first_failure().is_some() {
-            let text = Layout::new(Style::Plain).summary(&summary(&judgement, args.kafka));
-            write!(console.err, "{text}")?;
+            console.print_aside(&summary(&judgement, args.kafka), Detail::Brief)?;
         }
     }
     if error_count == 0 {

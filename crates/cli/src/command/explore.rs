@@ -37,11 +37,11 @@ mod verdict;
 
 pub(crate) use build_campaign::exploration_for_profile;
 use campaign::coverage::CoverageFile;
-use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
-pub use campaign::{ProfileKind, bundled_recipe};
+use campaign::{Campaign, CoveragePoint, Ledger, LedgerFiles, ProfileKind, Runner, Seeds};
+
 use files::new_folder::{check_different, check_folder};
 use itertools::join;
-use search::explore::{CoverageEvent, Profile};
+use search::explore::Profile;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub use self::arguments::ExploreArgs;
@@ -54,7 +54,7 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
         Diagnosis::new(format!("{option} is for --profile quorum"))
             .advice("the other profiles have no situations")
     };
-    if args.upgrade.sources_and_targets().is_some() && args.profile != ProfileKind::Latest {
+    if args.runs_upgrade_paths() && args.profile != ProfileKind::Latest {
         let message = format!(
             "--from and --to cannot be used with --profile {}",
             args.profile
@@ -116,7 +116,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     check_options_and_output_paths(args)?;
     jars::check(args)?;
     let args = &args.resolve_releases()?;
-    let jvm_guard = crate::jars_args::JvmGuard::new(args.jars().into_iter().chain(args.baseline));
+    let builds = args.builds();
     let time_limit = args.length;
     let mut runner = Runner::new(args.jobs, time_limit)?;
     runner.on_slow_seed = render::warn_slow_seed;
@@ -146,27 +146,21 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     {
         let coverage = CoverageFile::read(path)?;
         runner.rules = campaign.rules();
-        runner
-            .rules
-            .retain(|rule| !coverage.has(&CoverageEvent::from(*rule).into()));
+        runner.rules.retain(|rule| !coverage.has(&rule.into()));
     }
     let mut coverage_goals = campaign.coverage_targets();
-    coverage_goals.extend(
-        runner
-            .rules
-            .iter()
-            .map(|rule| CoverageEvent::from(*rule).into()),
-    );
-    let mut files = LedgerFiles::default();
-    files.resume = args
-        .counting
-        .resume
-        .then(|| (args.failures.clone(), args.resume_key()));
-    files.coverage.clone_from(&args.counting.coverage);
-    files.writes_failures = args.writes_failures();
+    coverage_goals.extend(runner.rules.iter().map(CoveragePoint::from));
+    let files = LedgerFiles {
+        resume: args
+            .counting
+            .resume
+            .then(|| (args.failures.clone(), args.resume_key())),
+        coverage: args.counting.coverage.clone(),
+        writes_failures: args.writes_failures(),
+    };
     let ledger = Ledger::open(files, coverage_goals)?;
     let exit = explore(args, &campaign, &runner, ledger, console);
-    jvm_guard.print_notes(console)?;
+    builds.print_notes(console)?;
     exit
 }
 

@@ -41,8 +41,7 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
     match lookup_result {
         Err(reason) => {
             console.out.flush()?;
-            super::format::refuse(console, "refused", &reason.to_string())?;
-            Ok(Exit::Failed)
+            super::format::refuse(console, "refused", &reason.to_string())
         }
         Ok(()) => Ok(Exit::Success),
     }

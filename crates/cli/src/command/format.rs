@@ -21,7 +21,7 @@ use storage_tool::{
     AlreadyFormatted, FormatError, FormatPlan, FormatRequest, PlannedDirectory, PresetValues,
     QuorumFlag, ValueSource, plan,
 };
-use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 use viewer::summary::{Summary, Tone};
 
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -213,9 +213,13 @@ fn check_ids_used(
 }
 
 /// Prints why kafka-storage refuses a command to standard error.
-pub(super) fn refuse(console: &mut Console, label: &str, reason: &str) -> std::io::Result<()> {
-    let text = Layout::new(Style::Plain).summary(&Summary::new(Tone::Bad, label, reason));
-    console.err.write_all(text.as_bytes())
+pub(super) fn refuse(
+    console: &mut Console,
+    label: &str,
+    reason: &str,
+) -> Result<Exit, CommandError> {
+    console.print_aside(&Summary::new(Tone::Bad, label, reason), Detail::Brief)?;
+    Ok(Exit::Failed)
 }
 
 fn print_refusal(
@@ -223,13 +227,11 @@ fn print_refusal(
     console: &mut Console,
     refusal: &str,
 ) -> Result<Exit, CommandError> {
-    match args.output.format() {
-        OutputFormat::Json => {
-            let release = args.release.kafka.name();
-            files::json::print(console, &json!({ "release": release, "refusal": refusal }))?;
-        }
-        OutputFormat::Text => refuse(console, "not formatted", refusal)?,
+    if args.output.format() == OutputFormat::Text {
+        return refuse(console, "not formatted", refusal);
     }
+    let release = args.release.kafka.name();
+    files::json::print(console, &json!({ "release": release, "refusal": refusal }))?;
     Ok(Exit::Failed)
 }
 

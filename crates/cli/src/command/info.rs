@@ -33,12 +33,8 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
     let config = match read_config(&rules, &args.config)? {
         Ok(config) => config,
         Err(error) => {
-            super::format::refuse(
-                console,
-                &args.config.display().to_string(),
-                &error.to_string(),
-            )?;
-            return Ok(Exit::Failed);
+            let file = args.config.display().to_string();
+            return super::format::refuse(console, &file, &error.to_string());
         }
     };
     let report = info(&config, &mut StdDisk::new())

@@ -13,7 +13,7 @@ use node::Termination;
 use rehearse::input::config_file::read_config;
 use rehearse::input::system_draws::random_uuid;
 use releases::Release;
-use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 use tracing::level_filters::LevelFilter;
 use viewer::summary::{Block, Summary, Tone};
 
@@ -111,10 +111,6 @@ fn serve(
         Summary::new(Tone::Bad, "failed", format!("node {id} exits: {exit}"))
             .with(Block::step("to do", advice))
     };
-    write!(
-        console.err,
-        "{}",
-        Layout::new(Style::Plain).summary(&summary)
-    )?;
+    console.print_aside(&summary, Detail::Brief)?;
     Ok(Exit::failed_if((!is_stopped).into()))
 }

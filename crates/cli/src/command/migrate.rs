@@ -129,7 +129,7 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
             changes,
         }));
     }
-    let run_text = |text: &str| run_scenario(with_text(source, text), &Options::default());
+    let run_text = |text: &str| run_scenario(with_text(source, text), &[], &Options::default());
     let mut loader = Loader::for_scenario(&source.path);
     let mut before = run_text(&if args.reseed {
         with_version_to_reseed(&source.text, &mut |path| loader.load(path))
@@ -224,13 +224,7 @@ impl Migration {
             return Summary::new(Tone::Good, "migrated", whole(name))
                 .with_all(self.changes.clone());
         };
-        let worst = findings::of(run, |_| None)
-            .into_iter()
-            .next()
-            .map(|mut finding| {
-                (finding.summary.blocks).retain(|block| !matches!(block, Block::Details(_)));
-                finding.summary
-            });
+        let worst = findings::worst(run);
         let advice = match (may_depend_on_seed(run), args.reseed) {
             (true, false) => Some("If it depended on its seed, try --reseed."),
             (true, true) => None,

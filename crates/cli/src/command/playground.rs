@@ -39,7 +39,7 @@ pub fn run(args: &PlaygroundArgs, console: &mut Console) -> Result<Exit, Command
     check_new_file(&args.page, "PAGE")?;
     let mut entries = Vec::new();
     for source in scenarios::find(&args.paths)? {
-        match run::run_scenario(source, &Options::default()) {
+        match run::run_scenario(source, &[], &Options::default()) {
             Ok(report) if report.loaded.is_empty() => entries.push(PlaygroundScenario {
                 text: report.source.masked_text(),
                 file: report.source.name,

@@ -12,6 +12,7 @@ use engine::describe::counted;
 use engine::playback::Options;
 use files::json::Secrets;
 use files::limits::MAX_RECORDED_RUN_BYTES;
+use files::loader::Loader;
 use files::scenarios;
 use releases::Release;
 use scenario::secrets::{is_same_output, output_without_secrets};
@@ -24,6 +25,7 @@ use world::TraceOptions;
 use self::trace::{LineMessage, RunTrace, TraceEvent};
 use super::run;
 use super::run::document::{FORMAT_VERSION, Include, document};
+use super::run::insertion::FileLines;
 use super::run::report::{RunReport, with_text};
 use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -95,8 +97,13 @@ pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandErro
         return Err(Diagnosis::new(message).advice(advice).into());
     }
     let run = |options: &Options| {
-        let source = with_text(&source, &source.text);
-        run::run_scenario_with_secrets(source, options, secrets).map(RunTrace::new)
+        let input = (
+            with_text(&source, &source.text),
+            FileLines::default(),
+            &[][..],
+        );
+        let mut loader = Loader::for_scenario(&source.path);
+        run::run_once(input, options, &mut loader, None, secrets).map(RunTrace::new)
     };
     let runs = if let Some(path) = &args.recorded {
         let mut first = read_recording(path)?;

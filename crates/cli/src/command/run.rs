@@ -41,12 +41,11 @@ use self::answer::Answer;
 pub use self::args::RunArgs;
 pub(crate) use self::args::parse_wire;
 pub(crate) use self::execution::{
-    find_causes, run_scenario, run_scenario_with_secrets, run_scenario_without_causes,
-    run_with_loader,
+    find_causes, run_once, run_scenario, run_scenario_without_causes, run_with_loader,
 };
 use self::report::{RunReport, batch_of};
 use super::outcomes;
-use crate::jars_args::{self, JvmGuard};
+use crate::builds::Builds;
 use crate::output::overwrite;
 
 /// Runs the command.
@@ -64,7 +63,7 @@ pub(crate) fn run_sources(
     let _log = args.log.begin();
     let options = options(args)?;
     args.check(sources)?;
-    let jvm_guard = JvmGuard::new(args.jar_releases());
+    let builds = Builds::new(args.jar_releases());
     if args.vary.is_table() {
         return varied::run(args, &options, sources, console);
     }
@@ -92,8 +91,8 @@ pub(crate) fn run_sources(
         catch_interrupt(|| seeds::unused_changes(&reports, args.seeds, bugs))
     });
     let (is_interrupted, unused_rules) = (unused_rules.is_none(), unused_rules.unwrap_or_default());
-    jars_args::check_drivers(args.jar_releases())?;
-    jvm_guard.print_notes(console)?;
+    builds.check()?;
+    builds.print_notes(console)?;
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
     if !reports.iter().any(RunReport::has_failed) {
         outcomes::warn_pedantic_bugs(console, injected)?;
@@ -232,14 +231,11 @@ fn save_html(
         .collect();
     let mut summary = summary.clone();
     summary.blocks.retain(|block| !times.contains(block));
-    let mut verdict = viewer::ResultSection::from(summary);
-    if answer.reports.len() == 1 && args.seeds.is_none() {
-        verdict = verdict.of_only_run();
-    }
     let html_options = html::HtmlOptions {
+        is_of_only_run: answer.reports.len() == 1 && args.seeds.is_none(),
         command_line: command_line.as_deref(),
         secrets: Secrets::shown_if(args.show_secrets),
-        ..html::HtmlOptions::with_verdict(Some(verdict))
+        ..html::HtmlOptions::answering(&summary)
     };
     with_progress("writing the report", || {
         html_options.save(file, answer.reports)

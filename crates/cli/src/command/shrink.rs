@@ -13,20 +13,23 @@ use engine::describe::shell;
 use engine::playback::Options;
 use files::json::Secrets;
 use files::new_folder::Access;
+use files::problems::LocatedProblem;
 use files::scenarios;
 use files::scenarios::{ScenarioText, rebase_paths, write_new};
 use releases::Release;
 use scenario::without_secrets;
 use search::{DEFAULT_EVENT_BUDGET, ShrunkScenario};
-use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style, catch_interrupt};
-use viewer::summary::{Block, Summary};
+use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt};
+use viewer::summary::Block;
 
 use self::result::{ShrinkResult, shrink, with_violation_comment, without_try};
 pub(crate) use self::shrinker::{Shrinker, filter_for};
 use super::run;
 use super::run::report::{RunReport, with_text};
+use crate::builds::Builds;
 use crate::command::rerun_args::RerunArgs;
-use crate::jars_args::{self, JarsArgs, JvmGuard};
+use crate::given_args::GivenArgs;
+use crate::jars_args::{self, JarsArgs};
 use crate::output::{check_output_file, reject};
 use crate::output_args::{OutputArgs, OutputFormat};
 
@@ -39,11 +42,19 @@ Exit status: 0 a shorter scenario was found, or there is none; 1 no invariant or
 interrupted.";
 
 /// The budget of the search for shorter scenarios.
-#[derive(Clone, Copy, Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub struct EffortArgs {
+    #[command(flatten)]
+    given: GivenArgs,
     /// The search for shorter scenarios ends after this number of simulated events
     #[arg(long, value_name = "EVENTS", default_value_t = DEFAULT_EVENT_BUDGET, value_parser = parse_event_count)]
     pub effort: u64,
+}
+
+impl EffortArgs {
+    pub(crate) fn is_default(&self) -> bool {
+        !self.given.contains("effort")
+    }
 }
 
 fn parse_event_count(text: &str) -> Result<u64, String> {
@@ -87,7 +98,7 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
     let secrets = Secrets::shown_if(args.show_secrets);
     let rerun = &args.rerun;
     let jar_releases: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
-    let _jvm_guard = JvmGuard::new(jar_releases.iter().copied());
+    let builds = Builds::new(jar_releases.iter().copied());
     if args.scenario.is_dir() && args.write.is_none() && jar_releases.is_empty() {
         let search = (&Jobs::new(args.jobs)?, args.effort.effort);
         return folder::shrink_folder(&args.scenario, rerun, search, args.output.format(), console);
@@ -96,7 +107,7 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
     let (source, lines) = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
     let jobs = Jobs::new(args.jobs)?;
     let shrunk = shrink((source, lines), jar_releases, &jobs, args.effort.effort);
-    jars_args::check_drivers(jar_releases.iter().copied())?;
+    builds.check()?;
     let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
         Ok(None) => {
@@ -135,7 +146,7 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
             let written = args.write.as_ref().filter(|_| write_result.is_ok());
             let next = next_step(written, jar_releases, is_masked);
             let summary = render::summary(&source.name, &shrunk, interrupted, next);
-            print_beside_scenario(&summary, args, console)?;
+            console.print_aside(&summary, args.output.detail())?;
             if written.is_none() {
                 writeln!(console.err)?;
                 write!(console.out, "{text}")?;
@@ -179,35 +190,23 @@ fn next_step(written: Option<&PathBuf>, jar_releases: &[Release], is_masked: boo
     }
 }
 
-/// Prints to standard error, because standard output is for the scenario.
-fn print_beside_scenario(
-    summary: &Summary,
-    args: &ShrinkArgs,
-    console: &mut Console,
-) -> std::io::Result<()> {
-    let layout = Layout::new(Style::Plain).with_detail(args.output.detail());
-    write!(console.err, "{}", layout.summary(summary))
-}
-
 fn report_nothing_to_shrink(
     args: &ShrinkArgs,
     source: &ScenarioText,
     jar_releases: &[Release],
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let mut report = run_text(source, jar_releases, &source.text)?;
-    run::find_causes(
-        &mut report,
-        files::loader::Loader::for_scenario(&source.path),
+    let report = run::run_scenario(
+        with_text(source, &source.text),
+        jar_releases,
+        &Options::default(),
     );
+    let mut report = report.map_err(reparse_error)?;
     // As in a search, the transcript does not count.
     report.outcome.ignore_transcript();
     let judgement = report.outcome.judgement;
-    print_beside_scenario(
-        &render::nothing_to_shrink(&source.name, &judgement),
-        args,
-        console,
-    )?;
+    let summary = render::nothing_to_shrink(&source.name, &judgement);
+    console.print_aside(&summary, args.output.detail())?;
     if args.output.format() == OutputFormat::Json {
         let result = ShrinkResult::without_failure(&report.scenario, judgement);
         let text = without_secrets(&result.text);
@@ -227,17 +226,8 @@ pub(crate) fn run_shrunk_scenario(
     let source = &original.source;
     let text = without_try(&with_violation_comment(shrunk));
     let text = run_text(source, &original.jars, &text)?.file_text();
-    let report = run::run_scenario_without_causes(
-        with_text(source, &text),
-        &original.jars,
-        &viewer::options(),
-    );
-    let mut report = report.map_err(|_| reparse_error())?;
-    run::find_causes(
-        &mut report,
-        files::loader::Loader::for_scenario(&source.path),
-    );
-    Ok(report)
+    run::run_scenario(with_text(source, &text), &original.jars, &viewer::options())
+        .map_err(reparse_error)
 }
 
 fn run_text(
@@ -246,10 +236,10 @@ fn run_text(
     text: &str,
 ) -> Result<RunReport, Diagnosis> {
     run::run_scenario_without_causes(with_text(source, text), jar_releases, &Options::default())
-        .map_err(|_| reparse_error())
+        .map_err(reparse_error)
 }
 
-fn reparse_error() -> Diagnosis {
+fn reparse_error(_: LocatedProblem) -> Diagnosis {
     Diagnosis::new("the shrunk scenario cannot be read again")
         .advice("this is a bug in kraftsim: please report it with the scenario")
 }

@@ -27,10 +27,7 @@ pub fn run(args: &VersionMappingArgs, console: &mut Console) -> Result<Exit, Com
     let rules = args.release.rules()?;
     let mapping = match version_mapping(&rules, args.release_version.as_deref()) {
         Ok(mapping) => mapping,
-        Err(error) => {
-            super::format::refuse(console, "refused", &error.to_string())?;
-            return Ok(Exit::Failed);
-        }
+        Err(error) => return super::format::refuse(console, "refused", &error.to_string()),
     };
     match args.output.format() {
         OutputFormat::Json => {

@@ -84,13 +84,6 @@ impl Summary {
         self.extend(blocks);
         self
     }
-
-    /// Makes the headline a link to the run with this index in a report.
-    #[must_use]
-    pub fn opening(mut self, run: usize) -> Self {
-        self.run = Some(run);
-        self
-    }
 }
 
 impl<B: Into<Block>> Extend<B> for Summary {

@@ -45,7 +45,7 @@ impl ScenarioChanges {
     ) -> Self {
         let expectations = search.expectations.iter();
         ScenarioChanges {
-            started_nodes: search.started.iter().copied().collect(),
+            started_nodes: search.started.clone(),
             moved_lines: expectations
                 .map(|expectation| LineColumn::from_offset(text, expectation.span.start).line)
                 .collect(),

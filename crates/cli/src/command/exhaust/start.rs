@@ -7,7 +7,7 @@ use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, LineColumn, Scenario, ScenarioLine, Statement};
 use search::exhaust::{ExhaustiveSearch, Start, StartError};
-use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::reproduce::Reproducer;
@@ -125,7 +125,7 @@ fn needs_a_line(scenario: &Scenario, reason: &StartError) -> bool {
 /// The violations that fail the scenario by itself; `None` if it has none.
 fn own_failure(reproducer: &Reproducer<'_>, accepted: Option<AcceptedBugs>) -> Option<Summary> {
     let source = reproducer.source;
-    let report = run_scenario(with_text(source, &source.text), reproducer.options).ok()?;
+    let report = run_scenario(with_text(source, &source.text), &[], reproducer.options).ok()?;
     let mut judgement = report.outcome.judgement;
     judgement.policy = judgement.policy.accepting(accepted);
     judgement.first_failure()?;
@@ -156,11 +156,7 @@ pub(super) fn refuse(
             let Some(summary) = own_failure(reproducer, accepted) else {
                 return reject(console, &LocatedProblem::new(source, problem));
             };
-            write!(
-                console.err,
-                "{}",
-                Layout::new(Style::Plain).summary(&summary)
-            )?;
+            console.print_aside(&summary, Detail::Brief)?;
             return Ok(Exit::BadInput);
         }
         StartError::NoMajority => {

@@ -7,7 +7,7 @@ use campaign::jobs::MAX_JOBS;
 use campaign::shard::Shard;
 use campaign::{ProfileKind, Seeds, UNBOUNDED};
 use clap::Args;
-use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
+use clap::builder::ArgPredicate;
 use determinism::Digest;
 use engine::describe::shell;
 use itertools::join;
@@ -17,6 +17,7 @@ use upgrade::Generator;
 use super::profile_parser::ProfileParser;
 use super::release_set::ReleaseSet;
 use crate::command::shrink::EffortArgs;
+use crate::given_args::one_of;
 use crate::log_args::LogArgs;
 use crate::release_args::OverrideArgs;
 use crate::trace_args::TraceArgs;
@@ -83,8 +84,6 @@ pub struct CoverageArgs {
     reason = "each is a flag of the command line"
 )]
 pub struct ExploreArgs {
-    #[command(flatten)]
-    pub(super) defaulted: crate::defaulted_args::DefaultedArgs,
     /// One of the profiles below, or a .toml file
     #[arg(
         long,
@@ -141,13 +140,13 @@ pub struct ExploreArgs {
     #[arg(long, value_name = "DIR", value_parser = crate::jars_args::parse_jars)]
     pub baseline: Option<releases::Release>,
     /// The fault situations that profile quorum may generate; by default all of them
-    #[arg(long = "situation", value_name = "NAME,…", value_delimiter = ',', value_parser = situation_parser())]
+    #[arg(long = "situation", value_name = "NAME,…", value_delimiter = ',', value_parser = one_of(&Situation::ALL, Situation::name))]
     pub situations: Vec<Situation>,
     /// The number of voters; by default it is random
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=5))]
     pub voters: Option<u64>,
     /// The kind of quorum; by default it is random
-    #[arg(long, value_name = "KIND", value_parser = quorum_parser())]
+    #[arg(long, value_name = "KIND", value_parser = one_of(&QuorumKind::ALL, QuorumKind::name))]
     pub quorum: Option<QuorumKind>,
     /// With profile quorum, run the seeds for each situation, size and kind of quorum, and release, and print a table
     /// (without --kafka: one release of each line from 3.9 on)
@@ -217,7 +216,7 @@ impl ExploreArgs {
     /// The shrinking budget, in simulated events. `is_reduced` lowers the default, but never an explicit `--effort`.
     pub(super) fn shrink_budget(&self, is_reduced: bool) -> u64 {
         const REDUCED_BUDGET: u64 = 200_000;
-        if is_reduced && self.defaulted.contains("effort") {
+        if is_reduced && self.effort.is_default() {
             REDUCED_BUDGET
         } else {
             self.effort.effort
@@ -237,7 +236,7 @@ impl ExploreArgs {
     pub(super) fn campaign_report(&self) -> Option<&PathBuf> {
         self.report
             .as_ref()
-            .filter(|_| !self.needs_one_seed() || self.upgrade.sources_and_targets().is_some())
+            .filter(|_| !self.needs_one_seed() || self.runs_upgrade_paths())
     }
 
     pub(super) fn writes_failures(&self) -> bool {
@@ -424,21 +423,6 @@ pub(crate) fn parse_time_limit(text: &str) -> Result<Duration, String> {
         0 => Err("nothing would run; name a time such as 60s".to_owned()),
         micros => Ok(Duration::from_micros(micros)),
     }
-}
-
-fn situation_parser() -> impl clap::builder::TypedValueParser<Value = Situation> {
-    PossibleValuesParser::new(Situation::ALL.map(Situation::name)).map(|name| {
-        name.parse::<Situation>()
-            .expect("the possible values are situations")
-    })
-}
-
-fn quorum_parser() -> impl clap::builder::TypedValueParser<Value = QuorumKind> {
-    PossibleValuesParser::new(QuorumKind::ALL.map(QuorumKind::name)).map(|name| {
-        let mut all = QuorumKind::ALL.into_iter();
-        all.find(|kind| kind.name() == name)
-            .expect("the possible values are kinds of quorum")
-    })
 }
 
 #[cfg(test)]

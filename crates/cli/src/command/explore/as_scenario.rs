@@ -50,9 +50,10 @@ pub(super) fn run_and_write_outputs(
 
 /// The options for a report whose only run is the one that `answer` is about.
 pub(super) fn only_run(answer: &Summary) -> html::HtmlOptions<'static> {
-    let mut options = html::HtmlOptions::answering(answer);
-    options.verdict = options.verdict.map(viewer::ResultSection::of_only_run);
-    options
+    html::HtmlOptions {
+        is_of_only_run: true,
+        ..html::HtmlOptions::answering(answer)
+    }
 }
 
 pub(super) fn run_as_scenario(args: &ExploreArgs, replay: &Replay) -> Result<RunReport, Diagnosis> {

@@ -7,7 +7,7 @@ use campaign::{Campaign, DistinctFailure, Runner, Summary, ViolationRecord};
 use engine::describe::{counted, shell};
 use files::format_version;
 use files::limits::MAX_CONFIG_BYTES;
-use files::new_folder::NewFolder;
+use files::new_folder::{NewFolder, WriteError};
 use invariants::known_failures::findings;
 use releases::KNOWN_BUGS;
 use search::{InputFiles, ShrunkScenario};
@@ -131,9 +131,6 @@ fn shrinker_for<'a>(
     message: String,
     remaining: usize,
 ) -> Shrinker<'a> {
-    let now = Instant::now();
-    let deadline_for =
-        |deadline: Instant| now + deadline.saturating_duration_since(now) / remaining as u32;
     // An injected bug gets the full budget, because users inject a bug to get its shortest reproducer.
     let causes = &failure.violation.known_bugs;
     let injected_bugs = args.overrides.injected_bugs();
@@ -145,7 +142,7 @@ fn shrinker_for<'a>(
     Shrinker {
         jobs: &runner.jobs,
         max_events: if is_hang { 0 } else { budget },
-        deadline: runner.deadline.map(deadline_for),
+        deadline: runner.next_deadline(remaining),
         message,
     }
 }
@@ -206,13 +203,9 @@ fn shrink_failure(
     shrinker: &Shrinker<'_>,
 ) -> Result<(RunReport, Option<ShrunkScenario>, RunReport), Diagnosis> {
     let replay = &campaign.replay(failure.earliest);
-    let names = KNOWN_BUGS
-        .iter()
-        .map(|bug| bug.id)
-        .chain(findings().map(|(name, _)| name));
-    let bugs: Vec<&str> = names
-        .filter(|name| failure.violation.known_bugs.iter().any(|bug| bug == name))
-        .collect();
+    let names = KNOWN_BUGS.iter().map(|bug| bug.id);
+    let mut bugs: Vec<&str> = names.chain(findings().map(|(name, _)| name)).collect();
+    bugs.retain(|name| failure.violation.known_bugs.iter().any(|bug| bug == name));
     let original = as_scenario::run_without_causes(args, replay)?;
     if failure.violation.is_logged_fault() {
         return Ok((original, None, as_scenario::run_as_scenario(args, replay)?));
@@ -305,7 +298,6 @@ pub(super) fn write_folder(
     (original, shrunk): (&RunReport, &RunReport),
     summary: &FailureFile,
 ) -> Result<(), Diagnosis> {
-    let parent = &args.failures;
     let problems = ProblemDescription::all_of(&shrunk.outcome.judgement);
     let answer = headline(
         &shrunk.batch(),
@@ -324,7 +316,7 @@ pub(super) fn write_folder(
     let logs = KafkaLogs::capture(shrunk)?.files();
     let lines = shrunk.cause_lines().into_iter();
     let events: String = lines.map(|line| line + "\n").collect();
-    NewFolder::create_filled(parent, name, |folder| {
+    create_folder(&args.failures, name, |folder| {
         for (name, text) in &logs {
             folder.file(name, text.as_bytes())?;
         }
@@ -337,7 +329,14 @@ pub(super) fn write_folder(
         )?;
         folder.file(SUMMARY_FILE, format!("{summary}\n").as_bytes())
     })
-    .map_err(|error: files::new_folder::WriteError| {
+}
+
+pub(super) fn create_folder(
+    parent: &Path,
+    name: &str,
+    fill: impl FnOnce(&NewFolder) -> Result<(), WriteError>,
+) -> Result<(), Diagnosis> {
+    NewFolder::create_filled(parent, name, fill).map_err(|error| {
         Diagnosis::new("a failure cannot be written")
             .at(parent.display().to_string())
             .found(error.to_string())

@@ -12,6 +12,7 @@ use viewer::summary::{Block, Tone};
 use super::arguments::ExploreArgs;
 use super::document::seed_counts;
 use super::{changed_lines, comparison, signatures};
+use crate::builds::Builds;
 use crate::command::run::kafka_logs::printable;
 use crate::jars_args;
 use crate::output::joined;
@@ -27,6 +28,11 @@ impl ExploreArgs {
 
     pub(super) fn has_jars(&self) -> bool {
         !self.jars().is_empty()
+    }
+
+    /// The builds of [`Self::jars`], and the baseline.
+    pub(super) fn builds(&self) -> Builds {
+        Builds::new(self.jars().into_iter().chain(self.baseline))
     }
 
     /// Fails if the JVM driver of any build has failed.

@@ -1,79 +1,19 @@
 //! `kraftsim merge`: combines the result files of `explore --shard` into the result of the whole campaign.
 
+mod args;
 mod old;
 
 use std::path::PathBuf;
 
-use campaign::jobs::MAX_JOBS;
 use campaign::shard::{ShardFile, ShardProblem};
-use campaign::{Ledger, LedgerFiles, Runner, StopReason};
-use clap::Args;
+use campaign::{Ledger, Runner, StopReason};
 use engine::describe::escape_unprintable;
 use files::new_folder::{check_different, check_folder};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
+pub use self::args::MergeArgs;
 use super::signatures::is_signature;
 use super::{report, stored_options};
-use crate::command::shrink::EffortArgs;
-use crate::verdict::VerdictArgs;
-
-const AFTER_HELP: &str = "\
-The output, the failures, the coverage and the report are those of `kraftsim explore` with the same seeds on one machine. \
-If this kraftsim has other runs for the seeds, it reports the stored results, also those of an incomplete campaign.\n\n\
-Exit status: as in explore; 2 also if a shard is missing, duplicate, foreign, unfinished or unreadable.";
-
-/// Arguments of `kraftsim merge`.
-#[derive(Clone, Debug, Args)]
-#[command(after_help = AFTER_HELP)]
-#[command(arg = crate::output_args::verbose_flag())]
-#[non_exhaustive]
-pub struct MergeArgs {
-    /// The files that `explore --shard I/N --out FILE` wrote, in any order
-    #[arg(value_name = "FILE", required = true)]
-    pub files: Vec<PathBuf>,
-    /// The jars that the shards ran; repeat the option for each build and for the baseline. They are matched by content
-    #[arg(long, visible_alias = "baseline", value_name = "DIR", value_parser = crate::jars_args::parse_jars)]
-    pub jars: Vec<releases::Release>,
-    /// Shrink each distinct failure, and write it to a new folder in DIR. Without --effort, shrinking a failure with a known cause ends after
-    /// 200000 events
-    #[arg(long, value_name = "DIR", default_value = "failures")]
-    pub failures: PathBuf,
-    /// Write no failures, and do not shrink them
-    #[arg(long, conflicts_with = "failures")]
-    pub no_failures: bool,
-    #[command(flatten)]
-    pub(super) defaulted: crate::defaulted_args::DefaultedArgs,
-    /// The shrinking budget.
-    #[command(flatten)]
-    pub effort: EffortArgs,
-    /// Exit with 0 although these known bugs occur; or `all`, or `none`. It replaces what the shards have accepted
-    #[arg(long, value_name = "NAME,…|all|none", value_delimiter = ',', value_parser = crate::accept::parse_name)]
-    pub accept: Vec<&'static str>,
-    /// Accumulate coverage in this file, and print the coverage points that were never reached
-    #[arg(long, value_name = "FILE")]
-    pub coverage: Option<PathBuf>,
-    /// Write an HTML report with each distinct failure
-    #[arg(long, value_name = "FILE")]
-    pub report: Option<PathBuf>,
-    /// Number of worker threads; the default is the number of processors
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    pub jobs: Option<u16>,
-    /// The output format.
-    #[command(flatten)]
-    pub output: VerdictArgs,
-}
-
-impl MergeArgs {
-    fn outputs(&self) -> old::Outputs<'_> {
-        old::Outputs {
-            output: &self.output,
-            accept: &self.accept,
-            failures: (!self.no_failures).then_some(self.failures.as_path()),
-            coverage: self.coverage.as_deref(),
-            report: self.report.as_deref(),
-        }
-    }
-}
 
 fn report_problems(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, CommandError> {
     for problem in problems {
@@ -98,7 +38,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     check_different(&[("--report", &merge.report), ("--coverage", &merge.coverage)])?;
     crate::report_file::check(merge.report.as_deref())?;
     if files.iter().any(|(_, file)| file.is_of_other_revision()) {
-        return old::report(&merge.outputs(), files, console);
+        return old::report(merge, files, console);
     }
     let merged = campaign::shard::merge(&files).expect("a file is required");
     if !merged.problems.is_empty() {
@@ -117,11 +57,10 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     if args.has_jars() {
         args = args.resolve_releases()?;
     }
-    let _jvm_guard = crate::jars_args::JvmGuard::new(args.jars().into_iter().chain(args.baseline));
-    (args.failures, args.no_failures, args.effort) =
-        (merge.failures.clone(), merge.no_failures, merge.effort);
+    let _builds = args.builds();
+    (args.failures, args.no_failures) = (merge.failures.clone(), merge.no_failures);
     (args.report, args.output) = (merge.report.clone(), merge.output.clone());
-    args.defaulted = merge.defaulted.clone();
+    args.effort = merge.effort.clone();
     if !merge.accept.is_empty() {
         // A signature has left no trace of its violation, so it stays accepted.
         args.accept
@@ -144,7 +83,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     }
     args.check_jars()?;
     if !build_matches.contains(&Some(true)) {
-        return old::report(&merge.outputs(), files, console);
+        return old::report(merge, files, console);
     }
     let files_of_other_builds = files
         .iter()
@@ -158,9 +97,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     if !problems.is_empty() {
         return report_problems(&problems, console);
     }
-    let mut ledger_files = LedgerFiles::default();
-    ledger_files.coverage.clone_from(&merge.coverage);
-    let mut ledger = Ledger::open(ledger_files, campaign.coverage_targets())?;
+    let mut ledger = Ledger::open(merge.ledger_files(), campaign.coverage_targets())?;
     ledger.record_merged(&combined.summary);
     if !merge.accept.is_empty() {
         combined.summary.judge_again(&campaign);

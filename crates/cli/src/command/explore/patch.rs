@@ -13,20 +13,26 @@ use super::arguments::ExploreArgs;
 use super::changed_lines::ExecutedMethods;
 use super::failures::SHRUNK_NAME;
 use super::stored_options::jars_read_error;
+use crate::builds::Builds;
 use crate::command::run::run_scenario_without_causes;
-use crate::jars_args::JvmGuard;
 
 fn stored_form(build: usize, coverage: PatchCoverage) -> ChangedLines {
-    let lines = coverage.lines.into_iter().map(|line| {
-        let mut stored = ChangedLine::default();
-        (stored.build, stored.class, stored.method) = (build, line.class, line.method);
-        (stored.file, stored.line, stored.is_removed) = (line.file, line.line, line.is_removed);
-        (stored.places, stored.reached) = (line.places, line.reached);
-        stored
+    let lines = coverage.lines.into_iter().map(|line| ChangedLine {
+        build,
+        class: line.class,
+        method: line.method,
+        file: line.file,
+        line: line.line,
+        is_removed: line.is_removed,
+        places: line.places,
+        reached: line.reached,
+        guard_places: 0,
     });
-    let mut changes = ChangedLines::default();
-    (changes.lines, changes.unmeasured) = (lines.collect(), coverage.unmeasured);
-    changes
+    ChangedLines {
+        lines: lines.collect(),
+        unmeasured: coverage.unmeasured,
+        ..ChangedLines::default()
+    }
 }
 
 /// Adds the places of each removed guard to the line that stands for its removal.
@@ -126,7 +132,7 @@ impl ExploreArgs {
                 copies.push(*release);
             }
         }
-        let _jvm_guard = JvmGuard::new(copies.iter().copied());
+        let _builds = Builds::new(copies.iter().copied());
         let source = ScenarioText {
             path: PathBuf::from(SHRUNK_NAME),
             name: SHRUNK_NAME.to_owned(),

@@ -66,7 +66,7 @@ pub(super) fn shrink_all(
         .iter()
         .map(|(causes, count)| (None, &causes[..], count.times, count.first_seed));
     let groups: Vec<_> = unexplained.chain(by_known_cause).collect();
-    let remaining = (1..=groups.len() as u32).rev();
+    let remaining = (1..=groups.len()).rev();
     let paths = groups.into_iter().zip(remaining).map(
         |((failure, causes, seed_count, seed), remaining): ((Option<&PathFailure>, _, _, _), _)| {
             let is_reduced = args.has_jars() || !causes.is_empty();
@@ -75,10 +75,7 @@ pub(super) fn shrink_all(
             } else {
                 0
             };
-            let now = Instant::now();
-            let deadline = runner
-                .deadline
-                .map(|deadline| now + deadline.saturating_duration_since(now) / remaining);
+            let deadline = runner.next_deadline(remaining);
             let should_stop =
                 || runner.jobs.interrupted() || deadline.is_some_and(|end| Instant::now() >= end);
             let signature = failure.and_then(|failure| failure.signature.as_deref());

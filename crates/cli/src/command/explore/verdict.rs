@@ -67,14 +67,10 @@ impl Failure {
         first: &ViolationRecord,
         (seeds, example): (u64, u64),
     ) -> Self {
-        let node = first.node.map(|node| format!(" on node {node}"));
-        let what = &first.what;
-        let at = Time::from_micros(first.at_us);
-        let event = format!("After {at}{}: {what}", node.unwrap_or_default());
         let is_invariant = ![LoggedFault::ID, NO_INVARIANT].contains(&&*first.id);
         let (origin, explanation) = origin_of(args, summary, first);
         let problem = ProblemDescription {
-            event,
+            event: first.event(),
             is_by_design: origin.is_none() && explanation.is_some(),
             invariants: Vec::from_iter(is_invariant.then(|| first.id.clone())),
             causes: first.known_bugs.clone(),
@@ -85,7 +81,7 @@ impl Failure {
             problem,
             id: first.id.clone(),
             seeds,
-            example: (example, at),
+            example: (example, Time::from_micros(first.at_us)),
             run: None,
             origin,
         }

@@ -16,7 +16,7 @@ use node::{NodeStart, Termination};
 use scenario::Scenario;
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 use viewer::summary::{Block, Summary, Tone};
-use viewer::{Recording, Report, ResultSection};
+use viewer::{Recording, Report};
 
 use super::args::LiveArgs;
 
@@ -105,8 +105,7 @@ pub(super) fn run(
     summary.push(Block::note(NOT_CHECKED_NOTE));
     console.print(&summary, Detail::Brief)?;
     if let Some(report_path) = &args.report {
-        let verdict = ResultSection::from(summary);
-        write_report(report_path, path, &verdict, &outcome, files)?;
+        write_report(report_path, path, &summary, &outcome, files)?;
         writeln!(console.err, "wrote {}", report_path.display())?;
     }
     Ok(Exit::failed_if(result.difference.is_some().into()))
@@ -205,7 +204,7 @@ fn replay(
 fn write_report(
     report_path: &Path,
     recording: &Path,
-    verdict: &ResultSection,
+    summary: &Summary,
     outcome: &ScenarioOutcome,
     files: Files,
 ) -> Result<(), Diagnosis> {
@@ -223,7 +222,10 @@ fn write_report(
         // Pass the node's files as `loaded`: the report then redacts secrets and limits its own size.
         loaded: &BTreeMap::from([(name.clone(), files)]),
     };
-    let mut report = Report::default();
-    (report.verdict, report.made_by) = (Some(verdict), Some(command_line.as_str()));
+    let report = Report {
+        summary: Some(summary),
+        made_by: Some(&command_line),
+        ..Report::default()
+    };
     crate::report_file::save(report_path, Access::Umask, |out| report.write(out, &[run]))
 }

@@ -17,14 +17,17 @@ use world::TraceOptions;
 use super::insertion::FileLines;
 use super::report::RunReport;
 
+/// Runs a scenario, with `jar_releases` on real jars, and finds the causes of its failures.
 pub(crate) fn run_scenario(
     source: ScenarioText,
+    jar_releases: &[Release],
     options: &Options,
 ) -> Result<RunReport, LocatedProblem> {
-    run_scenario_with_secrets(source, options, Secrets::Redacted)
+    let loader = Loader::for_scenario(&source.path);
+    run_with_loader(source, jar_releases, options, loader)
 }
 
-/// Like [`run_scenario()`], but loads files through `loader`, and runs `jar_releases` on real jars.
+/// Like [`run_scenario()`], but loads files through `loader`.
 pub(crate) fn run_with_loader(
     source: ScenarioText,
     jar_releases: &[Release],
@@ -33,23 +36,6 @@ pub(crate) fn run_with_loader(
 ) -> Result<RunReport, LocatedProblem> {
     let input = (source, FileLines::default(), jar_releases);
     let mut report = run_once(input, options, &mut loader, None, Secrets::Redacted)?;
-    find_causes(&mut report, loader);
-    Ok(report)
-}
-
-pub(crate) fn run_scenario_with_secrets(
-    source: ScenarioText,
-    options: &Options,
-    secrets: Secrets,
-) -> Result<RunReport, LocatedProblem> {
-    let mut loader = Loader::for_scenario(&source.path);
-    let mut report = run_once(
-        (source, FileLines::default(), &[]),
-        options,
-        &mut loader,
-        None,
-        secrets,
-    )?;
     find_causes(&mut report, loader);
     Ok(report)
 }
@@ -75,7 +61,7 @@ pub(crate) fn run_scenario_without_causes(
     run_once(input, options, &mut loader, None, Secrets::Redacted)
 }
 
-pub(super) fn run_once(
+pub(crate) fn run_once(
     (source, lines, jar_releases): (ScenarioText, FileLines, &[Release]),
     options: &Options,
     loader: &mut Loader,

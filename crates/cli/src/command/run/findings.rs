@@ -125,6 +125,15 @@ pub(crate) fn of(
     all
 }
 
+/// The most severe finding of a scenario, without its details.
+pub(crate) fn worst(report: &RunReport) -> Option<Summary> {
+    let mut summary = of(report, |_| None).into_iter().next()?.summary;
+    summary
+        .blocks
+        .retain(|block| !matches!(block, Block::Details(_)));
+    Some(summary)
+}
+
 /// Where the time went until this line, in a seed that passes.
 fn passing_account(report: &RunReport, span: &Span) -> Option<Block> {
     let mut runs = all_runs(std::slice::from_ref(report)).into_iter();

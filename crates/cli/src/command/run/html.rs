@@ -6,14 +6,17 @@ use std::path::Path;
 use files::json::Secrets;
 use files::new_folder::Access;
 use terminal::Diagnosis;
-use viewer::{Embedding, Grid, Recording, Report, ResultSection};
+use viewer::summary::Summary;
+use viewer::{Embedding, Grid, Recording, Report};
 
 use super::report::{RunReport, all_runs};
 
 pub(crate) const REPORT_FILE: &str = "report.html";
 
 pub(crate) struct HtmlOptions<'a> {
-    pub(crate) verdict: Option<ResultSection>,
+    pub(crate) summary: Summary,
+    /// Whether `summary` is about the report's only run.
+    pub(crate) is_of_only_run: bool,
     pub(crate) grids: &'a [Grid],
     /// The command line that produced the runs; `None` if the scenario files alone reproduce them.
     pub(crate) command_line: Option<&'a [String]>,
@@ -21,19 +24,15 @@ pub(crate) struct HtmlOptions<'a> {
 }
 
 impl HtmlOptions<'_> {
-    /// Creates the default options, with this banner.
-    pub(crate) fn with_verdict(verdict: Option<ResultSection>) -> Self {
+    /// The options for a report that begins with the answer that the terminal shows.
+    pub(crate) fn answering(summary: &Summary) -> Self {
         HtmlOptions {
-            verdict,
+            summary: summary.clone(),
+            is_of_only_run: false,
             grids: &[],
             command_line: None,
             secrets: Secrets::Redacted,
         }
-    }
-
-    /// The options for a report that begins with the answer that the terminal shows.
-    pub(crate) fn answering(summary: &viewer::summary::Summary) -> Self {
-        Self::with_verdict(Some(summary.clone().into()))
     }
 
     /// Writes the file of `--report`, and returns the permissions that its content needs.
@@ -100,18 +99,18 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &HtmlOptions<'_>)
     });
     let recordings: Vec<Recording<'_>> = recordings.collect();
     let generating_command = options.command_line.map(|line| repeat_command(line, &[]));
-    let distributions = reports
-        .iter()
-        .filter_map(super::measurements::table)
-        .collect::<Vec<_>>();
-    let mut report = Report::default();
-    report.distributions = &distributions;
-    report.verdict = options.verdict.as_ref();
-    report.grids = options.grids;
-    report.made_by = generating_command.as_deref();
-    if options.secrets == Secrets::Shown {
-        report.embedding = Embedding::Verbatim;
-    }
+    let distributions = reports.iter().filter_map(super::measurements::table);
+    let report = Report {
+        summary: Some(&options.summary),
+        is_of_only_run: options.is_of_only_run,
+        grids: options.grids,
+        distributions: &distributions.collect::<Vec<_>>(),
+        made_by: generating_command.as_deref(),
+        embedding: match options.secrets {
+            Secrets::Shown => Embedding::Verbatim,
+            Secrets::Redacted => Embedding::Redacted,
+        },
+    };
     report.write(out, &recordings)
 }
 

@@ -30,9 +30,17 @@ fn row((label, values, format): Measurement<'_>) -> DistributionRow {
     let figures = values.figures();
     let figures = figures.map(|figure| figure.map_or_else(|| UNFINISHED.to_owned(), format));
     let bins = values.histogram(MAX_BINS).into_iter();
-    let bins = bins.map(|(low, high, count)| Bin::new(format(low), format(high), count));
-    let cells = counts.into_iter().chain(figures).collect();
-    DistributionRow::new(label, cells, bins.collect(), values.failed)
+    let bins = bins.map(|(low, high, count)| Bin {
+        low: format(low),
+        high: format(high),
+        count,
+    });
+    DistributionRow {
+        label,
+        cells: counts.into_iter().chain(figures).collect(),
+        bins: bins.collect(),
+        failed: values.failed,
+    }
 }
 
 /// What a reader must know before trusting the figures.
@@ -107,8 +115,12 @@ pub(super) fn table(report: &RunReport) -> Option<DistributionTable> {
         counted(seeds.run_count, "seed")
     );
     let rows = measurements(report, seeds).into_iter().map(row).collect();
-    (seeds.run_count > 0)
-        .then(|| DistributionTable::new(title, &HEADINGS, rows, notes(report, seeds)))
+    (seeds.run_count > 0).then(|| DistributionTable {
+        title,
+        headings: &HEADINGS,
+        rows,
+        notes: notes(report, seeds),
+    })
 }
 
 /// The [`table`] for a summary. The column `not reached` is left out if it has only zeros.

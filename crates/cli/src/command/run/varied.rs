@@ -1,12 +1,10 @@
 //! `run --vary`: runs a scenario with each combination of values.
 
 use campaign::jobs::Jobs;
-use engine::describe::shell;
 use engine::playback::Options;
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
 use terminal::{CommandError, Console, Exit, Style, catch_interrupt, progress_bar};
-use viewer::summary::Block;
 
 use super::report::RunReport;
 use super::seed_measurements::SeedMeasurements;
@@ -46,11 +44,7 @@ pub(super) fn run(
                 .map_or_else(|| Ok(args.first_run(options, variant)), Err)
         });
         for (variant, first) in chunk.iter().zip(firsts) {
-            let repeat_command = format!(
-                "kraftsim run{} {}",
-                variant.flags(),
-                shell::path(&variant.source.path)
-            );
+            let repeat_command = variant.run_command();
             let cell = match first {
                 None => None,
                 Some(Err(refused)) => Some(Cell {
@@ -101,19 +95,11 @@ fn cell(args: &RunArgs, variant: &Variant, mut report: RunReport) -> Cell {
         seeds::unused_changes(std::slice::from_ref(&report), args.seeds, injected)
     };
     seeds::add_examples(&mut report, false);
-    let mut problem = findings::of(&report, |_| None)
-        .into_iter()
-        .next()
-        .map(|finding| finding.summary);
-    if let Some(problem) = &mut problem {
-        problem
-            .blocks
-            .retain(|block| !matches!(block, Block::Details(_)));
-    }
+
     let failed_seed =
         (report.seed_runs.as_ref()).and_then(|seeds| seeds.failed.keys().next().copied());
     let mut cell = Cell {
-        problem,
+        problem: findings::worst(&report),
         waits: waits(&report),
         observed: report.observed(),
         unused: outcomes::doubts(&unused, &changes).into_iter().collect(),

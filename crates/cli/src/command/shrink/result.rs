@@ -9,10 +9,10 @@ use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::Scenario;
-use search::{ScenarioInputs, ShrunkExpectation, ShrunkScenario, shrink_expectation};
-use terminal::catch_interrupt;
+use search::{ScenarioInputs, ShrunkScenario, shrink_expectation};
+use terminal::{catch_interrupt, with_progress};
 
-use super::shrinker::{Shrinker, filter_for, with_progress_line};
+use super::shrinker::{Shrinker, filter_for};
 use crate::command::run::insertion::FileLines;
 
 pub(super) struct ShrinkResult {
@@ -53,55 +53,6 @@ impl ShrinkResult {
             judgement,
         }
     }
-
-    fn from_violation(
-        (shrunk, is_cut_short): (ShrunkScenario, bool),
-        mut target: JudgedViolation,
-        judgement: Judgement,
-    ) -> Self {
-        target.violation = shrunk.violation.clone();
-        ShrinkResult {
-            judgement,
-            text: with_violation_comment(&shrunk),
-            bugs: target.causes.clone().unwrap_or_default(),
-            violation: Some(target),
-            is_cut_short,
-            expectation: None,
-            refusals: Refusals::Allowed,
-            commands_before: shrunk.commands_before,
-            commands: shrunk.commands,
-            runs: shrunk.runs,
-            is_unchanged: shrunk.is_given,
-        }
-    }
-
-    fn from_expectation(
-        shrunk: &ShrunkExpectation,
-        bugs: Vec<&'static str>,
-        judgement: Judgement,
-    ) -> Self {
-        ShrinkResult {
-            text: format!(
-                "# {}.\n{}",
-                escape_unprintable(&shrunk.failure),
-                shrunk.scenario
-            ),
-            judgement,
-            violation: None,
-            is_cut_short: shrunk.is_cut_short,
-            bugs,
-            expectation: Some(shrunk.failure.clone()),
-            refusals: if shrunk.is_request {
-                Refusals::OfRequestsFail
-            } else {
-                Refusals::Allowed
-            },
-            commands_before: shrunk.commands_before,
-            commands: shrunk.commands,
-            runs: shrunk.runs,
-            is_unchanged: shrunk.is_given,
-        }
-    }
 }
 
 /// Shrinks the scenario's failure. Returns `None` if nothing fails, or if Ctrl-C came before the search.
@@ -132,7 +83,7 @@ fn judge_and_shrink(
         deadline: None,
         message,
     };
-    let judgement = with_progress_line("finding the failure and its cause", || {
+    let judgement = with_progress("finding the failure and its cause", || {
         inputs.judge_up_to_error()
     });
     let judgement = judgement.map_err(locate)?;
@@ -152,28 +103,47 @@ fn judge_and_shrink(
         let shrunk = shrinker.with_progress(|find_first| {
             shrink_expectation(&scenario, &loaded, find_first, max_events)
         });
-        let bugs = Vec::from_iter(judgement.causes());
-        return Ok((shrunk.map_err(locate)?)
-            .map(|shrunk| ShrinkResult::from_expectation(&shrunk, bugs, judgement.clone())));
+        return Ok(shrunk.map_err(locate)?.map(|shrunk| ShrinkResult {
+            text: format!(
+                "# {}.\n{}",
+                escape_unprintable(&shrunk.failure),
+                shrunk.scenario
+            ),
+            violation: None,
+            bugs: Vec::from_iter(judgement.causes()),
+            expectation: Some(shrunk.failure),
+            refusals: if shrunk.is_request {
+                Refusals::OfRequestsFail
+            } else {
+                Refusals::Allowed
+            },
+            commands_before: shrunk.commands_before,
+            commands: shrunk.commands,
+            runs: shrunk.runs,
+            is_unchanged: shrunk.is_given,
+            is_cut_short: shrunk.is_cut_short,
+            judgement: judgement.clone(),
+        }));
     };
     let bugs = target.causes.clone().unwrap_or_default();
-    let shrunk = shrinker
-        .run_within_budget(
-            &scenario,
-            &loaded,
-            (
-                filter_for(
-                    &target.violation,
-                    judgement.violations().map(|entry| &entry.violation),
-                ),
-                &bugs,
-            ),
-        )
-        .map_err(locate)?;
-    Ok(
-        shrunk
-            .map(|shrunk| ShrinkResult::from_violation(shrunk, target.clone(), judgement.clone())),
-    )
+    let violations = judgement.violations().map(|entry| &entry.violation);
+    let filter = filter_for(&target.violation, violations);
+    let shrunk = shrinker.run_within_budget(&scenario, &loaded, (filter, &bugs));
+    let mut target = target.clone();
+    Ok(shrunk.map_err(locate)?.map(|(shrunk, is_cut_short)| {
+        target.violation = shrunk.violation.clone();
+        ShrinkResult {
+            text: with_violation_comment(&shrunk),
+            violation: Some(target),
+            bugs,
+            commands_before: shrunk.commands_before,
+            commands: shrunk.commands,
+            runs: shrunk.runs,
+            is_unchanged: shrunk.is_given,
+            is_cut_short,
+            ..ShrinkResult::without_failure(&scenario, judgement)
+        }
+    }))
 }
 
 /// The search puts `try` before every command. Without them, converting the text to a file adds only those that it needs.

@@ -1,6 +1,6 @@
 //! The search for a shorter scenario on several threads, for `shrink` and `explore`.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use campaign::jobs::Jobs;
 use engine::ViolationFilter;
@@ -11,10 +11,7 @@ use search::{
     Failure, FindFirst, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially,
     shrink_until, shrink_within_budget,
 };
-use terminal::{catch_interrupt, progress_bar};
-
-/// One run can take seconds, so the progress line is redrawn by a timer.
-const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
+use terminal::{catch_interrupt, with_progress};
 
 /// The filter that selects `target` among the `violations` of its run, of which several can be of one invariant.
 pub(crate) fn filter_for<'a>(
@@ -30,16 +27,6 @@ pub(crate) fn filter_for<'a>(
     } else {
         filter
     }
-}
-
-/// Shows `message` and the elapsed time during `work`, if standard error is a terminal.
-pub(super) fn with_progress_line<T>(message: &str, work: impl FnOnce() -> T) -> T {
-    let progress = progress_bar(0, "{msg}, {elapsed}");
-    progress.set_message(message.to_owned());
-    progress.enable_steady_tick(REDRAW_INTERVAL);
-    let result = work();
-    progress.finish_and_clear();
-    result
 }
 
 /// A search for a shorter scenario. It stops after `max_events` simulated events, at Ctrl-C, or at `deadline`.
@@ -61,7 +48,7 @@ impl Shrinker<'_> {
 
     /// Runs `search` with a progress bar, and passes it a function that finds the first failing candidate, testing in parallel.
     pub(super) fn with_progress<T>(&self, search: impl FnOnce(&FindFirst<'_>) -> T) -> T {
-        with_progress_line(&self.message, || {
+        with_progress(self.message.clone(), || {
             search(&|count, fails| {
                 self.jobs
                     .find_first(count, &|index| !self.should_stop() && fails(index))
@@ -94,7 +81,7 @@ impl Shrinker<'_> {
         let has_same_cause = |shrunk: &ShrunkScenario| {
             let options = Options::default();
             let inputs = ScenarioInputs::new(&shrunk.scenario, &options, loaded);
-            let causes = with_progress_line("confirming the cause", || {
+            let causes = with_progress("confirming the cause", || {
                 catch_interrupt(|| inputs.causes_of(target))
             });
             let is_same = |causes: Vec<&str>| {

@@ -12,7 +12,6 @@ use campaign::jobs::Jobs;
 use engine::describe::escape_unprintable;
 use engine::judge::AddedFaults;
 use engine::playback::Options;
-use files::loader::Loader;
 use files::parsed::parse_with_files;
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
@@ -110,8 +109,8 @@ pub(super) fn reports(results: &Results<'_>) -> Result<Vec<RunReport>, Diagnosis
             release: sweep.options().release,
             ..viewer::options().with_bug_overrides(sweep.options().bug_overrides().clone())
         };
-        let loader = Loader::for_scenario(&source.path);
-        let report = run::run_with_loader(with_text(source, &text), jar_releases, &options, loader);
+
+        let report = run::run_scenario(with_text(source, &text), jar_releases, &options);
         let report = report.map(|mut report| {
             let outcome = &mut report.outcome;
             outcome.judgement.policy = sweep

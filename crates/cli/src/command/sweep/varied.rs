@@ -1,6 +1,5 @@
 //! `sweep --vary`: sweeps a scenario with each combination of values.
 
-use engine::describe::shell;
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
 use terminal::{CommandError, Console, Diagnosis, Exit, Style};
@@ -37,11 +36,7 @@ pub(super) fn run(
             },
         };
         if cell.repeat_command.is_empty() {
-            cell.repeat_command = format!(
-                "kraftsim run{} {}",
-                variant.flags(),
-                shell::path(&source.path)
-            );
+            cell.repeat_command = variant.run_command();
         }
         cells.push(cell);
     }

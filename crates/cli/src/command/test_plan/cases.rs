@@ -5,6 +5,7 @@ use raft_log::checkpoint::ZERO_CHECKPOINT_PATH;
 use releases::bootstrap::MissingFile;
 use releases::storage::BootstrapFile;
 use releases::{KnownBug, Mutant, Release};
+use scenario::action::QuorumKind;
 use serde::Serialize;
 use terminal::Diagnosis;
 
@@ -63,34 +64,25 @@ const FINALIZE: &str = "admin upgrade-feature metadata.version 4.0-IV3\n";
 const USER_STAYS: &str = "run until stable\nexpect scram-user alice iterations 8192\n";
 const LEVEL_STAYS: &str = "expect metadata-version 4.0-IV3\n";
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Quorum {
-    Static,
-    Dynamic,
-}
-
 /// Writes the scenarios for one release and one kind of quorum.
 #[derive(Clone, Copy)]
 struct Scripts {
     release: Release,
     /// The newest earlier release. Its storage tool writes the legacy file.
     previous: Release,
-    quorum: Quorum,
+    quorum: QuorumKind,
 }
 
 impl Scripts {
     fn test(self, title: &str, search: Search, script: String) -> Test {
-        let quorum = match self.quorum {
-            Quorum::Static => "static",
-            Quorum::Dynamic => "dynamic",
-        };
+        let quorum = self.quorum.name();
         (format!("{title}, {quorum}"), search, script)
     }
 
     fn format(self, nodes: &str, tool: Release, user: &str) -> String {
         let voters = match self.quorum {
-            Quorum::Static => "",
-            Quorum::Dynamic => " initial-controllers",
+            QuorumKind::Static => "",
+            QuorumKind::Dynamic => " initial-controllers",
         };
         format!("format {nodes} with {tool}{voters} metadata-version 3.9-IV0 scram {user}\n")
     }
@@ -116,8 +108,8 @@ impl Scripts {
             format!("{old}copy 1:bootstrap.checkpoint as legacy\nwipe 1\n{new}{put}")
         };
         match (state, self.quorum) {
-            (1, _) | (2, Quorum::Dynamic) => self.format("all", self.previous, "alice"),
-            (2, Quorum::Static) => {
+            (1, _) | (2, QuorumKind::Dynamic) => self.format("all", self.previous, "alice"),
+            (2, QuorumKind::Static) => {
                 with_legacy_file("alice")
                     + &on_all(&|id| {
                         format!("truncate {id}:{ZERO_CHECKPOINT_PATH} to control batches\n")
@@ -223,7 +215,7 @@ pub(super) fn all(release: Release) -> Result<Vec<Case>, Diagnosis> {
         let advice = "test 4.0.0 or later, or a rule set with such a base";
         return Err(error.found(release.name()).advice(advice));
     };
-    let quorums = [Quorum::Static, Quorum::Dynamic].map(|quorum| Scripts {
+    let quorums = QuorumKind::ALL.map(|quorum| Scripts {
         release,
         previous,
         quorum,

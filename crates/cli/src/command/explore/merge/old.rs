@@ -5,40 +5,31 @@ mod document;
 mod stored;
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
+use campaign::Ledger;
 use campaign::shard::ShardFile;
-use campaign::{Ledger, LedgerFiles};
 use terminal::{CommandError, Console, Exit};
 
 use self::stored::split_into_campaigns;
+use super::args::MergeArgs;
 use crate::command::run::html::HtmlOptions;
-use crate::verdict::{CommandOutcome, VerdictArgs};
-
-/// What to print, and which files to write.
-pub(super) struct Outputs<'a> {
-    pub(super) output: &'a VerdictArgs,
-    pub(super) accept: &'a [&'static str],
-    pub(super) failures: Option<&'a Path>,
-    pub(super) coverage: Option<&'a Path>,
-    pub(super) report: Option<&'a Path>,
-}
+use crate::verdict::CommandOutcome;
 
 pub(super) fn report(
-    outputs: &Outputs<'_>,
+    args: &MergeArgs,
     files: Vec<(PathBuf, ShardFile)>,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let mut campaigns = split_into_campaigns(files, outputs.accept);
-    let mut ledger_files = LedgerFiles::default();
-    ledger_files.coverage = outputs.coverage.map(Path::to_owned);
-    let mut ledger = Ledger::open(ledger_files, BTreeSet::new())?;
+    let mut campaigns = split_into_campaigns(files, &args.accept);
+    let mut ledger = Ledger::open(args.ledger_files(), BTreeSet::new())?;
     // Write errors are returned only after the results have been printed.
-    let written = outputs.failures.map_or(Ok(()), |folder| {
-        campaigns
+    let mut written = Ok(());
+    if !args.no_failures {
+        written = campaigns
             .iter_mut()
-            .try_for_each(|stored| stored.write_scenarios(folder))
-    });
+            .try_for_each(|stored| stored.write_scenarios(&args.failures));
+    }
     let (first, others) = campaigns.split_first().expect("a file is required");
     let mut batch = first.batch();
     for other in others {
@@ -46,8 +37,8 @@ pub(super) fn report(
     }
     let answer = answer::of(first, &batch)
         .with_all(others.iter().map(|other| answer::of(other, &other.batch())));
-    let verdict = CommandOutcome::new("merge", &batch, &answer).accepting(outputs.accept);
-    let exit = outputs
+    let verdict = CommandOutcome::new("merge", &batch, &answer).accepting(&args.accept);
+    let exit = args
         .output
         .give(console, &verdict, || document::of(first, others))?;
     written?;
@@ -55,7 +46,7 @@ pub(super) fn report(
         ledger.record_merged(&stored.merged.file.summary);
     }
     ledger.finish(true)?;
-    if let Some(path) = outputs.report {
+    if let Some(path) = &args.report {
         HtmlOptions::answering(&answer).save(path, &[])?;
     }
     Ok(exit)

@@ -1,6 +1,6 @@
 //! The stored results of a campaign as a summary.
 
-use campaign::{Count, Counts, DistinctFailure, PathEvent, ViolationRecord};
+use campaign::{Count, Counts, DistinctFailure, PathEvent};
 use determinism::Time;
 use engine::describe::{counted, escape_unprintable};
 use itertools::join;
@@ -90,12 +90,6 @@ pub(super) fn of(stored: &Stored, batch: &Batch) -> Summary {
         .with(Block::details("the totals", [totals(summary)]))
 }
 
-fn describe(violation: &ViolationRecord) -> String {
-    let node = violation.node.map(|node| format!(" on node {node}"));
-    let at = Time::from_micros(violation.at_us);
-    format!("After {at}{}: {}", node.unwrap_or_default(), violation.what)
-}
-
 fn section(
     stored: &Stored,
     event: &str,
@@ -142,7 +136,7 @@ fn seed_failures(stored: &Stored) -> Vec<Summary> {
             Block::step("found", sentence(&escape_unprintable(&text)))
         };
         let seeds = (group.seeds, group.failures[0].earliest);
-        section(stored, &describe(first), &ids, &first.known_bugs, seeds)
+        section(stored, &first.event(), &ids, &first.known_bugs, seeds)
             .with_all(group.failures.iter().map(row))
     });
     sections.collect()

@@ -13,6 +13,7 @@ use itertools::join;
 use serde_json::Value;
 use terminal::Diagnosis;
 
+use crate::command::explore::failures::create_folder;
 use crate::command::explore::jars::seeds_with_real_nodes;
 use crate::output::strings;
 
@@ -81,12 +82,7 @@ impl Stored {
 
     /// Why the stored results are no verdict on the whole campaign.
     pub(super) fn gaps(&self) -> Vec<String> {
-        let mut gaps: Vec<_> = self
-            .merged
-            .problems
-            .iter()
-            .map(ToString::to_string)
-            .collect();
+        let mut gaps = strings(&self.merged.problems);
         let releases = ["kafka", "from", "to"].map(|key| self.values(key)).concat();
         let has_jars = (releases.iter()).any(|list| list.contains(crate::jars_args::PREFIX));
         if !self.values("baseline").is_empty() {
@@ -118,14 +114,11 @@ impl Stored {
             .filter(|(_, count)| *count > 0)
         {
             let failures = Vec::from_iter((result == RunResult::Failed).then(FailureKey::default));
-            batch.add_many(
-                (),
-                RunKind {
-                    failures,
-                    ..result.into()
-                },
-                count,
-            );
+            let kind = RunKind {
+                failures,
+                ..result.into()
+            };
+            batch.add_many((), kind, count);
         }
         let failed = summary.failed_for.iter().flat_map(|(names, _)| names);
         let distinct = summary
@@ -145,14 +138,11 @@ impl Stored {
                 causes: vec![(name.clone(), how)],
                 ..FailureKey::default()
             }];
-            batch.add_many(
-                (),
-                RunKind {
-                    failures,
-                    ..RunResult::KnownBug.into()
-                },
-                0,
-            );
+            let kind = RunKind {
+                failures,
+                ..RunResult::KnownBug.into()
+            };
+            batch.add_many((), kind, 0);
         }
         batch.accept(&self.accepted());
         let lacks_evidence = !self.gaps().is_empty() || summary.has_no_verdict();
@@ -228,14 +218,7 @@ impl Stored {
             let file = failures.join(&name).join(SCENARIO_NAME);
             if !file.is_file() {
                 let write = |folder: &NewFolder| folder.file(SCENARIO_NAME, text.as_bytes());
-                NewFolder::create_filled(failures, &name, write).map_err(|error| {
-                    Diagnosis::new("a failure cannot be written")
-                        .at(failures.display().to_string())
-                        .found(error.to_string())
-                        .advice(
-                            "name another folder with --failures, or write none with --no-failures",
-                        )
-                })?;
+                create_folder(failures, &name, write)?;
             }
             self.scenarios.insert(*seed, file);
         }
