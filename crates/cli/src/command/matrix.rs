@@ -14,14 +14,13 @@ use std::path::PathBuf;
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
-use rayon::prelude::*;
+
 use releases::{Release, RuleChange};
-use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style, with_progress};
+use terminal::{CommandError, Console, Diagnosis, Exit, with_progress};
 use viewer::summary::Block;
 
-use self::cell::CellOutcome;
-use self::grid::Matrix;
-use self::verdicts::Verdicts;
+use self::grid::outcomes_of;
+use self::verdicts::Matrix;
 use super::outcomes;
 use super::run::html::HtmlOptions;
 use crate::accept::AcceptArgs;
@@ -77,55 +76,43 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     } else {
         &selected
     };
-    let matrix = with_progress("starting the servers", || {
-        jobs.install(|| compute(releases))
+    let cells = with_progress("starting the servers", || grid::compute(releases, &jobs));
+    builds.check()?;
+    let cells = (releases, cells.map_err(Diagnosis::new)?);
+    let matrix = with_progress("judging the cells", || {
+        Matrix::judge(cells, builds.releases(), accepted.as_ref(), &jobs)
     });
     builds.check()?;
-    let matrix = matrix.map_err(Diagnosis::new)?;
-    let verdicts = with_progress("judging the cells", || {
-        jobs.install(|| Verdicts::of(&matrix, builds.releases(), accepted.as_ref()))
-    });
-    builds.check()?;
-    let verdicts = verdicts?;
-    let mut batch = verdicts.batch();
+    let matrix = matrix?;
+    let mut batch = matrix.batch();
+    let requested = releases.iter().flat_map(|release| release.changes());
+    let requested: Vec<RuleChange> = requested.copied().collect();
     // The outcomes do not show every effect of a rule, so a failed cell counts as one.
     let unused = match batch.results().failed {
-        0 => unused_rules(&matrix),
+        0 => unused_rules(&matrix, requested.clone(), &jobs),
         _ => Vec::new(),
     };
-    let requested = matrix.releases.iter().flat_map(|release| release.changes());
-    batch.doubts.extend(outcomes::doubts(
-        &unused,
-        &requested.copied().collect::<Vec<_>>(),
-    ));
-    let mut summary = answer::answer(&matrix, &verdicts, &batch);
+    batch.doubts.extend(outcomes::doubts(&unused, &requested));
+    let mut summary = answer::answer(&matrix, &batch);
     if !builds.is_empty() {
         summary.push(Block::note(crate::jars_args::limitations().join(" ")));
     }
     if let Some(path) = &args.report {
         let mut html = HtmlOptions::answering(&summary);
         html.command_line = Some(command_line);
-        jobs.install(|| {
-            report::save(
-                path,
-                (&matrix, &verdicts),
-                (&selected, builds.releases()),
-                html,
-            )
-        })?;
+        jobs.install(|| report::save(path, &matrix, (&selected, builds.releases()), html))?;
     }
     outcomes::warn_unused_rules(console, &unused, "every cell is")?;
     builds.print_notes(console)?;
     if args.csv {
         table::csv(&matrix, console.out)?;
-        let layout = Layout::new(Style::Plain).with_detail(args.output.detail());
-        write!(console.err, "{}", layout.summary(&summary))?;
+        console.print_aside(&summary, args.output.detail())?;
         return Ok(exit_status(&batch));
     }
-    summary.extend(table::sections(&matrix, &verdicts));
+    summary.extend(table::sections(&matrix));
     let verdict = CommandOutcome::new("matrix", &batch, &summary).accepting(&args.accept.accept);
     args.output.give(console, &verdict, || {
-        document::document(&matrix, builds.caveats(), &verdicts)
+        document::document(&matrix, builds.caveats().as_ref())
     })
 }
 
@@ -152,22 +139,9 @@ impl MatrixArgs {
     }
 }
 
-fn compute(releases: &[Release]) -> Result<Matrix, String> {
-    Matrix::compute(releases, |starts| {
-        let starts = starts.par_iter();
-        let results = starts.map(|(fixture, server)| CellOutcome::compute(fixture, *server));
-        results.collect()
-    })
-}
-
 /// The ids of the `--rule` changes that can be reverted without changing the outcomes of their release.
-fn unused_rules(matrix: &Matrix) -> Vec<String> {
-    let changes = matrix
-        .releases
-        .iter()
-        .flat_map(|release| release.changes())
-        .copied();
-    outcomes::unused_rules(changes.collect(), &[], |id| {
+fn unused_rules(matrix: &Matrix, changes: Vec<RuleChange>, jobs: &Jobs) -> Vec<String> {
+    outcomes::unused_rules(changes, &[], |id| {
         let mut affected = matrix
             .releases
             .iter()
@@ -176,9 +150,10 @@ fn unused_rules(matrix: &Matrix) -> Vec<String> {
             let mut others = release.changes().to_vec();
             others.retain(|change| change.id() != id);
             let base = release.base().with_rules(&others).ok();
-            let reverted = base.and_then(|base| Some((base, compute(&[base]).ok()?)));
-            reverted
-                .is_none_or(|(base, other)| other.outcomes_of(base) != matrix.outcomes_of(*release))
+            let reverted = base.and_then(|base| Some((base, grid::compute(&[base], jobs).ok()?)));
+            reverted.is_none_or(|(base, other)| {
+                outcomes_of(&other, base) != outcomes_of(matrix.cells(), *release)
+            })
         })
     })
 }

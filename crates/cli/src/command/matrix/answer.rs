@@ -1,6 +1,5 @@
 //! The answer of the matrix: which combinations of a disk and a server lose records, and what to do.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use engine::describe::counted;
@@ -10,30 +9,30 @@ use rehearse::PhaseVerdict;
 use scenario::action::QuorumKind;
 use viewer::summary::{Block, Summary};
 
-use super::cell::CellOutcome;
+use super::cell::{Cell, Disk};
 use super::fixture::DirectoryState;
-use super::grid::Matrix;
+
 use super::table::{Grid, Wording};
-use super::verdicts::Verdicts;
+use super::verdicts::Matrix;
 use crate::command::checks::skip_blocks;
 use crate::problems::{ProblemDescription, acceptance_steps};
 use crate::verdict::headline;
 
 /// Everything but the tables, which a report shows as grids.
-pub(super) fn answer(matrix: &Matrix, verdicts: &Verdicts, batch: &Batch) -> Summary {
-    let formatted = matrix.formatter_cells.iter().map(|cell| &cell.outcome);
-    let states = matrix.state_cells.iter().map(|cell| &cell.outcome);
-    let outcomes: Vec<&CellOutcome> = formatted.chain(states).collect();
-    let losses = outcomes.iter().filter(|cell| cell.loses_formatted_records);
-    let mut summary = status(losses.count(), batch);
-    summary.extend(loss_steps(matrix, verdicts));
-    summary.extend(inactive_step(matrix, &outcomes));
-    summary.extend(skip_blocks(&verdicts.checks()));
-    summary.extend(problems(verdicts).iter().map(ProblemDescription::summary));
+pub(super) fn answer(matrix: &Matrix, batch: &Batch) -> Summary {
+    let lossy = matrix
+        .cells()
+        .filter(|cell| cell.outcome.loses_formatted_records);
+    let lossy: Vec<&Cell> = lossy.collect();
+    let mut summary = status(lossy.len(), batch);
+    summary.extend(loss_steps(matrix, &lossy));
+    summary.extend(inactive_step(matrix));
+    summary.extend(skip_blocks(&matrix.checks()));
+    summary.extend(problems(matrix).iter().map(ProblemDescription::summary));
     summary.extend(acceptance_steps(&batch.known_bugs()));
     let counts = batch.results().to_string();
-    let lines = std::iter::once(counts).chain(verdicts.violation_counts());
-    let lines = lines.chain(verdicts.failures());
+    let lines = std::iter::once(counts).chain(matrix.violation_counts());
+    let lines = lines.chain(matrix.failures());
     summary.with(Block::details(
         "the results of the checks",
         lines.map(Block::text),
@@ -57,8 +56,8 @@ fn status(losses: usize, batch: &Batch) -> Summary {
 }
 
 /// The disks and servers with a loss, and what avoids it according to the other cells.
-fn loss_steps(matrix: &Matrix, verdicts: &Verdicts) -> Vec<Block> {
-    let grids = Grid::both(matrix, verdicts, Wording::Loss);
+fn loss_steps(matrix: &Matrix, lossy: &[&Cell]) -> Vec<Block> {
+    let grids = Grid::both(matrix, Wording::Loss);
     let losses: Vec<String> = grids.iter().flat_map(Grid::losses).collect();
     if losses.is_empty() {
         return Vec::new();
@@ -67,9 +66,9 @@ fn loss_steps(matrix: &Matrix, verdicts: &Verdicts) -> Vec<Block> {
     let steps = labels
         .zip(losses)
         .map(|(label, loss)| Block::step(label, loss));
-    let mut own_disks = matrix.formatter_cells.iter();
-    let loses_own =
-        own_disks.any(|cell| cell.row == cell.server && cell.outcome.loses_formatted_records);
+    let loses_own = lossy
+        .iter()
+        .any(|cell| cell.disk == Disk::FormattedBy(cell.server));
     let advice = if loses_own {
         "Choose a server that does not lose them in the tables below."
     } else {
@@ -77,11 +76,7 @@ fn loss_steps(matrix: &Matrix, verdicts: &Verdicts) -> Vec<Block> {
     };
     let harm =
         "The feature levels and SCRAM users that `format` wrote do not reach the metadata log.";
-    let is_lossy = |cell: &CellOutcome| cell.loses_formatted_records;
-    let is_of_states_only = !matrix
-        .formatter_cells
-        .iter()
-        .any(|cell| is_lossy(&cell.outcome));
+    let is_of_states_only = lossy.iter().all(|cell| cell.disk.formatter().is_none());
     let scope = "Only with files from elsewhere, such as the `format` of 4.4. No disk that these releases format loses records.";
     let scope = is_of_states_only.then(|| Block::step("when", scope));
     let end = [Block::step("to do", advice), Block::step("harm", harm)];
@@ -89,18 +84,16 @@ fn loss_steps(matrix: &Matrix, verdicts: &Verdicts) -> Vec<Block> {
 }
 
 /// How many combinations have no active controller, and why.
-fn inactive_step(matrix: &Matrix, outcomes: &[&CellOutcome]) -> Option<Block> {
+fn inactive_step(matrix: &Matrix) -> Option<Block> {
     let count = |verdict| {
-        outcomes
-            .iter()
-            .filter(|cell| cell.verdict == verdict)
-            .count()
+        let cells = matrix.cells();
+        cells.filter(|cell| cell.outcome.verdict == verdict).count()
     };
     let (exited, leaderless) = (count(PhaseVerdict::Exited), count(PhaseVerdict::NoLeader));
-    let without_voters = matrix.state_cells.iter().filter(|cell| {
+    let without_voters = matrix.cells().filter(|cell| {
         matches!(
-            cell.row,
-            DirectoryState::Neither | DirectoryState::LegacyOnly
+            cell.disk,
+            Disk::InState(DirectoryState::Neither | DirectoryState::LegacyOnly)
         ) && (cell.quorum, cell.outcome.verdict) == (QuorumKind::Dynamic, PhaseVerdict::NoLeader)
     });
     let reason = if without_voters.count() == leaderless {
@@ -117,9 +110,9 @@ fn inactive_step(matrix: &Matrix, outcomes: &[&CellOutcome]) -> Option<Block> {
 }
 
 /// One problem for each cause, with an example: if possible, a cell that loses records.
-fn problems(verdicts: &Verdicts) -> Vec<ProblemDescription> {
+fn problems(matrix: &Matrix) -> Vec<ProblemDescription> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
-    for cell in verdicts.cells() {
+    for cell in &matrix.verdicts {
         let lines = cell
             .judgement
             .failed_lines()
@@ -140,7 +133,8 @@ fn problems(verdicts: &Verdicts) -> Vec<ProblemDescription> {
     let examples = groups.into_values().filter_map(|group| {
         let meanings: Vec<&str> = group.iter().map(|(_, problem)| problem.meaning()).collect();
         let examples = group.into_iter();
-        let (cell, mut problem) = examples.min_by_key(|(cell, _)| Reverse(cell.loses_records))?;
+        let (cell, mut problem) =
+            examples.min_by_key(|(verdict, _)| !verdict.cell.outcome.loses_formatted_records)?;
         let same = meanings
             .iter()
             .filter(|other| **other == problem.meaning())

@@ -10,11 +10,34 @@ use releases::Release;
 use scenario::action::QuorumKind;
 use world::SimDisk;
 
-use super::fixture::{Fixture, PARTITION_DIR};
+use super::fixture::{DirectoryState, Fixture, PARTITION_DIR};
 
-/// The result of starting release `server` on a disk. `row` identifies the disk: the release that formatted it, or a `DirectoryState`.
-pub(super) struct Cell<T> {
-    pub row: T,
+/// A row of the matrix.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Disk {
+    FormattedBy(Release),
+    InState(DirectoryState),
+}
+
+impl Disk {
+    pub(super) fn formatter(self) -> Option<Release> {
+        match self {
+            Disk::FormattedBy(release) => Some(release),
+            Disk::InState(_) => None,
+        }
+    }
+
+    pub(super) fn label(self) -> String {
+        match self {
+            Disk::FormattedBy(release) => format!("formatted by {release}"),
+            Disk::InState(state) => format!("state {}", state.number()),
+        }
+    }
+}
+
+/// The result of starting release `server` on a disk.
+pub(super) struct Cell {
+    pub disk: Disk,
     pub quorum: QuorumKind,
     pub server: Release,
     pub outcome: CellOutcome,

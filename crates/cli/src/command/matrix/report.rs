@@ -12,12 +12,11 @@ use scenario::action::QuorumKind;
 use terminal::Diagnosis;
 use viewer::{Grid, GridCell, GridRow};
 
-use super::cell::{Cell, CellOutcome};
+use super::cell::Disk;
 use super::fixture::DirectoryState;
-use super::grid::{Matrix, releases_supporting};
-use super::scenarios::Row;
+use super::grid::releases_supporting;
 use super::table::written_records;
-use super::verdicts::{CellVerdict, Verdicts};
+use super::verdicts::{CellVerdict, Matrix};
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::report::RunReport;
 use crate::output::strings;
@@ -25,16 +24,10 @@ use crate::output::strings;
 const GRID_NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
                     come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";
 
-struct ShownCell<'a> {
-    outcome: &'a CellOutcome,
-    verdict: &'a CellVerdict,
-    server: Release,
-}
-
 /// Writes the HTML report. If `selected` is empty, shows the latest patch of each minor release that supports dynamic quorums.
 pub(super) fn save(
     path: &Path,
-    (matrix, verdicts): (&Matrix, &Verdicts),
+    matrix: &Matrix,
     (selected, jar_releases): (&[Release], &[Release]),
     options: HtmlOptions<'_>,
 ) -> Result<(), Diagnosis> {
@@ -45,53 +38,44 @@ pub(super) fn save(
     };
     let kinds = QuorumKind::ALL.map(|quorum| (quorum, releases_supporting(&releases, quorum)));
     let kinds = kinds.iter().filter(|(_, servers)| !servers.is_empty());
-    let mut tables = Vec::new();
+    let (mut grids, mut shown) = (Vec::new(), Vec::new());
+    let mut add_grid =
+        |title: &str, quorum: QuorumKind, servers: &[Release], rows: Vec<(String, Disk)>| {
+            let rows = rows.into_iter().map(|(name, disk)| {
+                let verdicts = servers
+                    .iter()
+                    .filter_map(|server| matrix.get(disk, quorum, *server));
+                let cells = verdicts.map(|verdict| {
+                    shown.push(verdict);
+                    grid_cell(verdict, shown.len() - 1)
+                });
+                let cells = cells.collect();
+                GridRow { name, cells }
+            });
+            grids.push(Grid {
+                title: format!("{title}: {} quorum", quorum.name()),
+                note: GRID_NOTE,
+                columns: strings(servers),
+                rows: rows.collect(),
+            });
+        };
     for (quorum, servers) in kinds.clone() {
-        let rows = servers.iter().map(|row| (row.label(), *row));
-        let title = format!("Who formatted, who runs: {} quorum", quorum.name());
-        let rows = rows_of(
-            rows,
-            (*quorum, servers),
-            (&matrix.formatter_cells, &verdicts.formatter_cells),
-        );
-        tables.push((title, rows));
+        let disks = servers.iter().copied().map(Disk::FormattedBy);
+        let rows = disks.map(|disk| (disk.label(), disk)).collect();
+        add_grid("Who formatted, who runs", *quorum, servers, rows);
     }
     for (quorum, servers) in kinds {
-        let rows = DirectoryState::ALL.map(|row| {
-            let files = row.describe_files(servers[servers.len() - 1]);
-            (format!("state {}: {files}", row.number()), row)
+        let rows = DirectoryState::ALL.map(|state| {
+            let (disk, newest) = (Disk::InState(state), servers[servers.len() - 1]);
+            (
+                format!("{}: {}", disk.label(), state.describe_files(newest)),
+                disk,
+            )
         });
-        let title = format!("The states of KIP-1170: {} quorum", quorum.name());
-        let rows = rows_of(
-            rows,
-            (*quorum, servers),
-            (&matrix.state_cells, &verdicts.state_cells),
-        );
-        tables.push((title, rows));
+        add_grid("The states of KIP-1170", *quorum, servers, rows.into());
     }
-    let cells = tables.iter().flat_map(|(_, rows)| rows);
-    let cells: Vec<&ShownCell<'_>> = cells.flat_map(|(_, cells)| cells).collect();
-    let reports: Result<Vec<RunReport>, Diagnosis> = cells
-        .into_par_iter()
-        .map(|cell| cell.run(jar_releases))
-        .collect();
-    let mut next_run_index = 0;
-    let grids = tables.iter().map(|(title, rows)| Grid {
-        title: title.clone(),
-        note: GRID_NOTE,
-        columns: strings(rows[0].1.iter().map(|cell| cell.server)),
-        rows: rows
-            .iter()
-            .map(|(name, cells)| GridRow {
-                name: name.clone(),
-                cells: cells
-                    .iter()
-                    .map(|cell| cell.to_grid_cell(&mut next_run_index))
-                    .collect(),
-            })
-            .collect(),
-    });
-    let grids: Vec<Grid> = grids.collect();
+    let runs = shown.par_iter().map(|verdict| run(verdict, jar_releases));
+    let reports: Result<Vec<RunReport>, Diagnosis> = runs.collect();
     let html_options = HtmlOptions {
         grids: &grids,
         ..options
@@ -108,74 +92,43 @@ fn latest_patches() -> Vec<Release> {
     RuleSet::ALL.into_iter().filter_map(latest_patch).collect()
 }
 
-fn rows_of<'a, T: Copy + PartialEq>(
-    rows: impl IntoIterator<Item = (String, T)>,
-    (quorum, servers): (QuorumKind, &[Release]),
-    (cells, verdicts): (&'a [Cell<T>], &'a [CellVerdict]),
-) -> Vec<(String, Vec<ShownCell<'a>>)> {
-    rows.into_iter()
-        .map(|(name, row)| {
-            let row_cells = servers.iter().copied().filter_map(|server| {
-                let mut cells = cells.iter().zip(verdicts);
-                let (cell, verdict) = cells.find(|(cell, _)| {
-                    cell.quorum == quorum && cell.row == row && cell.server == server
-                })?;
-                Some(ShownCell {
-                    outcome: &cell.outcome,
-                    verdict,
-                    server,
-                })
-            });
-            (name.clone(), row_cells.collect())
-        })
-        .collect()
+/// Runs the scenario. It must have the same outcome as the cell.
+fn run(verdict: &CellVerdict, jar_releases: &[Release]) -> Result<RunReport, Diagnosis> {
+    let (scenario, outcome) = (&verdict.scenario, &verdict.cell.outcome);
+    let report = scenario.run(jar_releases, &viewer::options())?;
+    let actual = bootstrap_outcome(&report);
+    let expected = match outcome.verdict {
+        PhaseVerdict::Active => (PhaseVerdict::Active, outcome.source, outcome.record_count),
+        other => (other, SourceKind::None, 0),
+    };
+    if actual == expected {
+        Ok(report)
+    } else {
+        Err(scenario.mismatch(format!("{actual:?} instead of {expected:?}")))
+    }
 }
 
-impl ShownCell<'_> {
-    /// Runs the scenario. It must have the same outcome as the cell.
-    fn run(&self, jar_releases: &[Release]) -> Result<RunReport, Diagnosis> {
-        let scenario = &self.verdict.scenario;
-        let report = scenario.run(jar_releases, &viewer::options())?;
-        let actual = bootstrap_outcome(&report);
-        let expected = match self.outcome.verdict {
-            PhaseVerdict::Active => (
-                PhaseVerdict::Active,
-                self.outcome.source,
-                self.outcome.record_count,
-            ),
-            other => (other, SourceKind::None, 0),
-        };
-        if actual == expected {
-            Ok(report)
-        } else {
-            Err(scenario.mismatch(format!("{actual:?} instead of {expected:?}")))
-        }
-    }
-
-    fn to_grid_cell(&self, next_run_index: &mut usize) -> GridCell {
-        let run = *next_run_index;
-        *next_run_index += 1;
-        let outcome = self.outcome;
-        let records = written_records(outcome).map(|records| {
-            let version = outcome.metadata_version.unwrap_or("no metadata.version");
-            format!("{version}, {records}")
-        });
-        let below = match outcome.verdict {
-            _ if outcome.loses_formatted_records => Some("records LOST"),
-            PhaseVerdict::Active => outcome.metadata_version,
-            _ => None,
-        };
-        GridCell {
-            text: outcome.label(),
-            below: below.unwrap_or(""),
-            detail: join(
-                [self.verdict.note(), outcome.exit_reason.clone().or(records)]
-                    .iter()
-                    .flatten(),
-                "; ",
-            ),
-            run,
-        }
+fn grid_cell(verdict: &CellVerdict, run: usize) -> GridCell {
+    let outcome = &verdict.cell.outcome;
+    let records = written_records(outcome).map(|records| {
+        let version = outcome.metadata_version.unwrap_or("no metadata.version");
+        format!("{version}, {records}")
+    });
+    let below = match outcome.verdict {
+        _ if outcome.loses_formatted_records => Some("records LOST"),
+        PhaseVerdict::Active => outcome.metadata_version,
+        _ => None,
+    };
+    GridCell {
+        text: outcome.label(),
+        below: below.unwrap_or(""),
+        detail: join(
+            [verdict.note(), outcome.exit_reason.clone().or(records)]
+                .iter()
+                .flatten(),
+            "; ",
+        ),
+        run,
     }
 }
 

@@ -8,39 +8,9 @@ use releases::Release;
 use scenario::parameters::bind;
 use terminal::{Diagnosis, Style};
 
-use super::cell::Cell;
-use super::fixture::{DirectoryState, metadata_versions};
+use super::cell::{Cell, Disk};
+use super::fixture::metadata_versions;
 use crate::command::run::{self, report::RunReport};
-
-/// What a row of the matrix says about the disk.
-pub(super) trait Row: Copy + Sync {
-    fn label(self) -> String;
-    /// The name of the shipped scenario, and the values of the parameters that describe the disk.
-    fn scenario(self, server: Release) -> (String, Vec<(&'static str, &'static str)>);
-}
-
-impl Row for Release {
-    fn label(self) -> String {
-        format!("formatted by {self}")
-    }
-
-    fn scenario(self, _: Release) -> (String, Vec<(&'static str, &'static str)>) {
-        ("formatted".to_owned(), vec![("formatter", self.name())])
-    }
-}
-
-impl Row for DirectoryState {
-    fn label(self) -> String {
-        format!("state {}", self.number())
-    }
-
-    fn scenario(self, server: Release) -> (String, Vec<(&'static str, &'static str)>) {
-        let [legacy, zero] = metadata_versions(server);
-        let legacy = self.has_legacy_file().then_some(("legacy", legacy));
-        let values = legacy.into_iter().chain([("zero", zero)]);
-        (format!("state-{}", self.number()), values.collect())
-    }
-}
 
 /// The scenario of one cell.
 pub(super) struct CellScenario {
@@ -50,10 +20,23 @@ pub(super) struct CellScenario {
 }
 
 impl CellScenario {
-    pub(super) fn of<T: Row>(cell: &Cell<T>) -> Self {
+    pub(super) fn of(cell: &Cell) -> Self {
         let (quorum, server) = (cell.quorum.name(), cell.server);
-        let name = format!("{}, {quorum} quorum, started on {server}", cell.row.label());
-        let (file, mut values) = cell.row.scenario(server);
+        let name = format!(
+            "{}, {quorum} quorum, started on {server}",
+            cell.disk.label()
+        );
+        let (file, mut values) = match cell.disk {
+            Disk::FormattedBy(release) => {
+                ("formatted".to_owned(), vec![("formatter", release.name())])
+            }
+            Disk::InState(state) => {
+                let [legacy, zero] = metadata_versions(server);
+                let legacy = state.has_legacy_file().then_some(("legacy", legacy));
+                let values = legacy.into_iter().chain([("zero", zero)]);
+                (format!("state-{}", state.number()), values.collect())
+            }
+        };
         values.extend([("quorum", quorum), ("server", server.name())]);
         let values = values
             .into_iter()
@@ -85,8 +68,7 @@ impl CellScenario {
             name: "cell.scenario".to_owned(),
             text: self.text.clone(),
         };
-        let loader = files::loader::Loader::for_scenario(&source.path);
-        run::run_with_loader(source, jar_releases, options, loader)
+        run::run_scenario(source, jar_releases, options)
             .map_err(|problem| self.mismatch(problem.render(Style::Plain)))
     }
 

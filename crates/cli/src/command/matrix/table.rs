@@ -9,12 +9,12 @@ use itertools::join;
 use rehearse::PhaseVerdict;
 use releases::Release;
 use scenario::action::QuorumKind;
-use viewer::summary::{Block, Summary, Table, Tone};
+use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
-use super::cell::{Cell, CellOutcome, WriteMode};
+use super::cell::{CellOutcome, Disk, WriteMode};
 use super::fixture::DirectoryState;
-use super::grid::Matrix;
-use super::verdicts::{CellVerdict, Verdicts};
+
+use super::verdicts::{CellVerdict, Matrix};
 
 const LOST: &str = "LOST";
 
@@ -34,16 +34,16 @@ pub(super) enum Wording {
 }
 
 /// The tables of the releases that formatted the disk and of the directory states.
-pub(super) fn sections(matrix: &Matrix, verdicts: &Verdicts) -> [Block; 3] {
+pub(super) fn sections(matrix: &Matrix) -> [Block; 3] {
     // The table of all formatters has eight columns, so it has room for only one word in each.
     let wordings = if matrix.releases == Release::ALL {
         [Wording::Outcome, Wording::Source]
     } else {
         [Wording::Version; 2]
     };
-    let [formatters, _] = Grid::both(matrix, verdicts, wordings[0]);
-    let [_, states] = Grid::both(matrix, verdicts, wordings[1]);
-    let mut full = Vec::from(Grid::both(matrix, verdicts, Wording::Full).map(|grid| grid.table()));
+    let [formatters, _] = Grid::both(matrix, wordings[0]);
+    let [_, states] = Grid::both(matrix, wordings[1]);
+    let mut full = Vec::from(Grid::both(matrix, Wording::Full).map(|grid| grid.table()));
     let newest = matrix.releases.last().copied().unwrap_or(Release::V4_4_0);
     let files = DirectoryState::ALL.map(|state| [state_label(state), state.describe_files(newest)]);
     full.push(Table::new(
@@ -69,39 +69,42 @@ pub(super) struct Grid<'a> {
     /// The words before the label of each row.
     heading: &'static str,
     servers: &'a [Release],
-    rows: Vec<(String, Vec<viewer::summary::Cell>)>,
+    rows: Vec<(String, Vec<Cell>)>,
 }
 
 impl<'a> Grid<'a> {
     /// The grid of the formatters, and that of the directory states.
-    pub(super) fn both(matrix: &'a Matrix, verdicts: &Verdicts, wording: Wording) -> [Self; 2] {
+    pub(super) fn both(matrix: &'a Matrix, wording: Wording) -> [Self; 2] {
         let servers = &matrix.releases[..];
         let mut grids = ["formatted by", "state"].map(|heading| Grid {
             heading,
             servers,
             rows: Vec::new(),
         });
-        let cells = (&matrix.formatter_cells[..], &verdicts.formatter_cells[..]);
+
         let rows = servers
             .iter()
-            .map(|row| (*row, row_of(row, servers, cells, wording)));
+            .map(|row| (*row, row_of(matrix, Disk::FormattedBy(*row), wording)));
         let rows: Vec<_> = rows.collect();
         for group in rows.chunk_by(|a, b| a.1 == b.1) {
             let formatters: Vec<Release> = group.iter().map(|(release, _)| *release).collect();
             grids[0].add(&names(&formatters, servers), group[0].1.clone());
         }
-        let cells = (&matrix.state_cells[..], &verdicts.state_cells[..]);
+
         // KIP-1170 does not list state 0, so it comes last.
         let mut states = DirectoryState::ALL;
         states.rotate_left(1);
         for state in states {
-            grids[1].add(&state_label(state), row_of(&state, servers, cells, wording));
+            grids[1].add(
+                &state_label(state),
+                row_of(matrix, Disk::InState(state), wording),
+            );
         }
         grids
     }
 
     /// Adds one row if the kind of the quorum makes no difference, and otherwise two.
-    fn add(&mut self, label: &str, [fixed, dynamic]: [Vec<viewer::summary::Cell>; 2]) {
+    fn add(&mut self, label: &str, [fixed, dynamic]: [Vec<Cell>; 2]) {
         let mut pairs = fixed.iter().zip(&dynamic);
         if pairs.all(|(fixed, dynamic)| dynamic.tone.is_none() || fixed == dynamic) {
             self.rows.push((label.to_owned(), fixed));
@@ -187,37 +190,24 @@ fn label(release: Release) -> String {
 }
 
 /// The cells of a row with a static and with a dynamic quorum. A cell has no tone if a release lacks that kind of quorum.
-fn row_of<T: PartialEq>(
-    row: &T,
-    servers: &[Release],
-    (cells, verdicts): (&[Cell<T>], &[CellVerdict]),
-    wording: Wording,
-) -> [Vec<viewer::summary::Cell>; 2] {
-    [QuorumKind::Static, QuorumKind::Dynamic].map(|quorum| {
-        let cell_of = |server: &Release| {
-            let mut cells = cells.iter().zip(verdicts);
-            let found = cells
-                .find(|(cell, _)| (&cell.row, cell.quorum, cell.server) == (row, quorum, *server));
-            found.map_or_else(
-                || "n/a".into(),
-                |(cell, verdict)| describe(&cell.outcome, verdict, wording),
-            )
+fn row_of(matrix: &Matrix, disk: Disk, wording: Wording) -> [Vec<Cell>; 2] {
+    QuorumKind::ALL.map(|quorum| {
+        let cell_of = |server: &Release| match matrix.get(disk, quorum, *server) {
+            Some(verdict) => describe(verdict, wording),
+            None => "n/a".into(),
         };
-        servers.iter().map(cell_of).collect()
+        matrix.releases.iter().map(cell_of).collect()
     })
 }
 
-fn describe(
-    outcome: &CellOutcome,
-    verdict: &CellVerdict,
-    wording: Wording,
-) -> viewer::summary::Cell {
+fn describe(verdict: &CellVerdict, wording: Wording) -> Cell {
+    let outcome = &verdict.cell.outcome;
     let (is_lost, is_active) = (
         outcome.loses_formatted_records,
         outcome.verdict == PhaseVerdict::Active,
     );
     if wording == Wording::Loss {
-        return viewer::summary::Cell::new(if is_lost { Tone::Bad } else { Tone::Good }, "");
+        return Cell::new(if is_lost { Tone::Bad } else { Tone::Good }, "");
     }
     let label = match (outcome.verdict, outcome.source) {
         (PhaseVerdict::NoLeader, _) => "no active controller",
@@ -250,7 +240,7 @@ fn describe(
         _ => (Tone::Warning, ""),
     };
     let mark = if wording == Wording::Full { "" } else { mark };
-    viewer::summary::Cell::new(tone, parts.join(", ") + mark)
+    Cell::new(tone, parts.join(", ") + mark)
 }
 
 /// How many bootstrap records the controller wrote, and how; `None` if it wrote none.
@@ -268,28 +258,24 @@ pub(super) fn written_records(outcome: &CellOutcome) -> Option<String> {
 pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
     let mut writer = csv::Writer::from_writer(out);
     writer.write_record("table,row,quorum,server,outcome,bootstrap_source,bootstrap_records,write,metadata_version,refusal".split(','))?;
-    let mut write =
-        |[table, row]: [&str; 2], quorum: QuorumKind, server: Release, outcome: &CellOutcome| {
-            writer.write_record([
-                table,
-                row,
-                quorum.name(),
-                server.name(),
-                outcome.verdict.name(),
-                outcome.source.name(),
-                &outcome.record_count.to_string(),
-                outcome.write.map_or("", WriteMode::name),
-                outcome.metadata_version.unwrap_or(""),
-                outcome.exit_reason.as_deref().unwrap_or(""),
-            ])
+    for cell in matrix.cells() {
+        let (table, row) = match cell.disk {
+            Disk::FormattedBy(release) => ("formatter", release.name().to_owned()),
+            Disk::InState(state) => ("state", state.number().to_string()),
         };
-    for cell in &matrix.formatter_cells {
-        let key = ["formatter", cell.row.name()];
-        write(key, cell.quorum, cell.server, &cell.outcome)?;
-    }
-    for cell in &matrix.state_cells {
-        let number = cell.row.number().to_string();
-        write(["state", &number], cell.quorum, cell.server, &cell.outcome)?;
+        let outcome = &cell.outcome;
+        writer.write_record([
+            table,
+            &row,
+            cell.quorum.name(),
+            cell.server.name(),
+            outcome.verdict.name(),
+            outcome.source.name(),
+            &outcome.record_count.to_string(),
+            outcome.write.map_or("", WriteMode::name),
+            outcome.metadata_version.unwrap_or(""),
+            outcome.exit_reason.as_deref().unwrap_or(""),
+        ])?;
     }
     writer.flush()
 }

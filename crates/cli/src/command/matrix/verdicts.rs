@@ -2,25 +2,26 @@
 
 use std::collections::BTreeMap;
 
+use campaign::jobs::Jobs;
 use engine::describe::counted;
 use engine::judge::{
     AcceptedBugs, Batch, Checks, JudgedViolation, Judgement, Status, describe_causes_of,
     explain_exit,
 };
 use engine::playback::Options;
-use rayon::prelude::*;
 use releases::Release;
+use scenario::action::QuorumKind;
 use terminal::Diagnosis;
 
-use super::cell::Cell;
-use super::grid::Matrix;
-use super::scenarios::{CellScenario, Row};
+use super::cell::{Cell, Disk};
 
-/// The scenario of a cell, and the verdict on its run.
+use super::scenarios::CellScenario;
+
+/// A cell, its scenario, and the verdict on the scenario's run.
 pub(super) struct CellVerdict {
+    pub(super) cell: Cell,
     pub(super) scenario: CellScenario,
     pub(super) judgement: Judgement,
-    pub(super) loses_records: bool,
 }
 
 impl CellVerdict {
@@ -38,39 +39,55 @@ impl CellVerdict {
     }
 }
 
-/// A verdict for each cell, in the order of the [`Matrix`].
-pub(super) struct Verdicts {
-    pub(super) formatter_cells: Vec<CellVerdict>,
-    pub(super) state_cells: Vec<CellVerdict>,
+/// The compared releases, and their judged cells.
+pub(super) struct Matrix {
+    pub(super) releases: Vec<Release>,
+    pub(super) verdicts: Vec<CellVerdict>,
 }
 
-impl Verdicts {
+impl Matrix {
     /// Runs and judges every cell. `accepted` is the value of `--accept`.
-    pub(super) fn of(
-        matrix: &Matrix,
+    pub(super) fn judge(
+        (releases, cells): (&[Release], Vec<Cell>),
         jar_releases: &[Release],
         accepted: Option<&AcceptedBugs>,
+        jobs: &Jobs,
     ) -> Result<Self, Diagnosis> {
-        Ok(Verdicts {
-            formatter_cells: judge(&matrix.formatter_cells, jar_releases, accepted)?,
-            state_cells: judge(&matrix.state_cells, jar_releases, accepted)?,
+        let verdicts = jobs.map(cells, |cell| judge(cell, jar_releases, accepted));
+        Ok(Matrix {
+            releases: releases.to_vec(),
+            verdicts: verdicts.into_iter().flatten().collect::<Result<_, _>>()?,
         })
     }
 
-    pub(super) fn cells(&self) -> impl Iterator<Item = &CellVerdict> {
-        self.formatter_cells.iter().chain(&self.state_cells)
+    pub(super) fn cells(&self) -> impl Iterator<Item = &Cell> + Clone {
+        self.verdicts.iter().map(|verdict| &verdict.cell)
+    }
+
+    /// `None` if one of the releases lacks this kind of quorum.
+    pub(super) fn get(
+        &self,
+        disk: Disk,
+        quorum: QuorumKind,
+        server: Release,
+    ) -> Option<&CellVerdict> {
+        let mut verdicts = self.verdicts.iter();
+        verdicts.find(|CellVerdict { cell, .. }| {
+            (cell.disk, cell.quorum, cell.server) == (disk, quorum, server)
+        })
     }
 
     pub(super) fn batch(&self) -> Batch {
         let mut batch = Batch::default();
-        self.cells()
-            .for_each(|cell| batch.add((), cell.judgement.kind()));
+        for cell in &self.verdicts {
+            batch.add((), cell.judgement.kind());
+        }
         batch
     }
 
     pub(super) fn checks(&self) -> Checks {
         let mut checks = Checks::default();
-        for cell in self.cells() {
+        for cell in &self.verdicts {
             checks.merge(cell.judgement.checks());
         }
         checks
@@ -78,7 +95,7 @@ impl Verdicts {
 
     /// The violations that give the exit status 1, each after the name of its cell.
     pub(super) fn failures(&self) -> Vec<String> {
-        let failures = self.cells().flat_map(|cell| {
+        let failures = self.verdicts.iter().flat_map(|cell| {
             let violations = cell
                 .judgement
                 .failures()
@@ -97,7 +114,7 @@ impl Verdicts {
     /// A sentence for each violated invariant and its causes, with the number of cells and an example.
     pub(super) fn violation_counts(&self) -> impl Iterator<Item = String> {
         let mut groups = BTreeMap::<_, Vec<&str>>::new();
-        for cell in self.cells() {
+        for cell in &self.verdicts {
             for entry in cell.violations() {
                 let (violation, causes) = (&entry.violation, entry.causes.as_deref());
                 let causes = describe_causes_of(violation, causes.unwrap_or_default());
@@ -113,30 +130,27 @@ impl Verdicts {
     }
 }
 
-fn judge<T: Row>(
-    cells: &[Cell<T>],
+fn judge(
+    cell: Cell,
     jar_releases: &[Release],
     accepted: Option<&AcceptedBugs>,
-) -> Result<Vec<CellVerdict>, Diagnosis> {
+) -> Result<CellVerdict, Diagnosis> {
     let run = |scenario: &CellScenario| {
         let report = scenario.run(jar_releases, &Options::default());
         report.map(|report| report.outcome.judgement)
     };
-    let verdicts = cells.par_iter().map(|cell| {
-        let mut scenario = CellScenario::of(cell);
-        let mut judgement = run(&scenario)?;
-        if only_refuses_the_disk(&judgement) {
-            scenario.expect_exit();
-            judgement = run(&scenario)?;
-        }
-        judgement.policy = judgement.policy.accepting(accepted.cloned());
-        Ok(CellVerdict {
-            loses_records: cell.outcome.loses_formatted_records,
-            scenario,
-            judgement,
-        })
-    });
-    verdicts.collect()
+    let mut scenario = CellScenario::of(&cell);
+    let mut judgement = run(&scenario)?;
+    if only_refuses_the_disk(&judgement) {
+        scenario.expect_exit();
+        judgement = run(&scenario)?;
+    }
+    judgement.policy = judgement.policy.accepting(accepted.cloned());
+    Ok(CellVerdict {
+        cell,
+        scenario,
+        judgement,
+    })
 }
 
 /// Whether the server only exits by design, as it does for a disk that a newer release has formatted.
