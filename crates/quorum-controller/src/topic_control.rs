@@ -87,10 +87,10 @@ pub(crate) fn delete_topics(
     stable_state: Option<&ControlState>,
     names: &[String],
 ) -> (ControllerResult, ControllerResponse) {
-    let (names, duplicates) = without_duplicates(names, |name| name);
+    let (unique, duplicates) = without_duplicates(names, |name| name);
     let mut records = Vec::new();
-    let mut results = Vec::with_capacity(names.len());
-    for name in names {
+    let mut outcomes = BTreeMap::from_iter(duplicates);
+    for name in unique {
         let outcome = match stable_state.and_then(|state| state.image().topics().by_name(name)) {
             None => {
                 let text = format!("there is no topic {name}");
@@ -98,12 +98,13 @@ pub(crate) fn delete_topics(
             }
             Some(topic) => removal_record(view, topic).map(|record| records.push(record)),
         };
-        results.push((name.clone(), outcome));
+        outcomes.insert(name.clone(), outcome);
     }
-    results.extend(duplicates);
+    // Kafka shuffles the results, so those of real nodes are put into the order of the request too.
+    let results = names.iter().filter_map(|name| outcomes.remove_entry(name));
     (
         ControllerResult::atomic(records),
-        ControllerResponse::TopicsDeleted(results),
+        ControllerResponse::TopicsDeleted(results.collect()),
     )
 }
 
