@@ -79,8 +79,11 @@ fn check_incident(name: &str) -> Option<bool> {
     let seeds = tier::by_tier(2, 4, 32);
     // Most restarts of killed brokers on 3.9 hit this bug. Accepting it keeps their recorded procedures in the comparison.
     let options = format!("--seeds {seeds} --jobs 1 --accept KAFKA-18106");
-    let is_plain = arguments.contains(&"-c") && !arguments.contains(&"--live-copies");
-    let state = if is_plain { " --assume stopped" } else { "" };
+    let state = match recording["live_copies"].as_array() {
+        _ if !arguments.contains(&"-c") => "",
+        Some(running) if !running.is_empty() => " --live-copies",
+        _ => " --assume stopped",
+    };
     let line = format!("diagnose {options}{state} {}", arguments.join(" "));
     // `plain` is the real start without repair. `held` describes the disks before that start: it lists the partitions that had already
     // lost all (`gone`) or some (`diminished`) of their messages.
