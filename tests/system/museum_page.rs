@@ -119,8 +119,9 @@ fn every_bug_that_random_runs_find_has_a_scenario_in_which_it_violates_an_invari
 #[test]
 #[cfg(feature = "long-tests")]
 fn the_recorded_seeds_still_find_their_bugs() {
+    use invariants::known_failures::KnownFailure;
     use kraftsim_tests::museum::search_target;
-    use search::{Failure, Signature};
+    use search::Failure;
 
     let (searches, mut errors) = (read_searches(RESULTS).unwrap(), Vec::new());
     for bug in releases::KNOWN_BUGS {
@@ -134,7 +135,7 @@ fn the_recorded_seeds_still_find_their_bugs() {
         let is_attributed = |(failure, causes): &(Failure, Vec<&str>)| match bug.id {
             // Under other schedules these seeds time out even without the bug, so attribution fails and only the symptom is checked.
             "KAFKA-12181" | "KAFKA-13104" | "KAFKA-14145" | "KAFKA-16144" | "KAFKA-19354"
-            | "KAFKA-20247" => Signature::of(bug).matches(failure),
+            | "KAFKA-20247" => KnownFailure::of(bug).is_some_and(|row| failure.matches_known(row)),
             id => causes.contains(&id),
         };
         if !search_target(bug).fails_as_recorded(hit) || !failures.iter().all(is_attributed) {

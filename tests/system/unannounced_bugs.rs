@@ -15,7 +15,7 @@ use rayon::prelude::*;
 use releases::{KNOWN_BUGS, KnownBug, Release};
 use scenario::{Scenario, parse};
 use search::explore::{Exploration, Profile};
-use search::{Failure, InputFiles, ScenarioInputs, Signature};
+use search::{Failure, InputFiles, ScenarioInputs};
 
 use crate::stored::{text_of, without_lines};
 use crate::support::read_repo_file;
@@ -70,7 +70,9 @@ fn failures_of_bug(scenario: &Scenario, release: Option<Release>, bug: &KnownBug
         let summary = run.check_summary();
         let exits = summary.process_exits.iter().map(|exit| &exit.violation);
         let all = summary.violations().iter().chain(exits);
-        let listed = all.filter(|violation| Signature::of(bug).matches(&Failure::of(violation)));
+        let listed = all.filter(|violation| {
+            KnownFailure::of(bug).is_some_and(|row| Failure::of(violation).matches_known(row))
+        });
         let violations: Vec<_> = listed.cloned().collect();
         (!violations.is_empty()).then(|| (violations, options, summary, run.world().events()))
     };

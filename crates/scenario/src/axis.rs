@@ -5,6 +5,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use determinism::Time;
+use itertools::Itertools;
 use records::feature::{FeatureTable, ReleaseLine};
 use releases::Release;
 
@@ -25,7 +26,7 @@ pub struct Axis {
     pub is_range: bool,
 }
 
-fn error(message: String, advice: &str) -> Problem {
+fn error(message: impl Into<String>, advice: &str) -> Problem {
     Problem::new(0..0, message).with_suggestion(advice)
 }
 
@@ -40,21 +41,19 @@ impl FromStr for Axis {
     fn from_str(text: &str) -> Result<Self, Problem> {
         let example = "write NAME=VALUE,VALUE or NAME=FIRST..LAST";
         let (names, list) = (text.split_once('='))
-            .ok_or_else(|| error("the name or the values are missing".to_owned(), example))?;
+            .ok_or_else(|| error("the name or the values are missing", example))?;
         let name = |name: &str| name.trim().trim_start_matches('$').to_owned();
         let names: Vec<String> = names.split('/').map(name).collect();
         let (mut values, mut is_range) = (Vec::new(), false);
         for item in list.split(',').map(str::trim) {
-            let parts = item
-                .splitn(names.len(), '/')
-                .map(|part| part.trim().to_owned());
-            let parts: Vec<String> = parts.collect();
+            let parts = item.splitn(names.len(), '/').map(str::trim);
+            let parts: Vec<String> = parts.map(str::to_owned).collect();
             if parts.len() < names.len() || parts.iter().any(String::is_empty) {
                 let message = format!("a value of `{}` is missing", names.join("/"));
                 return Err(error(message, example));
             }
             if item.contains(char::is_control) {
-                return Err(error("a value is one line of text".to_owned(), example));
+                return Err(error("a value is one line of text", example));
             }
             match range(item)?.filter(|_| names.len() == 1) {
                 Some(range) => {
@@ -116,10 +115,7 @@ fn range(text: &str) -> Result<Option<Vec<String>>, Problem> {
 fn steps(first: u64, last: u64, step: Option<u64>) -> Result<impl Iterator<Item = u64>, Problem> {
     let step = step.filter(|step| *step > 0).ok_or_else(|| {
         let advice = "write it like the ends of the range, as in 1s..2s:250ms";
-        error(
-            "the step is not a positive number or time".to_owned(),
-            advice,
-        )
+        error("the step is not a positive number or time", advice)
     })?;
     let count = last.checked_sub(first).map(|span| span.div_ceil(step));
     if count >= Some(MAX_COMBINATIONS as u64) {
@@ -158,11 +154,8 @@ pub struct Combination {
 
 impl fmt::Display for Combination {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let values = self
-            .values
-            .iter()
-            .map(|(name, value)| format!("{name}={value}"));
-        f.write_str(&values.collect::<Vec<_>>().join(", "))
+        let assignment = |(name, value): &(String, String)| format!("{name}={value}");
+        f.write_str(&self.values.iter().map(assignment).join(", "))
     }
 }
 

@@ -7,9 +7,11 @@ mod zones;
 
 use std::collections::BTreeSet;
 use std::mem::Discriminant;
+use std::num::Saturating;
 
 use determinism::Time;
 use disk::Operation;
+use itertools::Itertools;
 use records::NodeId;
 use releases::Rules;
 
@@ -21,8 +23,8 @@ use super::verbs::assertion::Assertion;
 use super::verbs::inspection::Inspection;
 use super::verbs::time::{ElseInvariant, Timing};
 use crate::action::{
-    Action, ClientAction, ClockChange, Declaration, MachineAction, MetadataRequest, NetworkAction,
-    NodeSelector, Nodes, ProcessAction, ZoneName,
+    Action, ClientAction, ClockChange, Declaration, MachineAction, NetworkAction, NodeSelector,
+    Nodes, ProcessAction, ZoneName,
 };
 use crate::invariant_ids::LIVENESS;
 use crate::{Problem, Span, Spanned, duration, feature_level};
@@ -42,40 +44,40 @@ pub fn check(scenario: &Scenario) -> Result<(), Problem> {
 }
 
 fn check_length(scenario: &Scenario) -> CheckResult {
-    let (mut count, mut micros) = (0_u64, 0_u64);
+    let (mut count, mut micros) = (Saturating(0), Saturating(0));
     for statement in scenario.statements() {
-        micros = micros.saturating_add(fixed_micros(statement));
-        if micros > MAX_TIME.as_micros() {
-            let message = format!(
-                "a scenario has at most {} of simulated time",
-                duration::print(MAX_TIME)
-            );
-            return Err(Problem::new(statement.command.span.clone(), message)
-                .with_suggestion("wait less, or make two scenarios"));
+        let (span, length) = (&statement.command.span, length_of(statement));
+        (count, micros) = (count + length.0, micros + length.1);
+        if micros.0 > MAX_TIME.as_micros() {
+            let limit = duration::print(MAX_TIME);
+            let message = format!("a scenario has at most {limit} of simulated time");
+            return reject(span, message, "wait less, or make two scenarios");
         }
-        count = count.saturating_add(command_count(statement));
-        if count > MAX_COMMANDS {
+        if count.0 > MAX_COMMANDS {
             let message = format!("a scenario executes at most {MAX_COMMANDS} commands");
-            let span = statement.command.span.clone();
-            return Err(
-                Problem::new(span, message).with_suggestion("repeat less, or make two scenarios")
-            );
+            return reject(span, message, "repeat less, or make two scenarios");
         }
     }
     Ok(())
 }
 
-/// The time that a statement waits whatever happens.
-fn fixed_micros(statement: &Statement) -> u64 {
+/// The number of commands that a statement executes, and the microseconds that it waits whatever happens.
+fn length_of(statement: &Statement) -> (Saturating<u64>, Saturating<u64>) {
+    let one = Saturating(1);
     match &statement.command.value {
-        Command::Timing(Timing::Repeat(times, body)) => statements(body)
-            .map(fixed_micros)
-            .fold(0, u64::saturating_add)
-            .saturating_mul(u64::from(*times)),
-        Command::Timing(Timing::RunFor(length) | Timing::RunWhile(_, length, _)) => {
-            length.as_micros()
+        Command::Timing(Timing::Repeat(times, body)) => {
+            let lengths = statements(body).map(length_of);
+            let (count, micros) = lengths
+                .reduce(|a, b| (a.0 + b.0, a.1 + b.1))
+                .unwrap_or_default();
+            let times = Saturating(u64::from(*times));
+            // Each iteration of an empty `repeat` counts as one command.
+            (count.max(one) * times + one, micros * times)
         }
-        _ => 0,
+        Command::Timing(Timing::RunFor(length) | Timing::RunWhile(_, length, _)) => {
+            (one, Saturating(length.as_micros()))
+        }
+        _ => (one, Saturating(0)),
     }
 }
 
@@ -91,22 +93,7 @@ fn check_outcome_prefix(statement: &Statement) -> CheckResult {
         }
         _ => return Ok(()),
     };
-    Err(Problem::new(prefix.span.clone(), message).with_suggestion("remove this word"))
-}
-
-/// The number of commands that a statement executes. The body of a `repeat` counts once per iteration.
-fn command_count(statement: &Statement) -> u64 {
-    match &statement.command.value {
-        Command::Timing(Timing::Repeat(times, body)) => {
-            let body = statements(body)
-                .map(command_count)
-                .fold(0, u64::saturating_add);
-            // Each iteration of an empty `repeat` counts as one command.
-            let body = body.max(1).saturating_mul(u64::from(*times));
-            body.saturating_add(1)
-        }
-        _ => 1,
-    }
+    reject(&prefix.span, message, "remove this word")
 }
 
 /// Validates a scenario incrementally.
@@ -142,30 +129,20 @@ impl Checker {
     fn check_command(&mut self, command: &Command, span: &Span) -> CheckResult {
         self.check_quantifiers(command, span)?;
         self.check_possible_names(command, span)?;
+        if command.as_declaration().is_none() {
+            self.end_header(span)?;
+        }
         match command {
             Command::Declaration(declaration) => self.check_declaration(declaration, span),
-            Command::Action(action) => {
-                self.end_header(span)?;
-                self.check_action(action, span)
-            }
+            Command::Action(action) => self.check_action(action, span),
             Command::Timing(timing) => self.check_timing(timing, span),
-            // `Looking` commands only print state. `Judging` commands are assertions.
-            Command::Looking(inspection) => {
-                self.end_header(span)?;
-                self.check_inspection(inspection)
+            Command::Looking(inspection) => self.check_inspection(inspection),
+            Command::Judging(Assertion::Expect(condition, invariant)) => {
+                self.check_condition(condition).and(check_else(invariant))
             }
-            Command::Judging(assertion) => {
-                self.end_header(span)?;
-                match assertion {
-                    Assertion::Expect(condition, invariant) => {
-                        self.check_condition(condition)?;
-                        check_else(invariant)
-                    }
-                    Assertion::Never(condition) => self.check_condition(condition),
-                    Assertion::Audit => Ok(()),
-                    Assertion::Violation(id) => names::check_violation(id),
-                }
-            }
+            Command::Judging(Assertion::Never(condition)) => self.check_condition(condition),
+            Command::Judging(Assertion::Audit) => Ok(()),
+            Command::Judging(Assertion::Violation(id)) => names::check_violation(id),
         }
     }
 
@@ -285,11 +262,8 @@ impl Checker {
         let controllers = std::mem::take(&mut self.node_ids);
         self.declare_nodes(nodes)?;
         self.node_ids = controllers;
-        let broker_only_nodes: Vec<_> = nodes
-            .iter()
-            .filter(|node| !self.node_ids.contains(&node.value))
-            .cloned()
-            .collect();
+        let mut broker_only_nodes = nodes.to_vec();
+        broker_only_nodes.retain(|node| !self.node_ids.contains(&node.value));
         self.declare_nodes(&broker_only_nodes)
     }
 
@@ -315,16 +289,13 @@ impl Checker {
         if self.node_ids.contains(&node.value) {
             return Ok(());
         }
-        let node_ids: Vec<String> = self.node_ids.iter().map(ToString::to_string).collect();
-        Err(Problem::new(
-            node.span.clone(),
-            format!("there is no node {node} in this scenario"),
-        )
-        .with_suggestion(if node_ids.is_empty() {
-            "declare the nodes first, as in `controllers 1 2 3`".to_owned()
+        let hint = if self.node_ids.is_empty() {
+            "declare the nodes first, as in `controllers 1 2 3`"
         } else {
-            format!("it has {}", node_ids.join(" "))
-        }))
+            &format!("it has {}", self.node_ids.iter().format(" "))
+        };
+        let message = format!("there is no node {node} in this scenario");
+        reject(&node.span, message, hint)
     }
 
     fn check_node(&self, node: &Spanned<NodeSelector>) -> CheckResult {
@@ -340,7 +311,6 @@ impl Checker {
     }
 
     fn check_timing(&mut self, timing: &Timing, span: &Span) -> CheckResult {
-        self.end_header(span)?;
         match timing {
             Timing::RunUntil(condition, _, invariant)
             | Timing::RunWhile(condition, _, invariant) => {
@@ -397,24 +367,6 @@ impl Checker {
 
     fn check_network(&self, network: &NetworkAction) -> CheckResult {
         match network {
-            // `Mend` repairs a link. `Single` injects a fault into individual messages.
-            NetworkAction::Cut(a, b) | NetworkAction::Break(a, b) | NetworkAction::Mend(a, b) => {
-                self.check_node(a)?;
-                self.check_node(b)
-            }
-            NetworkAction::CutOneWay(link)
-            | NetworkAction::MendOneWay(link)
-            | NetworkAction::Delay(link, _)
-            | NetworkAction::Limit(link, _)
-            | NetworkAction::Loss {
-                link: Some(link), ..
-            }
-            | NetworkAction::Single {
-                link: Some(link), ..
-            } => {
-                self.check_node(&link.from)?;
-                self.check_node(&link.to)
-            }
             NetworkAction::Resolve { name, to, on, .. } => {
                 self.check_node(name)?;
                 to.iter().try_for_each(|to| self.check_node(to))?;
@@ -422,14 +374,16 @@ impl Checker {
             }
             NetworkAction::Isolate(nodes) => self.check_nodes(nodes),
             NetworkAction::Split(sides) => sides.iter().try_for_each(|side| self.check_nodes(side)),
-            NetworkAction::Heal
-            | NetworkAction::Loss { link: None, .. }
-            | NetworkAction::Single { link: None, .. } => Ok(()),
+            _ => network
+                .link_ends()
+                .into_iter()
+                .flatten()
+                .try_for_each(|end| self.check_node(end)),
         }
     }
 
-    fn check_client(&self, command: &ClientAction) -> CheckResult {
-        match command {
+    fn check_client(&self, request: &ClientAction) -> CheckResult {
+        request.items().iter().try_for_each(|item| match item {
             ClientAction::AddVoter(node)
             | ClientAction::AddVoterWithDirectory { node, .. }
             | ClientAction::DescribeFeatures(node) => self.check_node(node),
@@ -437,13 +391,9 @@ impl Checker {
                 // Only the level is validated. An unknown feature name is allowed, so that a scenario can test the response to it.
                 feature_level(&feature.value, level).map(|_| ())
             }
-            ClientAction::Metadata(MetadataRequest::Compound(request)) => request
-                .items()
-                .iter()
-                .try_for_each(|item| self.check_client(item)),
             // Other requests may refer to a controller or broker that is not simulated.
             _ => Ok(()),
-        }
+        })
     }
 
     fn check_inspection(&self, inspection: &Inspection) -> CheckResult {
@@ -462,17 +412,13 @@ impl Checker {
 
 /// Checks that the action is one request, so that it has one result.
 fn check_admin_request(request: &ClientAction, span: &Span) -> CheckResult {
-    use ClientAction::{AmendBrokers, RegisterBrokers, StartBroker, StopBroker};
+    use ClientAction::{AmendBrokers, InjectException, RegisterBrokers, StartBroker, StopBroker};
     match *request {
-        RegisterBrokers(_)
-        | AmendBrokers(_)
-        | StartBroker(..)
-        | StopBroker(_)
-        | ClientAction::InjectException => reject(
-            span,
-            "an admin client cannot send this",
-            "leave out `admin`",
-        ),
+        RegisterBrokers(_) | AmendBrokers(_) | StartBroker(..) | StopBroker(_)
+        | InjectException => {
+            let message = "an admin client cannot send this";
+            reject(span, message, "leave out `admin`")
+        }
         _ => Ok(()),
     }
 }

@@ -2,10 +2,12 @@
 
 use std::fmt;
 
+use determinism::Time;
+use releases::Release;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
-use super::grammar::{Input, ParseResult, abort, keyword};
+use super::grammar::{Input, ParseResult, keyword, refuse};
 use super::verbs::assertion::{Assertion, assertion};
 use super::verbs::client::client;
 use super::verbs::declaration::declaration;
@@ -18,7 +20,7 @@ use super::verbs::time::{Roll, Timing, timing};
 use crate::action::{ClientAction, Declaration, DiskAction, ProcessAction};
 pub use crate::verbs::syntax::Command;
 use crate::verbs::syntax::ExpectedOutcome;
-use crate::{Action, Condition, Problem, Span};
+use crate::{Action, Condition, Span};
 
 impl Command {
     /// The assertion, if this command is one, such as `expect` or `never`.
@@ -35,6 +37,50 @@ impl Command {
             Command::Looking(inspection) => Some(inspection),
             _ => None,
         }
+    }
+
+    /// The declaration, if this command is one.
+    pub fn as_declaration(&self) -> Option<&Declaration> {
+        match self {
+            Command::Declaration(declaration) => Some(declaration),
+            _ => None,
+        }
+    }
+
+    /// The action of the command, whether it is immediate or deferred.
+    pub fn action(&self) -> Option<&Action> {
+        match self.deferred().unwrap_or(self) {
+            Command::Action(action) => Some(action),
+            _ => None,
+        }
+    }
+
+    /// Whether this is one of the forms of `run`.
+    pub fn is_wait(&self) -> bool {
+        use Timing::{RunFor, RunUntil, RunWhile};
+        matches!(
+            self,
+            Command::Timing(RunFor(_) | RunUntil(..) | RunWhile(..))
+        )
+    }
+
+    /// The release that the command declares, formats with or starts.
+    pub fn release(&self) -> Option<Release> {
+        match self {
+            Command::Declaration(Declaration::Release(release))
+            | Command::Timing(Timing::Upgrade(_, release)) => Some(*release),
+            Command::Timing(Timing::Roll(roll)) => roll.release,
+            Command::Action(Action::Disk(DiskAction::Format(format))) => format.release,
+            Command::Timing(Timing::Restart(_, release))
+            | Command::Action(Action::Process(ProcessAction::Start(_, release))) => *release,
+            _ => self.deferred()?.release(),
+        }
+    }
+
+    /// This command after `at TIME`.
+    #[must_use]
+    pub fn at(self, time: Time) -> Self {
+        Timing::At(time, Box::new(self)).into()
     }
 
     /// The command that follows `at`, `after` or `when`; `None` for all other commands.
@@ -85,15 +131,10 @@ impl Command {
                 declaration,
                 Set { .. } | Unset { .. } | With(_) | Without(_) | Release(_)
             ),
-            Command::Timing(timing) => !matches!(
-                timing,
-                Timing::RunFor(_)
-                    | Timing::RunUntil(..)
-                    | Timing::RunWhile(..)
-                    | Timing::Repeat(..)
-            ),
-            Command::Action(_) => true,
-            Command::Looking(_) | Command::Judging(_) => false,
+            Command::Timing(Timing::Repeat(..)) | Command::Looking(_) | Command::Judging(_) => {
+                false
+            }
+            Command::Timing(_) | Command::Action(_) => !self.is_wait(),
         }
     }
 
@@ -147,18 +188,14 @@ pub(crate) fn outcome_prefix(
     input: &mut Input<'_>,
 ) -> ParseResult<Option<(ExpectedOutcome, Span)>> {
     let word = |word, outcome| keyword(word).map(move |span| (outcome, span));
-    opt(alt((
-        word("try", ExpectedOutcome::Any),
-        word("refused", ExpectedOutcome::Refusal),
-    )))
-    .parse_next(input)
+    let refused = word("refused", ExpectedOutcome::Refusal);
+    opt(alt((word("try", ExpectedOutcome::Any), refused))).parse_next(input)
 }
 
 pub(crate) fn command(input: &mut Input<'_>) -> ParseResult<Command> {
     if let Some((_, span)) = outcome_prefix(input)? {
-        let problem = Problem::new(span, "this word is not allowed here");
         let hint = "write one `try` or `refused` at the beginning of the line";
-        return abort(input, problem.with_suggestion(hint));
+        return refuse(input, span, "this word is not allowed here", hint);
     }
     alt((
         declaration.map(Command::Declaration),
@@ -173,6 +210,18 @@ pub(crate) fn command(input: &mut Input<'_>) -> ParseResult<Command> {
 impl From<Assertion> for Command {
     fn from(assertion: Assertion) -> Self {
         Command::Judging(assertion)
+    }
+}
+
+impl From<Declaration> for Command {
+    fn from(declaration: Declaration) -> Self {
+        Command::Declaration(declaration)
+    }
+}
+
+impl<T: Into<Action>> From<T> for Command {
+    fn from(action: T) -> Self {
+        Command::Action(action.into())
     }
 }
 

@@ -4,6 +4,7 @@ use determinism::Time;
 use protocol::controller::{AclBinding, ConfigResource};
 use raft_log::SourceKind;
 use records::NodeId;
+use strum::{IntoStaticStr, VariantArray};
 
 use super::Spanned;
 use super::action::{FileRef, NodeSelector, Nodes};
@@ -72,13 +73,13 @@ pub enum Polarity {
 }
 
 /// A constraint on a count, an offset or an epoch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 pub enum Count {
-    /// `7`
+    #[strum(to_string = "{0}")]
     Exactly(i64),
-    /// `at-least 7`
+    #[strum(to_string = "at-least {0}")]
     AtLeast(i64),
-    /// `at-most 7`
+    #[strum(to_string = "at-most {0}")]
     AtMost(i64),
 }
 
@@ -94,7 +95,8 @@ impl Count {
 }
 
 /// The states in which `kafka-topics --describe` can list partitions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum PartitionState {
     /// The partition has no leader.
@@ -106,15 +108,9 @@ pub enum PartitionState {
 }
 
 impl PartitionState {
-    /// The keyword of each state in scenario files.
-    pub const NAMES: [(&str, PartitionState); 3] = [
-        ("offline", Self::Offline),
-        ("under-min-isr", Self::UnderMinIsr),
-        ("under-replicated", Self::UnderReplicated),
-    ];
-
+    /// The keyword in scenario files.
     pub fn name(self) -> &'static str {
-        Self::NAMES[self as usize].0
+        self.into()
     }
 }
 
@@ -209,13 +205,6 @@ pub enum Fact {
     /// The cluster has finished reacting: writes can commit, and every running node that can reach the leader follows it, has caught
     /// up, and has nothing left to register or report.
     Stable,
-}
-
-impl Fact {
-    /// One of `nodes` is active, and its high watermark is above `offset`.
-    pub fn advanced(nodes: Nodes, offset: i64) -> Self {
-        Self::MovedOn(nodes, offset)
-    }
 }
 
 /// For how many nodes of a group a fact must hold.

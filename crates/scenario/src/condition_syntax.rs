@@ -9,35 +9,32 @@ use winnow::prelude::*;
 use super::file_ref::file_ref;
 use super::furthest_failure::CONDITION;
 use super::grammar::{
-    Input, ParseResult, after, after_either, keyword, known_name, node_number, number, one_of,
-    quoted_text, record_expected,
+    Input, ParseResult, after, after_either, keyword, known_name, node_number, number, quoted_text,
+    record_expected,
 };
 use super::names;
 use super::nodes::{node, nodes};
 use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
-use crate::condition::{
-    Clause, Condition, Count, Fact, OnNode, PartitionState, Polarity, Quantifier,
-};
-use crate::entity::{count, entity};
+use crate::condition::{Clause, Condition, Fact, OnNode, Polarity, Quantifier};
+use crate::entity::{bound, count, entity};
+use crate::grammar::{flag, from_table, numeric_word, time, variant};
 
 const VERSION_HINT: &str = "a metadata.version such as 4.4-IV2";
 
 pub(crate) fn condition(input: &mut Input<'_>) -> ParseResult<Condition> {
-    separated(1.., clause, keyword("and"))
-        .map(|clauses| Condition { clauses })
-        .parse_next(input)
+    let clauses = separated(1.., clause, keyword("and")).parse_next(input)?;
+    Ok(Condition { clauses })
 }
 
 fn clause(input: &mut Input<'_>) -> ParseResult<Clause> {
-    let polarity =
-        opt(keyword("no")).map(|no| no.map_or(Polarity::Positive, |_| Polarity::Negative));
-    (polarity, fact)
-        .map(|(polarity, fact)| Clause {
-            sense: polarity,
-            fact,
-        })
-        .parse_next(input)
+    let (is_negated, fact) = (flag("no"), fact).parse_next(input)?;
+    let sense = if is_negated {
+        Polarity::Negative
+    } else {
+        Polarity::Positive
+    };
+    Ok(Clause { sense, fact })
 }
 
 fn fact(input: &mut Input<'_>) -> ParseResult<Fact> {
@@ -67,11 +64,9 @@ struct GroupParser {
 impl GroupParser {
     /// Parses an optional quantifier. Returns the selector for `running` or a bare `any`; `None` if the caller must parse the nodes.
     fn quantifier(&self, input: &mut Input<'_>) -> ParseResult<OnNode> {
-        let any = (keyword("any"), opt(keyword("of")))
-            .map(|(_, of_keyword)| (Quantifier::Any, of_keyword));
-        let all = (keyword("all"), keyword("of"))
-            .map(|(_, of_keyword)| (Quantifier::All, Some(of_keyword)));
-        let Some((quantifier, of_keyword)) = opt(alt((any, all))).parse_next(input)? else {
+        let any = preceded(keyword("any"), flag("of")).map(|has_of| (Quantifier::Any, has_of));
+        let all = (keyword("all"), keyword("of")).value((Quantifier::All, true));
+        let Some((quantifier, has_of)) = opt(alt((any, all))).parse_next(input)? else {
             return Ok(None);
         };
         self.quantifier.set(Some(quantifier));
@@ -79,7 +74,7 @@ impl GroupParser {
             keyword("running").map(|span| Some(Spanned::new(NodeSelector::Running, span))),
             peek(nodes).value(None),
             empty
-                .verify(|(): &()| of_keyword.is_none())
+                .verify(|(): &()| !has_of)
                 .value(Some(Spanned::unspanned(NodeSelector::All))),
         )))
         .parse_next(input)
@@ -130,7 +125,7 @@ fn role_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
             ["advanced", "moved-on"],
             (nodes, after("beyond", number("an offset"))),
         )
-        .map(|(nodes, offset)| Fact::advanced(nodes, offset)),
+        .map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
         after("voter", alt((voter_id, node.map(Fact::Voters)))),
         after(
             "non-voter",
@@ -141,7 +136,7 @@ fn role_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
 }
 
 fn process_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
-    let state = one_of("a state of partitions", &PartitionState::NAMES);
+    let state = variant("a state of partitions");
     alt((
         after("running", group.nodes()).map(Fact::Running),
         after("down", group.nodes()).map(Fact::Down),
@@ -156,23 +151,13 @@ fn process_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact
     .parse_next(input)
 }
 
-fn time_bound(input: &mut Input<'_>) -> ParseResult<Count> {
-    let micros =
-        || super::grammar::time.map(|time| i64::try_from(time.as_micros()).unwrap_or(i64::MAX));
-    alt((
-        after("at-most", micros()).map(Count::AtMost),
-        after("at-least", micros()).map(Count::AtLeast),
-        micros().map(Count::Exactly),
-    ))
-    .parse_next(input)
-}
-
 fn offset_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
+    let micros = || time.map(|time| i64::try_from(time.as_micros()).unwrap_or(i64::MAX));
     let record_type = known_name("a record type", names::record_types);
     alt((
         after("epoch", count).map(Fact::Epoch),
         after("elections", count).map(Fact::Elections),
-        after("outage", time_bound).map(Fact::Outage),
+        after("outage", bound(micros)).map(Fact::Outage),
         after("log-end", (count, group.on())).map(|(count, on)| Fact::LogEnd(count, on)),
         after_either(["committed", "high-watermark"], (count, group.on()))
             .map(|(count, on)| Fact::Committed(count, on)),
@@ -184,7 +169,7 @@ fn offset_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact>
 }
 
 fn metadata_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
-    let source = one_of("a bootstrap source", &SourceKind::NAMES);
+    let source = from_table("a bootstrap source", &SourceKind::NAMES);
     let level = super::grammar::feature_level;
     alt((
         after("metadata-version", (opt(known_version), group.on()))
@@ -219,11 +204,7 @@ fn known_version(input: &mut Input<'_>) -> ParseResult<String> {
 
 /// Parses a word that looks like the name of a metadata.version, such as `4.4-IV2`.
 pub(crate) fn metadata_version(input: &mut Input<'_>) -> ParseResult<String> {
-    super::grammar::word_of_kind(input, VERSION_HINT, |word| {
-        word.starts_with(|c: char| c.is_ascii_digit())
-            .then(|| word.to_owned())
-    })
-    .map(|version| version.value)
+    Ok(numeric_word(input, VERSION_HINT)?.value.to_owned())
 }
 
 /// Parses an optional `on NODE`. Unlike `GroupParser::on`, it accepts no quantifier.

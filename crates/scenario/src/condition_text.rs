@@ -2,22 +2,19 @@
 
 use std::fmt;
 
+use itertools::Itertools;
+
 use crate::action::Nodes;
 use crate::condition::{Condition, Count, Fact, OnNode, Polarity, Quantifier};
 use crate::token::{quoted, word_or_quoted};
 
 impl fmt::Display for Condition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (i, clause) in self.clauses.iter().enumerate() {
-            let separator = if i == 0 { "" } else { " and " };
-            let negation = match clause.polarity() {
-                Polarity::Positive => "",
-                Polarity::Negative => "no ",
-            };
-            write!(f, "{separator}{negation}")?;
-            clause.fact.fmt(f)?;
-        }
-        Ok(())
+        let clauses = self.clauses.iter().map(|clause| match clause.sense {
+            Polarity::Positive => clause.fact.to_string(),
+            Polarity::Negative => format!("no {}", clause.fact),
+        });
+        write!(f, "{}", clauses.format(" and "))
     }
 }
 
@@ -29,16 +26,6 @@ fn time_bound(bound: Count) -> String {
     };
     let time = determinism::Time::from_micros(micros.unsigned_abs());
     format!("{word}{}", crate::duration::print(time))
-}
-
-impl fmt::Display for Count {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Count::Exactly(n) => write!(f, "{n}"),
-            Count::AtLeast(n) => write!(f, "at-least {n}"),
-            Count::AtMost(n) => write!(f, "at-most {n}"),
-        }
-    }
 }
 
 fn format_quantified_nodes(fact: &Fact, nodes: &Nodes) -> String {
@@ -70,9 +57,7 @@ impl fmt::Display for Fact {
             Fact::Leader(node) => write!(f, "leader{}", prefixed_node(" ", node)),
             Fact::Leads(id, epoch) => write!(f, "leads {id} epoch {epoch}"),
             Fact::Ready => f.write_str("ready"),
-            Fact::MovedOn(nodes, offset) => {
-                write!(f, "advanced {nodes} beyond {offset}")
-            }
+            Fact::MovedOn(nodes, offset) => write!(f, "advanced {nodes} beyond {offset}"),
             Fact::CaughtUp(nodes) => write!(f, "caught-up {}", group(nodes)),
             Fact::Converged => f.write_str("converged"),
             Fact::Voter(id) => write!(f, "voter {id}"),

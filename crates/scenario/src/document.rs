@@ -8,7 +8,7 @@ use releases::Release;
 use super::command::Command;
 use super::verbs::time::Timing;
 use crate::Spanned;
-use crate::action::{Action, Declaration, DiskAction, EnvironmentKind, ProcessAction};
+use crate::action::{Declaration, EnvironmentKind};
 use crate::limits::VERSION;
 pub use crate::verbs::syntax::{ExpectedOutcome, ScenarioLine, Statement};
 
@@ -51,21 +51,17 @@ impl Scenario {
         let ideal = (!commands.iter().any(is_environment))
             .then_some(Declaration::Environment(EnvironmentKind::Ideal));
         let header = [Declaration::Version(VERSION)].into_iter().chain(ideal);
-        let commands = header
-            .map(Command::Declaration)
-            .chain(commands.iter().cloned());
-        let lines = comment.chain(commands.map(statement_line)).collect();
+        let commands = header.map(Command::from).chain(commands.iter().cloned());
+        let lines = comment.chain(commands.map(ScenarioLine::from)).collect();
         Scenario { lines }.with_outcomes_unchecked()
     }
 
     /// The declared environment, or else `lan`.
     pub fn environment(&self) -> EnvironmentKind {
-        let declared = self
-            .statements()
-            .find_map(|statement| match statement.command.value {
-                Command::Declaration(Declaration::Environment(kind)) => Some(kind),
-                _ => None,
-            });
+        let declared = self.declarations().find_map(|line| match line {
+            Declaration::Environment(kind) => Some(*kind),
+            _ => None,
+        });
         declared.unwrap_or(EnvironmentKind::LAN)
     }
 
@@ -75,11 +71,8 @@ impl Scenario {
     pub fn with_jars(&self, jar_releases: &[Release]) -> Self {
         // Each `release` line also changes the default release, so the header ends with one that restores the default.
         let default_release = jar_releases.first().map(|_| &Release::V4_4_0);
-        let header = jar_releases
-            .iter()
-            .chain(default_release)
-            .map(|release| Command::Declaration(Declaration::Release(*release)));
-        let header = header.map(statement_line);
+        let releases = jar_releases.iter().chain(default_release);
+        let header = releases.map(|release| Declaration::Release(*release).into());
         Scenario {
             lines: header.chain(self.lines.iter().cloned()).collect(),
         }
@@ -87,8 +80,7 @@ impl Scenario {
 
     /// The releases that the scenario names.
     pub fn releases(&self) -> impl Iterator<Item = Release> {
-        let statements = self.all_statements().into_iter();
-        statements.filter_map(|statement| release_of(&statement.command.value))
+        self.all_commands().filter_map(Command::release)
     }
 
     /// Whether the scenario names a release that runs real Kafka jars.
@@ -101,11 +93,8 @@ impl Scenario {
     #[must_use]
     pub fn with_outcomes_unchecked(&self) -> Self {
         self.with_outcomes(|statement| {
-            statement
-                .command
-                .value
-                .allows_try()
-                .then_some(ExpectedOutcome::Any)
+            let command = &statement.command.value;
+            command.allows_try().then_some(ExpectedOutcome::Any)
         })
     }
 
@@ -144,6 +133,18 @@ impl Scenario {
         all
     }
 
+    /// All commands, including those in `repeat`.
+    pub fn all_commands(&self) -> impl Iterator<Item = &Command> {
+        let statements = self.all_statements().into_iter();
+        statements.map(|statement| &statement.command.value)
+    }
+
+    /// The declarations at the top level in order.
+    pub fn declarations(&self) -> impl Iterator<Item = &Declaration> {
+        self.statements()
+            .filter_map(|statement| statement.command.value.as_declaration())
+    }
+
     /// A hash of the commands. Ignores `version`, `try` and `refused`, comments and expected output.
     pub fn digest(&self) -> u64 {
         let mut digest = Digest::new();
@@ -154,10 +155,7 @@ impl Scenario {
 
 /// The statements in a list of lines.
 pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
-    lines.iter().filter_map(|line| match line {
-        ScenarioLine::Statement(statement) => Some(statement),
-        ScenarioLine::Blank | ScenarioLine::Comment(_) => None,
-    })
+    lines.iter().filter_map(ScenarioLine::as_statement)
 }
 
 fn digest_lines(lines: &[ScenarioLine], digest: &mut Digest) {
@@ -172,20 +170,24 @@ fn digest_lines(lines: &[ScenarioLine], digest: &mut Digest) {
     }
 }
 
-fn statement_line(command: Command) -> ScenarioLine {
-    ScenarioLine::Statement(Statement::new(command))
+impl<T: Into<Command>> From<T> for ScenarioLine {
+    fn from(command: T) -> Self {
+        ScenarioLine::Statement(Statement::new(command.into()))
+    }
 }
 
-/// The release that a command declares, formats with or starts.
-fn release_of(command: &Command) -> Option<Release> {
-    match command {
-        Command::Declaration(Declaration::Release(release))
-        | Command::Timing(Timing::Upgrade(_, release)) => Some(*release),
-        Command::Timing(Timing::Roll(roll)) => roll.release,
-        Command::Action(Action::Disk(DiskAction::Format(format))) => format.release,
-        Command::Timing(Timing::Restart(_, release))
-        | Command::Action(Action::Process(ProcessAction::Start(_, release))) => *release,
-        _ => command.deferred().and_then(release_of),
+impl ScenarioLine {
+    /// The statement; `None` for a comment or a blank line.
+    pub fn as_statement(&self) -> Option<&Statement> {
+        match self {
+            ScenarioLine::Statement(statement) => Some(statement),
+            ScenarioLine::Blank | ScenarioLine::Comment(_) => None,
+        }
+    }
+
+    /// The command; `None` for a comment or a blank line.
+    pub fn command(&self) -> Option<&Command> {
+        Some(&self.as_statement()?.command.value)
     }
 }
 
@@ -226,9 +228,8 @@ pub(crate) fn output_line(line: &str) -> String {
 /// Prints the scenario in the current version of the language. The expected output of another version is left out.
 impl fmt::Display for Scenario {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let is_current = self.statements().all(|statement| {
-            !matches!(statement.command.value, Command::Declaration(Declaration::Version(version)) if version != VERSION)
-        });
+        let is_current = !(self.declarations())
+            .any(|line| matches!(line, Declaration::Version(version) if *version != VERSION));
         print(f, &self.lines, 0, is_current)
     }
 }

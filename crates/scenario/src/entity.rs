@@ -2,6 +2,7 @@
 
 use records::NodeId;
 use winnow::combinator::{alt, opt};
+use winnow::error::EmptyError;
 use winnow::prelude::*;
 
 use crate::condition::{Count, Entity};
@@ -57,10 +58,16 @@ fn config(input: &mut Input<'_>) -> ParseResult<Entity> {
 }
 
 pub(crate) fn count(input: &mut Input<'_>) -> ParseResult<Count> {
+    bound(|| number("a number")).parse_next(input)
+}
+
+/// Parses a `value`, alone or after `at-least` or `at-most`.
+pub(crate) fn bound<'t, P: ModalParser<Input<'t>, i64, EmptyError>>(
+    value: impl Fn() -> P,
+) -> impl ModalParser<Input<'t>, Count, EmptyError> {
     alt((
-        after("at-least", number("a number")).map(Count::AtLeast),
-        after("at-most", number("a number")).map(Count::AtMost),
-        number("a number").map(Count::Exactly),
+        after("at-least", value()).map(Count::AtLeast),
+        after("at-most", value()).map(Count::AtMost),
+        value().map(Count::Exactly),
     ))
-    .parse_next(input)
 }

@@ -15,11 +15,8 @@ impl fmt::Display for FileRef {
 
 /// Parses `NODE:PATH`.
 pub(crate) fn file_ref(input: &mut Input<'_>) -> ParseResult<Spanned<FileRef>> {
-    text_of_kind(
-        input,
-        "a file such as 1:bootstrap.checkpoint",
-        parse_file_ref,
-    )
+    let kind = "a file such as 1:bootstrap.checkpoint";
+    text_of_kind(input, kind, parse_file_ref)
 }
 
 fn parse_file_ref(word: &str) -> Option<FileRef> {

@@ -10,6 +10,8 @@ use std::str::FromStr;
 use determinism::Time;
 use records::NodeId;
 use releases::Release;
+use strum::VariantArray;
+use winnow::combinator::{alt, cut_err, preceded};
 use winnow::error::{EmptyError, ErrMode};
 use winnow::prelude::*;
 use winnow::stream::{Stateful, Stream, TokenSlice};
@@ -56,21 +58,30 @@ pub(crate) fn abort<T>(input: &mut Input<'_>, problem: Problem) -> ParseResult<T
     Err(ErrMode::Cut(EmptyError))
 }
 
+/// Like [`abort`], for a new problem with a suggestion.
+pub(crate) fn refuse<T>(
+    input: &mut Input<'_>,
+    span: Span,
+    message: impl Into<String>,
+    hint: &str,
+) -> ParseResult<T> {
+    abort(input, Problem::new(span, message).with_suggestion(hint))
+}
+
 /// Runs `parser` for a nested command, and enforces [`MAX_DEPTH`].
 pub(crate) fn nested<'t, T>(
     mut parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
 ) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
     move |input: &mut Input<'t>| {
-        let span = match input.peek_token() {
-            Some(token) if input.state.depth >= MAX_DEPTH => token.span.clone(),
-            _ => {
-                input.state.depth += 1;
-                let parsed = parser.parse_next(input);
-                input.state.depth -= 1;
-                return parsed;
-            }
-        };
-        abort(input, nesting_error(span))
+        if let Some(token) = input.peek_token()
+            && input.state.depth >= MAX_DEPTH
+        {
+            return abort(input, nesting_error(token.span.clone()));
+        }
+        input.state.depth += 1;
+        let parsed = parser.parse_next(input);
+        input.state.depth -= 1;
+        parsed
     }
 }
 
@@ -103,7 +114,7 @@ pub(crate) fn after<'t, T>(
     word: &'static str,
     parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
 ) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
-    winnow::combinator::preceded(keyword(word), winnow::combinator::cut_err(parser))
+    preceded(keyword(word), cut_err(parser))
 }
 
 /// Like [`after`], for a keyword with an alias. Errors may suggest the alias, but do not list it.
@@ -111,11 +122,8 @@ pub(crate) fn after_either<'t, T>(
     [word, alias]: [&'static str; 2],
     parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
 ) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
-    let name = winnow::combinator::alt((
-        keyword(word),
-        keyword_expecting(alias, Expected::Candidate(alias)),
-    ));
-    winnow::combinator::preceded(name, winnow::combinator::cut_err(parser))
+    let alias = keyword_expecting(alias, Expected::Candidate(alias));
+    preceded(alt((keyword(word), alias)), cut_err(parser))
 }
 
 /// Parses a word that `convert` accepts. `kind` describes it in errors.
@@ -145,20 +153,41 @@ pub(crate) fn spanned<'t, T>(
 }
 
 /// Parses a word of a fixed list. `kind` describes it in errors.
-pub(crate) fn one_of<'t, T: Copy + 't>(
+pub(crate) fn one_of<'t, T: Copy>(
     kind: &'static str,
-    list: &'static [(&'static str, T)],
+    choices: &'static [T],
+    name: impl Fn(T) -> &'static str,
 ) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
     move |input: &mut Input<'t>| {
-        let find = |word: &str| list.iter().find(|(name, _)| *name == word);
-        let token = word_of_kind(input, kind, |word| find(word).map(|(_, value)| *value));
+        let find = |word| choices.iter().find(|choice| name(**choice) == word);
+        let token = word_of_kind(input, kind, find);
         if token.is_err() {
-            for (word, _) in list {
-                record_expected(input, Expected::Candidate(word));
+            for choice in choices {
+                record_expected(input, Expected::Candidate(name(*choice)));
             }
         }
-        token.map(|token| token.value)
+        token.map(|token| *token.value)
     }
+}
+
+/// Parses the name of a variant. `kind` describes it in errors.
+pub(crate) fn variant<'t, T: VariantArray + Copy + Into<&'static str>>(
+    kind: &'static str,
+) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+    one_of(kind, T::VARIANTS, T::into)
+}
+
+/// Parses a word of a table, and returns its value. `kind` describes it in errors.
+pub(crate) fn from_table<'t, T: Copy>(
+    kind: &'static str,
+    table: &'static [(&'static str, T)],
+) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+    one_of(kind, table, |(name, _)| name).map(|(_, value)| value)
+}
+
+/// Parses an optional keyword, and returns whether it is there.
+pub(crate) fn flag<'t>(name: &'static str) -> impl FnMut(&mut Input<'t>) -> ParseResult<bool> {
+    move |input| Ok(keyword(name).parse_next(input).is_ok())
 }
 
 /// Parses a word or a quoted text that is in the list of known words. `kind` describes it in errors.
@@ -280,9 +309,9 @@ pub(crate) fn number<'t, N: Number>(
 
 /// Parses an ordinal, counted from 1.
 pub(crate) fn ordinal(input: &mut Input<'_>) -> ParseResult<u32> {
-    number("a number from 1")
-        .map(NonZeroU32::get)
-        .parse_next(input)
+    Ok(NonZeroU32::get(
+        number("a number from 1").parse_next(input)?,
+    ))
 }
 
 pub(crate) fn node_number(input: &mut Input<'_>) -> ParseResult<Spanned<NodeId>> {
@@ -308,46 +337,36 @@ fn record_overflow(input: &mut Input<'_>, max: u64) {
 
 /// Parses a duration with its unit.
 pub(crate) fn time(input: &mut Input<'_>) -> ParseResult<Time> {
-    let next = peek_word(input).filter(|(word, _)| word.starts_with(|c: char| c.is_ascii_digit()));
-    let Some((word, span)) = next else {
-        return fail(input, Expected::Kind("a time such as 300ms"));
-    };
-    match duration::parse(word) {
-        Ok(time) => {
-            input.next_token();
-            Ok(time)
-        }
-        Err(mut problem) => {
-            problem.span = span.clone();
-            abort(input, problem)
-        }
-    }
+    let word = numeric_word(input, "a time such as 300ms")?;
+    let span = word.span;
+    duration::parse(word.value).or_else(|problem| abort(input, Problem { span, ..problem }))
+}
+
+/// Parses a word that begins with a digit. `kind` describes it in errors.
+pub(crate) fn numeric_word<'t>(
+    input: &mut Input<'t>,
+    kind: &'static str,
+) -> ParseResult<Spanned<&'t str>> {
+    let is_numeric = |word: &str| word.starts_with(|c: char| c.is_ascii_digit());
+    word_of_kind(input, kind, |word| is_numeric(word).then_some(word))
 }
 
 pub(crate) fn release(input: &mut Input<'_>) -> ParseResult<Release> {
-    let Some((word, span)) = peek_word(input) else {
-        return fail(input, Expected::Kind("a release such as 4.4.0"));
-    };
+    let Spanned { value: word, span } = word_of_kind(input, "a release such as 4.4.0", Some)?;
     let parse_error = match Release::parse_jars_name(word).map_or_else(|| word.parse(), Ok) {
-        Ok(release) => {
-            input.next_token();
-            return Ok(release);
-        }
+        Ok(release) => return Ok(release),
         Err(parse_error) => parse_error,
     };
     if let Some(error) = parse_error.rule_error() {
-        return abort(input, Problem::new(span.clone(), error.to_string()));
+        return abort(input, Problem::new(span, error.to_string()));
     }
     if crate::rule_file::is_rule_file(word) {
         let message = "only a scenario file can name a rule-set file";
         let hint = "write its rules here, as in 4.4.0+both_files=LegacyFile";
-        return abort(
-            input,
-            Problem::new(span.clone(), message).with_suggestion(hint),
-        );
+        return refuse(input, span, message, hint);
     }
     let names: Vec<String> = Release::ALL.iter().map(ToString::to_string).collect();
-    let problem = Problem::new(span.clone(), format!("there is no release `{word}`"));
+    let problem = Problem::new(span, format!("there is no release `{word}`"));
     let closest = nearest(word, names.iter().map(String::as_str));
     let suggestion = match (parse_error.not_modelled(), closest) {
         (Some(reason), _) => format!("{reason}. There are {}", names.join(", ")),
@@ -363,9 +382,7 @@ pub(crate) fn feature_level(input: &mut Input<'_>) -> ParseResult<(String, i16)>
 
 /// A feature for the storage tool, which refuses an unknown one itself. Only a name that looks like a typo is an error here.
 pub(crate) fn formatted_feature_level(input: &mut Input<'_>) -> ParseResult<(String, i16)> {
-    checked_feature_level(input, |name| {
-        crate::nearest::nearest(name, names::features()).is_some()
-    })
+    checked_feature_level(input, |name| nearest(name, names::features()).is_some())
 }
 
 fn checked_feature_level(

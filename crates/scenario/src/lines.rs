@@ -13,7 +13,7 @@ use super::furthest_failure::FurthestFailure;
 use super::grammar::{end_of_line, nesting_error};
 use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
 use super::parameters::Parameters;
-use super::token::tokenize;
+use super::token::{lines, tokenize};
 use super::verbs::time::{Timing, end};
 use crate::{Problem, Span, Spanned};
 
@@ -25,19 +25,19 @@ pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
         return Err(problem.with_suggestion("save it with LF or CRLF line endings"));
     }
     check_version(text)?;
-    let mut lines = source_lines(text).into_iter().peekable();
-    let body = parse_body(&mut lines, &Parameters::of(text)?, &[])?;
-    Ok(Scenario { lines: body.lines })
+    let mut reader = Reader {
+        lines: source_lines(text).into_iter().peekable(),
+        parameters: Parameters::of(text)?,
+        end: 0,
+    };
+    let lines = reader.body(&[])?;
+    Ok(Scenario { lines })
 }
 
 /// Parses one command, as written on a line of a scenario.
 pub fn parse_command(text: &str) -> Result<Command, Problem> {
-    let line = SourceLine {
-        text,
-        start: 0,
-        end: text.len(),
-    };
-    match parse_line(&line, &Parameters::default())? {
+    let (start, end) = (0, text.len());
+    match parse_line(&SourceLine { text, start, end }, &Parameters::default())? {
         // Reject a `try` or `refused` prefix: it sets the statement's expected outcome (`demand`), which a `Command` cannot hold.
         ParsedLine::Statement(statement)
             if statement.expected_outcome() == ExpectedOutcome::Effect =>
@@ -56,7 +56,13 @@ struct SourceLine<'a> {
     end: usize,
 }
 
-type Lines<'a> = Peekable<vec::IntoIter<SourceLine<'a>>>;
+impl SourceLine<'_> {
+    /// The text after the `|` of a line of expected output.
+    fn output(&self) -> Option<&str> {
+        let output = self.text.trim_start().strip_prefix('|')?;
+        Some(output.strip_prefix(' ').unwrap_or(output).trim_end())
+    }
+}
 
 fn source_lines(text: &str) -> Vec<SourceLine<'_>> {
     let mut end = 0;
@@ -69,103 +75,71 @@ fn source_lines(text: &str) -> Vec<SourceLine<'_>> {
     lines.collect()
 }
 
-#[expect(clippy::large_enum_variant, reason = "most lines are statements")]
 enum ParsedLine {
-    Blank,
-    Comment(String),
-    Output(String),
+    /// A blank line or a comment.
+    Other(ScenarioLine),
+    Output,
     End,
     Statement(Statement),
 }
 
-/// The parsed lines of a block, and the byte offset after it.
-struct Body {
-    lines: Vec<ScenarioLine>,
+struct Reader<'a> {
+    lines: Peekable<vec::IntoIter<SourceLine<'a>>>,
+    parameters: Parameters,
+    /// The byte offset after the last line that was consumed.
     end: usize,
 }
 
-/// Parses lines up to the end of the text, or up to the `end` of the innermost `repeat`, the last of `open_repeats`.
-fn parse_body(
-    lines: &mut Lines<'_>,
-    parameters: &Parameters,
-    open_repeats: &[Span],
-) -> Result<Body, Problem> {
-    let repeat = open_repeats.last();
-    let mut body = Vec::new();
-    let mut end = 0;
-    while let Some(line) = lines.next() {
-        end = line.end;
-        let error = |message| Problem::new(line.start..line.start + line.text.len(), message);
-        match parse_line(&line, parameters)? {
-            ParsedLine::Blank => body.push(ScenarioLine::Blank),
-            ParsedLine::Comment(comment) => body.push(ScenarioLine::Comment(comment)),
-            ParsedLine::Output(_) => return Err(error("there is no command above this output")),
-            ParsedLine::End if repeat.is_some() => return Ok(Body { lines: body, end }),
-            ParsedLine::End => return Err(error("this `end` has no `repeat`")),
-            ParsedLine::Statement(statement) => {
-                body.push(ScenarioLine::Statement(finish_statement(
-                    statement,
-                    (lines, parameters),
-                    &line,
-                    open_repeats,
-                )?));
+impl Reader<'_> {
+    /// Parses lines up to the end of the text, or up to the `end` of the innermost `repeat`, the last of `open_repeats`.
+    fn body(&mut self, open_repeats: &[Span]) -> Result<Vec<ScenarioLine>, Problem> {
+        let mut body = Vec::new();
+        while let Some(line) = self.lines.next() {
+            self.end = line.end;
+            let error = |message| Problem::new(line.start..line.start + line.text.len(), message);
+            body.push(match parse_line(&line, &self.parameters)? {
+                ParsedLine::Other(line) => line,
+                ParsedLine::Output => return Err(error("there is no command above this output")),
+                ParsedLine::End if !open_repeats.is_empty() => return Ok(body),
+                ParsedLine::End => return Err(error("this `end` has no `repeat`")),
+                ParsedLine::Statement(statement) => {
+                    ScenarioLine::Statement(self.finish(statement, open_repeats)?)
+                }
+            });
+        }
+        match open_repeats.last() {
+            Some(span) => Err(Problem::new(span.clone(), "this `repeat` has no `end`")),
+            None => Ok(body),
+        }
+    }
+
+    /// Consumes the lines that belong to a statement: the body of a `repeat`, and the expected output (`| …`).
+    fn finish(&mut self, mut statement: Statement, repeats: &[Span]) -> Result<Statement, Problem> {
+        if let Command::Timing(Timing::Repeat(_, body)) = &mut statement.command.value {
+            let span = statement.command.span.clone();
+            if repeats.len() >= MAX_DEPTH {
+                return Err(nesting_error(span));
             }
+            *body = self.body(&[repeats, &[span]].concat())?;
         }
-    }
-    match repeat {
-        Some(span) => Err(Problem::new(span.clone(), "this `repeat` has no `end`")),
-        None => Ok(Body { lines: body, end }),
-    }
-}
-
-/// Consumes the lines that belong to a statement: the body of a `repeat`, and the expected output.
-fn finish_statement(
-    mut statement: Statement,
-    (lines, parameters): (&mut Lines<'_>, &Parameters),
-    line: &SourceLine<'_>,
-    open_repeats: &[Span],
-) -> Result<Statement, Problem> {
-    let mut end = line.end;
-    if let Command::Timing(Timing::Repeat(_, inner)) = &mut statement.command.value {
-        let span = statement.command.span.clone();
-        if open_repeats.len() >= MAX_DEPTH {
-            return Err(nesting_error(span));
+        let (start, mut last_start, mut output) = (self.end, 0, Vec::new());
+        while let Some(line) = self.lines.next_if(|line| line.output().is_some()) {
+            output.extend(line.output().map(str::to_owned));
+            (last_start, self.end) = (line.start, line.end);
         }
-        let body = parse_body(lines, parameters, &[open_repeats, &[span]].concat())?;
-        *inner = body.lines;
-        end = body.end;
-    }
-    let (expected, last_output_span) = parse_output(lines)?;
-    if !open_repeats.is_empty() && !expected.is_empty() {
-        return Err(Problem::new(
-            last_output_span.clone().unwrap_or_default(),
-            "write the output of a `repeat` below its `end`",
-        ));
-    }
-    let start = end;
-    let end = last_output_span.map_or(start, |span| span.end);
-    statement.expected = Spanned::new(expected, start..end);
-    Ok(statement)
-}
-
-/// Consumes the following lines of expected output (`| …`). Returns their text, and the span of the last line if there is one.
-fn parse_output(lines: &mut Lines<'_>) -> Result<(Vec<String>, Option<Span>), Problem> {
-    let mut output = Vec::new();
-    let mut last = None;
-    while let Some(line) = lines.next_if(|line| line.text.trim_start().starts_with('|')) {
-        if let ParsedLine::Output(text) = parse_line(&line, &Parameters::default())? {
-            output.push(text);
+        if !repeats.is_empty() && !output.is_empty() {
+            let message = "write the output of a `repeat` below its `end`";
+            return Err(Problem::new(last_start..self.end, message));
         }
-        last = Some(line.start..line.end);
+        statement.expected = Spanned::new(output, start..self.end);
+        Ok(statement)
     }
-    Ok((output, last))
 }
 
 fn parse_line(line: &SourceLine<'_>, parameters: &Parameters) -> Result<ParsedLine, Problem> {
     let text = line.text.trim_start();
-    if let Some(output) = text.strip_prefix('|') {
-        let output = output.strip_prefix(' ').unwrap_or(output).trim_end();
-        return Ok(ParsedLine::Output(output.to_owned()));
+    if line.output().is_some() {
+        return Ok(ParsedLine::Output);
     }
     if line.text.len() > MAX_LINE_BYTES {
         let length = line.text.len();
@@ -175,12 +149,14 @@ fn parse_line(line: &SourceLine<'_>, parameters: &Parameters) -> Result<ParsedLi
     }
     // A printed scenario has the values in its commands, so the declaration only says where they came from.
     if parameters.is_declared_by(text) {
-        return Ok(ParsedLine::Comment(format!(" {}", text.trim_end())));
+        let comment = format!(" {}", text.trim_end());
+        return Ok(ParsedLine::Other(ScenarioLine::Comment(comment)));
     }
     let mut lexed = tokenize(line.text, line.start)?;
     lexed.tokens = parameters.substitute(lexed.tokens);
     let (Some(first), Some(last)) = (lexed.tokens.first(), lexed.tokens.last()) else {
-        return Ok(lexed.comment.map_or(ParsedLine::Blank, ParsedLine::Comment));
+        let comment = lexed.comment.map(ScenarioLine::Comment);
+        return Ok(ParsedLine::Other(comment.unwrap_or(ScenarioLine::Blank)));
     };
     let mut input = Stateful {
         input: TokenSlice::new(&lexed.tokens),
@@ -211,7 +187,7 @@ fn parse_line(line: &SourceLine<'_>, parameters: &Parameters) -> Result<ParsedLi
 
 /// Rejects a newer format version. The check precedes parsing, because a newer file can have unknown commands anywhere.
 fn check_version(text: &str) -> Result<(), Problem> {
-    for SourceLine { text, start, .. } in source_lines(text) {
+    for (text, start) in lines(text) {
         let command = text.split('#').next().unwrap_or_default();
         let mut words = command.split_whitespace();
         if words.next() == Some("version")

@@ -5,7 +5,7 @@ use records::NodeId;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
-use crate::grammar::{Input, ParseResult, after, keyword, node_number, number, one_of, text};
+use crate::grammar::{Input, ParseResult, after, from_table, keyword, node_number, number, text};
 
 // Kafka's wire codes for ACL fields, from `4.4:clients/…/common/acl` and `common/resource`.
 pub(crate) const ANY: i8 = 1;
@@ -56,10 +56,6 @@ pub(crate) fn word<'t>(kind: &'static str) -> impl FnMut(&mut Input<'t>) -> Pars
     move |input| Ok(text(kind).parse_next(input)?.value)
 }
 
-pub(crate) fn flag<'t>(name: &'static str) -> impl FnMut(&mut Input<'t>) -> ParseResult<bool> {
-    move |input| Ok(opt(keyword(name)).parse_next(input)?.is_some())
-}
-
 pub(crate) fn broker(input: &mut Input<'_>) -> ParseResult<NodeId> {
     Ok(node_number(input)?.value)
 }
@@ -69,33 +65,29 @@ pub(crate) fn partition(input: &mut Input<'_>) -> ParseResult<(String, i32)> {
 }
 
 pub(crate) fn config_resource(input: &mut Input<'_>) -> ParseResult<ConfigResource> {
-    let resource = |kind| move |name| ConfigResource { kind, name };
-    alt((
-        after("topic", word("a topic")).map(resource(ResourceKind::Topic)),
-        after("broker", broker)
-            .map(|id| id.to_string())
-            .map(resource(ResourceKind::Broker)),
-        keyword("cluster")
-            .value(String::new())
-            .map(resource(ResourceKind::Broker)),
+    let (kind, name) = alt((
+        after("topic", word("a topic")).map(|name| (ResourceKind::Topic, name)),
+        after("broker", broker).map(|id| (ResourceKind::Broker, id.to_string())),
+        keyword("cluster").value((ResourceKind::Broker, String::new())),
     ))
-    .parse_next(input)
+    .parse_next(input)?;
+    Ok(ConfigResource { kind, name })
 }
 
 pub(crate) fn permission(input: &mut Input<'_>) -> ParseResult<i8> {
-    one_of("`allow` or `deny`", PERMISSIONS).parse_next(input)
+    from_table("`allow` or `deny`", PERMISSIONS).parse_next(input)
 }
 
 pub(crate) fn operation(input: &mut Input<'_>) -> ParseResult<i8> {
-    one_of("an operation such as read", OPERATIONS).parse_next(input)
+    from_table("an operation such as read", OPERATIONS).parse_next(input)
 }
 
 pub(crate) fn resource_type(input: &mut Input<'_>) -> ParseResult<i8> {
-    one_of("a resource type such as topic", RESOURCES).parse_next(input)
+    from_table("a resource type such as topic", RESOURCES).parse_next(input)
 }
 
 pub(crate) fn mechanism(input: &mut Input<'_>) -> ParseResult<i8> {
-    one_of("SCRAM-SHA-256 or SCRAM-SHA-512", MECHANISMS).parse_next(input)
+    from_table("SCRAM-SHA-256 or SCRAM-SHA-512", MECHANISMS).parse_next(input)
 }
 
 pub(crate) fn acl(input: &mut Input<'_>) -> ParseResult<Acl<String>> {

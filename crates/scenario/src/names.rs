@@ -10,7 +10,7 @@ use releases::is_known_key;
 
 use crate::action::RELEASE_VERSION;
 use crate::invariant_ids::{BUGS, INVARIANTS, PERMITTED_EXITS, STOPS};
-use crate::nearest::{nearest, nearest_key};
+use crate::nearest::nearest_key;
 use crate::{Problem, Span, Spanned};
 
 /// Names of the records of the metadata log, both as class names and as `MetadataRecordType` constants.
@@ -58,11 +58,9 @@ pub(super) fn check_property(key: &Spanned<String>) -> Result<(), Problem> {
         return Ok(());
     }
     let message = format!("no release has a property `{name}`");
-    let problem = Problem::new(key.span.clone(), message);
-    Err(match nearest_key(name) {
-        Some(suggestion) => problem.with_suggestion(format!("did you mean `{suggestion}`?")),
-        None => problem,
-    })
+    let mut problem = Problem::new(key.span.clone(), message);
+    problem.suggestion = nearest_key(name).map(|key| format!("did you mean `{key}`?"));
+    Err(problem)
 }
 
 pub(super) fn error_codes() -> impl Iterator<Item = &'static str> {
@@ -177,14 +175,9 @@ pub(super) fn check_file(path: &str, span: &Span) -> Result<(), Problem> {
     let known = FILES
         .into_iter()
         .chain(partition_files.iter().map(String::as_str));
-    match nearest(path, known) {
-        None => Ok(()),
-        Some(suggestion) => Err(Problem::new(
-            span.clone(),
-            format!("no file of a controller is called `{path}`"),
-        )
-        .with_suggestion(format!("did you mean `{suggestion}`?"))),
-    }
+    let message = format!("no file of a controller is called `{path}`");
+    let problem = Problem::new(span.clone(), message).suggest_nearest(path, known);
+    problem.suggestion.is_none().ok_or(problem)
 }
 
 /// Checks that a pattern can match the name of a file that a controller writes.
@@ -215,16 +208,13 @@ pub fn feature_level(feature: &str, level: &Spanned<String>) -> Result<i16, Prob
         return Ok(number);
     }
     let accepts_version_name = [METADATA_VERSION, RELEASE_VERSION].contains(&feature);
-    let find_in_line =
-        |line: &ReleaseLine| FeatureTable::for_line(*line).metadata_version_named(&level.value);
-    let find_in_jars =
-        || Build::all().find_map(|build| build.features.metadata_version_named(&level.value));
+    let lines = ReleaseLine::ALL
+        .into_iter()
+        .rev()
+        .map(FeatureTable::for_line);
+    let mut tables = lines.chain(Build::all().map(|build| &build.features));
     if accepts_version_name
-        && let Some(info) = ReleaseLine::ALL
-            .iter()
-            .rev()
-            .find_map(find_in_line)
-            .or_else(find_in_jars)
+        && let Some(info) = tables.find_map(|table| table.metadata_version_named(&level.value))
     {
         return Ok(info.version.0);
     }

@@ -1,5 +1,6 @@
 use std::fmt;
 
+use itertools::Itertools;
 use records::NodeId;
 use winnow::combinator::{alt, repeat};
 use winnow::prelude::*;
@@ -8,28 +9,9 @@ use super::grammar::{Input, ParseResult, after, keyword, node_number, word_of_ki
 use crate::Spanned;
 use crate::action::{NodeSelector, Nodes, ZoneName};
 
-impl fmt::Display for NodeSelector {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            NodeSelector::Number(id) => id.fmt(f),
-            NodeSelector::Leader => f.write_str("leader"),
-            NodeSelector::OldLeader => f.write_str("old-leader"),
-            NodeSelector::Followers => f.write_str("followers"),
-            NodeSelector::Follower => f.write_str("follower"),
-            NodeSelector::Active => f.write_str("active"),
-            NodeSelector::Brokers => f.write_str("brokers"),
-            NodeSelector::Controllers => f.write_str("controllers"),
-            NodeSelector::Running => f.write_str("running"),
-            NodeSelector::All => f.write_str("all"),
-            NodeSelector::Zone(name) => write!(f, "zone {name}"),
-        }
-    }
-}
-
 impl fmt::Display for Nodes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let names: Vec<String> = self.0.iter().map(ToString::to_string).collect();
-        f.write_str(&names.join(" "))
+        write!(f, "{}", self.0.iter().format(" "))
     }
 }
 
@@ -37,7 +19,7 @@ impl fmt::Display for Nodes {
 pub(crate) fn node(input: &mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> {
     let role = |word, selector| keyword(word).map(move |span| Spanned::new(selector, span));
     alt((
-        node_number.map(|n| Spanned::new(NodeSelector::Number(n.value), n.span)),
+        node_number.map(numbered),
         role("leader", NodeSelector::Leader),
         role("old-leader", NodeSelector::OldLeader),
         role("followers", NodeSelector::Followers),
@@ -54,20 +36,17 @@ pub(crate) fn node(input: &mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> 
     .parse_next(input)
 }
 
+fn numbered(id: Spanned<NodeId>) -> Spanned<NodeSelector> {
+    Spanned::new(NodeSelector::Number(id.value), id.span)
+}
+
 pub(crate) fn zone_name(input: &mut Input<'_>) -> ParseResult<Spanned<ZoneName>> {
-    word_of_kind(
-        input,
-        "a zone name of up to 28 characters, such as `a` or `eu-west-1`",
-        ZoneName::new,
-    )
+    let kind = "a zone name of up to 28 characters, such as `a` or `eu-west-1`";
+    word_of_kind(input, kind, ZoneName::new)
 }
 
 pub(crate) fn nodes(input: &mut Input<'_>) -> ParseResult<Nodes> {
-    let numbers = comma_list.map(|ids| {
-        ids.into_iter()
-            .map(|id| Spanned::new(NodeSelector::Number(id.value), id.span))
-            .collect()
-    });
+    let numbers = comma_list.map(|ids| ids.into_iter().map(numbered).collect());
     let parts: Vec<Vec<_>> =
         repeat(1.., alt((node.map(|selector| vec![selector]), numbers))).parse_next(input)?;
     Ok(Nodes(parts.concat()))
@@ -86,9 +65,6 @@ fn comma_list(input: &mut Input<'_>) -> ParseResult<Vec<Spanned<NodeId>>> {
         let id = |number: &str| crate::grammar::is_digits(number).then(|| number.parse().ok())?;
         numbers.map(id).collect::<Option<Vec<i32>>>()
     })?;
-    Ok(ids
-        .value
-        .into_iter()
-        .map(|id| Spanned::new(NodeId(id), ids.span.clone()))
-        .collect())
+    let spanned = |id: &i32| Spanned::new(NodeId(*id), ids.span.clone());
+    Ok(ids.value.iter().map(spanned).collect())
 }

@@ -4,7 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::token::{Token, TokenKind, tokenize, word_or_quoted};
+use itertools::Itertools;
+
+use crate::token::{Token, TokenKind, lines, tokenize, word_or_quoted};
 use crate::{Problem, Span, Spanned};
 
 pub(crate) const KEYWORD: &str = "parameter";
@@ -30,14 +32,6 @@ fn is_declaration(line: &str) -> bool {
 fn is_node_list(value: &str) -> bool {
     let mut words = value.split(' ');
     words.all(|word| word.parse::<u32>().is_ok())
-}
-
-/// Each line without its terminator, and its position.
-fn lines(text: &str) -> impl Iterator<Item = (&str, usize)> {
-    text.split_inclusive('\n').scan(0, |end, line| {
-        *end += line.len();
-        Some((line.trim_end_matches(['\n', '\r']), *end - line.len()))
-    })
 }
 
 impl Parameters {
@@ -85,11 +79,7 @@ impl Parameters {
                 "the name of a parameter has only letters, digits, `-` and `_`",
             ));
         }
-        let words: Vec<&str> = tokens[2..]
-            .iter()
-            .map(|token| token.kind.as_written())
-            .collect();
-        let value = words.join(" ");
+        let value = (tokens[2..].iter().map(|token| token.kind.as_written())).join(" ");
         if !rest.is_empty() && !is_node_list(&value) {
             return Err(error(
                 "a default is one word, a text in quotes, or node numbers",
@@ -184,10 +174,8 @@ impl Parameters {
     pub(crate) fn expand(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for (span, tokens) in self.replacements.values().rev() {
-            let words = tokens
-                .iter()
-                .map(|token| word_or_quoted(token.as_written()));
-            text.replace_range(span.clone(), &words.collect::<Vec<_>>().join(" "));
+            let mut words = tokens.iter().map(|kind| word_or_quoted(kind.as_written()));
+            text.replace_range(span.clone(), &words.join(" "));
         }
         without_lines(&text, |line| self.is_declared_by(line))
     }

@@ -62,14 +62,8 @@ impl Problem {
         let LineColumn { line, column } = self.position(text);
         let source = text.lines().nth(line - 1).unwrap_or("");
         let span_text = text.get(self.span.clone()).unwrap_or("");
-        let width = span_text
-            .lines()
-            .next()
-            .unwrap_or("")
-            .chars()
-            .count()
-            .max(1);
-        let carets = " ".repeat(column - 1) + &"^".repeat(width);
+        let marked = span_text.lines().next().unwrap_or("");
+        let carets = " ".repeat(column - 1) + &"^".repeat(marked.chars().count().max(1));
         let message = &self.message;
         let rendered = format!("{name}:{line}:{column}: {message}\n  {source}\n  {carets}");
         match &self.suggestion {

@@ -33,14 +33,11 @@ fn line_ending(text: &str) -> &'static str {
 impl Scenario {
     /// Returns `text`, the scenario's source, with `map_path` applied to the path of each `load` command.
     pub fn with_paths(&self, text: &str, map_path: impl Fn(&str) -> String) -> String {
-        let paths = self.all_statements().into_iter().filter_map(|statement| {
-            let command = &statement.command.value;
-            match command.deferred().unwrap_or(command) {
-                Command::Action(Action::Disk(DiskAction::Load { path, .. })) => {
-                    Some((path.span.clone(), word_or_quoted(&map_path(&path.value))))
-                }
-                _ => None,
-            }
+        let paths = self.all_commands().filter_map(|command| {
+            let Action::Disk(DiskAction::Load { path, .. }) = command.action()? else {
+                return None;
+            };
+            Some((path.span.clone(), word_or_quoted(&map_path(&path.value))))
         });
         edit(text, paths.collect())
     }
@@ -108,10 +105,8 @@ impl Scenario {
             .find(|span| !span.is_empty())
             .map_or(0, |span| span.start);
         let start = text[..first].rfind('\n').map_or(0, |end| end + 1);
-        edit(
-            text,
-            vec![(start..start, format!("{line}{}", line_ending(text)))],
-        )
+        let line = format!("{line}{}", line_ending(text));
+        edit(text, vec![(start..start, line)])
     }
 }
 

@@ -3,7 +3,7 @@
 use releases::{Release, RuleChange};
 use toml::de::{DeTable, DeValue};
 
-use crate::token::{TokenKind, tokenize};
+use crate::token::{TokenKind, lines, tokenize};
 use crate::{Problem, Span, Spanned};
 
 const VERSION: &str = "1";
@@ -77,9 +77,8 @@ fn collect_overrides(
             collect_overrides(&format!("{name}{dot}{}", key.get_ref()), value, changes)
         }),
         DeValue::String(behaviour) if !name.is_empty() => {
-            changes.push(
-                RuleChange::named(name, behaviour).map_err(|error| invalid(error.to_string()))?,
-            );
+            let change = RuleChange::named(name, behaviour);
+            changes.push(change.map_err(|error| invalid(error.to_string()))?);
             Ok(())
         }
         _ => Err(invalid("expected a behaviour in quotes".to_owned()).with_suggestion(FORMAT_HINT)),
@@ -88,11 +87,9 @@ fn collect_overrides(
 
 /// Returns the tokens of a scenario that may be release names, because they follow `on`, `to`, `with` or `release`.
 pub fn release_words(text: &str) -> Vec<Spanned<String>> {
-    let (mut words, mut start) = (Vec::new(), 0);
-    for line in text.split_inclusive('\n') {
-        let tokens = tokenize(line.trim_end_matches(['\n', '\r']), start)
-            .map_or(Vec::new(), |line| line.tokens);
-        start += line.len();
+    let mut words = Vec::new();
+    for (line, start) in lines(text) {
+        let tokens = tokenize(line, start).unwrap_or_default().tokens;
         let is_word = |kind: &TokenKind, keywords: &[&str]| {
             matches!(kind, TokenKind::Word(word)
             if keywords.contains(&word.as_str()))
@@ -118,15 +115,12 @@ pub fn release_words(text: &str) -> Vec<Spanned<String>> {
 
 /// Returns a scenario's rule overrides, from `4.4.0+rule=value` and `with rule=value`.
 pub fn rule_changes(text: &str) -> Vec<RuleChange> {
-    let changes =
-        release_words(text)
-            .into_iter()
-            .flat_map(|word| match word.value.parse::<Release>() {
-                Ok(release) => release.changes().to_vec(),
-                Err(_) if word.value.contains('=') => word.value.parse().into_iter().collect(),
-                Err(_) => Vec::new(),
-            });
-    changes.collect()
+    let changes = |word: Spanned<String>| match word.value.parse::<Release>() {
+        Ok(release) => release.changes().to_vec(),
+        Err(_) if word.value.contains('=') => word.value.parse().into_iter().collect(),
+        Err(_) => Vec::new(),
+    };
+    release_words(text).into_iter().flat_map(changes).collect()
 }
 
 #[cfg(test)]

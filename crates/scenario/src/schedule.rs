@@ -26,19 +26,20 @@ impl Scenario {
     pub fn with_schedule(&self, seed: u64) -> Self {
         let is_ideal = self.environment() == EnvironmentKind::Ideal;
         let is_replaced = |line: &&ScenarioLine| {
-            as_statement(line).is_some_and(|statement| match statement.command.value {
-                Command::Declaration(Declaration::Seed(_)) => true,
-                Command::Declaration(Declaration::RandomDelays) => is_ideal,
-                _ => !is_ideal && phase_of(statement).is_some(),
-            })
+            line.as_statement()
+                .is_some_and(|statement| match statement.command.value {
+                    Command::Declaration(Declaration::Seed(_)) => true,
+                    Command::Declaration(Declaration::RandomDelays) => is_ideal,
+                    _ => !is_ideal && phase_of(statement).is_some(),
+                })
         };
         let header = [Declaration::Seed(seed)]
             .into_iter()
             .chain(is_ideal.then_some(Declaration::RandomDelays))
-            .map(|declaration| Statement::new(Command::Declaration(declaration)));
+            .map(ScenarioLine::from);
         let rest = self.lines.iter().filter(|line| !is_replaced(line)).cloned();
         let mut copy = Scenario {
-            lines: header.map(ScenarioLine::Statement).chain(rest).collect(),
+            lines: header.chain(rest).collect(),
         };
         // Seed 1 is the default, and repeats the run of the file itself.
         if !is_ideal && seed != 1 {
@@ -51,10 +52,8 @@ impl Scenario {
     /// The wait that [`Self::with_schedule`] has added. Its span is the place in the source text where it would be written.
     pub fn phase_wait(&self) -> Option<Spanned<Time>> {
         self.statements().find_map(|statement| {
-            Some(Spanned::new(
-                phase_of(statement)?,
-                statement.command.span.clone(),
-            ))
+            let span = statement.command.span.clone();
+            Some(Spanned::new(phase_of(statement)?, span))
         })
     }
 
@@ -70,18 +69,15 @@ impl Scenario {
     /// The index and the end of the line that the wait follows: the last idle wait before a fault, with the checks of its state. The
     /// lines from there to the fault keep their distances, and so do all later ones.
     fn place_of_phase_wait(&self) -> Option<(usize, usize)> {
-        let is_pinned = |statement: &&Statement| {
-            matches!(
-                statement.command.value,
-                Command::Timing(Timing::At(..) | Timing::After(..))
-            )
+        let is_pinned = |command: &Command| {
+            matches!(command, Command::Timing(Timing::At(..) | Timing::After(..)))
         };
-        if self.all_statements().iter().any(is_pinned) {
+        if self.all_commands().any(is_pinned) {
             return None;
         }
         let (mut place, mut is_idle, mut has_fault) = (None, false, false);
         for (index, line) in self.lines.iter().enumerate() {
-            let Some(statement) = as_statement(line) else {
+            let Some(statement) = line.as_statement() else {
                 continue;
             };
             match &statement.command.value {
@@ -106,13 +102,6 @@ impl Scenario {
             }
         }
         None
-    }
-}
-
-fn as_statement(line: &ScenarioLine) -> Option<&Statement> {
-    match line {
-        ScenarioLine::Statement(statement) => Some(statement),
-        ScenarioLine::Blank | ScenarioLine::Comment(_) => None,
     }
 }
 

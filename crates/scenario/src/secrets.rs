@@ -9,7 +9,7 @@ use crate::condition::{Condition, Entity, Fact};
 use crate::lines::parse_command;
 use crate::token::tokenize;
 use crate::verbs::declaration::NODE_GROUPS;
-use crate::{Action, Command, Problem, Span, mask_urls};
+use crate::{Command, Problem, Span, mask_urls};
 
 /// Masks each value whose property may be a secret, and the credentials in URLs.
 ///
@@ -187,13 +187,13 @@ fn mask_command(line: &str) -> Option<String> {
 
 /// The config `(key, value)` pairs that a command sets.
 fn properties(command: &Command) -> Vec<(&str, &str)> {
-    match command {
-        Command::Declaration(Declaration::Set { key, value, .. }) => vec![(&key.value, value)],
-        Command::Action(Action::Client(action))
-        | Command::Timing(crate::verbs::time::Timing::Admin(action)) => {
-            action.items().iter().flat_map(requested_configs).collect()
-        }
-        _ => command.deferred().map_or_else(Vec::new, properties),
+    if let Command::Declaration(Declaration::Set { key, value, .. }) = command {
+        return vec![(&key.value, value)];
+    }
+    match (command.deferred(), command.client_action()) {
+        (Some(inner), _) => properties(inner),
+        (None, Some(request)) => request.items().iter().flat_map(requested_configs).collect(),
+        (None, None) => Vec::new(),
     }
 }
 

@@ -23,6 +23,12 @@ impl<T> Spanned<T> {
     }
 }
 
+impl From<&str> for Spanned<String> {
+    fn from(text: &str) -> Self {
+        Spanned::unspanned(text.to_owned())
+    }
+}
+
 impl<T: PartialEq> PartialEq for Spanned<T> {
     fn eq(&self, other: &Self) -> bool {
         self.value == other.value
@@ -69,17 +75,9 @@ mod tests {
     #[test]
     fn columns_count_characters() {
         let text = "title\nsé x\n";
-        assert_eq!(
-            LineColumn::from_offset(text, 0),
-            LineColumn { line: 1, column: 1 }
-        );
-        assert_eq!(
-            LineColumn::from_offset(text, 10),
-            LineColumn { line: 2, column: 4 }
-        );
-        assert_eq!(
-            LineColumn::from_offset(text, 99),
-            LineColumn { line: 3, column: 1 }
-        );
+        for (offset, line, column) in [(0, 1, 1), (10, 2, 4), (99, 3, 1)] {
+            let position = LineColumn::from_offset(text, offset);
+            assert_eq!(position, LineColumn { line, column });
+        }
     }
 }

@@ -1,9 +1,10 @@
 //! Splits a line of a scenario into tokens. Each token has its position in the whole text.
 
+use determinism::Time;
 use winnow::combinator::{alt, cut_err, delimited, eof, peek, preceded, repeat, terminated};
 use winnow::error::{ContextError, ErrMode};
 use winnow::prelude::*;
-use winnow::stream::LocatingSlice;
+use winnow::stream::{LocatingSlice, Stream};
 use winnow::token::{any, none_of, take_until, take_while};
 
 use crate::{Problem, Span};
@@ -62,12 +63,20 @@ fn foreign_quote(word: &str) -> Option<(usize, char)> {
     (before.is_empty() || encloses_part).then_some((offset, quote))
 }
 
+/// Each line of a text without its terminator, and its position.
+pub(crate) fn lines(text: &str) -> impl Iterator<Item = (&str, usize)> {
+    text.split_inclusive('\n').scan(0, |end, line| {
+        *end += line.len();
+        Some((line.trim_end_matches(['\n', '\r']), *end - line.len()))
+    })
+}
+
 /// Splits one line into tokens. `start` is the byte offset of the line in the scenario's text.
 pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> {
     let mut input = LocatingSlice::new(line);
     let mut lexed = LineTokens::default();
     loop {
-        whitespace(&mut input).expect("whitespace is optional");
+        input.next_slice(input.len() - input.trim_start().len());
         let token_start = start + line.len() - input.len();
         if input.is_empty() {
             return Ok(lexed);
@@ -76,6 +85,7 @@ pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> 
             lexed.comment = Some(comment.trim_end().to_owned());
             return Ok(lexed);
         }
+        let bar = '|'.value(TokenKind::Bar);
         let Ok((kind, span)) = alt((text, escaped_text, bar, scram_value, word))
             .with_span()
             .parse_next(&mut input)
@@ -99,17 +109,8 @@ pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> 
 type Input<'a> = LocatingSlice<&'a str>;
 type LexResult<T> = Result<T, ErrMode<ContextError>>;
 
-fn whitespace(input: &mut Input<'_>) -> LexResult<()> {
-    take_while(0.., char::is_whitespace)
-        .void()
-        .parse_next(input)
-}
-
 fn text(input: &mut Input<'_>) -> LexResult<TokenKind> {
-    let character = alt((
-        ('\\', any).map(|(_, escaped)| escaped),
-        none_of(['"', '\\']),
-    ));
+    let character = alt((preceded('\\', any), none_of(['"', '\\'])));
     delimited('"', repeat(0.., character), cut_err('"'))
         .map(TokenKind::Text)
         .parse_next(input)
@@ -117,28 +118,15 @@ fn text(input: &mut Input<'_>) -> LexResult<TokenKind> {
 
 /// Parses a string with escapes, such as `$"a\nb"`. Without the `$`, a backslash only quotes the next character: `\n` means `n`.
 fn escaped_text(input: &mut Input<'_>) -> LexResult<TokenKind> {
-    let unicode = delimited(
-        "u{",
-        take_while(1..=6, |c: char| c.is_ascii_hexdigit()),
-        '}',
-    )
-    .verify_map(|digits| char::from_u32(u32::from_str_radix(digits, 16).ok()?));
-    let escape = alt((
-        'n'.value('\n'),
-        'r'.value('\r'),
-        't'.value('\t'),
-        '"',
-        '\\',
-        unicode,
-    ));
+    let digits = take_while(1..=6, |c: char| c.is_ascii_hexdigit());
+    let unicode = delimited("u{", digits, '}')
+        .verify_map(|digits| char::from_u32(u32::from_str_radix(digits, 16).ok()?));
+    let control = alt(('n'.value('\n'), 'r'.value('\r'), 't'.value('\t')));
+    let escape = alt((control, '"', '\\', unicode));
     let character = alt((preceded('\\', escape), none_of(['"', '\\'])));
     delimited("$\"", repeat(0.., character), cut_err('"'))
         .map(TokenKind::Text)
         .parse_next(input)
-}
-
-fn bar(input: &mut Input<'_>) -> LexResult<TokenKind> {
-    '|'.value(TokenKind::Bar).parse_next(input)
 }
 
 /// A value of `--add-scram` as a shell has it. Its single quotes can enclose spaces and double quotes, and stay part of the word.
@@ -180,7 +168,12 @@ pub(crate) fn quoted(text: &str) -> String {
 
 /// Formats an optional argument as ` KEYWORD VALUE`. Returns an empty string if `value` is `None`.
 pub(crate) fn optional(keyword: &str, value: Option<impl std::fmt::Display>) -> String {
-    value.map_or_else(String::new, |value| format!(" {keyword} {value}"))
+    value.map_or_default(|value| format!(" {keyword} {value}"))
+}
+
+/// Like [`optional`], for a time.
+pub(crate) fn optional_time(keyword: &str, time: Option<Time>) -> String {
+    optional(keyword, time.map(Time::format_with_unit))
 }
 
 pub(crate) fn word_or_quoted(text: &str) -> String {

@@ -107,11 +107,8 @@ fn trigger_positions(journal: &[JournalEntry]) -> Vec<usize> {
         Some(&TraceEvent::Arrived { from, .. }) => latest(Some(from), is_role),
         _ => None,
     });
-    let same_instant = before
-        .iter()
-        .enumerate()
-        .rev()
-        .take_while(|(_, entry)| entry.at == last.at);
+    let newest_first = before.iter().enumerate().rev();
+    let same_instant = newest_first.take_while(|(_, entry)| entry.at == last.at);
     let simultaneous = same_instant.filter(|(_, entry)| {
         let is_input = matches!(entry.what.as_trace(), Some(TraceEvent::Arrived { .. }))
             || matches!(entry.what, JournalEvent::Claimed(_));
@@ -139,10 +136,8 @@ fn clock_advancing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> 
                     send_position: pos,
                     sender_clock: clocks.get(&node).cloned().unwrap_or_default(),
                 };
-                in_flight
-                    .entry((node, *to, kind))
-                    .or_default()
-                    .push_back(message);
+                let messages = in_flight.entry((node, *to, kind)).or_default();
+                messages.push_back(message);
             }
             Some(TraceEvent::Arrived { from, kind }) => {
                 let messages = in_flight.entry((*from, node, kind)).or_default();
@@ -170,11 +165,9 @@ fn clock_advancing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> 
 
 /// Whether an entry is a significant state change. Role changes other than to leader are omitted, because every election has them.
 fn is_state_change(entry: &JournalEntry) -> bool {
-    let is_start_or_disk_change = matches!(
-        entry.what,
-        JournalEvent::Started(_) | JournalEvent::DiskChanged
-    );
-    is_start_or_disk_change || entry.what.importance() == Importance::Headline
+    use JournalEvent::{DiskChanged, Started};
+    matches!(entry.what, Started(_) | DiskChanged)
+        || entry.what.importance() == Importance::Headline
 }
 
 #[cfg(test)]

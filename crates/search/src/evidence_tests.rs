@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::{Options, StopRule, Trial, run_until};
+use engine::playback::{Options, StopRule};
 use engine::run::Run;
 use invariants::known_failures::{KnownFailure, Precondition};
 use invariants::{CheckSummary, ExitJustification, Skip};
 use records::NodeId;
 use scenario::Scenario;
 
-use crate::shrink::file_loader;
+use crate::shrink::trial;
 use crate::{InputFiles, ScenarioInputs};
 
 const DYNAMIC: &str = "controllers 1 2 3; format all initial-controllers; start all; run 5s";
@@ -18,29 +18,16 @@ const WITH_BROKER: &str = "strict; controllers 1; brokers 11; set 11 initial.bro
                            format 1 standalone; format 11; start 1; run 1s";
 
 fn parse_semicolon_separated(commands: &str) -> Scenario {
-    let text = format!(
-        "version 5\nenvironment ideal\n{}\n",
-        commands.replace("; ", "\n")
-    );
+    let lines = commands.replace("; ", "\n");
+    let text = format!("version 5\nenvironment ideal\n{lines}\n");
     scenario::parse(&text).expect(commands)
 }
 
 fn run_of(scenario: &Scenario) -> Run {
-    let result = run_until(
-        scenario,
-        &Options::default(),
-        StopRule::Stuck(determinism::Time::MAX),
-        &mut file_loader(&InputFiles::new()),
-    );
-    let Ok(Trial {
-        run,
-        is_complete: true,
-        ..
-    }) = result
-    else {
-        panic!("cannot run {scenario}")
-    };
-    run
+    let (options, stop) = (Options::default(), StopRule::Stuck(Time::MAX));
+    let trial = trial(scenario, &options, &InputFiles::new(), stop).unwrap();
+    assert!(trial.is_complete, "cannot run {scenario}");
+    trial.run
 }
 
 /// Runs the commands, and returns the results other than violations: checked invariants, skipped checks and process exits.
@@ -49,11 +36,8 @@ fn summary_of(commands: &str) -> CheckSummary {
 }
 
 fn justifications(summary: &CheckSummary) -> Vec<Option<ExitJustification>> {
-    summary
-        .process_exits
-        .iter()
-        .map(|exit| exit.justification)
-        .collect()
+    let exits = summary.process_exits.iter();
+    exits.map(|exit| exit.justification).collect()
 }
 
 fn preconditions_hold(finding: &str, preconditions: &BTreeSet<Precondition>) -> bool {
@@ -66,10 +50,8 @@ fn preconditions_hold(finding: &str, preconditions: &BTreeSet<Precondition>) -> 
 
 #[test]
 fn invariants_without_input_are_not_reported_as_checked() {
-    assert_eq!(
-        summary_of("strict; controllers 1; run 1s").checked,
-        [].into()
-    );
+    let idle = summary_of("strict; controllers 1; run 1s");
+    assert_eq!(idle.checked, [].into());
     let checked = summary_of(DYNAMIC).checked;
     for id in ["BOOT-2", "CB-2", "DUR-1", "EXIT-1", "LOG-2"] {
         assert!(checked.contains(id), "{id}");
@@ -80,37 +62,28 @@ fn invariants_without_input_are_not_reported_as_checked() {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "a test reads its stored input")]
 fn the_exits_of_findings_have_causes() {
-    macro_rules! finding {
-        ($name:literal) => {
-            (
-                $name,
-                include_str!(concat!(
-                    "../../../simulations/findings/",
-                    $name,
-                    ".scenario"
-                )),
-            )
-        };
-    }
-    for (name, text) in [
-        finding!("first-level-too-old"),
-        finding!("leader-with-an-empty-disk"),
-        finding!("lowered-level-in-the-log"),
-        finding!("removed-voter-answers"),
-        finding!("sole-voter-killed-while-voting"),
-        finding!("vote-left-by-4.x"),
+    for (file, name) in [
+        ("first-level-too-old", None),
+        ("leader-with-an-empty-disk", None),
+        ("lowered-level-in-the-log", None),
+        ("removed-voter-answers", None),
+        ("sole-voter-killed-while-voting", None),
+        ("vote-left-by-4.x", None),
         (
-            "LEADER-WITHOUT-ADDRESS",
-            finding!("new-controller-killed-early").1,
+            "new-controller-killed-early",
+            Some("LEADER-WITHOUT-ADDRESS"),
         ),
     ] {
-        let scenario = scenario::parse(text).expect(name);
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../simulations/findings");
+        let text = std::fs::read_to_string(format!("{folder}/{file}.scenario")).expect(file);
+        let scenario = scenario::parse(&text).expect(file);
         let run = run_of(&scenario);
         let exit = [run.check_summary().process_exits.remove(0).violation];
         let causes = ScenarioInputs::new(&scenario, &Options::default(), &InputFiles::new())
             .causes(&exit, &run.check_summary(), run.world().events());
-        assert_eq!(causes, [[name]]);
+        assert_eq!(causes, [[name.unwrap_or(file)]]);
     }
 }
 
@@ -137,10 +110,9 @@ fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter
     let reformat = "stop 3; format 3 again; start 3; run 1s";
     let upgrade = "upgrade-feature kraft.version 1; run 2s";
     let explains = |steps: &[&str], at| {
-        let commands = format!(
-            "controllers 1 2 3; quorum static; format all; start all; run 12s; {}",
-            steps.join("; ")
-        );
+        let steps = steps.join("; ");
+        let commands =
+            format!("controllers 1 2 3; quorum static; format all; start all; run 12s; {steps}");
         let held = summary_of(&commands).preconditions_at(at, None);
         held.contains(&Precondition::KRaftVersionUpgrade)
     };
@@ -156,24 +128,19 @@ fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter
 
 #[test]
 fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
-    for (commands, justification, skip) in [
-        (
-            "kill 1",
-            Some(ExitJustification::Outage),
-            Some(Skip::Outage),
-        ),
-        (
-            "cut 1 11",
-            Some(ExitJustification::Outage),
-            Some(Skip::Outage),
-        ),
+    let outage = (Some(ExitJustification::Outage), Some(Skip::Outage));
+    for (commands, (justification, skip)) in [
+        ("kill 1", outage),
+        ("cut 1 11", outage),
         (
             "format 11 cluster-id AAECAwQFBgcICQoLDA0ODw again",
-            Some(ExitJustification::OtherCluster),
-            Some(Skip::OtherCluster),
+            (
+                Some(ExitJustification::OtherCluster),
+                Some(Skip::OtherCluster),
+            ),
         ),
         // The session of the first process outlasts the timeout of the second.
-        ("start 11; run 2s; kill 11", None, None),
+        ("start 11; run 2s; kill 11", (None, None)),
     ] {
         let summary = summary_of(&format!("{WITH_BROKER}; {commands}; start 11; run 5s"));
         assert_eq!(justifications(&summary), [justification], "{commands}");

@@ -11,22 +11,21 @@ use engine::ViolationFilter;
 use engine::judge::{Policy, Status};
 use engine::observer::{EventData, JournalEvent, ResponseCode};
 use engine::playback::{InputFiles, Options, Trial};
-use engine::playback::{StopRule, run_until};
 use records::NodeId;
 use scenario::action::{ClientAction, Declaration};
 use scenario::condition::{Entity, Fact};
-use scenario::document::{ScenarioLine, Statement, statements};
+use scenario::document::{ScenarioLine, Statement};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{Command, Problem, Scenario, Span};
+use scenario::{Command, Problem, Scenario, Span, Spanned};
 use world::DownReason;
 
 use super::failure::Failure;
 use super::fewer_nodes::without_node;
 use super::inputs::ScenarioInputs;
 use super::removable::{Removable, ends_fault};
-use super::script::{Script, action_of, command_count, is_wait, only_prints_or_checks};
-use super::shrink::{FindFirst, file_loader, find_first_result, is_stopped};
+use super::script::{Script, command_count, for_each_executed, only_prints_or_checks};
+use super::shrink::{FindFirst, find_first_result, is_stopped, run};
 
 /// The shortest scenario that was found in which the same expectation fails with the same message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,7 +49,7 @@ pub struct ShrunkExpectation {
 }
 
 /// Shrinks the first failed expectation of a scenario, within `event_budget` events. `None` if there is none, or if an invariant
-/// is violated without being expected or accepted: [`shrink`](fn@crate::shrink) is for that.
+/// is violated without being expected or accepted: [`shrink_until`](crate::shrink_until) is for that.
 ///
 /// # Errors
 ///
@@ -61,7 +60,7 @@ pub fn shrink_expectation(
     find_first: &FindFirst<'_>,
     event_budget: u64,
 ) -> Result<Option<ShrunkExpectation>, Problem> {
-    let original = run(scenario, u64::MAX, files)?;
+    let original = run(scenario, (ViolationFilter::Nothing, u64::MAX), files)?;
     let Some(failure) = first_failure(&original) else {
         return Ok(None);
     };
@@ -75,7 +74,7 @@ pub fn shrink_expectation(
     }
     let accepted = judgement.with_status(Status::Accepted);
     let mut search = Search {
-        best: Vec::new(),
+        best: essential_statements(scenario, &failure.span),
         accepted: accepted
             .map(|entry| Failure::of(&entry.violation))
             .collect(),
@@ -89,15 +88,10 @@ pub fn shrink_expectation(
         runs: 1,
         is_cut_short: false,
     };
-    search.unroll(&scenario.lines);
     let is_reproduced = search.minimize().is_some();
     let (shorter, commands_before) = (scenario_of(&search.best), command_count(scenario));
-    let is_original = !is_reproduced || command_count(&shorter) >= commands_before;
-    let scenario = if is_original {
-        scenario.clone()
-    } else {
-        shorter
-    };
+    let is_given = !is_reproduced || command_count(&shorter) >= commands_before;
+    let scenario = if is_given { scenario.clone() } else { shorter };
     Ok(Some(ShrunkExpectation {
         commands: command_count(&scenario),
         scenario,
@@ -105,7 +99,7 @@ pub fn shrink_expectation(
         is_request: original.failures().is_empty(),
         commands_before,
         runs: search.runs,
-        is_given: is_original,
+        is_given,
         is_cut_short: search.is_cut_short,
     }))
 }
@@ -114,14 +108,6 @@ pub fn shrink_expectation(
 pub(super) fn without_time(message: &str) -> &str {
     let parts = message.rsplit_once(" (after ");
     parts.map_or(message, |(text, _)| text)
-}
-
-fn run(scenario: &Scenario, max_events: u64, files: &InputFiles) -> Result<Trial, Problem> {
-    let (options, stop) = (
-        Options::default(),
-        StopRule::Violation(ViolationFilter::Nothing, max_events),
-    );
-    run_until(scenario, &options, stop, &mut file_loader(files))
 }
 
 /// The first failed expectation or wait, or else the first failed `admin` line.
@@ -146,6 +132,23 @@ fn expects_failure(command: &Command) -> bool {
     }
 }
 
+/// Unrolls each `repeat`, and drops expected output, comments, commands that only print, and all assertions but the `failed` one.
+fn essential_statements(scenario: &Scenario, failed: &Span) -> Vec<Statement> {
+    let mut statements = Vec::new();
+    for_each_executed(&scenario.lines, &mut |statement| {
+        let Spanned { value, span } = &statement.command;
+        let is_version = matches!(value, Command::Declaration(Declaration::Version(_)));
+        let is_needed = span.contains(&failed.start) || is_version || expects_failure(value);
+        if is_needed || !only_prints_or_checks(value) {
+            let mut stripped = statement.clone();
+            stripped.comment = None;
+            stripped.expected.value.clear();
+            statements.push(stripped);
+        }
+    });
+    statements
+}
+
 fn scenario_of(statements: &[Statement]) -> Scenario {
     let lines = statements.iter().cloned().map(ScenarioLine::Statement);
     Scenario {
@@ -166,16 +169,13 @@ impl FailureContext {
         let (machines, observer) = (trial.run.world().machines(), trial.run.observer());
         let down = machines
             .filter_map(|machine| Some((machine.id(), discriminant(machine.down_reason()?))));
-        let codes =
-            observer
-                .journal()
-                .iter()
-                .filter_map(|entry| match (&entry.what, &entry.data) {
-                    (JournalEvent::Answered { command, .. }, EventData::Response(_, code)) => {
-                        Some((command.clone(), *code))
-                    }
-                    _ => None,
-                });
+        let entries = observer.journal().iter();
+        let codes = entries.filter_map(|entry| match (&entry.what, &entry.data) {
+            (JournalEvent::Answered { command, .. }, EventData::Response(_, code)) => {
+                Some((command.clone(), *code))
+            }
+            _ => None,
+        });
         FailureContext {
             had_active_controller: !observer.activations().is_empty(),
             down: down.collect(),
@@ -224,26 +224,6 @@ impl Search<'_> {
         statement.command.span.contains(&self.span.start)
     }
 
-    /// Unrolls each `repeat`, and drops expected output, comments, commands that only print, and unrelated assertions.
-    fn unroll(&mut self, lines: &[ScenarioLine]) {
-        for statement in statements(lines) {
-            let command = &statement.command.value;
-            let is_version = matches!(command, Command::Declaration(Declaration::Version(_)));
-            if let Command::Timing(Timing::Repeat(times, body)) = command {
-                (0..*times).for_each(|_| self.unroll(body));
-            } else if self.is_failed_expectation(statement)
-                || is_version
-                || expects_failure(command)
-                || !only_prints_or_checks(command)
-            {
-                let mut stripped = statement.clone();
-                stripped.comment = None;
-                stripped.expected.value.clear();
-                self.best.push(stripped);
-            }
-        }
-    }
-
     /// Runs all shrinking passes. Returns `None` if the failure does not occur again, as after Ctrl-C.
     fn minimize(&mut self) -> Option<()> {
         let lengths: Vec<usize> = (0..=self.best.len()).collect();
@@ -272,8 +252,8 @@ impl Search<'_> {
 
     /// Runs `statements`. Returns `None` unless they fail in the same way as the input scenario.
     fn reproduce(&self, statements: &[Statement]) -> Option<Trial> {
-        let max_events = self.events * 4 + 10_000;
-        let trial = run(&scenario_of(statements), max_events, self.files).ok()?;
+        let limit = (ViolationFilter::Nothing, self.events * 4 + 10_000);
+        let trial = run(&scenario_of(statements), limit, self.files).ok()?;
         let failure = first_failure(&trial)?;
         let is_same = failure.span == self.span && without_time(&failure.message) == self.message;
         let is_comparable =
@@ -333,7 +313,7 @@ impl Search<'_> {
     /// The statements without the removable ones in a range; `None` if it has none.
     fn without(&self, range: Range<usize>, may_remove_waits: bool) -> Option<Vec<Statement>> {
         let is_action = |statement: &Statement| {
-            !is_wait(&statement.command.value) && !self.is_failed_expectation(statement)
+            !statement.command.value.is_wait() && !self.is_failed_expectation(statement)
         };
         let last_action = self.best.iter().rposition(is_action).unwrap_or(0);
         let failed = self
@@ -346,8 +326,8 @@ impl Search<'_> {
             range.contains(&index)
                 && !self.is_failed_expectation(statement)
                 && is_ever_removable(command)
-                && (!is_wait(command) || (may_remove_waits && index < last_action))
-                && !action_of(command).is_some_and(ends_fault)
+                && (!command.is_wait() || (may_remove_waits && index < last_action))
+                && !command.action().is_some_and(ends_fault)
                 && !command.client_action().is_some_and(is_needed)
         };
         let remaining = self.best.iter().enumerate();
@@ -433,27 +413,25 @@ fn relies_on(expectation: &Command, request: &ClientAction) -> bool {
     else {
         return false;
     };
-    condition
-        .clauses
-        .iter()
-        .any(|clause| match clause.fact.unquantified() {
-            Fact::Feature(..) | Fact::MetadataVersion(..) => {
-                matches!(request, ClientAction::UpdateFeature { .. })
-            }
-            Fact::Voter(_)
-            | Fact::VoterAt(..)
-            | Fact::NonVoter(_)
-            | Fact::Voters(_)
-            | Fact::NonVoters(_) => matches!(
-                request,
-                ClientAction::AddVoter(_)
-                    | ClientAction::AddVoterWithDirectory { .. }
-                    | ClientAction::RemoveVoter { .. }
-            ),
-            Fact::Records(..) | Fact::Partitions(..) | Fact::Response(_) | Fact::InIsr(_) => true,
-            Fact::Exists(entity, _) => may_change(request, entity),
-            _ => false,
-        })
+    let mut clauses = condition.clauses.iter();
+    clauses.any(|clause| match clause.fact.unquantified() {
+        Fact::Feature(..) | Fact::MetadataVersion(..) => {
+            matches!(request, ClientAction::UpdateFeature { .. })
+        }
+        Fact::Voter(_)
+        | Fact::VoterAt(..)
+        | Fact::NonVoter(_)
+        | Fact::Voters(_)
+        | Fact::NonVoters(_) => matches!(
+            request,
+            ClientAction::AddVoter(_)
+                | ClientAction::AddVoterWithDirectory { .. }
+                | ClientAction::RemoveVoter { .. }
+        ),
+        Fact::Records(..) | Fact::Partitions(..) | Fact::Response(_) | Fact::InIsr(_) => true,
+        Fact::Exists(entity, _) => may_change(request, entity),
+        _ => false,
+    })
 }
 
 /// Whether a request can create, change or delete this entity. Requests about others of its kind cannot.

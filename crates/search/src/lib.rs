@@ -10,19 +10,20 @@
 //! This crate starts no threads. Its caller decides how shrinking candidates are tried ([`FindFirst`]): one after the other, or
 //! several at once. The result is the same.
 //!
-//! Reading order: [`Failure`] (the identity of a failure), [`shrink`](fn@shrink) (fewer commands), `script` (the commands, and
+//! Reading order: [`Failure`] (the identity of a failure), [`shrink_until`] (fewer commands), `script` (the commands, and
 //! smaller versions of them), `fewer_nodes` (the commands without one node), `removable` (the commands that may be removed),
 //! [`shrink_expectation`], [`ScenarioInputs`] and `attribution` (which known bug is the cause), [`cause_of_violation`].
 //!
 //! ```
 //! use scenario::parse;
-//! use search::{DEFAULT_EVENT_BUDGET, InputFiles, find_sequentially, shrink};
+//! use search::{DEFAULT_EVENT_BUDGET, InputFiles, find_sequentially, shrink_until};
 //!
 //! let scenario = parse(
 //!     "controllers 1 2 3 4\nformat all\nisolate 3\nstart 1 2 4\nrun until committed at-least 10 on 2 within 10s\n\
 //!      crash all\nheal\nwipe 1 2\nformat 1 2\nstart all\nrun 20s\n",
 //! )?;
-//! let shrunk = shrink(&scenario, &InputFiles::new(), &find_sequentially, DEFAULT_EVENT_BUDGET)?
+//! let filter = engine::ViolationFilter::AnyViolation;
+//! let shrunk = shrink_until(&scenario, filter, &InputFiles::new(), &find_sequentially, DEFAULT_EVENT_BUDGET)?
 //!     .expect("what was committed is lost");
 //! assert!(shrunk.commands < shrunk.commands_before);
 //! # Ok::<(), scenario::Problem>(())
@@ -47,7 +48,6 @@ mod removable;
 mod rerunnable;
 mod script;
 mod shrink;
-mod signature;
 mod sweep;
 #[cfg(test)]
 mod tests;
@@ -64,12 +64,10 @@ pub use model_run::ModelRun;
 pub use remedy::{Remedy, RemedyEffect};
 pub use rerunnable::Rerun;
 pub use shrink::{
-    DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, file_loader, find_sequentially, shrink,
+    DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, file_loader, find_sequentially, shrink_until,
 };
-pub use signature::Signature;
 pub use sweep::{Sweep, SweepOutcome, SweepPoint, SweepRun};
 #[doc(hidden)]
 pub use {
-    script::command_count, shrink::shrink_until, shrink::shrink_within_budget, sweep::LostRequests,
-    sweep::SweepTrial,
+    script::command_count, shrink::shrink_within_budget, sweep::LostRequests, sweep::SweepTrial,
 };

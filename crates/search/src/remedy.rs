@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use engine::ViolationFilter;
-use engine::playback::{Options, StopRule, Trial, run_until};
+use engine::playback::{Options, StopRule};
 use engine::run::Run;
 use invariants::Violation;
 use releases::Release;
@@ -19,7 +19,8 @@ use scenario::{Command, Scenario, parse_command};
 
 use self::edit::{Moment, TimedScript};
 use crate::script::Script;
-use crate::{Failure, ScenarioInputs, file_loader};
+use crate::shrink::trial;
+use crate::{Failure, ScenarioInputs};
 
 /// How long a rerun goes on, so that a remedy which only delays the failure does not seem to remove it.
 const AFTERMATH: Time = Time::from_secs(10);
@@ -68,14 +69,9 @@ impl ScenarioInputs<'_> {
 
     fn effect(self, remedy: Remedy, violation: &Violation) -> Option<RemedyEffect> {
         let (script, mut options) = (Script::of(self.scenario), self.plain_options());
-        let whole = run_until(
-            &script.scenario(),
-            &options,
-            StopRule::Violation(ViolationFilter::Nothing, u64::MAX),
-            &mut file_loader(self.files),
-        )
-        .ok()?;
-        let cut = TimedScript::until(script.commands(), &whole.began, violation.at);
+        let stop = StopRule::Violation(ViolationFilter::Nothing, u64::MAX);
+        let whole = trial(&script.scenario(), &options, self.files, stop).ok()?;
+        let cut = TimedScript::until(&script.commands, &whole.began, violation.at);
         let instant = Time::from_millis(1);
         let (treated, control) = match remedy {
             Remedy::Repair(commands, goal) => return self.repair(&cut, violation, commands, goal),
@@ -90,12 +86,8 @@ impl ScenarioInputs<'_> {
             ),
             Remedy::SnapshotAfter(word) => {
                 let paused = cut.paused(Moment::After, word, Time::from_secs(4))?;
-                (
-                    paused
-                        .clone()
-                        .with_setting("metadata.log.max.snapshot.interval.ms", "1000"),
-                    paused,
-                )
+                let key = "metadata.log.max.snapshot.interval.ms";
+                (paused.clone().with_setting(key, "1000"), paused)
             }
             Remedy::Upgrade(release) => {
                 let releases = self.scenario.releases().chain(options.release);
@@ -110,15 +102,13 @@ impl ScenarioInputs<'_> {
             failures(&self.run_with(&control.followed_by(&ending), &self.plain_options())?);
         let after = failures(&self.run_with(&treated.followed_by(&ending), &options)?);
         let (failure, known) = (Failure::of(violation), &before | &failures(&whole.run));
-        Some(if after.contains(&failure) {
-            RemedyEffect::Fails
-        } else if !before.contains(&failure) {
-            RemedyEffect::Unknown
-        } else if after.is_subset(&known) {
-            RemedyEffect::Helps
-        } else {
-            RemedyEffect::Fails
-        })
+        Some(
+            match (before.contains(&failure), after.contains(&failure)) {
+                (false, false) => RemedyEffect::Unknown,
+                (true, false) if after.is_subset(&known) => RemedyEffect::Helps,
+                _ => RemedyEffect::Fails,
+            },
+        )
     }
 
     fn repair(
@@ -151,16 +141,8 @@ impl ScenarioInputs<'_> {
 
     /// `None` if a command cannot be executed.
     fn run_with(self, scenario: &Scenario, options: &Options) -> Option<Run> {
-        let Trial {
-            run, is_complete, ..
-        } = run_until(
-            scenario,
-            options,
-            StopRule::Stuck(Time::MAX),
-            &mut file_loader(self.files),
-        )
-        .ok()?;
-        is_complete.then_some(run)
+        let trial = trial(scenario, options, self.files, StopRule::Stuck(Time::MAX)).ok()?;
+        trial.is_complete.then_some(trial.run)
     }
 }
 
@@ -168,10 +150,6 @@ impl ScenarioInputs<'_> {
 fn failures(run: &Run) -> BTreeSet<Failure> {
     let summary = run.check_summary();
     let exits = summary.process_exits.iter().map(|exit| &exit.violation);
-    summary
-        .violations()
-        .iter()
-        .chain(exits)
-        .map(Failure::of)
-        .collect()
+    let violations = summary.violations().iter().chain(exits);
+    violations.map(Failure::of).collect()
 }

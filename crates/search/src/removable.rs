@@ -12,7 +12,7 @@ use scenario::action::{
 use world::DiskState;
 
 use super::failure::Failure;
-use super::script::{Script, action_of};
+use super::script::Script;
 
 /// The commands that shrinking may remove.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,10 +27,8 @@ pub(super) enum Removable {
 
 impl Removable {
     pub(super) fn of(failure: &Failure) -> Self {
-        if LIVENESS_PROPERTIES
-            .iter()
-            .any(|property| property.id == failure.id)
-        {
+        let mut liveness_properties = LIVENESS_PROPERTIES.iter();
+        if liveness_properties.any(|property| property.id == failure.id) {
             Removable::Faults
         } else {
             Removable::Anything
@@ -39,10 +37,8 @@ impl Removable {
 
     /// Like [`Self::of`], if the `run` of `script` up to the failure is known.
     pub(super) fn after(failure: &Failure, script: &Script, run: &Run) -> Self {
-        let mut actions = script
-            .commands()
-            .iter()
-            .filter_map(action_of)
+        let actions = script.commands.iter().filter_map(Command::action);
+        let mut actions = actions
             .skip_while(|action| !matches!(action, Action::Process(ProcessAction::Start(..))));
         let mut machines = run.world().machines();
         let is_whole = run.world().network().is_healthy()
@@ -68,7 +64,7 @@ impl Removable {
                         | Declaration::Accept(_)
                 )
             ),
-            Removable::Faults => action_of(command).is_some_and(is_fault),
+            Removable::Faults => command.action().is_some_and(is_fault),
             Removable::FaultsAndRequests => {
                 Removable::Faults.allows(command) || command.client_action().is_some()
             }
@@ -89,17 +85,9 @@ pub(super) fn ends_fault(action: &Action) -> bool {
 
 pub(super) fn is_fault(action: &Action) -> bool {
     match action {
-        Action::Process(process) => matches!(
+        Action::Process(process) => !matches!(
             process,
-            ProcessAction::Stop(..)
-                | ProcessAction::Crash(_)
-                | ProcessAction::CrashAt(..)
-                | ProcessAction::FailAt(..)
-                | ProcessAction::Ignore(..)
-                | ProcessAction::Flip { .. }
-                | ProcessAction::LoseUnsynced(..)
-                | ProcessAction::Pause(..)
-                | ProcessAction::PauseThread(..)
+            ProcessAction::Start(..) | ProcessAction::Resume(_) | ProcessAction::Disarm(_)
         ),
         Action::Network(network) => !matches!(
             network,
@@ -125,18 +113,14 @@ pub(super) fn majority_keeps_its_disks(script: &Script) -> bool {
         });
         ids.collect()
     };
-    for command in script.commands() {
-        match action_of(command) {
-            Some(
-                Action::Process(
-                    ProcessAction::LoseUnsynced(nodes, _) | ProcessAction::Flip { nodes, .. },
-                )
-                | Action::Disk(DiskAction::Wipe(nodes)),
-            ) => damaged.extend(ids(nodes)),
-            Some(Action::Disk(DiskAction::Restore { node, .. })) => {
-                damaged.insert(Some(node.value));
-            }
-            Some(Action::Disk(DiskAction::Format(format))) => {
+    for action in script.commands.iter().filter_map(Command::action) {
+        match action {
+            Action::Process(
+                ProcessAction::LoseUnsynced(nodes, _) | ProcessAction::Flip { nodes, .. },
+            )
+            | Action::Disk(DiskAction::Wipe(nodes)) => damaged.extend(ids(nodes)),
+            Action::Disk(DiskAction::Restore { node, .. }) => damaged.extend([Some(node.value)]),
+            Action::Disk(DiskAction::Format(format)) => {
                 let targets = ids(&format.nodes).into_iter();
                 damaged.extend(targets.filter(|id| !formatted.insert(*id)));
             }

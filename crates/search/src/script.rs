@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use determinism::Time;
+use itertools::Itertools;
 use records::NodeId;
-use releases::Release;
 use scenario::action::{
     Action, ClockChange, Declaration, DiskAction, EnvironmentKind, Format, MachineAction,
     MessageFault, NetworkAction, Nodes, ProcessAction,
@@ -25,25 +25,19 @@ const SHORT_GAP: Time = Time::from_secs(1);
 /// The commands of a scenario that can affect its run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Script {
-    commands: Vec<Command>,
-}
-
-impl From<Vec<Command>> for Script {
-    fn from(commands: Vec<Command>) -> Self {
-        Script { commands }
-    }
+    pub(super) commands: Vec<Command>,
 }
 
 impl Script {
     /// Drops titles and commands that only print or check, and unrolls each `repeat`.
     pub(super) fn of(scenario: &Scenario) -> Self {
         let mut commands = Vec::new();
-        unroll(&scenario.lines, &mut commands);
+        for_each_executed(&scenario.lines, &mut |statement| {
+            if !only_prints_or_checks(&statement.command.value) {
+                commands.push(statement.command.value.clone());
+            }
+        });
         Script { commands }
-    }
-
-    pub(super) fn commands(&self) -> &[Command] {
-        &self.commands
     }
 
     pub(super) fn len(&self) -> usize {
@@ -52,13 +46,9 @@ impl Script {
 
     /// A command that has no effect does not fail this scenario.
     pub(super) fn scenario(&self) -> Scenario {
-        let version = Command::Declaration(Declaration::Version(scenario::VERSION));
-        let commands = [version].into_iter().chain(self.commands.iter().cloned());
-        let lines = commands.map(|command| ScenarioLine::Statement(Statement::new(command)));
-        Scenario {
-            lines: lines.collect(),
-        }
-        .with_outcomes_unchecked()
+        let mut lines = vec![Declaration::Version(scenario::VERSION).into()];
+        lines.extend(self.commands.iter().cloned().map(ScenarioLine::from));
+        Scenario { lines }.with_outcomes_unchecked()
     }
 
     pub(super) fn voters(&self) -> Vec<NodeId> {
@@ -72,11 +62,12 @@ impl Script {
         &self,
         ids: fn(&Declaration) -> Option<&Vec<Spanned<NodeId>>>,
     ) -> Vec<NodeId> {
-        let declared = self.commands.iter().filter_map(|command| match command {
-            Command::Declaration(declaration) => ids(declaration),
-            _ => None,
-        });
-        declared.flatten().map(|id| id.value).collect()
+        let declarations = self.commands.iter().filter_map(Command::as_declaration);
+        declarations
+            .filter_map(ids)
+            .flatten()
+            .map(|id| id.value)
+            .collect()
     }
 
     pub(super) fn all_nodes(&self) -> Vec<NodeId> {
@@ -98,17 +89,14 @@ impl Script {
         let commands = self.commands.iter().enumerate();
         let remaining =
             commands.filter(|(at, command)| !range.contains(at) || !is_removable(command));
-        Script {
-            commands: remaining.map(|(_, command)| command.clone()).collect(),
-        }
+        let commands = remaining.map(|(_, command)| command.clone()).collect();
+        Script { commands }
     }
 
     /// Schedules each action at its time in `start_times`, so that the waits before it become removable.
     pub(super) fn with_fixed_times(&self, start_times: &[Time]) -> Self {
         let fixed = |(command, at): (&Command, &Time)| match command {
-            Command::Action(_) if *at > Time::ZERO => {
-                Timing::At(*at, Box::new(command.clone())).into()
-            }
+            Command::Action(_) if *at > Time::ZERO => command.clone().at(*at),
             _ => command.clone(),
         };
         let commands = self.commands.iter().zip(start_times).map(fixed).collect();
@@ -118,22 +106,15 @@ impl Script {
     /// Replaces all waits with one `run` up to `end`, and drops what is scheduled later. Returns `None` if there is no wait, or if a
     /// command that is neither a wait nor scheduled with `at` follows the first one.
     pub(super) fn with_one_run(&self, end: Time) -> Option<Self> {
-        let mut remaining = self.commands.clone();
-        let first = remaining.iter().position(is_wait)?;
-        if !remaining[first..]
-            .iter()
-            .all(|command| is_wait(command) || command.deferred().is_some())
-        {
+        let first = self.commands.iter().position(Command::is_wait)?;
+        let is_timed = |command: &Command| command.is_wait() || command.deferred().is_some();
+        if !self.commands[first..].iter().all(is_timed) {
             return None;
         }
-        remaining.retain(|command| match command {
-            Command::Timing(Timing::At(at, _)) => *at <= end,
-            other => !is_wait(other),
-        });
-        remaining.push(Timing::RunFor(end).into());
-        Some(Script {
-            commands: remaining,
-        })
+        let mut commands = self.commands.clone();
+        commands.retain(|command| time_of(command).map_or(!command.is_wait(), |at| at <= end));
+        commands.push(Timing::RunFor(end).into());
+        Some(Script { commands })
     }
 
     /// Returns smaller candidate scripts, the most aggressive first.
@@ -171,8 +152,8 @@ impl Script {
         times.push(Time::ZERO);
         times.sort_unstable();
         let gaps = times
-            .windows(2)
-            .map(|pair| (pair[1], pair[1].since(pair[0])));
+            .array_windows()
+            .map(|[earlier, at]| (*at, at.since(*earlier)));
         let long = gaps.filter(|(_, gap)| *gap >= SHORT_GAP + SHORT_GAP);
         let shorter = long.flat_map(|(from, gap)| {
             let half = Time::from_secs(gap.as_micros() / 2_000_000);
@@ -195,12 +176,9 @@ impl Script {
     }
 
     fn without_node(&self, removed: NodeId) -> Self {
-        let commands = self.commands.iter();
-        Script {
-            commands: commands
-                .filter_map(|command| without_node(command, removed))
-                .collect(),
-        }
+        let remaining = |command| without_node(command, removed);
+        let commands = self.commands.iter().filter_map(remaining).collect();
+        Script { commands }
     }
 
     /// Moves the first start of every node to the beginning.
@@ -209,7 +187,7 @@ impl Script {
         let mut first_start = None;
         let mut commands = Vec::new();
         for command in &self.commands {
-            if let Some(Action::Process(ProcessAction::Start(nodes, release))) = action_of(command)
+            if let Some(Action::Process(ProcessAction::Start(nodes, release))) = command.action()
                 && let [node] = nodes.0.as_slice()
                 && started.insert(node.to_string())
             {
@@ -227,13 +205,11 @@ impl Script {
 
     /// If the command at `index` is a `mend` (restores one link), replaces it with `heal` (restores all) and drops every other `mend`.
     fn with_heal_at(&self, index: usize) -> Option<Self> {
+        use NetworkAction::{Mend, MendOneWay};
         let is_mend = |command: &Command| {
-            let action = action_of(command);
             matches!(
-                action,
-                Some(Action::Network(
-                    NetworkAction::Mend(..) | NetworkAction::MendOneWay(_)
-                ))
+                command.action(),
+                Some(Action::Network(Mend(..) | MendOneWay(_)))
             )
         };
         let mut commands = self.commands.clone();
@@ -262,10 +238,7 @@ impl Script {
         };
         let replaced = |declarations: &[Declaration]| {
             let mut commands = self.commands.clone();
-            commands.splice(
-                at..=at,
-                declarations.iter().cloned().map(Command::Declaration),
-            );
+            commands.splice(at..=at, declarations.iter().cloned().map(Command::from));
             Script { commands }
         };
         // `lan` implies connection errors, without which a node can wait for a response for ever.
@@ -311,11 +284,8 @@ impl Script {
     /// Declares the release once if only one is used, and writes `format all` instead of listing every node.
     pub(super) fn abbreviated(&self) -> Self {
         let mut commands = self.commands.clone();
-        let declared = commands.iter().filter_map(release_of);
-        let mut releases: Vec<Release> = declared.collect();
-        releases.sort_unstable();
-        releases.dedup();
-        if let [release] = releases[..] {
+        let mut declared = self.commands.iter().filter_map(Command::release);
+        if let Ok(release) = declared.all_equal_value() {
             commands.retain(|command| {
                 !matches!(command, Command::Declaration(Declaration::Release(_)))
             });
@@ -337,21 +307,6 @@ impl Script {
             }
         }
         Script { commands }
-    }
-}
-
-pub(super) fn is_wait(command: &Command) -> bool {
-    matches!(
-        command,
-        Command::Timing(Timing::RunFor(_) | Timing::RunUntil(..) | Timing::RunWhile(..))
-    )
-}
-
-/// The action of a command, whether it is immediate or deferred with `at`.
-pub(super) fn action_of(command: &Command) -> Option<&Action> {
-    match command.deferred().unwrap_or(command) {
-        Command::Action(action) => Some(action),
-        _ => None,
     }
 }
 
@@ -390,20 +345,6 @@ fn time_of(command: &Command) -> Option<Time> {
     }
 }
 
-fn release_of(command: &Command) -> Option<Release> {
-    match command {
-        Command::Declaration(Declaration::Release(release))
-        | Command::Timing(Timing::Upgrade(_, release)) => Some(*release),
-        Command::Timing(Timing::Restart(_, release)) => *release,
-        Command::Timing(Timing::Roll(roll)) => roll.release,
-        other => match action_of(other)? {
-            Action::Process(ProcessAction::Start(_, release)) => *release,
-            Action::Disk(DiskAction::Format(format)) => format.release,
-            _ => None,
-        },
-    }
-}
-
 fn clear_release(command: &mut Command) {
     match action_mut(command) {
         Some(Action::Process(ProcessAction::Start(_, release))) => *release = None,
@@ -412,14 +353,14 @@ fn clear_release(command: &mut Command) {
     }
 }
 
-fn unroll(lines: &[ScenarioLine], commands: &mut Vec<Command>) {
+/// Visits the statements in the order of their execution: the body of a `repeat` once per round.
+pub(super) fn for_each_executed(lines: &[ScenarioLine], visit: &mut impl FnMut(&Statement)) {
     for statement in statements(lines) {
         match &statement.command.value {
             Command::Timing(Timing::Repeat(times, body)) => {
-                (0..*times).for_each(|_| unroll(body, commands));
+                (0..*times).for_each(|_| for_each_executed(body, visit));
             }
-            other if only_prints_or_checks(other) => {}
-            other => commands.push(other.clone()),
+            _ => visit(statement),
         }
     }
 }
@@ -438,7 +379,7 @@ pub(super) fn only_prints_or_checks(command: &Command) -> bool {
 
 /// Counts the commands of a scenario without unrolling `repeat`. Commands that only print or check are excluded.
 pub fn command_count(scenario: &Scenario) -> usize {
-    let all = scenario.all_statements().into_iter();
-    all.filter(|statement| !only_prints_or_checks(&statement.command.value))
+    let all = scenario.all_commands();
+    all.filter(|command| !only_prints_or_checks(command))
         .count()
 }

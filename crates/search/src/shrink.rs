@@ -82,24 +82,13 @@ pub struct ShrunkScenario {
     pub is_given: bool,
 }
 
-/// Shrinks a scenario that violates an invariant, and preserves its first violation. Returns `None` if there is no violation.
+/// Shrinks a scenario, and preserves its first violation that matches `filter`. Returns `None` if there is none.
 ///
 /// `event_budget` limits the simulated events of all runs together. When it is used up, the best scenario so far is returned.
 ///
 /// # Errors
 ///
 /// If the scenario is invalid.
-pub fn shrink(
-    scenario: &Scenario,
-    files: &InputFiles,
-    find_first: &FindFirst<'_>,
-    event_budget: u64,
-) -> Result<Option<ShrunkScenario>, Problem> {
-    let filter = ViolationFilter::AnyViolation;
-    shrink_until(scenario, filter, files, find_first, event_budget)
-}
-
-/// Like [`shrink`], for the first violation that matches `filter`. It fails if the scenario is invalid.
 pub fn shrink_until(
     scenario: &Scenario,
     filter: ViolationFilter,
@@ -120,14 +109,21 @@ pub fn shrink_within_budget(
     event_budget: u64,
 ) -> Result<Option<(ShrunkScenario, bool)>, Problem> {
     let script = Script::of(scenario);
-    let trial = run(&script, (filter, u64::MAX), files)?;
+    let trial = run(&script.scenario(), (filter, u64::MAX), files)?;
     let Some(failing_run) = FailingRun::of(&trial, filter) else {
         return Ok(None);
     };
     // Measure the input scenario instead of the script, which is longer because its `repeat` blocks are unrolled.
     let commands_before = command_count(scenario);
     let size_before = (commands_before, script.last_command_time());
-    let violation_before = failing_run.violation.clone();
+    let mut shrunk = ShrunkScenario {
+        scenario: scenario.clone(),
+        violation: failing_run.violation.clone(),
+        commands_before,
+        commands: commands_before,
+        runs: 1,
+        is_given: true,
+    };
     let failure = Failure::of(&failing_run.violation);
     let mut search = Search {
         removable: Removable::after(&failure, &script, &trial.run),
@@ -143,25 +139,12 @@ pub fn shrink_within_budget(
         is_cut_short: false,
     };
     search.minimize();
-    let (script, runs) = (search.script, search.runs);
-    let is_original = (script.len(), script.last_command_time()) >= size_before;
-    let (scenario, violation, commands) = if is_original {
-        (scenario.clone(), violation_before, commands_before)
-    } else {
-        (
-            script.scenario(),
-            search.failing_run.violation,
-            script.len(),
-        )
-    };
-    let shrunk = ShrunkScenario {
-        scenario,
-        violation,
-        commands_before,
-        commands,
-        runs,
-        is_given: is_original,
-    };
+    let script = search.script;
+    shrunk.runs = search.runs;
+    if (script.len(), script.last_command_time()) < size_before {
+        (shrunk.scenario, shrunk.commands) = (script.scenario(), script.len());
+        (shrunk.violation, shrunk.is_given) = (search.failing_run.violation, false);
+    }
     Ok(Some((shrunk, search.is_cut_short)))
 }
 
@@ -201,18 +184,24 @@ impl FailingRun {
     }
 }
 
-fn run(
-    script: &Script,
+/// Runs a scenario until its first violation that matches `filter`. It is an error to need more than `max_events`.
+pub(super) fn run(
+    scenario: &Scenario,
     (filter, max_events): (ViolationFilter, u64),
     files: &InputFiles,
 ) -> Result<Trial, Problem> {
-    let (scenario, options) = (script.scenario(), Options::default());
-    run_until(
-        &scenario,
-        &options,
-        StopRule::Violation(filter, max_events),
-        &mut file_loader(files),
-    )
+    let stop = StopRule::Violation(filter, max_events);
+    trial(scenario, &Options::default(), files, stop)
+}
+
+/// [`run_until`] on the files that the first run has read.
+pub(crate) fn trial(
+    scenario: &Scenario,
+    options: &Options,
+    files: &InputFiles,
+    stop: StopRule,
+) -> Result<Trial, Problem> {
+    run_until(scenario, options, stop, &mut file_loader(files))
 }
 
 /// Serves the `load` commands of a rerun from the files that the first run has read.
@@ -291,7 +280,7 @@ impl Search<'_> {
         if self.requires_intact_majority && !majority_keeps_its_disks(script) {
             return None;
         }
-        let trial = run(script, (self.filter, max_events), self.files).ok()?;
+        let trial = run(&script.scenario(), (self.filter, max_events), self.files).ok()?;
         let failing_run = FailingRun::of(&trial, self.filter)?;
         let is_same = Failure::of(&failing_run.violation) == self.failure
             && failing_run.finding == self.failing_run.finding

@@ -5,18 +5,6 @@ mod lost_requests;
 mod planner;
 mod point;
 mod recovery;
-fn longest_start(scenario: &Scenario) -> Time {
-    let declared = scenario
-        .statements()
-        .filter_map(|statement| match statement.command.value {
-            Command::Declaration(Declaration::StartTime(_, longest)) => Some(longest),
-            _ => None,
-        });
-    declared.max().unwrap_or(match scenario.environment() {
-        EnvironmentKind::Ideal => Time::ZERO,
-        _ => Environment::LAN.start().1,
-    })
-}
 
 #[cfg(test)]
 mod tests;
@@ -29,7 +17,7 @@ use engine::playback::{Options, ScenarioOutcome};
 use engine::run::{CrashOverlaps, DownAfterStatement};
 use engine::run_continued;
 use scenario::action::{Action, Declaration, EnvironmentKind, ProcessAction};
-use scenario::document::{ScenarioLine, Statement, statements};
+use scenario::document::{ScenarioLine, statements};
 use scenario::{Command, Problem, Scenario};
 use world::{Environment, TraceOptions};
 
@@ -37,11 +25,10 @@ pub use self::lost_requests::LostRequests;
 use self::planner::Planner;
 pub use self::point::SweepPoint;
 use self::point::{DOWNTIME, Restart};
-pub(crate) use self::recovery::Recovery;
+pub(crate) use self::recovery::{Recovery, is_cut};
 use super::expectation::without_time;
 use super::failure::Failure;
 use super::inputs::ScenarioInputs;
-use super::script::action_of;
 use super::shrink::file_loader;
 use crate::InputFiles;
 
@@ -131,33 +118,11 @@ pub struct Sweep<'a> {
 }
 
 impl<'a> Sweep<'a> {
-    /// Runs the scenario once, and lists its disk operations and messages.
+    /// Runs the scenario once, and lists its disk operations and messages. The `accepted` known bugs fail no run: see [`Policy::accepting`].
     ///
     /// # Errors
     ///
     /// If the scenario cannot run, or starts no process at its top level.
-    pub fn of(scenario: &'a Scenario, files: &'a InputFiles) -> Result<Self, Problem> {
-        Self::with_options(scenario, files, &Options::default())
-    }
-
-    /// Like [`Self::of`], for runs with these options.
-    ///
-    /// # Errors
-    ///
-    /// As [`Self::of`].
-    pub fn with_options(
-        scenario: &'a Scenario,
-        files: &'a InputFiles,
-        options: &Options,
-    ) -> Result<Self, Problem> {
-        Self::accepting(scenario, files, options, None)
-    }
-
-    /// Like [`Self::with_options`], but the `accepted` known bugs fail no run. See [`Policy::accepting`].
-    ///
-    /// # Errors
-    ///
-    /// As [`Self::of`].
     pub fn accepting(
         scenario: &'a Scenario,
         files: &'a InputFiles,
@@ -165,13 +130,8 @@ impl<'a> Sweep<'a> {
         accepted: Option<AcceptedBugs>,
     ) -> Result<Self, Problem> {
         let is_start = |line: &ScenarioLine| {
-            let ScenarioLine::Statement(statement) = line else {
-                return false;
-            };
-            matches!(
-                action_of(&statement.command.value),
-                Some(Action::Process(ProcessAction::Start(..)))
-            )
+            let action = line.command().and_then(Command::action);
+            matches!(action, Some(Action::Process(ProcessAction::Start(..))))
         };
         let start_line = scenario.lines.iter().position(is_start).ok_or_else(|| {
             Problem::new(0..0, "no process starts, so no fault can be injected")
@@ -242,34 +202,24 @@ impl<'a> Sweep<'a> {
 
     /// The byte offset in the scenario's text at which the fault commands are inserted.
     pub fn position(&self) -> usize {
-        match &self.scenario.lines[self.start_line] {
-            ScenarioLine::Statement(statement) => statement.command.span.start,
-            _ => 0,
-        }
+        let statement = self.scenario.lines[self.start_line].as_statement();
+        statement.map_or(0, |statement| statement.command.span.start)
     }
 
     /// The scenario with a fault at this point.
     pub fn scenario_with_fault(&self, point: &SweepPoint) -> Scenario {
         let restart = Restart::At(point.at() + DOWNTIME);
-        self.with_commands(
-            self.scenario.lines.clone(),
-            self.planner.commands(point, restart),
-        )
+        let fault = self.planner.commands(point, restart);
+        self.with_commands(self.scenario.lines.clone(), fault)
     }
 
     fn with_commands(&self, mut lines: Vec<ScenarioLine>, fault: Vec<Command>) -> Scenario {
-        let fault = fault.into_iter();
-        let fault = fault.map(|command| ScenarioLine::Statement(Statement::new(command)));
+        let fault = fault.into_iter().map(ScenarioLine::from);
         lines.splice(self.start_line..self.start_line, fault);
         Scenario { lines }
     }
 
-    /// Runs the scenario with a fault at this point, and continues until the cluster has recovered or cannot.
-    pub fn run(&self, point: &SweepPoint) -> SweepRun {
-        self.run_with_options(point, &self.options).0
-    }
-
-    /// Like [`Self::run`], with other options. Also returns the whole outcome unless a command cannot be executed.
+    /// Like [`Self::judge`], with other options. The whole outcome is missing if a command cannot be executed.
     pub fn run_with_options(
         &self,
         point: &SweepPoint,
@@ -279,7 +229,7 @@ impl<'a> Sweep<'a> {
         (trial.run, trial.outcome)
     }
 
-    /// Like [`Self::run`], but also returns a scenario that repeats the run.
+    /// Runs the scenario with a fault at this point, and continues until the cluster has recovered or cannot.
     pub fn judge(&self, point: &SweepPoint) -> SweepTrial {
         self.trial(point, &self.options)
     }
@@ -296,6 +246,17 @@ fn classify(judgement: &Judgement) -> SweepRun {
     let message = without_time(&failure.message);
     let unmet = SweepOutcome::Unmet(without_numbers(message));
     SweepRun::new(unmet, message.to_owned())
+}
+
+fn longest_start(scenario: &Scenario) -> Time {
+    let declared = scenario.declarations().filter_map(|line| match line {
+        Declaration::StartTime(_, longest) => Some(*longest),
+        _ => None,
+    });
+    declared.max().unwrap_or(match scenario.environment() {
+        EnvironmentKind::Ideal => Time::ZERO,
+        _ => Environment::LAN.start().1,
+    })
 }
 
 impl SweepOutcome {

@@ -1,9 +1,26 @@
+use engine::ViolationFilter;
+use engine::playback::{Options, ScenarioOutcome, run};
 use scenario::{Scenario, parse};
 
 use super::{
-    DEFAULT_EVENT_BUDGET, Failure, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially,
-    shrink,
+    DEFAULT_EVENT_BUDGET, Failure, FindFirst, InputFiles, ScenarioInputs, ShrunkScenario,
+    find_sequentially, shrink_until,
 };
+
+/// Runs a scenario that loads no files.
+pub(crate) fn run_text(text: &str) -> ScenarioOutcome {
+    let load = &mut |_: &str| Err(String::new());
+    run(&parse(text).expect(text), &Options::default(), load).expect(text)
+}
+
+fn try_shrink(
+    scenario: &Scenario,
+    find_first: &FindFirst<'_>,
+    events: u64,
+) -> Option<ShrunkScenario> {
+    let (filter, files) = (ViolationFilter::AnyViolation, InputFiles::new());
+    shrink_until(scenario, filter, &files, find_first, events).expect("the scenario runs")
+}
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
 fn failing_scenario() -> Scenario {
@@ -14,13 +31,12 @@ fn failing_scenario() -> Scenario {
 }
 
 fn run_shrink(scenario: &Scenario, event_budget: u64) -> ShrunkScenario {
-    let result = shrink(
-        scenario,
-        &InputFiles::new(),
-        &find_sequentially,
-        event_budget,
-    );
-    result.expect("the scenario runs").expect("the run fails")
+    try_shrink(scenario, &find_sequentially, event_budget).expect("the run fails")
+}
+
+fn shrunk_text(text: &str) -> String {
+    let shrunk = run_shrink(&parse(text).expect(text), 50_000);
+    shrunk.scenario.to_string()
 }
 
 #[test]
@@ -37,22 +53,15 @@ fn an_exhausted_budget_preserves_the_failure() {
 #[test]
 fn a_passing_scenario_is_not_shrunk() {
     let scenario = parse("controllers 1\nstart-time 0s\nformat 1\nstart 1\nrun 2s\n").unwrap();
-    let result = shrink(
-        &scenario,
-        &InputFiles::new(),
-        &find_sequentially,
-        DEFAULT_EVENT_BUDGET,
-    );
-    assert_eq!(result, Ok(None));
+    let result = try_shrink(&scenario, &find_sequentially, DEFAULT_EVENT_BUDGET);
+    assert_eq!(result, None);
 }
 
 #[test]
 fn waits_are_replaced_by_timestamps() {
     let text = "environment ideal\ncontrollers 1 2 3\nrelease 4.4.0\nwith KAFKA-15489\nformat all\nstart all\n\
                 run until quiet within 30s\nisolate leader\nrun 30s\n";
-    let text = run_shrink(&parse(text).expect("the scenario parses"), 50_000)
-        .scenario
-        .to_string();
+    let text = shrunk_text(text);
     assert_eq!(text.matches("run ").count(), 1, "{text}");
     assert!(text.contains("s isolate leader"), "{text}");
 }
@@ -63,8 +72,8 @@ const POWER_LOSS_AFTER_FORMAT: &str = "controllers 1\nrelease 4.3.1\nenvironment
 #[test]
 fn only_a_power_loss_is_blamed_on_the_unsynced_bootstrap_file() {
     let causes = |text: &str| {
-        let exit = engine::ViolationFilter::Violation("EXIT-1", None);
-        let options = engine::playback::Options::default();
+        let exit = ViolationFilter::Violation("EXIT-1", None);
+        let options = Options::default();
         ScenarioInputs::new(&parse(text).unwrap(), &options, &InputFiles::new()).causes_of(exit)
     };
     assert_eq!(
@@ -76,23 +85,16 @@ fn only_a_power_loss_is_blamed_on_the_unsynced_bootstrap_file() {
         ("lan sync 1ms..9ms", "ideal"),
         ("strict", "strict\nwithout UNSYNCED-BOOTSTRAP"),
     ] {
-        assert_eq!(
-            causes(&POWER_LOSS_AFTER_FORMAT.replace(old, new)),
-            None,
-            "{new}"
-        );
+        let text = POWER_LOSS_AFTER_FORMAT.replace(old, new);
+        assert_eq!(causes(&text), None, "{new}");
     }
 }
 
 #[test]
 fn shrinking_keeps_lan_if_the_failure_needs_it_and_drops_its_times() {
-    let text = run_shrink(&parse(POWER_LOSS_AFTER_FORMAT).unwrap(), 50_000)
-        .scenario
-        .to_string();
-    assert!(
-        text.contains("environment lan\n") && !text.contains("pause"),
-        "{text}"
-    );
+    let text = shrunk_text(POWER_LOSS_AFTER_FORMAT);
+    assert!(text.contains("environment lan\n"), "{text}");
+    assert!(!text.contains("pause"), "{text}");
 }
 
 /// A stop unwinds every run outside `find_first`, and with it the shortest scenario so far.
@@ -116,7 +118,7 @@ fn a_stopped_search_makes_no_further_run() {
             CALLS_LEFT.store(calls, Ordering::Relaxed);
             let has_result = determinism::unless_stopped(is_stopped, || {
                 if end.ends_with("LIVE-1") {
-                    matches!(shrink(&scenario, &files, &find_first, 50_000), Ok(Some(_)))
+                    try_shrink(&scenario, &find_first, 50_000).is_some()
                 } else {
                     let shrunk = crate::shrink_expectation(&scenario, &files, &find_first, 50_000);
                     matches!(shrunk, Ok(Some(_)))

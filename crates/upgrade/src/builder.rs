@@ -4,7 +4,6 @@ use records::build::Build;
 use records::feature::{FeatureTable, METADATA_VERSION, ReleaseLine};
 use releases::Release;
 use releases::topic_configs::TopicConfig;
-use scenario::Spanned;
 use scenario::action::{EnvironmentKind, QuorumKind, RELEASE_VERSION};
 use search::workload::Fault;
 
@@ -47,17 +46,13 @@ impl FeatureLevel {
             .map(|known| known.name)
             .chain([METADATA_VERSION, RELEASE_VERSION])
             .collect();
-        let name = names.iter().find(|name| **name == feature).ok_or_else(|| {
-            Error::InvalidArgument(format!(
-                "there is no feature `{feature}`; write one of {}",
-                names.join(", ")
-            ))
-        })?;
-        let level = scenario::feature_level(name, &Spanned::unspanned(level.to_owned()));
-        Ok(FeatureLevel::new(
-            name,
-            level.map_err(|problem| Error::InvalidArgument(problem.to_string()))?,
-        ))
+        let Some(name) = names.iter().find(|name| **name == feature) else {
+            let known = names.join(", ");
+            let message = format!("there is no feature `{feature}`; write one of {known}");
+            return Err(Error::InvalidArgument(message));
+        };
+        let level = scenario::feature_level(name, &level.into()).map_err(Error::invalid)?;
+        Ok(FeatureLevel::new(name, level))
     }
 
     /// Parses `FEATURE=LEVEL`.
@@ -183,11 +178,8 @@ impl UpgradePathBuilder {
             );
             self.error.get_or_insert(Error::InvalidArgument(message));
         }
-        self.path.configs.push(StoredConfig {
-            key: key.to_owned(),
-            value: value.to_owned(),
-            scope: Scope::Topic,
-        });
+        let config = StoredConfig::new(key, value, Scope::Topic);
+        self.path.configs.push(config);
         self
     }
 

@@ -89,11 +89,10 @@ impl Checker {
 
     /// Checks a fresh copy of this invariant on each path. Its violation is never accepted.
     pub fn with_invariant(mut self, invariant: impl CustomInvariant + 'static) -> Self {
-        if invariants::Invariants::required_input(invariant.id()).is_some() {
-            self.record_error(format!(
-                "{} is a built-in invariant; give yours another id",
-                invariant.id()
-            ));
+        let id = invariant.id();
+        if invariants::Invariants::required_input(id).is_some() {
+            let message = format!("{id} is a built-in invariant; give yours another id");
+            self.record_error(message);
         }
         self.invariants.push(Arc::new(invariant));
         self
@@ -112,13 +111,8 @@ impl Checker {
                     .execute(path)
                     .is_ok_and(|rerun| rerun.cluster.run.hash() == verdict.hash)
             };
-            verdict.without_effect = self
-                .bugs
-                .with
-                .iter()
-                .filter(has_no_effect)
-                .cloned()
-                .collect();
+            let without_effect = self.bugs.with.iter().filter(has_no_effect);
+            verdict.without_effect = without_effect.cloned().collect();
             Ok(verdict)
         } else {
             Err(Error::Failed(Box::new(verdict)))
@@ -175,17 +169,13 @@ impl Checker {
         }
         for release in releases {
             if release.runs_on_jars() && !bugs.is_empty() {
-                return Err(Error::InvalidArgument(format!(
-                    "known bugs and rules cannot be switched in the jars of {release}"
-                )));
+                let message =
+                    format!("known bugs and rules cannot be switched in the jars of {release}");
+                return Err(Error::InvalidArgument(message));
             }
-            let rules = bugs
-                .rules(release)
-                .map_err(|error| Error::InvalidArgument(error.to_string()))?;
+            let rules = bugs.rules(release).map_err(Error::invalid)?;
             if bugs.with.iter().any(|id| id.contains('=')) {
-                rules
-                    .check()
-                    .map_err(|error| Error::InvalidArgument(error.to_string()))?;
+                rules.check().map_err(Error::invalid)?;
             }
         }
         Ok(())
@@ -205,20 +195,20 @@ impl Checker {
     }
 
     fn resolve_bug(&mut self, name: &str) -> Option<String> {
-        match Rules::known_bug(name).map(str::to_owned) {
+        let message = match Rules::known_bug(name).map(str::to_owned) {
             Ok(id) if self.bugs.with.contains(&id) || self.bugs.without.contains(&id) => {
-                self.record_error(format!("{id} is named twice; either inject it or fix it"));
+                format!("{id} is named twice; either inject it or fix it")
             }
             Ok(id) => return Some(id),
-            Err(_) if Hazard::named(name).is_some() => self.record_error(format!(
-                "{name} is a known bug that cannot be injected or fixed"
-            )),
-            Err(error) => self.record_error(
-                error
-                    .hint()
-                    .map_or(error.to_string(), |hint| format!("{error}; {hint}")),
-            ),
-        }
+            Err(_) if Hazard::named(name).is_some() => {
+                format!("{name} is a known bug that cannot be injected or fixed")
+            }
+            Err(error) => match error.hint() {
+                Some(hint) => format!("{error}; {hint}"),
+                None => error.to_string(),
+            },
+        };
+        self.record_error(message);
         None
     }
 

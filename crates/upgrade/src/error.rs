@@ -33,6 +33,12 @@ pub enum Error {
     InvalidArgument(String),
 }
 
+impl Error {
+    pub(crate) fn invalid(message: impl fmt::Display) -> Self {
+        Error::InvalidArgument(message.to_string())
+    }
+}
+
 impl fmt::Debug for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)

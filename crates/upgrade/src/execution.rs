@@ -40,7 +40,10 @@ impl<'a> Execution<'a> {
         if run.aftermath.is_none() || injected.is_empty() {
             return run;
         }
-        let fixed = run.bugs_without(&injected);
+        let mut fixed = bugs.clone();
+        fixed
+            .without
+            .extend(injected.into_iter().map(str::to_owned));
         let released = Execution::run_steps(path, &fixed, &[], None).aftermath;
         Self::run_steps(path, bugs, invariants, released.as_ref())
     }
@@ -74,13 +77,13 @@ impl<'a> Execution<'a> {
                 aftermath,
             };
             let earlier: Vec<_> = executed.iter().filter_map(|(_, fault)| *fault).collect();
-            let is_complete = execute_step(&mut operator, path, number, &earlier)
+            let is_complete = execute_step(&mut operator, number, &earlier)
                 .and_then(|()| match goal.unsupported {
                     Some(operation) => {
                         let before = states.iter().rfind(|state| state.unsupported.is_none());
                         operator.assess(operation, before.unwrap_or(goal), released)
                     }
-                    None => verify_step(&mut operator, path, &states, number),
+                    None => verify_step(&mut operator, &states, number),
                 })
                 .is_some();
             (cluster, aftermath) = (operator.cluster, operator.aftermath);
@@ -91,11 +94,8 @@ impl<'a> Execution<'a> {
             }
         }
         let mut summary = cluster.run.check_summary();
-        summary.forget_first_exits(
-            aftermath
-                .as_ref()
-                .map_or(0, |aftermath| aftermath.exits.len()),
-        );
+        let excused = aftermath.as_ref().map(|aftermath| aftermath.exits.len());
+        summary.forget_first_exits(excused.unwrap_or(0));
         Execution {
             path,
             bugs,
@@ -118,40 +118,27 @@ impl<'a> Execution<'a> {
         accept.chain(self.cluster.clone().into_script().0).collect()
     }
 
-    fn bugs_without(&self, ids: &[&str]) -> BugOverrides {
-        let mut bugs = self.bugs.clone();
-        bugs.without.extend(ids.iter().map(|id| (*id).to_owned()));
-        bugs
-    }
-
     pub(crate) fn events(&self) -> u64 {
         self.cluster.run.world().events()
     }
 
     /// The ids of the injected bugs, and of a custom release's behavior changes. A failure that one of them causes is never accepted.
     pub(crate) fn injected_ids(&self) -> Vec<&'static str> {
-        let changes = self
-            .path
-            .releases()
-            .into_iter()
-            .flat_map(releases::Release::changes)
-            .map(|change| change.id());
-        self.bugs
-            .with
-            .iter()
-            .filter_map(|id| Rules::known_bug(id).ok())
-            .chain(changes)
-            .collect()
+        let releases = self.path.releases().into_iter();
+        let changes = releases.flat_map(releases::Release::changes);
+        let injected = self.bugs.with.iter();
+        let ids = injected.filter_map(|id| Rules::known_bug(id).ok());
+        ids.chain(changes.map(|change| change.id())).collect()
     }
 }
 
 /// Carries out one step, after the `earlier` faults of the path. Returns `None` if the step cannot be completed.
 fn execute_step(
     operator: &mut Operator<'_>,
-    path: &UpgradePath,
     number: usize,
     earlier: &[InjectedFault],
 ) -> Option<()> {
+    let path = operator.path;
     let PlannedStep { step, fault, .. } = path.steps[number];
     operator.prepare(step)?;
     let Some(kind) = fault else {
@@ -193,25 +180,18 @@ fn execute_step(
 }
 
 /// Lets the clients work after a supported step, and checks the cluster.
-fn verify_step(
-    operator: &mut Operator<'_>,
-    path: &UpgradePath,
-    states: &[ExpectedState],
-    number: usize,
-) -> Option<()> {
-    if number == 0 {
-        operator.build_history(path.has_jars(), &path.configs)?;
+fn verify_step(operator: &mut Operator<'_>, states: &[ExpectedState], number: usize) -> Option<()> {
+    // The first step prepares for every later change, and each other step follows its own.
+    let others = if number == 0 {
+        operator.build_history()?;
         operator.change_bootstrap_records()?;
+        states
     } else {
-        operator.touch_configs(&path.configs)?;
-    }
-    if path.setup.touches_records {
-        // The first step prepares for every later change, and each other step follows its own.
-        operator.touch_records(
-            number
-                .checked_sub(1)
-                .map_or(states, |last| &states[last..number]),
-        )?;
+        operator.touch_configs()?;
+        &states[number - 1..number]
+    };
+    if operator.path.setup.touches_records {
+        operator.touch_records(others)?;
     }
     operator.verify()
 }

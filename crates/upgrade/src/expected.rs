@@ -63,15 +63,14 @@ pub(crate) fn finalization(release: Release) -> FeatureLevel {
     FeatureLevel::new(feature, release.features().latest_production.0)
 }
 
-fn require(holds: bool, error: Unsupported) -> Result<(), Unsupported> {
-    holds.ok_or(error)
+/// Requires that a step applies. `requirement` says why it does not.
+fn applies(holds: bool, requirement: &'static str) -> Result<(), Unsupported> {
+    holds.ok_or(Unsupported::NotApplicable(requirement))
 }
 
 fn check_level(release: Release, feature: &'static str, level: i16) -> Result<(), Unsupported> {
-    require(
-        supports(release, feature, level),
-        Unsupported::Level(release, FeatureLevel::new(feature, level)),
-    )
+    let error = Unsupported::Level(release, FeatureLevel::new(feature, level));
+    supports(release, feature, level).ok_or(error)
 }
 
 impl ExpectedState {
@@ -84,9 +83,9 @@ impl ExpectedState {
         let Some(target) = target else {
             return Ok(expected);
         };
-        require(
+        applies(
             setup.release.base() <= target.base(),
-            Unsupported::NotApplicable("an early upgrade cannot go to an older release"),
+            "an early upgrade cannot go to an older release",
         )?;
         expected.after(match moment {
             Some(EarlyUpgrade::OfSomeNodes) => Step::PartialRoll(target, RollOrder::Random, 1),
@@ -99,15 +98,13 @@ impl ExpectedState {
         let has_valid_brokers = !matches!(setup.brokers, Brokers::Separate(count)
             if !(1..=MAX_BROKERS).contains(&count));
         let controllers = setup.voters.saturating_add(setup.observers);
-        require(
-            setup.voters > 0 && controllers <= MAX_CONTROLLERS && has_valid_brokers,
-            Unsupported::Size,
-        )?;
+        (setup.voters > 0 && controllers <= MAX_CONTROLLERS && has_valid_brokers)
+            .ok_or(Unsupported::Size)?;
         let (features, version) = (setup.tool().features(), setup.metadata_version);
         let is_dynamic = setup.quorum == QuorumKind::Dynamic;
-        require(
+        applies(
             is_dynamic || setup.observers == 0,
-            Unsupported::NotApplicable("observers need a dynamic quorum"),
+            "observers need a dynamic quorum",
         )?;
         let mut levels: BTreeMap<_, _> =
             features.default_levels(MetadataVersion(version)).collect();
@@ -115,12 +112,9 @@ impl ExpectedState {
             (METADATA_VERSION, version),
             (KRAFT_VERSION, is_dynamic.into()),
         ]);
-        levels.extend(
-            setup
-                .format
-                .feature
-                .map(|given| (given.feature, given.level)),
-        );
+        if let Some(given) = setup.format.feature {
+            levels.insert(given.feature, given.level);
+        }
         let mut state = ExpectedState {
             setup: *setup,
             release: setup.release,
@@ -141,28 +135,7 @@ impl ExpectedState {
 
     /// Returns the state after each step of a path, or the number of the first unsupported step with the reason.
     pub(crate) fn after_each_step(path: &UpgradePath) -> Result<Vec<Self>, (usize, Unsupported)> {
-        let has_topic = path.configs.is_empty() || path.setup.history != History::None;
-        require(
-            has_topic,
-            Unsupported::NotApplicable("stored configs need a history"),
-        )
-        .map_err(|reason| (0, reason))?;
-        let lets_start = path
-            .configs
-            .iter()
-            .all(|config| config.lets_start(&path.releases()));
-        require(
-            lets_start,
-            Unsupported::NotApplicable("a release rejects one of its properties"),
-        )
-        .map_err(|reason| (0, reason))?;
-        let first = match path.steps[0].step {
-            Step::Unsupported(UnsupportedStep::FirstStart) => {
-                ExpectedState::after_unsupported_start(&path.setup)
-            }
-            _ => ExpectedState::new(&path.setup),
-        };
-        let mut states = vec![first.map_err(|reason| (0, reason))?];
+        let mut states = vec![Self::after_first_start(path).map_err(|reason| (0, reason))?];
         for (index, step) in path.steps().into_iter().enumerate() {
             let state = states[index].after(step);
             states.push(state.map_err(|reason| (index + 1, reason))?);
@@ -170,11 +143,24 @@ impl ExpectedState {
         Ok(states)
     }
 
+    fn after_first_start(path: &UpgradePath) -> Result<Self, Unsupported> {
+        let has_topic = path.configs.is_empty() || path.setup.history != History::None;
+        applies(has_topic, "stored configs need a history")?;
+        let mut configs = path.configs.iter();
+        let lets_start = configs.all(|config| config.lets_start(&path.releases()));
+        applies(lets_start, "a release rejects one of its properties")?;
+        match path.steps[0].step {
+            Step::Unsupported(UnsupportedStep::FirstStart) => {
+                Self::after_unsupported_start(&path.setup)
+            }
+            _ => Self::new(&path.setup),
+        }
+    }
+
     pub(crate) fn level(&self, feature: &str) -> i16 {
-        let feature = if feature == RELEASE_VERSION {
-            METADATA_VERSION
-        } else {
-            feature
+        let feature = match feature {
+            RELEASE_VERSION => METADATA_VERSION,
+            other => other,
         };
         self.levels.get(feature).copied().unwrap_or(0)
     }
@@ -210,6 +196,13 @@ impl ExpectedState {
         nodes.into_iter().collect()
     }
 
+    /// The nodes without which the quorum still has a majority.
+    pub(crate) fn spare_nodes(&self) -> Vec<NodeId> {
+        let mut nodes = self.nodes();
+        nodes.retain(|id| self.voters.len() >= 3 || !self.voters.contains(id));
+        nodes
+    }
+
     pub(crate) fn after(&self, step: Step) -> Result<Self, Unsupported> {
         self.check_can_follow(step)?;
         let mut next = self.clone();
@@ -225,11 +218,9 @@ impl ExpectedState {
             }
             Step::PartialRoll(release, _, nodes) => {
                 self.check_can_run(release)?;
-                require(
+                applies(
                     release != self.release && (1..self.nodes().len()).contains(&nodes),
-                    Unsupported::NotApplicable(
-                        "a partial roll needs another release, and some but not all of the nodes",
-                    ),
+                    "a partial roll needs another release, and some but not all of the nodes",
                 )?;
                 (next.partial_release, next.stage) =
                     (Some(release), self.stage.max(Some(Stage::PartialRoll)));
@@ -248,18 +239,15 @@ impl ExpectedState {
             Step::Mistake(mistake) => self.check_is_refused(mistake)?,
             Step::UseBootstrapServers => {
                 self.require_level(KRAFT_VERSION, 1)?;
-                require(
+                applies(
                     !self.has_bootstrap_servers && !self.setup.has_wildcard_listener,
-                    Unsupported::NotApplicable("the nodes have no static voters to replace"),
+                    "the nodes have no static voters to replace",
                 )?;
                 next.has_bootstrap_servers = true;
             }
             Step::AddController => {
-                require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
-                require(
-                    self.highest_controller_id < MAX_CONTROLLERS,
-                    Unsupported::Size,
-                )?;
+                self.require_dynamic_quorum()?;
+                (self.highest_controller_id < MAX_CONTROLLERS).ok_or(Unsupported::Size)?;
                 next.highest_controller_id += 1;
                 next.voters
                     .insert(NodeId(next.highest_controller_id as i32));
@@ -284,24 +272,22 @@ impl ExpectedState {
 
     fn add_voter(&mut self, id: NodeId) -> Result<(), Unsupported> {
         self.voters.insert(id);
-        require(
+        applies(
             self.observers.remove(&id),
-            Unsupported::NotApplicable("only an observer can become a voter"),
+            "only an observer can become a voter",
         )
     }
 
     fn remove_voter(&mut self, id: NodeId) -> Result<(), Unsupported> {
-        require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
+        self.require_dynamic_quorum()?;
         self.check_removable(id)?;
         self.voters.remove(&id);
         Ok(())
     }
 
     fn record_replaced_disk(&mut self) -> Result<(), Unsupported> {
-        require(
-            self.has_bootstrap_servers || self.level(KRAFT_VERSION) == 0,
-            Unsupported::StaticQuorum,
-        )?;
+        (self.has_bootstrap_servers || self.level(KRAFT_VERSION) == 0)
+            .ok_or(Unsupported::StaticQuorum)?;
         self.record_later_format()
     }
 
@@ -323,11 +309,8 @@ impl ExpectedState {
     /// The downgrades after which the initial release can run again; `None` if Kafka supports no rollback.
     pub(crate) fn downgrades_for_rollback(&self) -> Option<Vec<Step>> {
         let initial = self.setup.release;
-        let mut too_new: Vec<_> = self
-            .levels
-            .iter()
-            .filter(|(feature, level)| check_level(initial, feature, **level).is_err())
-            .collect();
+        let mut too_new = Vec::from_iter(&self.levels);
+        too_new.retain(|(feature, level)| !supports(initial, feature, **level));
         // The other features can depend on metadata.version.
         too_new.sort_by_key(|(feature, _)| **feature == METADATA_VERSION);
         let downgrades = too_new.into_iter().map(|(feature, level)| {
@@ -335,47 +318,37 @@ impl ExpectedState {
             Step::Downgrade(FeatureLevel::new(feature, highest.unwrap_or(0)))
         });
         let downgrades: Vec<Step> = downgrades.collect();
-        let mut steps = downgrades
-            .iter()
-            .copied()
-            .chain([Step::Roll(initial, RollOrder::LeaderLast)]);
-        steps
-            .try_fold(self.clone(), |state, step| state.after(step))
+        let mut state = self.clone();
+        for step in &downgrades {
+            state = state.after(*step).ok()?;
+        }
+        state
+            .after(Step::Roll(initial, RollOrder::LeaderLast))
             .ok()?;
         Some(downgrades)
     }
 
     /// Few steps can follow an incomplete roll, or an unsupported step.
     fn check_can_follow(&self, step: Step) -> Result<(), Unsupported> {
+        use Mistake::{Downgrade, Upgrade, UpgradeWhileOldNodeIsDown};
         let switches_release = matches!(step, Step::Roll(..) | Step::Restart(_));
-        require(
+        applies(
             self.unsupported
                 .is_none_or(|operation| operation.can_be_followed() && switches_release),
-            Unsupported::NotApplicable("it cannot follow the unsupported step"),
+            "it cannot follow the unsupported step",
         )?;
-        let allows_mixed_releases = matches!(
-            step,
-            Step::Roll(..)
-                | Step::Restart(_)
-                | Step::RollNodes(..)
-                | Step::Mistake(
-                    Mistake::Upgrade(_)
-                        | Mistake::Downgrade(_)
-                        | Mistake::UpgradeWhileOldNodeIsDown(_)
-                )
-        );
-        require(
-            allows_mixed_releases || self.partial_release.is_none(),
-            Unsupported::RollIncomplete,
-        )
+        let allows_mixed_releases = switches_release
+            || matches!(
+                step,
+                Step::RollNodes(..)
+                    | Step::Mistake(Upgrade(_) | Downgrade(_) | UpgradeWhileOldNodeIsDown(_))
+            );
+        (allows_mixed_releases || self.partial_release.is_none()).ok_or(Unsupported::RollIncomplete)
     }
 
     fn check_removable(&self, id: NodeId) -> Result<(), Unsupported> {
         let is_separate = self.voters.contains(&id) && !self.setup.broker_ids().contains(&id);
-        require(
-            is_separate && self.voters.len() >= 3,
-            Unsupported::NotRemovable(id),
-        )
+        (is_separate && self.voters.len() >= 3).ok_or(Unsupported::NotRemovable(id))
     }
 
     fn apply_update(&mut self, update: FeatureLevel, is_upgrade: bool) -> Result<(), Unsupported> {
@@ -383,10 +356,8 @@ impl ExpectedState {
         let kraft_version_is_fixed = self.has_fixed_kraft_version();
         let mut updates = vec![(update.feature, update.level)];
         if update.feature == RELEASE_VERSION {
-            require(
-                finalization(self.release).feature == RELEASE_VERSION,
-                Unsupported::ReleaseTooOld(self.release),
-            )?;
+            (finalization(self.release).feature == RELEASE_VERSION)
+                .ok_or(Unsupported::ReleaseTooOld(self.release))?;
             updates = features
                 .default_levels(MetadataVersion(update.level))
                 .collect();
@@ -401,10 +372,7 @@ impl ExpectedState {
             || updates
                 .iter()
                 .any(|(feature, level)| self.level(feature) != *level);
-        require(
-            is_needed,
-            Unsupported::NotApplicable("these levels are finalized already"),
-        )?;
+        applies(is_needed, "these levels are finalized already")?;
         for (feature, level) in updates {
             self.set_level(feature, level, is_upgrade)?;
         }
@@ -425,12 +393,9 @@ impl ExpectedState {
             KRAFT_VERSION if self.has_fixed_kraft_version() => false,
             _ => self.release.features().feature(feature).is_some(),
         };
-        require(can_change, Unsupported::ReleaseTooOld(self.release))?;
-        require(
-            level == current || (level > current) == is_upgrade,
-            Unsupported::WrongDirection,
-        )?;
-        require(!is_lossy, Unsupported::LossyDowngrade)
+        can_change.ok_or(Unsupported::ReleaseTooOld(self.release))?;
+        (level == current || (level > current) == is_upgrade).ok_or(Unsupported::WrongDirection)?;
+        (!is_lossy).ok_or(Unsupported::LossyDowngrade)
     }
 
     pub(crate) fn has_fixed_kraft_version(&self) -> bool {
@@ -465,8 +430,12 @@ impl ExpectedState {
         Ok(())
     }
 
+    fn require_dynamic_quorum(&self) -> Result<(), Unsupported> {
+        self.has_bootstrap_servers.ok_or(Unsupported::StaticQuorum)
+    }
+
     fn require_level(&self, feature: &'static str, minimum: i16) -> Result<(), Unsupported> {
         let error = Unsupported::Dependency(FeatureLevel::new(feature, minimum));
-        require(self.level(feature) >= minimum, error)
+        (self.level(feature) >= minimum).ok_or(error)
     }
 }

@@ -239,11 +239,8 @@ fn periods(kind: Fault, before: &Run, after: &Run, rng: &mut Rng) -> Vec<(NodeId
     });
     if let Some(entry) = candidate.filter(|_| kind == Fault::Partition && rng.chance(1, 3)) {
         let start = entry.at.since(Time::from_micros(1));
-        return Vec::from_iter(
-            entry
-                .node
-                .map(|node| (node, Moment::Period { start, length })),
-        );
+        let period = Moment::Period { start, length };
+        return Vec::from_iter(entry.node.map(|node| (node, period)));
     }
     let entries = entries.iter();
     let non_exit_entries = entries.filter(|entry| !matches!(entry.data, EventData::Exit(_)));

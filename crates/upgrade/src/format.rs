@@ -4,6 +4,7 @@ use std::fmt;
 
 use engine::describe::counted;
 use releases::Release;
+use releases::storage::BootstrapFile;
 
 use crate::step::FeatureLevel;
 
@@ -29,51 +30,39 @@ pub struct FormatOptions {
 
 impl FormatOptions {
     /// Sets [`Self::release`](#structfield.release).
-    pub fn by(self, release: Release) -> Self {
-        FormatOptions {
-            release: Some(release),
-            ..self
-        }
+    pub fn by(mut self, release: Release) -> Self {
+        self.release = Some(release);
+        self
     }
 
     /// Sets [`Self::has_default_version`].
-    pub fn default_version(self) -> Self {
-        FormatOptions {
-            has_default_version: true,
-            ..self
-        }
+    pub fn default_version(mut self) -> Self {
+        self.has_default_version = true;
+        self
     }
 
     /// Sets [`Self::feature`].
-    pub fn with_feature(self, feature: FeatureLevel) -> Self {
-        FormatOptions {
-            feature: Some(feature),
-            ..self
-        }
+    pub fn with_feature(mut self, feature: FeatureLevel) -> Self {
+        self.feature = Some(feature);
+        self
     }
 
     /// Sets [`Self::scram_users`].
-    pub fn with_scram_users(self, scram_users: usize) -> Self {
-        FormatOptions {
-            scram_users,
-            ..self
-        }
+    pub fn with_scram_users(mut self, scram_users: usize) -> Self {
+        self.scram_users = scram_users;
+        self
     }
 
     /// Sets [`Self::is_standalone`].
-    pub fn standalone(self) -> Self {
-        FormatOptions {
-            is_standalone: true,
-            ..self
-        }
+    pub fn standalone(mut self) -> Self {
+        self.is_standalone = true;
+        self
     }
 
     /// Sets [`Self::leftover`].
-    pub fn over_leftover_of(self, release: Release) -> Self {
-        FormatOptions {
-            leftover: Some(release),
-            ..self
-        }
+    pub fn over_leftover_of(mut self, release: Release) -> Self {
+        self.leftover = Some(release);
+        self
     }
 
     pub(crate) fn releases_mut(&mut self) -> impl Iterator<Item = &mut Release> {
@@ -81,50 +70,51 @@ impl FormatOptions {
     }
 }
 
+pub(crate) fn writes_legacy_file(tool: Release) -> bool {
+    tool.rules().storage.bootstrap_file == BootstrapFile::LegacyFile
+}
+
 /// Prints what differs from the default, with a space before each part.
 impl fmt::Display for FormatOptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let users = counted(self.scram_users as u64, "SCRAM user");
-        let parts = [
-            self.release.map(|release| format!("by {release}")),
-            self.has_default_version
-                .then(|| "without --release-version".to_owned()),
-            self.feature
-                .map(|level| format!("with {}={}", level.feature, level.level)),
-            (self.scram_users > 0).then(|| format!("with {users}")),
-            self.is_standalone.then(|| "as standalone".to_owned()),
-            self.leftover
-                .map(|release| format!("over the bootstrap.checkpoint of {release}")),
-        ];
-        parts
-            .iter()
-            .flatten()
-            .try_for_each(|part| write!(f, " {part}"))
+        if let Some(release) = self.release {
+            write!(f, " by {release}")?;
+        }
+        if self.has_default_version {
+            f.write_str(" without --release-version")?;
+        }
+        if let Some(FeatureLevel { feature, level }) = self.feature {
+            write!(f, " with {feature}={level}")?;
+        }
+        if self.scram_users > 0 {
+            let users = counted(self.scram_users as u64, "SCRAM user");
+            write!(f, " with {users}")?;
+        }
+        if self.is_standalone {
+            f.write_str(" as standalone")?;
+        }
+        match self.leftover {
+            Some(release) => write!(f, " over the bootstrap.checkpoint of {release}"),
+            None => Ok(()),
+        }
     }
 }
 
 /// An upgrade that comes before the first activation is complete, so that the new release may have to write the bootstrap records.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 #[non_exhaustive]
 pub enum EarlyUpgrade {
     /// All nodes have their first start on the new release.
+    #[strum(to_string = "before the first start")]
     BeforeStart,
     /// Some nodes have their first start on the new release, and the others on the old one.
+    #[strum(to_string = "in part before the first start")]
     OfSomeNodes,
     /// All nodes start on the old release, are killed around the first activation, and start again on the new one.
+    #[strum(to_string = "during the first activation")]
     DuringActivation,
 }
 
 impl EarlyUpgrade {
     pub const ALL: &[Self] = &[Self::BeforeStart, Self::OfSomeNodes, Self::DuringActivation];
-}
-
-impl fmt::Display for EarlyUpgrade {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            EarlyUpgrade::BeforeStart => "before the first start",
-            EarlyUpgrade::OfSomeNodes => "in part before the first start",
-            EarlyUpgrade::DuringActivation => "during the first activation",
-        })
-    }
 }

@@ -6,11 +6,12 @@ mod formats;
 mod unsupported;
 
 use determinism::Rng;
+use itertools::iproduct;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
 use scenario::action::{EnvironmentKind, QuorumKind};
 
-use self::draft::{Draft, pick};
+use self::draft::Draft;
 use crate::error::Error;
 use crate::expected::ExpectedState;
 use crate::format::FormatOptions;
@@ -18,7 +19,7 @@ use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::Step;
 use crate::stored_config::{Scope, differing_configs, differing_properties};
 use search::workload::{
-    Fault, random_environment, random_start_time, random_zone_latency, supports,
+    Fault, pick, random_environment, random_start_time, random_zone_latency, supports,
 };
 
 /// How many supported paths are searched for a point at which one kind of unsupported step applies.
@@ -91,11 +92,9 @@ impl Generator {
 
     /// Generates only this path, with each seed.
     #[doc(hidden)]
-    pub fn fixed(self, path: UpgradePath) -> Self {
-        Generator {
-            fixed: Some(Box::new(path)),
-            ..self
-        }
+    pub fn fixed(mut self, path: UpgradePath) -> Self {
+        self.fixed = Some(Box::new(path));
+        self
     }
 
     /// The numbers of initial voters. The default is mostly 3, and sometimes 1 or 5.
@@ -136,11 +135,8 @@ impl Generator {
     /// The pairs of releases that paths connect. A release is paired with itself only if there is no other pair.
     pub fn pairs(&self) -> Result<Vec<(Release, Release)>, Error> {
         if let Some(path) = &self.fixed {
-            return Ok(path
-                .releases()
-                .into_iter()
-                .map(|to| (path.setup.release, to))
-                .collect());
+            let releases = path.releases().into_iter();
+            return Ok(releases.map(|to| (path.setup.release, to)).collect());
         }
         if self.voters.is_empty() || self.brokers.is_empty() || self.max_steps == 0 {
             let message =
@@ -152,10 +148,7 @@ impl Generator {
             let message = "unsupported steps cannot run on jars; leave out one or the other";
             return Err(Error::InvalidArgument(message.to_owned()));
         }
-        let all = self
-            .from
-            .iter()
-            .flat_map(|from| self.to.iter().map(move |to| (*from, *to)));
+        let all = iproduct!(self.from.clone(), self.to.clone());
         let mut pairs: Vec<_> = all.filter(|(from, to)| from.base() <= to.base()).collect();
         if pairs.iter().any(|(from, to)| from != to) {
             pairs.retain(|(from, to)| from != to);
@@ -169,11 +162,11 @@ impl Generator {
             ..Setup::new(pairs.first().map_or(first, |(from, _)| *from))
         };
         let sizes = self.voters.iter().map(|&voters| Setup { voters, ..base });
-        for setup in sizes.chain(
-            self.brokers
-                .iter()
-                .map(|&brokers| Setup { brokers, ..base }),
-        ) {
+        let layouts = self
+            .brokers
+            .iter()
+            .map(|&brokers| Setup { brokers, ..base });
+        for setup in sizes.chain(layouts) {
             ExpectedState::new(&setup).map_err(Error::UnsupportedCluster)?;
         }
         Ok(pairs)
@@ -226,10 +219,8 @@ impl Generator {
             let Ok(state) = ExpectedState::new(&setup) else {
                 continue;
             };
-            let intermediate = rng
-                .pick(&intermediates)
-                .copied()
-                .filter(|_| rng.chance(1, 4) && setup.early_upgrade.is_none());
+            let drawn = rng.pick(&intermediates).copied();
+            let intermediate = drawn.filter(|_| rng.chance(1, 4) && setup.early_upgrade.is_none());
             let mut draft = Draft {
                 path: UpgradePath::new(seed, state.setup),
                 state,
@@ -258,15 +249,13 @@ impl Generator {
         let (oldest, latest) = (features.minimum_bootstrap.0, features.latest_production.0);
         let older = rng.range(oldest as u64, latest as u64) as i16;
         let versions = [&[oldest, oldest, older, older][..], &[latest; 4]].concat();
+        let histories = [Metadata, Metadata, Snapshots, Snapshots, DeletedLogStart];
         let mut setup = Setup {
             metadata_version: pick(rng, &versions),
             quorum: self.quorum.unwrap_or(pick(rng, &QuorumKind::ALL)),
             voters: pick(rng, &self.voters),
             brokers: pick(rng, &self.brokers),
-            history: pick(
-                rng,
-                &[Metadata, Metadata, Snapshots, Snapshots, DeletedLogStart],
-            ),
+            history: pick(rng, &histories),
             ..Setup::new(release)
         };
         setup.observers = usize::from(setup.quorum == QuorumKind::Dynamic && rng.chance(1, 3));

@@ -1,18 +1,13 @@
 //! Reads the spellings of steps and faults that earlier releases have printed for `explore --steps`. Users keep such texts as tests.
 
 use search::workload::Fault;
+use strum::VariantArray;
 
 use crate::expected::ExpectedState;
 use crate::path::UpgradePath;
 use crate::step::{FeatureLevel, Mistake, RollOrder, Step, UnsupportedStep};
 use crate::step_text::variant;
 
-const ORDERS: [RollOrder; 4] = [
-    RollOrder::LeaderLast,
-    RollOrder::LeaderFirst,
-    RollOrder::BrokersFirst,
-    RollOrder::Random,
-];
 const UNSUPPORTED_STEPS: [UnsupportedStep; 5] = [
     UnsupportedStep::FirstStart,
     UnsupportedStep::UpgradeKRaftVersion,
@@ -29,21 +24,19 @@ pub(crate) fn fault(word: &str) -> Option<Fault> {
 /// The step that these words add to `path`; `None` if they are no old spelling.
 pub(crate) fn step(words: &[&str], path: &UpgradePath) -> Option<Step> {
     let level = |word| FeatureLevel::parse_assignment(word);
+    let order = |word| variant(RollOrder::VARIANTS, word);
     Some(match *words {
-        ["roll", release, order] => Step::Roll(release.parse().ok()?, variant(&ORDERS, order)?),
-        ["roll", release, order, count] => Step::PartialRoll(
-            release.parse().ok()?,
-            variant(&ORDERS, order)?,
-            count.parse().ok()?,
-        ),
+        ["roll", release, word] => Step::Roll(release.parse().ok()?, order(word)?),
+        ["roll", release, word, count] => {
+            Step::PartialRoll(release.parse().ok()?, order(word)?, count.parse().ok()?)
+        }
         ["restart", release] => Step::Restart(release.parse().ok()?),
         ["upgrade", word] => Step::Upgrade(level(word)?),
         ["downgrade", word] => Step::Downgrade(level(word)?),
         ["unsupported", name] => Step::Unsupported(variant(&UNSUPPORTED_STEPS, name)?),
-        ["unsupported", "roll", release, order] => Step::Unsupported(UnsupportedStep::Roll(
-            release.parse().ok()?,
-            variant(&ORDERS, order)?,
-        )),
+        ["unsupported", "roll", release, word] => {
+            Step::Unsupported(UnsupportedStep::Roll(release.parse().ok()?, order(word)?))
+        }
         ["unsupported", "restart", release] => {
             Step::Unsupported(UnsupportedStep::Restart(release.parse().ok()?))
         }

@@ -19,17 +19,16 @@ use records::feature::Capability;
 use releases::Release;
 use scenario::action::{ClientAction, Declaration, DiskAction, Nodes, ProcessAction, UpgradeType};
 use scenario::condition::{Count, Fact, PartitionState};
-use scenario::{Action, Condition, Spanned};
+use scenario::{Action, Condition};
 
 use crate::expected::ExpectedState;
 use crate::fault::InjectedFault;
 use crate::path::{History, UpgradePath};
 use crate::precaution::Precaution;
 use crate::step::{FeatureLevel, NodeList, RollOrder, Step, UnsupportedStep};
-use crate::stored_config::StoredConfig;
 use crate::unsupported_step::Aftermath;
 use crate::{preamble, requests};
-use search::workload::{Cluster, selector, update_feature};
+use search::workload::{Cluster, pick, selector, update_feature};
 
 const TIMEOUT: Time = Pacing::UPGRADE_PATH.timeout;
 /// The limit of each wait after an unsupported step. It outlasts every fault.
@@ -70,7 +69,7 @@ impl Operator<'_> {
         self.draw_leader(step)?;
         match step {
             Step::Unsupported(UnsupportedStep::FirstStart) => {}
-            Step::Unsupported(_) => self.wait_for([Fact::Writable], Purpose::Quorum)?,
+            Step::Unsupported(_) => self.await_writable()?,
             Step::AddController => {
                 let format = preamble::later_format(self.goal, self.newest_controller());
                 self.cluster.perform(DiskAction::Format(format));
@@ -92,7 +91,7 @@ impl Operator<'_> {
         for registration in requests::broker_reregistrations(&self.cluster.run) {
             self.cluster.perform(registration);
         }
-        self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)
+        self.await_responses()
     }
 
     pub(crate) fn execute(&mut self, step: Step) -> Option<()> {
@@ -117,14 +116,11 @@ impl Operator<'_> {
                 self.update_with_drawn_absence(update, UpgradeType::Downgrade)
             }
             Step::UseBootstrapServers => {
-                let controllers = self
-                    .cluster
-                    .ids()
-                    .into_iter()
-                    .filter(|id| self.cluster.run.has_role(*id, ProcessRole::Controller));
-                let servers = preamble::bootstrap_servers(controllers);
+                let mut controllers = self.cluster.ids();
+                controllers.retain(|id| self.cluster.run.has_role(*id, ProcessRole::Controller));
+                let servers = preamble::bootstrap_servers(&controllers);
                 self.cluster.declare(servers);
-                let key = Spanned::unspanned("controller.quorum.voters".to_owned());
+                let key = "controller.quorum.voters".into();
                 self.cluster.declare(Declaration::Unset { node: None, key });
                 self.roll(release, RollOrder::LeaderLast, usize::MAX)
             }
@@ -166,38 +162,34 @@ impl Operator<'_> {
             return None;
         }
         self.wait_for(self.goal.facts(), Purpose::Quorum)?;
-        let voter = self
-            .rng
-            .pick(&Vec::from_iter(&self.goal.voters))
-            .map(|id| **id);
-        let node = selector(voter.expect("a quorum has a voter"));
+        let node = selector(*pick(&mut self.rng, &Vec::from_iter(&self.goal.voters)));
         self.cluster.perform(ClientAction::DescribeFeatures(node));
-        self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)?;
+        self.await_responses()?;
         self.cluster.audit();
         Some(())
     }
 
     /// Creates the metadata, snapshots and retention that the cluster has before the upgrade.
-    pub(crate) fn build_history(&mut self, has_jars: bool, configs: &[StoredConfig]) -> Option<()> {
+    pub(crate) fn build_history(&mut self) -> Option<()> {
         let (history, nodes) = (self.goal.setup.history, self.goal.nodes());
         if history == History::None {
             return Some(());
         }
         self.verify()?;
-        for request in requests::initial_requests(self.goal, has_jars) {
+        for request in requests::initial_requests(self.goal, self.path.has_jars()) {
             self.commit(&request)?;
         }
-        self.store_configs(configs)?;
+        for config in &self.path.configs {
+            self.alter(config, &config.key, Some(&config.value))?;
+        }
         for _ in 0..if self.goal.setup.has_clients { 8 } else { 0 } {
             self.send_client_request();
-            self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)?;
+            self.await_responses()?;
         }
         let has_history = |run: &Run, id: NodeId| {
             let process = run.world().machine(id).and_then(world::Machine::process);
             process.is_none_or(|node| match history {
-                History::Snapshots => node
-                    .latest_snapshot()
-                    .is_some_and(|snapshot| snapshot.offset > 0),
+                History::Snapshots => node.latest_snapshot().is_some_and(|id| id.offset > 0),
                 History::DeletedLogStart => node.log_start_offset() > 0,
                 _ => true,
             })
@@ -226,6 +218,14 @@ impl Operator<'_> {
         self.wait(&Condition::all(facts), TIMEOUT, purpose)
             .ok()
             .map(drop)
+    }
+
+    fn await_writable(&mut self) -> Option<()> {
+        self.wait_for([Fact::Writable], Purpose::Quorum)
+    }
+
+    fn await_responses(&mut self) -> Option<()> {
+        self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)
     }
 
     fn start_all(&mut self) -> Option<()> {
@@ -361,7 +361,7 @@ impl Operator<'_> {
     }
 
     fn commit_probe(&mut self) -> Option<()> {
-        self.wait_for([Fact::Writable], Purpose::Quorum)?;
+        self.await_writable()?;
         self.commit(&requests::probe_write(&self.cluster.run))
     }
 

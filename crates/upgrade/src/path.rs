@@ -104,7 +104,7 @@ pub enum Brokers {
 }
 
 /// What happened to a cluster before its upgrade. Each variant includes what the earlier ones add.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
 #[non_exhaustive]
 pub enum History {
     /// The cluster is new.
@@ -146,17 +146,15 @@ impl Setup {
     }
 
     /// The declarations of the starts and the latency, where the path has its own.
-    pub(crate) fn time_lines(&self) -> impl Iterator<Item = String> {
-        let start_time = self
-            .start_time
-            .map(|(min, max)| Declaration::StartTime(min, max));
-        let latency = self
-            .zone_latency
-            .map(|time| Declaration::Latency(None, time));
-        start_time
-            .into_iter()
-            .chain(latency)
-            .map(|line| line.to_string())
+    pub(crate) fn time_lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        if let Some((min, max)) = self.start_time {
+            lines.push(Declaration::StartTime(min, max).to_string());
+        }
+        if let Some(time) = self.zone_latency {
+            lines.push(Declaration::Latency(None, time).to_string());
+        }
+        lines
     }
 
     pub(crate) fn environment_line(&self) -> String {
@@ -247,49 +245,26 @@ impl UpgradePath {
 
     /// Every place at which the path names a release.
     pub(crate) fn releases_mut(&mut self) -> impl Iterator<Item = &mut Release> {
-        let of_steps = self
-            .steps
-            .iter_mut()
-            .filter_map(|planned| match &mut planned.step {
-                Step::Roll(release, _)
-                | Step::PartialRoll(release, ..)
-                | Step::RollNodes(release, _)
-                | Step::Restart(release)
-                | Step::Unsupported(
-                    UnsupportedStep::Roll(release, _) | UnsupportedStep::Restart(release),
-                ) => Some(release),
-                _ => None,
-            });
-        let Setup {
-            release,
-            format,
-            later_format,
-            early_upgrade,
-            ..
-        } = &mut self.setup;
+        let (steps, setup) = (self.steps.iter_mut(), &mut self.setup);
+        let of_steps = steps.filter_map(|planned| planned.step.release_mut());
         of_steps
-            .chain([release])
-            .chain(format.releases_mut())
-            .chain(later_format.releases_mut())
-            .chain(early_upgrade.iter_mut().map(|(release, _)| release))
+            .chain([&mut setup.release])
+            .chain(setup.format.releases_mut())
+            .chain(setup.later_format.releases_mut())
+            .chain(setup.early_upgrade.iter_mut().map(|(release, _)| release))
     }
 
     /// Describes the cluster and its stored configs in one line.
     pub(crate) fn describe_cluster(&self) -> String {
-        let configs = self
-            .configs
-            .iter()
-            .map(|config| format!("; {config} is stored"));
-        format!("{}{}", self.setup, configs.collect::<String>())
+        let stored = |config| format!("; {config} is stored");
+        let configs: String = self.configs.iter().map(stored).collect();
+        format!("{}{configs}", self.setup)
     }
 
     /// The releases that the path uses, oldest first.
     pub fn releases(&self) -> Vec<Release> {
-        let mut releases: Vec<Release> = self
-            .clone()
-            .releases_mut()
-            .map(|release| *release)
-            .collect();
+        let mut path = self.clone();
+        let mut releases: Vec<Release> = path.releases_mut().map(|release| *release).collect();
         releases.sort_by_key(|release| (release.base(), *release));
         releases.dedup();
         releases
@@ -308,11 +283,8 @@ impl fmt::Display for Setup {
             Brokers::Combined => f.write_str(" (combined)")?,
         }
         let version = version_name(MetadataVersion(self.metadata_version));
-        write!(
-            f,
-            " on {}, formatted at {version}{}",
-            self.release, self.format
-        )?;
+        write!(f, " on {}, formatted at {version}", self.release)?;
+        self.format.fmt(f)?;
         if let Some((release, moment)) = self.early_upgrade {
             write!(f, ", upgraded to {release} {moment}")?;
         }
@@ -338,7 +310,9 @@ impl fmt::Display for Setup {
         if self.environment != EnvironmentKind::LAN {
             write!(f, "; {}", self.environment_line())?;
         }
-        self.time_lines().try_for_each(|line| write!(f, "; {line}"))
+        self.time_lines()
+            .iter()
+            .try_for_each(|line| write!(f, "; {line}"))
     }
 }
 

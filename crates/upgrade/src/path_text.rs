@@ -3,6 +3,7 @@
 //! The items are separated by `;`. They describe the cluster, or are steps (see `step_text`). An item that is left out has the builder's default,
 //! except that a text without `environment` runs in `ideal`: users keep such texts as regression tests.
 
+use std::fmt::Debug;
 use std::str::FromStr;
 
 use determinism::Time;
@@ -11,6 +12,7 @@ use releases::{Definitions, Release};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 use scenario::{Command, parse_command};
 use search::workload::Fault;
+use strum::VariantArray;
 
 use crate::builder::UpgradePathBuilder;
 use crate::error::Error;
@@ -26,42 +28,36 @@ const MAX_START_TIME: Time = Time::from_secs(30);
 const MAX_LATENCY: Time = Time::from_millis(200);
 
 const EXAMPLE: &str = "on 4.3.1; roll to 4.4.0; admin upgrade-feature release-version 4.4";
-const HISTORIES: &[History] = &[
-    History::None,
-    History::Metadata,
-    History::Snapshots,
-    History::DeletedLogStart,
-];
 
 fn value<T: FromStr>(word: &str) -> Option<T> {
     word.parse().ok()
 }
 
-fn print_level(update: FeatureLevel) -> String {
-    format!("{}={}", update.feature, update.level_name())
+fn print_format(keyword: &str, options: FormatOptions) -> Vec<String> {
+    let by = options.release.map(Release::name);
+    let leftover = options.leftover.map(Release::name);
+    let feature = options
+        .feature
+        .map(|level| format!("{}={}", level.feature, level.level_name()));
+    let items = [
+        by.map(|release| format!("by {release}")),
+        flag(options.has_default_version, "default-version"),
+        feature.map(|level| format!("feature {level}")),
+        changed("scram-users", options.scram_users, 0),
+        flag(options.is_standalone, "standalone"),
+        leftover.map(|release| format!("leftover {release}")),
+    ];
+    let items = items.into_iter().flatten();
+    items.map(|item| format!("{keyword} {item}")).collect()
 }
 
-fn print_format(keyword: &str, options: FormatOptions) -> impl Iterator<Item = String> {
-    let items = [
-        options
-            .release
-            .map(|release| format!("by {}", release.name())),
-        options
-            .has_default_version
-            .then(|| "default-version".to_owned()),
-        options
-            .feature
-            .map(|level| format!("feature {}", print_level(level))),
-        (options.scram_users > 0).then(|| format!("scram-users {}", options.scram_users)),
-        options.is_standalone.then(|| "standalone".to_owned()),
-        options
-            .leftover
-            .map(|release| format!("leftover {}", release.name())),
-    ];
-    items
-        .into_iter()
-        .flatten()
-        .map(move |item| format!("{keyword} {item}"))
+fn flag(is_set: bool, word: &str) -> Option<String> {
+    is_set.then(|| word.to_owned())
+}
+
+/// The item for a value, unless that is the default.
+fn changed<T: Copy + Debug + PartialEq>(word: &str, value: T, default: T) -> Option<String> {
+    (value != default).then(|| format!("{word} {value:?}"))
 }
 
 fn parse_format(options: FormatOptions, words: &[&str]) -> Option<FormatOptions> {
@@ -80,47 +76,37 @@ impl UpgradePath {
     /// The path without its seed, as [`Self::parse`] and `explore --steps` read it.
     pub fn to_text(&self) -> String {
         let (setup, default) = (&self.setup, Setup::new(self.setup.release));
-        let flag = |is_set: bool, word: &str| is_set.then(|| word.to_owned());
         let cluster = [
             Some(format!("on {}", setup.release.name())),
-            (setup.metadata_version != default.metadata_version)
-                .then(|| format!("level {}", setup.metadata_version)),
-            (setup.voters != default.voters).then(|| format!("voters {}", setup.voters)),
-            (setup.observers > 0).then(|| format!("observers {}", setup.observers)),
+            changed("level", setup.metadata_version, default.metadata_version),
+            changed("voters", setup.voters, default.voters),
+            changed("observers", setup.observers, 0),
             flag(setup.quorum == QuorumKind::Dynamic, "dynamic"),
             match setup.brokers {
                 Brokers::None => None,
                 Brokers::Separate(count) => Some(format!("brokers {count}")),
                 Brokers::Combined => Some("combined".to_owned()),
             },
-            (setup.history != default.history).then(|| format!("history {:?}", setup.history)),
+            changed("history", setup.history, default.history),
             flag(!setup.has_clients, "no-clients"),
             flag(setup.has_wildcard_listener, "wildcard-listener"),
             flag(setup.touches_records, "touch-records"),
             flag(setup.has_maintenance, "maintenance"),
-            Some(
-                std::iter::once(setup.environment_line())
-                    .chain(setup.time_lines())
-                    .collect::<Vec<_>>()
-                    .join("; "),
-            ),
-            setup
-                .early_upgrade
-                .map(|(release, moment)| format!("early-upgrade {} {moment:?}", release.name())),
+            Some(setup.environment_line()),
         ];
         let mut items: Vec<String> = cluster.into_iter().flatten().collect();
-        items.extend(
-            print_format("format", setup.format)
-                .chain(print_format("later-format", setup.later_format)),
-        );
-        items.extend(
-            self.configs
-                .iter()
-                .map(|config| format!("config {:?} {config}", config.scope)),
-        );
+        items.extend(setup.time_lines());
+        if let Some((release, moment)) = setup.early_upgrade {
+            items.push(format!("early-upgrade {} {moment:?}", release.name()));
+        }
+        items.extend(print_format("format", setup.format));
+        items.extend(print_format("later-format", setup.later_format));
+        for config in &self.configs {
+            items.push(format!("config {:?} {config}", config.scope));
+        }
         for (number, planned) in self.steps.iter().enumerate() {
             items.extend((planned.step != Step::Start).then(|| planned.step.to_string()));
-            items.extend((planned.salt != number).then(|| format!("salt {}", planned.salt)));
+            items.extend(changed("salt", planned.salt, number));
             items.extend(planned.fault.map(|fault| format!("fault {}", fault.name())));
         }
         items.join("; ")
@@ -130,56 +116,44 @@ impl UpgradePath {
     pub fn parse(seed: u64, text: &str) -> Result<Self, Error> {
         let mut items = items(text);
         let first = items.next().unwrap_or_default();
-        let release = first
-            .strip_prefix("on ")
-            .and_then(|name| value(name.trim()));
-        let release = release.ok_or_else(|| {
-            invalid(
-                first,
-                &format!("a path begins with `on` and a release, as in `{EXAMPLE}`"),
-            )
-        })?;
+        let name = first.strip_prefix("on ").map(str::trim);
+        let Some(release) = name.and_then(value) else {
+            let reason = format!("a path begins with `on` and a release, as in `{EXAMPLE}`");
+            return Err(invalid(first, &reason));
+        };
         let mut path = UpgradePath::new(seed, Setup::new(release));
         path.setup.environment = EnvironmentKind::Ideal;
-        items.try_for_each(|item| path.apply_item(item))?;
+        path.apply_items(items)?;
         UpgradePathBuilder::of(path).build()
     }
 
-    fn apply_item(&mut self, item: &str) -> Result<(), Error> {
+    fn apply_items<'a>(&mut self, mut items: impl Iterator<Item = &'a str>) -> Result<(), Error> {
+        items.try_for_each(|item| self.apply(item).map_err(|reason| invalid(item, &reason)))
+    }
+
+    /// The error says what is wrong with the item.
+    fn apply(&mut self, item: &str) -> Result<(), String> {
         let words: Vec<&str> = item.split_whitespace().collect();
         let last = self.steps.last_mut().expect("a path has its first start");
-        let wrong_value = || {
-            invalid(
-                item,
-                "its value is not valid; docs/upgrade-properties.md lists the items",
-            )
-        };
+        let wrong_value = "its value is not valid; docs/upgrade-properties.md lists the items";
         match words[..] {
-            ["salt", salt] => last.salt = value(salt).ok_or_else(wrong_value)?,
+            ["salt", salt] => last.salt = value(salt).ok_or(wrong_value)?,
             ["fault", name] => {
-                let fault = parse_fault(name).map_err(|reason| invalid(item, &reason))?;
-                if last.fault.replace(fault).is_some() {
-                    return Err(invalid(
-                        item,
-                        "its step has a fault already; keep one of them",
-                    ));
+                if last.fault.replace(parse_fault(name)?).is_some() {
+                    return Err("its step has a fault already; keep one of them".to_owned());
                 }
             }
             ["random-order" | "stop-after" | "old-node-down", ..] => {
                 let reason = "`random-order` and `stop-after N` must follow a roll of all nodes, and `old-node-down` a refused upgrade";
-                last.step = last
-                    .step
-                    .with_option(&words)
-                    .ok_or_else(|| invalid(item, reason))?;
+                last.step = last.step.with_option(&words).ok_or(reason)?;
             }
             // Every path begins with the first start, and every step ends with such a wait.
             ["start", "all"] if last.step == Step::Start => {}
             ["run", "until", "stable"] => {}
-            _ if self.apply_setting(&words).ok_or_else(wrong_value)? => {}
+            _ if self.apply_setting(&words).ok_or(wrong_value)? => {}
             _ => {
-                let step = old::step(&words, self)
-                    .map_or_else(|| step_text::parse(item, self.last_release()), Ok);
-                self.push(step.map_err(|reason| invalid(item, &reason))?);
+                let step = old::step(&words, self);
+                self.push(step.map_or_else(|| step_text::parse(item, self.last_release()), Ok)?);
             }
         }
         Ok(())
@@ -195,7 +169,7 @@ impl UpgradePath {
             ["dynamic"] => setup.quorum = QuorumKind::Dynamic,
             ["brokers", count] => setup.brokers = Brokers::Separate(value(count)?),
             ["combined"] => setup.brokers = Brokers::Combined,
-            ["history", history] => setup.history = variant(HISTORIES, history)?,
+            ["history", history] => setup.history = variant(History::VARIANTS, history)?,
             ["no-clients"] => setup.has_clients = false,
             ["wildcard-listener"] => setup.has_wildcard_listener = true,
             ["touch-records"] => setup.touches_records = true,
@@ -228,11 +202,8 @@ impl UpgradePath {
                 if *scope == "Server" && !Release::ALL.into_iter().any(is_default) {
                     return None;
                 }
-                self.configs.push(StoredConfig {
-                    key: key.to_owned(),
-                    value: value.to_owned(),
-                    scope: variant(&[Scope::Topic, Scope::Cluster, Scope::Server], scope)?,
-                });
+                let scope = variant(&[Scope::Topic, Scope::Cluster, Scope::Server], scope)?;
+                self.configs.push(StoredConfig::new(key, value, scope));
             }
             _ => return Some(false),
         }
@@ -243,7 +214,7 @@ impl UpgradePath {
 impl UpgradePathBuilder {
     /// Adds the step of a scenario command, such as `roll to 4.4.0`. It takes any items of [`UpgradePath::parse`] but the first.
     pub fn command(self, text: &str) -> Self {
-        self.change(|path| items(text).try_for_each(|item| path.apply_item(item)))
+        self.change(|path| path.apply_items(items(text)))
     }
 }
 
@@ -257,10 +228,8 @@ fn invalid(item: &str, reason: &str) -> Error {
 }
 
 fn parse_fault(name: &str) -> Result<Fault, String> {
-    let fault = Fault::ALL
-        .iter()
-        .copied()
-        .find(|fault| fault.name() == name);
+    let mut all = Fault::ALL.iter().copied();
+    let fault = all.find(|fault| fault.name() == name);
     fault.or_else(|| old::fault(name)).ok_or_else(|| {
         let names: Vec<_> = Fault::ALL.iter().map(|fault| fault.name()).collect();
         format!("there is no such fault; write one of {}", names.join(", "))

@@ -3,6 +3,7 @@
 use engine::describe::version_name;
 use engine::run::BugOverrides;
 use engine::run::setting::address;
+use itertools::Itertools;
 use records::NodeId;
 use records::feature::MetadataVersion;
 use releases::{Definitions, Release};
@@ -15,10 +16,11 @@ use crate::expected::ExpectedState;
 use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::precaution::Precaution;
-use crate::step::Step;
+use crate::step::{FeatureLevel, Step};
 use crate::stored_config::Scope;
 use search::workload::{
-    Cluster, Fault, Supervision, parse_action, set_config, time_after_format, timing_declaration,
+    Cluster, Fault, Supervision, environment_declarations, parse_action, set_config,
+    time_after_format,
 };
 
 /// The size of the chunks in which a release from 4.3 on fetches a snapshot. Older ones ask for 8 MiB or more.
@@ -30,11 +32,9 @@ fn set(key: &str, value: &str) -> Declaration {
 
 /// Declares the bootstrap servers. They must include controllers that are added later, because in Kafka 4.1 and older an observer
 /// discovers the leader only through them.
-pub(crate) fn bootstrap_servers(controllers: impl Iterator<Item = NodeId>) -> Declaration {
-    set(
-        "controller.quorum.bootstrap.servers",
-        &controllers.map(address).collect::<Vec<_>>().join(","),
-    )
+pub(crate) fn bootstrap_servers(controllers: &[NodeId]) -> Declaration {
+    let servers = controllers.iter().copied().map(address).join(",");
+    set("controller.quorum.bootstrap.servers", &servers)
 }
 
 fn format(
@@ -43,43 +43,31 @@ fn format(
     options: FormatOptions,
     voters: Option<FormatVoters>,
 ) -> Format {
-    Format {
-        metadata_version: (!options.has_default_version)
-            .then(|| version_name(MetadataVersion(version))),
-        features: Vec::from_iter(
-            options
-                .feature
-                .map(|given| (given.feature.to_owned(), given.level)),
-        ),
-        scram: (1..=options.scram_users)
-            .map(|number| format!("operator-{number}"))
-            .collect(),
-        ..Format::new(nodes, Some(tool), voters)
+    let mut format = Format::new(nodes, Some(tool), voters);
+    if !options.has_default_version {
+        format.metadata_version = Some(version_name(MetadataVersion(version)));
     }
+    if let Some(FeatureLevel { feature, level }) = options.feature {
+        format.features.push((feature.to_owned(), level));
+    }
+    let users = (1..=options.scram_users).map(|number| format!("operator-{number}"));
+    format.scram.extend(users);
+    format
 }
 
 /// The `format` action for a controller that joins the running cluster.
 pub(crate) fn later_format(state: &ExpectedState, id: NodeId) -> Format {
-    let voters = state
-        .has_bootstrap_servers
-        .then_some(FormatVoters::NoInitialControllers);
-    format(
-        vec![id],
-        state.later_format(),
-        state.setup.later_format,
-        voters,
-    )
+    let (is_dynamic, options) = (state.has_bootstrap_servers, state.setup.later_format);
+    let voters = is_dynamic.then_some(FormatVoters::NoInitialControllers);
+    format(vec![id], state.later_format(), options, voters)
 }
 
 /// Gives a retired controller a new disk, with which it can run as an observer.
 pub(crate) fn observer_format(state: &ExpectedState, id: NodeId) -> DiskAction {
+    let voters = Some(FormatVoters::NoInitialControllers);
     DiskAction::Format(Format {
         formatted: Some(ReformatPolicy::Again),
-        ..Format::new(
-            vec![id],
-            Some(state.release),
-            Some(FormatVoters::NoInitialControllers),
-        )
+        ..Format::new([id], Some(state.release), voters)
     })
 }
 
@@ -174,12 +162,11 @@ pub(crate) fn cluster(
     bugs: &BugOverrides,
 ) -> Cluster {
     let setup = &path.setup;
-    let added_count = path
+    let added = path
         .steps()
-        .iter()
-        .filter(|step| **step == Step::AddController)
-        .count();
-    let count = setup.voters + setup.observers + added_count;
+        .into_iter()
+        .filter(|step| *step == Step::AddController);
+    let count = setup.voters + setup.observers + added.count();
     let controllers: Vec<NodeId> = (1..).take(count).map(NodeId).collect();
     let ((voters, observers), brokers) = (controllers.split_at(setup.voters), setup.broker_ids());
     let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
@@ -189,41 +176,34 @@ pub(crate) fn cluster(
     ];
     declarations
         .extend((!observers.is_empty()).then(|| Declaration::Observers(spanned(observers))));
-    let properties = path
-        .configs
-        .iter()
-        .filter(|config| config.scope == Scope::Server);
-    declarations.extend(properties.map(|config| set(&config.key, &config.value)));
+    for config in &path.configs {
+        if config.scope == Scope::Server {
+            declarations.push(set(&config.key, &config.value));
+        }
+    }
     if !brokers.is_empty() {
+        let [replicas, min_isr] = [3, 2].map(|limit| brokers.len().min(limit).to_string());
         declarations.extend([
             Declaration::Brokers(spanned(&brokers)),
-            set(
-                "default.replication.factor",
-                &brokers.len().min(3).to_string(),
-            ),
-            set("min.insync.replicas", &brokers.len().min(2).to_string()),
+            set("default.replication.factor", &replicas),
+            set("min.insync.replicas", &min_isr),
         ]);
     }
-    declarations.extend([
-        Declaration::Quorum(setup.quorum),
-        timing_declaration(setup.environment),
-    ]);
-    declarations.extend(
-        setup
-            .start_time
-            .map(|(min, max)| Declaration::StartTime(min, max)),
-    );
-    let nodes: std::collections::BTreeSet<NodeId> =
-        controllers.iter().chain(&brokers).copied().collect();
-    declarations.extend(search::workload::zone_declarations(
-        &Vec::from_iter(nodes),
-        setup.zone_latency,
+    declarations.push(Declaration::Quorum(setup.quorum));
+    let nodes = controllers.iter().chain(&brokers).copied();
+    let nodes: Vec<NodeId> = nodes.sorted().dedup().collect();
+    let (start, latency) = (setup.start_time, setup.zone_latency);
+    declarations.extend(environment_declarations(
+        setup.environment,
+        start,
+        latency,
+        &nodes,
     ));
     let is_ideal = setup.environment == EnvironmentKind::Ideal;
     declarations.extend(is_ideal.then_some(Declaration::ConnectionErrors));
     declarations.extend(bugs.declarations());
     if initial_state.has_bootstrap_servers && !observers.is_empty() {
-        declarations.push(bootstrap_servers(controllers.iter().copied()));
+        declarations.push(bootstrap_servers(&controllers));
     }
     if setup.has_wildcard_listener {
         declarations.push(set("listeners", "CONTROLLER://0.0.0.0:9093"));

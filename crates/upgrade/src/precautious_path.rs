@@ -1,5 +1,6 @@
 //! Changes a path so that its operator follows the checklist.
 
+use itertools::iproduct;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
 use scenario::action::RELEASE_VERSION;
 
@@ -44,10 +45,8 @@ impl UpgradePath {
             return false;
         }
         let releases = self.releases();
-        let pairs = releases
-            .iter()
-            .flat_map(|from| releases.iter().map(|to| (*from, *to)));
-        let mut fates = pairs.flat_map(|(from, to)| endangered_configs(from, to));
+        let pairs = iproduct!(&releases, &releases);
+        let mut fates = pairs.flat_map(|(from, to)| endangered_configs(*from, *to));
         fates.any(|(key, fate)| key == config.key && fate != ConfigFate::Dropped)
     }
 }
@@ -61,26 +60,20 @@ fn by_name(step: Step, state: &ExpectedState) -> Vec<Step> {
             if is_whole(update)
                 && (state.level(KRAFT_VERSION) == 0 || state.has_fixed_kraft_version()) =>
         {
-            let levels = state
-                .release
-                .features()
-                .default_levels(MetadataVersion(update.level));
+            let features = state.release.features();
+            let levels = features.default_levels(MetadataVersion(update.level));
             let others =
                 levels.filter(|(name, level)| *name != KRAFT_VERSION && *level > state.level(name));
-            let others = others.map(|(name, level)| FeatureLevel::new(name, level));
-            [version(update)]
-                .into_iter()
-                .chain(others)
-                .map(Step::Upgrade)
-                .collect()
+            let mut steps = vec![Step::Upgrade(version(update))];
+            steps.extend(others.map(|(name, level)| Step::Upgrade(FeatureLevel::new(name, level))));
+            steps
         }
         Step::Mistake(Mistake::Upgrade(update)) if is_whole(update) => {
             vec![Step::Mistake(Mistake::Upgrade(version(update)))]
         }
         Step::Mistake(Mistake::UpgradeWhileOldNodeIsDown(update)) if is_whole(update) => {
-            vec![Step::Mistake(Mistake::UpgradeWhileOldNodeIsDown(version(
-                update,
-            )))]
+            let mistake = Mistake::UpgradeWhileOldNodeIsDown(version(update));
+            vec![Step::Mistake(mistake)]
         }
         other => vec![other],
     }

@@ -32,21 +32,15 @@ const SCRAM_COMMANDS: [&str; 3] = [
 /// The requests that create a cluster's initial metadata. Each of them must succeed.
 pub(crate) fn initial_requests(state: &ExpectedState, has_jars: bool) -> Vec<ClientAction> {
     let has_scripted_brokers = state.setup.brokers == Brokers::None; // Registered by requests; they have no process.
-    let brokers = SCRIPTED_BROKERS
-        .into_iter()
-        .filter(|_| has_scripted_brokers)
-        .flat_map(|broker| {
-            let registration = MetadataRequest::RegisterBroker {
-                broker,
-                directories: 2,
-                incarnation: Incarnation::AfterCrash,
-            };
-            [
-                ClientAction::Metadata(registration),
-                ClientAction::BrokerHeartbeat(broker),
-            ]
-        });
-    let mut lines = ENTITY_COMMANDS.to_vec();
+    let mut registrations = Vec::new();
+    if has_scripted_brokers {
+        for broker in SCRIPTED_BROKERS {
+            registrations.push(format!("register-broker {broker} directories 2"));
+            registrations.push(format!("broker-heartbeat {broker}"));
+        }
+    }
+    let mut lines: Vec<&str> = registrations.iter().map(String::as_str).collect();
+    lines.extend(ENTITY_COMMANDS);
     if state.has(Capability::Scram) {
         lines.extend(SCRAM_COMMANDS);
     }
@@ -61,7 +55,7 @@ pub(crate) fn initial_requests(state: &ExpectedState, has_jars: bool) -> Vec<Cli
         Ok(Command::Action(Action::Client(request))) => request,
         _ => unreachable!("`{line}` is a request"),
     });
-    brokers.chain(requests).collect()
+    requests.collect()
 }
 
 /// A write that every controller must accept, and that differs from all earlier ones.

@@ -40,9 +40,8 @@ impl UpgradePath {
                 *release = *new;
             }
         }
-        ExpectedState::after_each_step(&path)
-            .is_ok()
-            .then_some(path)
+        ExpectedState::after_each_step(&path).ok()?;
+        Some(path)
     }
 
     /// Returns the valid paths that differ by one simplification: fewer steps, then fewer faults, then a smaller cluster.
@@ -72,11 +71,7 @@ impl UpgradePath {
                     .retain(|planned| planned.step != Step::UseBootstrapServers);
             });
         }
-        add(&|path| {
-            path.steps
-                .iter_mut()
-                .for_each(|planned| planned.fault = None);
-        });
+        add(&|path| (0..count).for_each(|number| path.steps[number].fault = None));
         (0..count).for_each(|number| add(&|path| path.steps[number].fault = None));
         for number in 1..count {
             add(&|path| path.steps[number].step = simplify_step(path.steps[number].step));
@@ -134,22 +129,20 @@ fn simplify_step(step: Step) -> Step {
 }
 
 fn failure_and_causes(verdict: &Verdict) -> Option<(Failure, Option<Vec<&'static str>>)> {
-    verdict
-        .decisive_violation()
-        .map(|entry| (Failure::of(&entry.violation), entry.causes.clone()))
+    let entry = verdict.decisive_violation()?;
+    Some((Failure::of(&entry.violation), entry.causes.clone()))
 }
 
 impl Checker {
     /// Like [`Self::check`], but shrinks a failed path, and reports the verdict of the simplest path with the same failure.
     pub fn check_and_shrink(&self, path: &UpgradePath) -> Result<Verdict, Error> {
-        self.check(path).map_err(|error| match error {
-            Error::Failed(verdict) => Error::Failed(Box::new(self.shrink(
-                *verdict,
-                DEFAULT_EVENT_BUDGET,
-                &|| false,
-            ))),
-            error => error,
-        })
+        match self.check(path) {
+            Err(Error::Failed(verdict)) => {
+                let simplest = self.shrink(*verdict, DEFAULT_EVENT_BUDGET, &|| false);
+                Err(Error::Failed(Box::new(simplest)))
+            }
+            other => other,
+        }
     }
 
     /// Shrinks until nothing simpler fails, `event_budget` events were simulated, or `should_stop` returns true.

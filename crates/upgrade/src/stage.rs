@@ -1,5 +1,8 @@
+use strum::{IntoStaticStr, VariantArray};
+
 /// The progress of an upgrade.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Stage {
     /// A rolling restart (roll) has moved some nodes to the new release.
@@ -16,22 +19,10 @@ pub enum Stage {
 
 impl Stage {
     /// Every stage, in the order of an upgrade.
-    pub const ALL: &[Stage] = &[
-        Stage::PartialRoll,
-        Stage::Roll,
-        Stage::FeatureUpgrade,
-        Stage::Finalization,
-        Stage::FeatureDowngrade,
-    ];
+    pub const ALL: &[Stage] = Self::VARIANTS;
 
     /// The name in JSON.
     pub fn name(self) -> &'static str {
-        match self {
-            Stage::PartialRoll => "partial-roll",
-            Stage::Roll => "roll",
-            Stage::FeatureUpgrade => "feature-upgrade",
-            Stage::Finalization => "finalization",
-            Stage::FeatureDowngrade => "feature-downgrade",
-        }
+        self.into()
     }
 }

@@ -7,6 +7,7 @@ use records::NodeId;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use scenario::action::{NodeSelector, Nodes, RELEASE_VERSION};
+use strum::VariantArray;
 
 /// One operation of Kafka's upgrade guide. It is complete when every node has caught up and a write was acknowledged.
 ///
@@ -85,7 +86,7 @@ pub enum UnsupportedStep {
 }
 
 /// The order of the nodes in a roll.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
 #[non_exhaustive]
 pub enum RollOrder {
     /// The followers, the leader, and then the brokers.
@@ -130,21 +131,17 @@ impl NodeList {
             Controllers,
             All,
         ];
-        if nodes.0.len() > Self::CAPACITY {
-            return Err(format!(
-                "it names more than {} nodes; split it",
-                Self::CAPACITY
-            ));
+        let limit = Self::CAPACITY;
+        if nodes.0.len() > limit {
+            return Err(format!("it names more than {limit} nodes; split it"));
         }
         let mut members = [None; Self::CAPACITY];
         for (member, node) in members.iter_mut().zip(&nodes.0) {
-            *member = Some(
-                match (node.value, ROLES.iter().find(|role| **role == node.value)) {
-                    (NodeSelector::Number(id), _) => Member::Node(id),
-                    (_, Some(role)) => Member::Role(role),
-                    (_, None) => return Err("a path has no named zones; list the nodes".to_owned()),
-                },
-            );
+            let role = ROLES.iter().find(|role| **role == node.value);
+            *member = Some(match node.value {
+                NodeSelector::Number(id) => Member::Node(id),
+                _ => Member::Role(role.ok_or("a path has no named zones; list the nodes")?),
+            });
         }
         Ok(NodeList {
             members,
@@ -174,7 +171,11 @@ pub struct FeatureLevel {
 
 impl Step {
     /// The release to which the step switches nodes; `None` for a step that does not switch releases.
-    pub fn release(self) -> Option<Release> {
+    pub fn release(mut self) -> Option<Release> {
+        self.release_mut().copied()
+    }
+
+    pub(crate) fn release_mut(&mut self) -> Option<&mut Release> {
         match self {
             Step::Roll(release, _)
             | Step::PartialRoll(release, ..)

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use itertools::iproduct;
 use releases::definitions::{Default, Definition, Validator, ValueKind};
 use releases::topic_configs::{ConfigKind, TopicConfig};
 use releases::{Definitions, Release};
@@ -25,6 +26,11 @@ pub(crate) enum Scope {
 }
 
 impl StoredConfig {
+    pub(crate) fn new(key: &str, value: &str, scope: Scope) -> Self {
+        let (key, value) = (key.to_owned(), value.to_owned());
+        StoredConfig { key, value, scope }
+    }
+
     /// Whether a node of each release starts with this config. A later release can exclude the default of an earlier one, and that of
     /// `broker.id` contradicts the node's id. A run also reads its configuration with the default release.
     pub(crate) fn lets_start(&self, releases: &[Release]) -> bool {
@@ -70,32 +76,25 @@ pub enum ConfigFate {
 
 /// The topic configs that `from` can store and `to` does not keep as they are, sorted by name.
 pub fn endangered_configs(from: Release, to: Release) -> Vec<(&'static str, ConfigFate)> {
-    let drops = to
-        .rules()
-        .safeguards
-        .removed_configs_are_dropped
-        .is_present();
-    let fates = TopicConfig::of_release(from).flat_map(|old| {
-        let fates = match (
-            old.kind,
-            TopicConfig::named_in(to, old.name).map(|new| new.kind),
-        ) {
-            (_, None) if drops => vec![ConfigFate::Dropped],
-            (_, None) => vec![ConfigFate::BlocksChanges],
+    let safeguards = to.rules().safeguards;
+    let drops = safeguards.removed_configs_are_dropped.is_present();
+    let mut fates = Vec::new();
+    for old in TopicConfig::of_release(from) {
+        let mut add = |applies: bool, fate| fates.extend(applies.then_some((old.name, fate)));
+        let new = TopicConfig::named_in(to, old.name);
+        match (old.kind, new.map(|new| new.kind)) {
+            (_, None) => {
+                add(drops, ConfigFate::Dropped);
+                add(!drops, ConfigFate::BlocksChanges);
+            }
             (ConfigKind::Number(old_min, old_max), Some(ConfigKind::Number(min, max))) => {
-                let below = (old_min < min).then_some(ConfigFate::RejectedBelow(min));
-                below
-                    .into_iter()
-                    .chain((old_max > max).then_some(ConfigFate::RejectedAbove(max)))
-                    .collect()
+                add(old_min < min, ConfigFate::RejectedBelow(min));
+                add(old_max > max, ConfigFate::RejectedAbove(max));
             }
-            (kind, Some(new_kind)) => {
-                Vec::from_iter((kind != new_kind).then_some(ConfigFate::OtherValues))
-            }
-        };
-        fates.into_iter().map(|fate| (old.name, fate))
-    });
-    fates.collect()
+            (kind, Some(new_kind)) => add(kind != new_kind, ConfigFate::OtherValues),
+        }
+    }
+    fates
 }
 
 /// The values on both sides of each difference between the topic configs of two releases.
@@ -112,43 +111,29 @@ pub(crate) fn differing_configs(from: Release, to: Release) -> Vec<StoredConfig>
             let mut values = Vec::from_iter(config.default.map(str::to_owned));
             match (config.kind, other.map(|other| other.kind)) {
                 (ConfigKind::Number(min, max), Some(ConfigKind::Number(other_min, other_max))) => {
-                    values.extend(
-                        (min < other_min)
-                            .then(|| [min, other_min - 1, other_min])
-                            .into_iter()
-                            .flatten()
-                            .map(|n| n.to_string()),
-                    );
-                    values.extend(
-                        (max > other_max)
-                            .then(|| [max, other_max + 1, other_max])
-                            .into_iter()
-                            .flatten()
-                            .map(|n| n.to_string()),
-                    );
+                    if min < other_min {
+                        values
+                            .extend([min, other_min - 1, other_min].map(|limit| limit.to_string()));
+                    }
+                    if max > other_max {
+                        values
+                            .extend([max, other_max + 1, other_max].map(|limit| limit.to_string()));
+                    }
                 }
                 (ConfigKind::OneOf(words) | ConfigKind::ListOf(words), _) => {
                     values.extend(words.iter().map(|word| (*word).to_owned()));
                 }
                 _ => {}
             }
-            let synonym = config
-                .synonyms
-                .iter()
-                .find(|synonym| synonym.factor.is_none());
-            let keys = [(config.name, Scope::Topic)]
-                .into_iter()
-                .chain(synonym.map(|synonym| (synonym.name, Scope::Cluster)));
-            for (key, scope) in keys {
-                for value in values.iter().filter(|value| !value.is_empty()) {
-                    let config = StoredConfig {
-                        key: key.to_owned(),
-                        value: value.clone(),
-                        scope,
-                    };
-                    if !configs.contains(&config) {
-                        configs.push(config);
-                    }
+            values.retain(|value| !value.is_empty());
+            let mut synonyms = config.synonyms.iter();
+            let synonym = synonyms.find(|synonym| synonym.factor.is_none());
+            let mut keys = vec![(config.name, Scope::Topic)];
+            keys.extend(synonym.map(|synonym| (synonym.name, Scope::Cluster)));
+            for ((key, scope), value) in iproduct!(keys, &values) {
+                let config = StoredConfig::new(key, value, scope);
+                if !configs.contains(&config) {
+                    configs.push(config);
                 }
             }
         }
@@ -172,11 +157,7 @@ pub(crate) fn differing_properties(from: Release, to: Release) -> Vec<StoredConf
             (
                 ValueKind::Boolean | ValueKind::Short | ValueKind::Int | ValueKind::Long,
                 Default::Value(value),
-            ) => Some(StoredConfig {
-                key: definition.key.to_owned(),
-                value: value.to_owned(),
-                scope: Scope::Server,
-            }),
+            ) => Some(StoredConfig::new(definition.key, value, Scope::Server)),
             _ => None,
         }
     });
@@ -191,25 +172,17 @@ mod tests {
 
     #[test]
     fn the_tables_give_the_configs_of_the_upgrade_notes() {
-        let fate = |to, key| {
-            endangered_configs(V3_9_2, to)
-                .into_iter()
-                .find(|(name, _)| *name == key)
-                .map(|(_, fate)| fate)
-        };
-        assert_eq!(
-            fate(V4_4_0, "segment.bytes"),
-            Some(ConfigFate::RejectedBelow(1 << 20))
-        );
-        assert_eq!(fate(V4_0_2, "segment.bytes"), None);
-        assert_eq!(
-            fate(V4_4_0, "message.format.version"),
-            Some(ConfigFate::Dropped)
-        );
-        assert_eq!(
-            fate(V4_0_2, "message.format.version"),
-            Some(ConfigFate::BlocksChanges)
-        );
+        use ConfigFate::{BlocksChanges, Dropped, RejectedBelow};
+        for (to, key, expected) in [
+            (V4_4_0, "segment.bytes", Some(RejectedBelow(1 << 20))),
+            (V4_0_2, "segment.bytes", None),
+            (V4_4_0, "message.format.version", Some(Dropped)),
+            (V4_0_2, "message.format.version", Some(BlocksChanges)),
+        ] {
+            let mut fates = endangered_configs(V3_9_2, to).into_iter();
+            let fate = fates.find_map(|(name, fate)| (name == key).then_some(fate));
+            assert_eq!(fate, expected, "{key} on {to}");
+        }
         assert_eq!(endangered_configs(V4_4_0, V4_4_0), []);
     }
 
@@ -217,39 +190,19 @@ mod tests {
     fn properties_are_those_that_were_removed_changed_or_added() {
         let properties = differing_properties(V3_9_2, V4_4_0);
         let has = |key: &str| properties.iter().any(|property| property.key == key);
-        assert!(
-            [
-                "controlled.shutdown.max.retries",
-                "log.segment.bytes",
-                "controller.quorum.auto.join.enable"
-            ]
-            .into_iter()
-            .all(has)
-        );
+        assert!(has("controlled.shutdown.max.retries"));
+        assert!(has("log.segment.bytes"));
+        assert!(has("controller.quorum.auto.join.enable"));
         assert!(!has("node.id") && !has("num.partitions"));
     }
 
     #[test]
     fn values_lie_on_both_sides_of_a_new_limit() {
-        let configs: Vec<String> = differing_configs(V3_9_2, V4_4_0)
-            .iter()
-            .map(ToString::to_string)
-            .collect();
-        for expected in [
-            "segment.bytes=1048575",
-            "segment.bytes=1048576",
-            "log.segment.bytes=14",
-            "remote.copy.lag.ms=0",
-        ] {
-            assert!(
-                configs.iter().any(|config| config == expected),
-                "{expected}"
-            );
-        }
-        assert!(
-            !configs
-                .iter()
-                .any(|config| config.starts_with("retention.ms"))
-        );
+        let configs = differing_configs(V3_9_2, V4_4_0);
+        let has = |text: &str| configs.iter().any(|config| config.to_string() == text);
+        assert!(has("segment.bytes=1048575") && has("segment.bytes=1048576"));
+        assert!(has("log.segment.bytes=14") && has("remote.copy.lag.ms=0"));
+        let mut keys = configs.iter().map(|config| &config.key);
+        assert!(!keys.any(|key| key.starts_with("retention.ms")));
     }
 }

@@ -3,9 +3,10 @@
 
 use invariants::{ExitJustification, ProcessExit};
 use node::ExitReason;
+use strum::VariantArray;
 
 /// What is wrong with an [`UnsupportedStep`](crate::UnsupportedStep). It decides which outcomes are expected.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
 #[non_exhaustive]
 pub enum UnsupportedOperation {
     OlderThanTool,
@@ -17,7 +18,7 @@ pub enum UnsupportedOperation {
 }
 
 /// The state of a cluster after an unsupported step, from the best to the worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
 #[non_exhaustive]
 pub enum ClusterState {
     /// A write can commit, every node has caught up, and the features and voters are as requested.
@@ -34,14 +35,7 @@ pub enum ClusterState {
 }
 
 impl UnsupportedOperation {
-    pub const ALL: &[Self] = &[
-        Self::OlderThanTool,
-        Self::UnknownLevel,
-        Self::KRaftVersionTooEarly,
-        Self::LastVoterRemoved,
-        Self::MajorityReformatted,
-        Self::LeaderReformatted,
-    ];
+    pub const ALL: &[Self] = Self::VARIANTS;
 
     /// What the operator does, in summaries and in JSON.
     pub fn name(self) -> &'static str {
@@ -95,14 +89,7 @@ impl UnsupportedOperation {
 }
 
 impl ClusterState {
-    pub const ALL: &[Self] = &[
-        Self::AsRequested,
-        Self::Refused,
-        Self::NotAsRequested,
-        Self::NodesDown,
-        Self::AllDown,
-        Self::NoLeader,
-    ];
+    pub const ALL: &[Self] = Self::VARIANTS;
 
     /// The name in summaries and in JSON.
     pub fn name(self) -> &'static str {
@@ -118,7 +105,7 @@ impl ClusterState {
 }
 
 /// What an unsupported step and the steps after it have done to the cluster.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Aftermath {
     /// The worst state after any of these steps; `None` until one has ended in an allowed state.
     pub(crate) state: Option<ClusterState>,

@@ -1,12 +1,12 @@
 //! [`Verdict`]: the result of running one upgrade path.
 
-use std::collections::BTreeSet;
 use std::fmt;
 
 use determinism::Time;
 use engine::describe::shell;
 use engine::judge::{JudgedViolation, Judgement, RunResult, Status, describe_causes_of};
 use engine::run::BugOverrides;
+use itertools::Itertools;
 use records::feature::KRAFT_VERSION;
 use scenario::action::RELEASE_VERSION;
 use scenario::{Command, Scenario};
@@ -93,23 +93,17 @@ pub struct Verdict {
     bugs: BugOverrides,
 }
 
-fn worst_outcome(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> Outcome {
-    let included = judgement
-        .violations()
-        .filter(|entry| is_included(entry.violation.at));
-    match included.map(|entry| judgement.status(entry)).max() {
+/// The worst outcome and the worst result of the violations at some times.
+fn worst(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> (Outcome, RunResult) {
+    let mut included: Vec<_> = judgement.violations().collect();
+    included.retain(|entry| is_included(entry.violation.at));
+    let outcome = match included.iter().map(|entry| judgement.status(entry)).max() {
         None => Outcome::Passed,
         Some(Status::Accepted) => Outcome::KnownHazard,
         Some(_) => Outcome::Failed,
-    }
-}
-
-fn worst_result(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> RunResult {
-    let included = judgement
-        .violations()
-        .filter(|entry| is_included(entry.violation.at));
-    let results = included.map(|entry| judgement.result_of(entry));
-    results.max().unwrap_or(RunResult::Passed)
+    };
+    let results = included.iter().map(|entry| judgement.result_of(entry));
+    (outcome, results.max().unwrap_or(RunResult::Passed))
 }
 
 impl Verdict {
@@ -127,10 +121,11 @@ impl Verdict {
             };
             let (before, after) = (&states[number.saturating_sub(1)], &states[number]);
             let is_of_step = |at| executed.iter().position(|(end, _)| at <= *end) == Some(number);
+            let (outcome, result) = worst(&judgement, is_of_step);
             StepReport {
                 step,
-                outcome: worst_outcome(&judgement, is_of_step),
-                result: worst_result(&judgement, is_of_step),
+                outcome,
+                result,
                 fault: *fault,
                 rolls_back: (before.stage)
                     .filter(|_| after.stage.is_none() && after.unsupported.is_none()),
@@ -175,34 +170,22 @@ impl Verdict {
 
     /// The worst outcome of any step.
     pub fn outcome(&self) -> Outcome {
-        worst_outcome(&self.judgement, |_| true)
+        worst(&self.judgement, |_| true).0
     }
 
     /// The known Kafka problems that the path has hit, accepted or not.
     pub fn hazards(&self) -> Vec<Hazard> {
-        let names: BTreeSet<_> = self
-            .judgement
-            .violations()
-            .flat_map(|entry| entry.causes.iter().flatten())
-            .collect();
-        names
-            .into_iter()
-            .filter_map(|name| Hazard::named(name))
-            .collect()
+        let violations = self.judgement.violations();
+        let names = violations.flat_map(|entry| entry.causes.iter().flatten().copied());
+        names.sorted().dedup().filter_map(Hazard::named).collect()
     }
 
     /// The violation that decides the outcome. Failures rank before accepted violations, new before known, and then earlier before later.
     pub fn decisive_violation(&self) -> Option<&JudgedViolation> {
         self.judgement.violations().min_by_key(|entry| {
-            let is_known = entry
-                .causes
-                .as_ref()
-                .is_some_and(|causes| !causes.is_empty());
-            (
-                self.judgement.status(entry) != Status::Failed,
-                is_known,
-                entry.violation.at,
-            )
+            let is_known = entry.causes.iter().flatten().next().is_some();
+            let is_accepted = self.judgement.status(entry) != Status::Failed;
+            (is_accepted, is_known, entry.violation.at)
         })
     }
 
@@ -250,20 +233,14 @@ impl Verdict {
 
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{}: {}",
-            label(self.outcome(), self.result()),
-            self.path.describe_cluster()
-        )?;
+        let result = label(self.outcome(), self.result());
+        write!(f, "{result}: {}", self.path.describe_cluster())?;
         if !self.without_effect.is_empty() {
             write!(f, "; {} changed no run", self.without_effect.join(" and "))?;
         }
         for (number, planned) in self.path.steps.iter().enumerate() {
             let report = self.steps.get(number);
-            let fault = report
-                .and_then(|report| report.fault)
-                .map(|fault| format!("; {fault}"));
+            let fault = report.and_then(|report| Some(format!("; {}", report.fault?)));
             let outcome = match report.map(|report| (report.outcome, report.result)) {
                 Some((Outcome::Passed, _)) if planned.step == Step::Start && fault.is_none() => {
                     continue;
@@ -272,12 +249,8 @@ impl fmt::Display for Verdict {
                 Some((outcome, result)) => format!("  <- {}", label(outcome, result)),
                 None => "  <- not reached".to_owned(),
             };
-            write!(
-                f,
-                "\n  {number}. {}{}{outcome}",
-                planned.step,
-                fault.unwrap_or_default()
-            )?;
+            let (step, fault) = (planned.step, fault.unwrap_or_default());
+            write!(f, "\n  {number}. {step}{fault}{outcome}")?;
         }
         if let Some((_, state)) = self.unsupported {
             write!(f, "\n  outcome: {}", state.name())?;

@@ -69,7 +69,7 @@ fn a_natural_scenario_survives_any_single_fault() {
     for seed in seeds() {
         let text = generator::scenario(seed);
         let (scenario, files) = (parse(&text).unwrap(), InputFiles::new());
-        let sweep = Sweep::with_options(&scenario, &files, &options(None)).unwrap();
+        let sweep = Sweep::accepting(&scenario, &files, &options(None), None).unwrap();
         assert_eq!(*sweep.without.outcome(), SweepOutcome::Passed, "{text}");
         assert_eq!(sweep.unmet_liveness_property(), None, "{text}");
         // A whole sweep has thousands of runs, so each seed takes other ones.
@@ -155,12 +155,8 @@ fn a_sweep_finds_the_loss_of_an_acknowledged_change() {
     for seed in seeds() {
         let text = generator::scenario(seed);
         let (scenario, files) = (parse(&text).unwrap(), InputFiles::new());
-        let sweep = Sweep::with_options(
-            &scenario,
-            &files,
-            &options(Some("MUTANT-ANSWER-BEFORE-COMMIT")),
-        )
-        .unwrap();
+        let mutated = options(Some("MUTANT-ANSWER-BEFORE-COMMIT"));
+        let sweep = Sweep::accepting(&scenario, &files, &mutated, None).unwrap();
         // The change is lost if the leader crashes between its response and the append.
         let [admin_messages, crashes, _] = by_kind(&sweep.points);
         let responses = admin_messages.iter().filter_map(|point| match point {

@@ -27,7 +27,8 @@ fn drops_within(drops: u32, window: determinism::Time) -> Bounds {
 
 fn try_search(text: &str, bounds: Bounds) -> Result<ExhaustiveSearch, StartError> {
     let scenario = parse(text).unwrap();
-    ExhaustiveSearch::of(&scenario, &Options::default(), &InputFiles::new(), bounds)
+    let (start, settings) = (search::exhaust::Start::End, (&Options::default(), None));
+    ExhaustiveSearch::beginning_at(start, &scenario, settings, &InputFiles::new(), bounds)
 }
 
 fn search(text: &str, bounds: Bounds) -> ExhaustiveSearch {

@@ -3,7 +3,7 @@
 use engine::playback::{Options, run};
 use releases::Release;
 use scenario::{Scenario, parse};
-use search::{DEFAULT_EVENT_BUDGET, InputFiles, ShrunkScenario, find_sequentially, shrink};
+use search::{DEFAULT_EVENT_BUDGET, InputFiles, ShrunkScenario, find_sequentially, shrink_until};
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
 fn failing_scenario() -> Scenario {
@@ -14,8 +14,9 @@ fn failing_scenario() -> Scenario {
 }
 
 fn run_shrink(scenario: &Scenario, event_budget: u64) -> ShrunkScenario {
-    let result = shrink(
+    let result = shrink_until(
         scenario,
+        engine::ViolationFilter::AnyViolation,
         &InputFiles::new(),
         &find_sequentially,
         event_budget,

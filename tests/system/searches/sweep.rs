@@ -19,7 +19,7 @@ const BOOTSTRAP: &str =
 /// Sweeps the points of a scenario that `is_selected` chooses.
 fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPoint, SweepTrial)> {
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
-    let sweep = Sweep::of(&scenario, &files).unwrap();
+    let sweep = Sweep::accepting(&scenario, &files, &Options::default(), None).unwrap();
     assert_eq!(*sweep.without.outcome(), SweepOutcome::Passed, "{text}");
     let points = sweep.points.iter().filter(|point| is_selected(point));
     points
@@ -39,7 +39,7 @@ fn failures(trials: &[(SweepPoint, SweepTrial)]) -> Vec<String> {
 #[test]
 fn every_point_injects_its_fault() {
     let (scenario, files) = (parse(BOOTSTRAP).unwrap(), InputFiles::new());
-    let sweep = Sweep::of(&scenario, &files).unwrap();
+    let sweep = Sweep::accepting(&scenario, &files, &Options::default(), None).unwrap();
     let baseline = &sweep.without;
     assert_eq!(*baseline.outcome(), SweepOutcome::Passed);
     let is_crash = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use campaign::{AcceptedBugs, Campaign, Summary};
+use engine::playback::Options;
 use engine::run::BugOverrides;
 use kraftsim::judge::{AddedFaults, Judgement};
 use kraftsim::{EventData, Release};
@@ -205,7 +206,7 @@ fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
     for (number, case) in cases.into_iter().enumerate() {
         let (text, is_healthy) = (case.text, case.is_healthy);
         let (scenario, input_files) = (parse(&text).unwrap(), InputFiles::new());
-        let sweep = Sweep::of(&scenario, &input_files).unwrap();
+        let sweep = Sweep::accepting(&scenario, &input_files, &Options::default(), None).unwrap();
         assert_eq!(
             sweep.judgement.checks(),
             kraftsim::judge(&text).unwrap().checks(),
@@ -342,7 +343,7 @@ fn sweep_and_exhaust_detect_a_stalled_broker() {
             "with MUTANT-HEARTBEAT-NOT-REPEATED\nformat all",
         );
         let (scenario, input_files) = (parse(&text).unwrap(), InputFiles::new());
-        let sweep = Sweep::of(&scenario, &input_files).unwrap();
+        let sweep = Sweep::accepting(&scenario, &input_files, &Options::default(), None).unwrap();
         for point in sweep.points.iter().rev().take(40) {
             let extended_text = format!(
                 "{}run 40s\nexpect unfenced 11\n",
@@ -350,7 +351,7 @@ fn sweep_and_exhaust_detect_a_stalled_broker() {
             );
             let is_stalled = !kraftsim::judge(&extended_text).unwrap().passed();
             assert_eq!(
-                sweep.run(point).outcome().is_failure(),
+                sweep.judge(point).run.outcome().is_failure(),
                 is_stalled,
                 "{extended_text}"
             );

@@ -4,6 +4,7 @@ use protocol::controller::{
 };
 use records::{Float64, NodeId};
 use releases::Release;
+use strum::{Display, IntoStaticStr, VariantArray};
 
 use super::NodeSelector;
 use crate::Spanned;
@@ -220,7 +221,8 @@ pub enum Incarnation {
 }
 
 /// The epoch (leader, partition or broker) in an `AlterPartition` request that is off by one: too low (`Old…`) or too high (`New…`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Display, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case", suffix = "-epoch")]
 #[non_exhaustive]
 pub enum WrongEpoch {
     OldLeader,
@@ -234,7 +236,8 @@ pub enum WrongEpoch {
 }
 
 /// What is unusual about a broker's registration.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Display, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum RegistrationFlaw {
     /// A log directory has an id that Kafka reserves.
@@ -256,12 +259,14 @@ pub enum RegistrationFlaw {
 }
 
 /// What is unusual about a request for a topic or for configs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Display, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum RequestFlaw {
     /// The last assigned partition has an index that is one too high.
     PartitionGap,
     /// The indexes of the assigned partitions begin at 1.
+    #[strum(serialize = "partitions-from-1")]
     PartitionsFromOne,
     /// The last assigned partition has the index of the first.
     RepeatedPartition,

@@ -124,7 +124,8 @@ impl EnvironmentKind {
 }
 
 /// How nodes discover the voter set.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum QuorumKind {
     /// `controller.quorum.voters`, kraft.version 0.
     Static,
@@ -137,9 +138,6 @@ impl QuorumKind {
 
     /// The keyword in scenario files.
     pub fn name(self) -> &'static str {
-        match self {
-            QuorumKind::Static => "static",
-            QuorumKind::Dynamic => "dynamic",
-        }
+        self.into()
     }
 }

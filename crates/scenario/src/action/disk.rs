@@ -1,7 +1,8 @@
 use records::NodeId;
 use releases::Release;
+use strum::{Display, IntoStaticStr, VariantArray};
 
-use super::{FileRef, Nodes};
+use super::{NodeSelector, Nodes};
 use crate::Spanned;
 
 /// An offline modification of the disks of stopped nodes.
@@ -63,16 +64,26 @@ pub enum DiskAction {
     },
 }
 
+/// A file on a node's disk: `1:bootstrap.checkpoint`, relative to the node's metadata log directory.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileRef {
+    pub node: NodeSelector,
+    /// Path below the metadata log directory, with `/` between names.
+    pub path: String,
+}
+
 /// The prefix of a file that `truncate` retains.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Display)]
 pub enum TruncateTo {
-    /// `to 100 bytes`
+    #[strum(to_string = "{0} bytes")]
     Bytes(u64),
-    /// `to 1 batches`
+    #[strum(to_string = "{0} batches")]
     Batches(u32),
-    /// `to control batches`: only the Raft control batches; the metadata records are removed.
+    /// Only the Raft control batches; the metadata records are removed.
+    #[strum(to_string = "control batches")]
     ControlBatches,
-    /// `to 1 batches and 2 records`: also the first records of the next batch, as a separate batch.
+    /// Also the first records of the next batch, as a separate batch.
+    #[strum(to_string = "{batches} batches and {records} records")]
     Records { batches: u32, records: u32 },
 }
 
@@ -154,18 +165,21 @@ fn is_scram_argument(text: &str) -> bool {
 }
 
 /// The `kafka-storage format` options that set the initial voters of a dynamic quorum.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Display)]
+#[strum(serialize_all = "kebab-case")]
 pub enum FormatVoters {
     Standalone,
     /// `--initial-controllers` with the controllers of the scenario.
     InitialControllers,
     NoInitialControllers,
     /// `initial-controllers with FLAW`: the list has a mistake, for which the tool must refuse it.
+    #[strum(to_string = "initial-controllers with {0}")]
     FlawedControllers(VoterListFlaw),
 }
 
 /// A mistake in the value of `--initial-controllers`, whose entries have the form `ID@HOST:PORT:DIRECTORY`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Display, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum VoterListFlaw {
     NoVoters,
@@ -182,25 +196,9 @@ pub enum VoterListFlaw {
     BadDirectory,
 }
 
-impl VoterListFlaw {
-    /// Each flaw with its word in a scenario.
-    pub const NAMES: &[(&str, Self)] = &[
-        ("no-voters", Self::NoVoters),
-        ("repeated-id", Self::RepeatedId),
-        ("no-id", Self::NoId),
-        ("bad-id", Self::BadId),
-        ("negative-id", Self::NegativeId),
-        ("no-host", Self::NoHost),
-        ("open-bracket", Self::OpenBracket),
-        ("no-port", Self::NoPort),
-        ("bad-port", Self::BadPort),
-        ("no-directory", Self::NoDirectory),
-        ("bad-directory", Self::BadDirectory),
-    ];
-}
-
 /// What happens if a directory is already formatted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Display)]
+#[strum(serialize_all = "kebab-case")]
 pub enum ReformatPolicy {
     /// `again`: the directory is emptied and reformatted.
     Again,

@@ -4,11 +4,13 @@ use disk::DiskState;
 use super::Nodes;
 
 /// A change to a machine's clock or disk while its process keeps running.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, strum::Display)]
 pub enum MachineAction {
     /// `clock NODES …`: skews the wall clock. The monotonic clock is not affected.
+    #[strum(to_string = "clock {0} {1}")]
     Clock(Nodes, ClockChange),
     /// `disk NODES …`: from now on, the whole disk is in this state.
+    #[strum(to_string = "disk {0} {1}")]
     Disk(Nodes, DiskState),
 }
 

@@ -1,5 +1,6 @@
 use determinism::Time;
 use protocol::delivery::MessageFault;
+use strum::{IntoStaticStr, VariantArray};
 
 use super::{NodeSelector, Nodes};
 use crate::Spanned;
@@ -56,6 +57,32 @@ pub enum NetworkAction {
     },
 }
 
+impl NetworkAction {
+    /// `drop KIND next COUNT after SKIPPED`, on all links.
+    pub fn drop_next(kind: MessageKind, count: u32, after: u32) -> Self {
+        NetworkAction::Single {
+            fate: MessageFault::Dropped,
+            kind,
+            link: None,
+            which: MessageRange::Next { count, after },
+        }
+    }
+
+    /// The two nodes of an action on one link; `None` for any other action.
+    pub fn link_ends(&self) -> Option<[&Spanned<NodeSelector>; 2]> {
+        let link = match self {
+            Self::Cut(a, b) | Self::Break(a, b) | Self::Mend(a, b) => return Some([a, b]),
+            Self::CutOneWay(link)
+            | Self::MendOneWay(link)
+            | Self::Delay(link, _)
+            | Self::Limit(link, _) => link,
+            Self::Loss { link, .. } | Self::Single { link, .. } => link.as_ref()?,
+            Self::Isolate(_) | Self::Split(_) | Self::Heal | Self::Resolve { .. } => return None,
+        };
+        Some([&link.from, &link.to])
+    }
+}
+
 /// One direction of the link between two nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkEnds {
@@ -78,7 +105,8 @@ pub enum MessageRange {
 }
 
 /// A Kafka RPC message type. `DataFetchResponse` is a fetch response that contains non-control records.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 pub enum MessageKind {
     VoteRequest,
     VoteResponse,
@@ -102,4 +130,11 @@ pub enum MessageKind {
     ControllerRegistrationRequest,
     ControllerRegistrationResponse,
     Any,
+}
+
+impl MessageKind {
+    /// The keyword in scenarios.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
 }

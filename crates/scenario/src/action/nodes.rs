@@ -4,9 +4,11 @@ use super::ZoneName;
 use crate::Spanned;
 
 /// One node, or the nodes with a certain role at the time of the command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "kebab-case")]
 pub enum NodeSelector {
     /// A node id, such as `3`.
+    #[strum(transparent)]
     Number(NodeId),
     /// `leader`: the Raft leader with the highest epoch.
     Leader,
@@ -27,6 +29,7 @@ pub enum NodeSelector {
     /// `running`, after `any of` or `all of`: all nodes whose process is running.
     Running,
     /// `zone a`: the nodes of this zone.
+    #[strum(to_string = "zone {0}")]
     Zone(ZoneName),
 }
 

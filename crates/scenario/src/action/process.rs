@@ -1,6 +1,7 @@
 use determinism::Time;
 use disk::Operation;
 use releases::Release;
+use strum::{IntoStaticStr, VariantArray};
 
 use super::Nodes;
 
@@ -58,7 +59,8 @@ impl ProcessAction {
 }
 
 /// A thread that can stall alone.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum PausedThread {
     /// The event queue of the quorum controller.
@@ -70,10 +72,7 @@ pub enum PausedThread {
 impl PausedThread {
     /// The keyword in scenario files.
     pub fn name(self) -> &'static str {
-        match self {
-            PausedThread::Controller => "controller",
-            PausedThread::Loader => "loader",
-        }
+        self.into()
     }
 }
 

@@ -14,16 +14,14 @@ const MAX_TOPIC_LENGTH: usize = 249;
 impl Checker {
     /// Notes the names that the scenario tries to create. That a refused request leaves nothing behind is worth a check.
     pub(super) fn note_requested_names(&mut self, scenario: &Scenario) {
-        for statement in scenario.all_statements() {
-            let action = statement.command.value.client_action();
-            for item in action.map_or(&[][..], ClientAction::items) {
-                let names = match item {
-                    ClientAction::CreateTopic { name, .. } => vec![&name.value],
-                    ClientAction::Metadata(request) => requested_names(request),
-                    _ => Vec::new(),
-                };
-                self.requested_names.extend(names.into_iter().cloned());
-            }
+        let requests = scenario.all_commands().filter_map(Command::client_action);
+        for item in requests.flat_map(ClientAction::items) {
+            let names = match item {
+                ClientAction::CreateTopic { name, .. } => vec![&name.value],
+                ClientAction::Metadata(request) => requested_names(request),
+                _ => Vec::new(),
+            };
+            self.requested_names.extend(names.into_iter().cloned());
         }
     }
 
@@ -76,11 +74,8 @@ fn impossible_name(entity: &Entity) -> Option<(&'static str, &str, &'static str)
         Entity::Topic { name, .. } | Entity::Partition { topic: name, .. } => name,
         Entity::Config { resource, .. } if resource.kind == ResourceKind::Topic => &resource.name,
         Entity::Acl(acl) if !acl.principal.contains(':') => {
-            return Some((
-                "principal",
-                &acl.principal,
-                "write its type too, as in User:alice",
-            ));
+            let rule = "write its type too, as in User:alice";
+            return Some(("principal", &acl.principal, rule));
         }
         Entity::Acl(acl) if acl.resource_name.is_empty() => {
             return Some(("resource", "", "write its name, or * for the wildcard"));

@@ -15,20 +15,14 @@ impl Checker {
         nodes: &[Spanned<NodeId>],
     ) -> CheckResult {
         if self.check_zone(name.value, &name.span).is_ok() {
-            return reject(
-                &name.span,
-                format!("zone {name} is declared twice"),
-                "name all its nodes in one line",
-            );
+            let message = format!("zone {name} is declared twice");
+            return reject(&name.span, message, "name all its nodes in one line");
         }
         for node in nodes {
             self.check_node_id(node)?;
             if let Some((zone, _)) = self.zones.iter().find(|(_, ids)| ids.contains(&node.value)) {
-                return reject(
-                    &node.span,
-                    format!("node {node} is in zone {zone} already"),
-                    "give each node one zone",
-                );
+                let message = format!("node {node} is in zone {zone} already");
+                return reject(&node.span, message, "give each node one zone");
             }
         }
         self.zones
@@ -41,11 +35,8 @@ impl Checker {
             return Ok(());
         }
         let hint = format!("declare it below the nodes, as in `zone {name} 1 2`");
-        reject(
-            span,
-            format!("there is no zone {name} before this line"),
-            &hint,
-        )
+        let message = format!("there is no zone {name} before this line");
+        reject(span, message, &hint)
     }
 
     pub(super) fn check_latency(

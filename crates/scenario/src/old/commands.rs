@@ -21,13 +21,7 @@ struct File {
 }
 
 pub(super) fn convert(scenario: &mut Scenario, version: u32) {
-    let statements = scenario.all_statements();
-    let declarations = || {
-        (statements.iter()).filter_map(|statement| match &statement.command.value {
-            Command::Declaration(declaration) => Some(declaration),
-            _ => None,
-        })
-    };
+    let declarations = || scenario.all_commands().filter_map(Command::as_declaration);
     let is_controller = |id| {
         declarations().any(|declaration| {
             matches!(declaration, Declaration::Controllers(ids) | Declaration::Observers(ids) if ids.contains(id))
@@ -43,16 +37,15 @@ pub(super) fn convert(scenario: &mut Scenario, version: u32) {
         }),
     };
     let mut defaults = Vec::new();
-    if version < 4 && !declarations().any(|line| matches!(line, Declaration::Environment(_))) {
+    let has_environment = declarations().any(|line| matches!(line, Declaration::Environment(_)));
+    let is_lan =
+        |line: &Declaration| matches!(line, Declaration::Environment(EnvironmentKind::Lan { .. }));
+    if version < 4 && !has_environment {
         defaults.push(Declaration::Environment(EnvironmentKind::Ideal));
-    }
-    if declarations()
-        .any(|line| matches!(line, Declaration::Environment(EnvironmentKind::Lan { .. })))
-        || version >= 4 && !declarations().any(|line| matches!(line, Declaration::Environment(_)))
-    {
+    } else if !has_environment || declarations().any(is_lan) {
         defaults.push(Declaration::StartTime(Time::ZERO, Time::ZERO));
     }
-    if version < 2 && formats_with_default_tool(&statements) {
+    if version < 2 && formats_with_default_tool(scenario) {
         defaults.push(Declaration::Release(TOOL_OF_VERSION_1));
     }
     file.convert_lines(&mut scenario.lines);
@@ -66,33 +59,29 @@ pub(super) fn version_of(statement: &Statement) -> Option<u32> {
     }
 }
 
-fn formats_with_default_tool(statements: &[&Statement]) -> bool {
-    let commands = statements.iter().map(|statement| &statement.command.value);
-    commands
-        .take_while(|command| !matches!(command, Command::Declaration(Declaration::Release(_))))
+fn formats_with_default_tool(scenario: &Scenario) -> bool {
+    scenario.all_commands().take_while(|command| !matches!(command, Command::Declaration(Declaration::Release(_))))
         .any(|command| {
-            matches!(command.deferred().unwrap_or(command),
-                Command::Action(Action::Disk(DiskAction::Format(format))) if format.release.is_none())
+            matches!(command.action(), Some(Action::Disk(DiskAction::Format(format))) if format.release.is_none())
         })
 }
 
 /// Adds lines below the `version` line.
 fn declare(scenario: &mut Scenario, declarations: Vec<Declaration>) {
     let mut lines = scenario.lines.iter().enumerate();
-    let version = lines.find_map(|(index, line)| match line {
-        ScenarioLine::Statement(statement) => {
-            version_of(statement).map(|_| (index, statement.expected.span.end))
-        }
-        _ => None,
+    let version = lines.find_map(|(index, line)| {
+        let statement = line.as_statement()?;
+        version_of(statement).map(|_| (index, statement.expected.span.end))
     });
     let Some((index, position)) = version else {
         return;
     };
-    let added = declarations.into_iter().map(|declaration| {
-        ScenarioLine::Statement(Statement::at(position, Command::Declaration(declaration)))
-    });
+    let line = |declaration| Statement::at(position, Command::Declaration(declaration));
+    let added = declarations.into_iter().map(line);
     let below = index + 1;
-    scenario.lines.splice(below..below, added);
+    scenario
+        .lines
+        .splice(below..below, added.map(ScenarioLine::Statement));
 }
 
 impl File {

@@ -13,7 +13,7 @@ pub use transcript::{comparable_line, comparable_output};
 use crate::action::{Declaration, EnvironmentKind};
 use crate::limits::VERSION;
 use crate::lines::parse_as_written;
-use crate::{Command, ExpectedOutcome, Problem, Scenario, ScenarioLine, Statement};
+use crate::{ExpectedOutcome, Problem, Scenario, ScenarioLine, Statement};
 
 /// Marks the line that [`as_version_1`] appends.
 const INFERRED: &str = " inferred from the transcript";
@@ -26,8 +26,7 @@ pub(crate) fn convert(scenario: &mut Scenario) {
     };
     if let Some(at) = scenario.lines.iter().position(is_inferred) {
         scenario.lines.remove(at);
-        let version = Statement::new(Command::Declaration(Declaration::Version(1)));
-        scenario.lines.insert(0, ScenarioLine::Statement(version));
+        scenario.lines.insert(0, Declaration::Version(1).into());
     }
     if let Some(version) = earlier_version(scenario) {
         commands::convert(scenario, version);

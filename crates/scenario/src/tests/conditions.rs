@@ -5,6 +5,7 @@ use proptest::option;
 use proptest::prelude::*;
 use proptest::sample::select;
 use raft_log::SourceKind;
+use strum::VariantArray;
 
 use super::arguments::{Gen, any_text, feature, file, id, metadata_version, node, nodes, one_of};
 use crate::condition::{
@@ -84,7 +85,7 @@ pub(super) fn condition() -> Gen<Condition> {
     let more_facts = prop_oneof![
         (id(), any::<i32>()).prop_map(|(id, epoch)| Fact::Leads(id, epoch)),
         Just(Fact::Ready),
-        (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::advanced(nodes, offset)),
+        (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
         Just(Fact::Converged),
         Just(Fact::Stable),
         Just(Fact::Writable),
@@ -99,22 +100,17 @@ pub(super) fn condition() -> Gen<Condition> {
         one_of(names::error_codes()).prop_map(Fact::Response),
         on().prop_map(Fact::OpenTransaction),
         option::of(nodes()).prop_map(Fact::FetchedSnapshot),
-        (select(PartitionState::NAMES.to_vec()), count())
-            .prop_map(|((_, state), count)| Fact::Partitions(state, count)),
+        (select(PartitionState::VARIANTS), count())
+            .prop_map(|(state, count)| Fact::Partitions(state, count)),
     ];
     let polarity = select(vec![Polarity::Positive, Polarity::Negative]);
     let quantifier = option::of(select(vec![Quantifier::Any, Quantifier::All]));
-    let fact =
-        (quantifier, prop_oneof![facts, more_facts]).prop_map(
-            |(quantifier, fact)| match quantifier {
-                Some(quantifier) => quantifier::with_quantifier(quantifier, &fact),
-                None => fact,
-            },
-        );
-    let clause = (polarity, fact);
-    let clause = clause.prop_map(|(polarity, fact)| Clause {
-        sense: polarity,
-        fact,
+    let fact = prop_oneof![facts, more_facts];
+    let clause = (polarity, quantifier, fact).prop_map(|(sense, quantifier, mut fact)| {
+        if let Some(quantifier) = quantifier {
+            fact = quantifier::with_quantifier(quantifier, &fact);
+        }
+        Clause { sense, fact }
     });
     vec(clause, 1..3)
         .prop_map(|clauses| Condition { clauses })

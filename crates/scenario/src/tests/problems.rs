@@ -9,161 +9,71 @@ fn error_for(text: &str) -> String {
     problem.render("s", text)
 }
 
-/// Pairs of a text and its error. The text is preceded by `controllers 1 2`.
-const CASES: &[(&str, &str)] = &[
-    (
-        "strat 1",
-        "s:2:1: `strat` is not a command\n  strat 1\n  ^^^^^ did you mean `start`?",
-    ),
-    (
-        "isolate lider",
-        "s:2:9: `lider` is not one of `active`, `all`, `brokers`, `controllers`, `follower`, `followers`, `leader`, `old-leader`, `zone`, a node \
+/// The errors of lines that follow `controllers 1 2`. Each quotes its line, so that is the input.
+const ERRORS: &[&str] = &[
+    "s:2:1: `strat` is not a command\n  strat 1\n  ^^^^^ did you mean `start`?",
+    "s:2:9: `lider` is not one of `active`, `all`, `brokers`, `controllers`, `follower`, `followers`, `leader`, `old-leader`, `zone`, a node \
          number\n  isolate lider\n          ^^^^^ did you mean `leader`?",
-    ),
-    (
-        "drop fetch-reponse 1 to 2",
-        "s:2:6: `fetch-reponse` is not a kind of message\n  drop fetch-reponse 1 to 2\n       \
+    "s:2:6: `fetch-reponse` is not a kind of message\n  drop fetch-reponse 1 to 2\n       \
          ^^^^^^^^^^^^^ did you mean `fetch-response`?",
-    ),
-    (
-        "run 5",
-        "s:2:5: `5` is a time without a unit\n  run 5\n      ^ write `5s` or `5ms`",
-    ),
-    (
-        "run 5sec",
-        "s:2:5: `sec` is not a unit of time\n  run 5sec\n      ^^^^ units are us, ms, s, min, h",
-    ),
-    (
-        "run until active",
-        "s:2:17: `run until` needs a time limit\n  run until active\n                  ^ add one, such as `within 10s`",
-    ),
-    (
-        "start 1 on 4.5.0",
-        "s:2:12: there is no release `4.5.0`\n  start 1 on 4.5.0\n             ^^^^^ release `4.5.0` is not modelled, \
+    "s:2:5: `5` is a time without a unit\n  run 5\n      ^ write `5s` or `5ms`",
+    "s:2:5: `sec` is not a unit of time\n  run 5sec\n      ^^^^ units are us, ms, s, min, h",
+    "s:2:17: `run until` needs a time limit\n  run until active\n                  ^ add one, such as `within 10s`",
+    "s:2:12: there is no release `4.5.0`\n  start 1 on 4.5.0\n             ^^^^^ release `4.5.0` is not modelled, \
          and an earlier release may behave differently. \
          There are 3.7.2, 3.8.1, 3.9.0, 3.9.1, 3.9.2, 4.0.0, 4.0.1, 4.0.2, 4.1.0, 4.1.1, 4.1.2, 4.2.0, \
          4.2.1, 4.2.2, 4.3.0, 4.3.1, 4.3.2, 4.4.0, kip-1170",
-    ),
-    (
-        "crash 1 at snc 3 of quorum-state",
-        "s:2:12: `snc` is not one of `operation`, a disk operation\n  crash 1 at snc 3 of quorum-state\n             ^^^ did you \
+    "s:2:12: `snc` is not one of `operation`, a disk operation\n  crash 1 at snc 3 of quorum-state\n             ^^^ did you \
          mean `sync`?",
-    ),
-    (
-        "crash 1 at operation 0",
-        "s:2:22: `0` is not a number from 1\n  crash 1 at operation 0\n                       ^",
-    ),
-    (
-        "drop fetch-request 1 to 2 number 0",
-        "s:2:34: `0` is not a number from 1\n  drop fetch-request 1 to 2 number 0\n                                   ^",
-    ),
-    (
-        "seed 18446744073709551616",
-        "s:2:6: `18446744073709551616` is too large\n  seed 18446744073709551616\n       ^^^^^^^^^^^^^^^^^^^^ the largest \
+    "s:2:22: `0` is not a number from 1\n  crash 1 at operation 0\n                       ^",
+    "s:2:34: `0` is not a number from 1\n  drop fetch-request 1 to 2 number 0\n                                   ^",
+    "s:2:6: `18446744073709551616` is too large\n  seed 18446744073709551616\n       ^^^^^^^^^^^^^^^^^^^^ the largest \
          number here is 18446744073709551615",
-    ),
-    (
-        "start 2147483648",
-        "s:2:7: `2147483648` is too large\n  start 2147483648\n        ^^^^^^^^^^ the largest number here is 2147483647",
-    ),
-    (
-        "set all a b",
-        "s:2:5: `set` takes one node number or none, and not `all`\n  set all a b\n      \
+    "s:2:7: `2147483648` is too large\n  start 2147483648\n        ^^^^^^^^^^ the largest number here is 2147483647",
+    "s:2:5: `set` takes one node number or none, and not `all`\n  set all a b\n      \
          ^^^ leave it out to set the property on every node",
-    ),
-    (
-        "heal now",
-        "s:2:6: the command is complete before `now`\n  heal now\n       ^^^ remove the rest of the line, or put `#` before a comment",
-    ),
-    (
-        "make leader 2",
-        "s:2:1: `make leader` lacks its hyphen\n  make leader 2\n  ^^^^^^^^^^^ did you mean `make-leader`?",
-    ),
-    (
-        "environment ideal sync 1ms",
-        "s:2:19: `environment ideal` has fixed times, so it takes no `sync`\n  environment ideal sync 1ms\n                    \
+    "s:2:6: the command is complete before `now`\n  heal now\n       ^^^ remove the rest of the line, or put `#` before a comment",
+    "s:2:1: `make leader` lacks its hyphen\n  make leader 2\n  ^^^^^^^^^^^ did you mean `make-leader`?",
+    "s:2:19: `environment ideal` has fixed times, so it takes no `sync`\n  environment ideal sync 1ms\n                    \
          ^^^^ write `environment lan sync …`, or remove `sync` and its times",
-    ),
-    (
-        "format 1 scram 'SCRAM-SHA-256=[name=a b",
-        "s:2:16: this quote is not closed\n  format 1 scram 'SCRAM-SHA-256=[name=a b\n                 \
+    "s:2:16: this quote is not closed\n  format 1 scram 'SCRAM-SHA-256=[name=a b\n                 \
          ^ end the value with `]'` on the same line",
-    ),
-    (
-        "start 3",
-        "s:2:7: there is no node 3 in this scenario\n  start 3\n        ^ it has 1 2",
-    ),
-    ("end", "s:2:1: this `end` has no `repeat`\n  end\n  ^^^"),
-    (
-        "repeat 3",
-        "s:2:1: this `repeat` has no `end`\n  repeat 3\n  ^^^^^^^^",
-    ),
-    (
-        "put old at 1:bootstrap.checkpoint",
-        "s:2:5: nothing is saved as `old`\n  put old at 1:bootstrap.checkpoint\n      ^^^ `copy 1:FILE as \
+    "s:2:7: there is no node 3 in this scenario\n  start 3\n        ^ it has 1 2",
+    "s:2:1: this `end` has no `repeat`\n  end\n  ^^^",
+    "s:2:1: this `repeat` has no `end`\n  repeat 3\n  ^^^^^^^^",
+    "s:2:5: nothing is saved as `old`\n  put old at 1:bootstrap.checkpoint\n      ^^^ `copy 1:FILE as \
          old` comes first",
-    ),
-    (
-        "start 1\nseed 4",
-        "s:3:1: this describes the cluster, which exists already\n  seed 4\n  ^^^^^^ move it above the first \
-         command that does something",
-    ),
-    (
-        "at 3s repeat 2",
-        "s:2:1: this command cannot follow `at`, `after`, `when` or `never`\n  at 3s repeat 2\n  ^^^^^^^^^^^^^^",
-    ),
-    (
-        "seed 4\nseed 5",
-        "s:3:1: an earlier line already sets this\n  seed 5\n  ^^^^^^ keep one of them",
-    ),
-    (
-        "never records BeginTransacionRecord 1",
-        "s:2:15: `BeginTransacionRecord` is not a record type\n  never records BeginTransacionRecord 1\n                ^^^^^^^^^^^^^^^^^^^^^ did you mean `BeginTransactionRecord`?",
-    ),
-    (
-        "set 1 controller.quorum.electoin.timeout.ms 200",
-        "s:2:7: no release has a property `controller.quorum.electoin.timeout.ms`\n  set 1 controller.quorum.electoin.timeout.ms 200\n        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ did you mean `controller.quorum.election.timeout.ms`?",
-    ),
-    (
-        "expect feature group.verison=1",
-        "s:2:16: there is no feature `group.verison`\n  expect feature group.verison=1\n                 ^^^^^^^^^^^^^ did you mean `group.version`?",
-    ),
-    (
-        "format 1 feature group.verison=1",
-        "s:2:18: there is no feature `group.verison`\n  format 1 feature group.verison=1\n                   ^^^^^^^^^^^^^ did you mean `group.version`?",
-    ),
-    (
-        "never metadata-version 4.4-IV22",
-        "s:2:24: `4.4-IV22` is not a metadata.version such as 4.4-IV2\n  never metadata-version 4.4-IV22\n                         ^^^^^^^^ did you mean `4.4-IV2`?",
-    ),
-    (
-        "never file 1:bootstrap.checkpont",
-        "s:2:12: no file of a controller is called `bootstrap.checkpont`\n  never file 1:bootstrap.checkpont\n             ^^^^^^^^^^^^^^^^^^^^^ did you mean `bootstrap.checkpoint`?",
-    ),
-    (
-        "never file 1:__cluster_metadata-0/0000000000000000000.log",
-        "s:2:12: no file of a controller is called `__cluster_metadata-0/0000000000000000000.log`\n  never file 1:__cluster_metadata-0/0000000000000000000.log\n             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ did you mean `__cluster_metadata-0/00000000000000000000.log`?",
-    ),
-    (
-        "crash 1 at sync 1 of *.lgo",
-        "s:2:1: `*.lgo` matches no file of a controller\n  crash 1 at sync 1 of *.lgo\n  ^^^^^^^^^^^^^^^^^^^^^^^^^^ did you mean `*.log`?",
-    ),
-    (
-        "expect violation BOOT1",
-        "s:2:18: `BOOT1` is neither an invariant nor a bug that an invariant finds\n  expect violation BOOT1\n                   ^^^^^ did you mean `BOOT-1`?",
-    ),
-    (
-        "remove 1:../x",
-        "s:2:8: `1:../x` is not a file such as 1:bootstrap.checkpoint\n  remove 1:../x\n         ^^^^^^",
-    ),
+    "s:2:1: this command cannot follow `at`, `after`, `when` or `never`\n  at 3s repeat 2\n  ^^^^^^^^^^^^^^",
+    "s:2:15: `BeginTransacionRecord` is not a record type\n  never records BeginTransacionRecord 1\n                ^^^^^^^^^^^^^^^^^^^^^ did you mean `BeginTransactionRecord`?",
+    "s:2:7: no release has a property `controller.quorum.electoin.timeout.ms`\n  set 1 controller.quorum.electoin.timeout.ms 200\n        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ did you mean `controller.quorum.election.timeout.ms`?",
+    "s:2:16: there is no feature `group.verison`\n  expect feature group.verison=1\n                 ^^^^^^^^^^^^^ did you mean `group.version`?",
+    "s:2:18: there is no feature `group.verison`\n  format 1 feature group.verison=1\n                   ^^^^^^^^^^^^^ did you mean `group.version`?",
+    "s:2:24: `4.4-IV22` is not a metadata.version such as 4.4-IV2\n  never metadata-version 4.4-IV22\n                         ^^^^^^^^ did you mean `4.4-IV2`?",
+    "s:2:12: no file of a controller is called `bootstrap.checkpont`\n  never file 1:bootstrap.checkpont\n             ^^^^^^^^^^^^^^^^^^^^^ did you mean `bootstrap.checkpoint`?",
+    "s:2:12: no file of a controller is called `__cluster_metadata-0/0000000000000000000.log`\n  never file 1:__cluster_metadata-0/0000000000000000000.log\n             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ did you mean `__cluster_metadata-0/00000000000000000000.log`?",
+    "s:2:1: `*.lgo` matches no file of a controller\n  crash 1 at sync 1 of *.lgo\n  ^^^^^^^^^^^^^^^^^^^^^^^^^^ did you mean `*.log`?",
+    "s:2:18: `BOOT1` is neither an invariant nor a bug that an invariant finds\n  expect violation BOOT1\n                   ^^^^^ did you mean `BOOT-1`?",
+    "s:2:8: `1:../x` is not a file such as 1:bootstrap.checkpoint\n  remove 1:../x\n         ^^^^^^",
 ];
 
 #[test]
 fn each_invalid_line_gives_its_expected_error() {
-    for (text, expected) in CASES {
-        let message = error_for(&format!("controllers 1 2\n{text}\n"));
-        assert_eq!(message, *expected, "{text}");
+    for expected in ERRORS {
+        let line = expected.lines().nth(1).unwrap().trim_start();
+        assert_eq!(error_for(&format!("controllers 1 2\n{line}\n")), *expected);
     }
+}
+
+#[test]
+fn a_late_or_repeated_declaration_is_rejected() {
+    assert_eq!(
+        error_for("controllers 1 2\nstart 1\nseed 4\n"),
+        "s:3:1: this describes the cluster, which exists already\n  seed 4\n  ^^^^^^ move it above the first command that does something"
+    );
+    assert_eq!(
+        error_for("controllers 1 2\nseed 4\nseed 5\n"),
+        "s:3:1: an earlier line already sets this\n  seed 5\n  ^^^^^^ keep one of them"
+    );
 }
 
 #[test]

@@ -8,6 +8,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use protocol::controller::Execution;
 use protocol::delivery::Wire;
+use strum::VariantArray;
 
 use super::arguments::{
     Gen, any_text, feature, file, id, metadata_version, node, nodes, release, time, word,
@@ -15,14 +16,13 @@ use super::arguments::{
 use super::conditions::condition;
 use crate::action::{
     ClientAction, ClockChange, Declaration, DiskAction, DiskPoint, EnvironmentKind, Format,
-    FormatVoters, LinkEnds, MachineAction, MessageFault, MessageRange, NetworkAction, PausedThread,
-    PowerLoss, ProcessAction, QuorumKind, ReformatPolicy, TruncateTo, UpgradeType,
+    FormatVoters, LinkEnds, MachineAction, MessageFault, MessageKind, MessageRange, NetworkAction,
+    PausedThread, PowerLoss, ProcessAction, QuorumKind, ReformatPolicy, TruncateTo, UpgradeType,
 };
 use crate::verbs::assertion::Assertion;
 use crate::verbs::inspection::Inspection;
-use crate::verbs::network::MESSAGE_KINDS;
 use crate::verbs::process::OPERATIONS;
-use crate::verbs::time::{ElseInvariant, Timing, WriteUntil};
+use crate::verbs::time::{ElseInvariant, Roll, Timing, WriteUntil};
 use crate::{Action, Command, ExpectedOutcome, Scenario, ScenarioLine, Spanned, Statement};
 
 fn environment() -> impl Strategy<Value = EnvironmentKind> {
@@ -36,8 +36,11 @@ fn environment() -> impl Strategy<Value = EnvironmentKind> {
     prop_oneof![Just(EnvironmentKind::Ideal), lan]
 }
 
+fn spanned(text: Gen<String>) -> Gen<Spanned<String>> {
+    text.prop_map(Spanned::unspanned).boxed()
+}
+
 fn declaration() -> Gen<Declaration> {
-    let unspanned = |text: Gen<String>| text.prop_map(Spanned::unspanned).boxed();
     prop_oneof![
         any_text().prop_map(Declaration::Title),
         vec(any_text(), 1..4).prop_map(Declaration::Shows), // labels for summary tables
@@ -48,15 +51,14 @@ fn declaration() -> Gen<Declaration> {
         vec(id(), 1..4).prop_map(Declaration::Brokers),
         release().prop_map(Declaration::Release),
         select(vec![QuorumKind::Static, QuorumKind::Dynamic]).prop_map(Declaration::Quorum),
-        (option::of(id()), unspanned(word()), any_text())
+        (option::of(id()), spanned(word()), any_text())
             .prop_map(|(node, key, value)| Declaration::Set { node, key, value }),
-        (option::of(id()), unspanned(word()))
+        (option::of(id()), spanned(word()))
             .prop_map(|(node, key)| Declaration::Unset { node, key }),
         (0..4_102_444_800_000_i64).prop_map(Declaration::Clock),
-        unspanned(word()).prop_map(Declaration::With), // enables a known bug
-        unspanned(word()).prop_map(Declaration::Without),
-        unspanned(Just("KAFKA-17333".to_owned()).boxed())
-            .prop_map(|name| Declaration::Accept(vec![name])),
+        spanned(word()).prop_map(Declaration::With), // enables a known bug
+        spanned(word()).prop_map(Declaration::Without),
+        Just(Declaration::Accept(vec!["KAFKA-17333".into()])),
         Just(Declaration::RandomDelays),
         (0..900_u64, 0..3_u64).prop_map(|(min, spread)| Declaration::StartTime(
             Time::from_secs(min),
@@ -88,7 +90,7 @@ prop_compose! {
 }
 
 fn disk() -> Gen<DiskAction> {
-    let name = || any_text().prop_map(Spanned::unspanned);
+    let name = || spanned(any_text());
     let keep = prop_oneof![
         any::<u64>().prop_map(TruncateTo::Bytes),
         any::<u32>().prop_map(TruncateTo::Batches),
@@ -146,11 +148,7 @@ fn process() -> Gen<ProcessAction> {
         (nodes(), option::of(time()))
             .prop_map(|(nodes, length)| ProcessAction::Pause(nodes, length)),
         nodes().prop_map(ProcessAction::Resume),
-        (
-            nodes(),
-            select(vec![PausedThread::Controller, PausedThread::Loader]),
-            time()
-        )
+        (nodes(), select(PausedThread::VARIANTS), time())
             .prop_map(|(nodes, thread, length)| ProcessAction::PauseThread(nodes, thread, length)),
     ]
     .boxed()
@@ -167,7 +165,7 @@ fn network() -> Gen<NetworkAction> {
         time().prop_map(MessageFault::Delayed),
         time().prop_map(MessageFault::Stranded), // delivered late, on a closed connection
     ];
-    let kind = select(MESSAGE_KINDS.map(|(_, kind)| kind).to_vec());
+    let kind = select(MessageKind::VARIANTS);
     prop_oneof![
         (node(), node()).prop_map(|(a, b)| NetworkAction::Cut(a, b)),
         link().prop_map(NetworkAction::CutOneWay),
@@ -179,19 +177,16 @@ fn network() -> Gen<NetworkAction> {
         Just(NetworkAction::Heal),
         (link(), time()).prop_map(|(link, by)| NetworkAction::Delay(link, by)),
         (link(), any::<u64>()).prop_map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
-        (
-            0..1_000_000_u32,
-            proptest::option::of(link()),
-            any::<bool>()
-        )
-            .prop_map(|(parts_per_million, link, is_one_way)| {
+        (0..1_000_000_u32, option::of(link()), any::<bool>()).prop_map(
+            |(parts_per_million, link, is_one_way)| {
                 let is_one_way = is_one_way && link.is_some();
                 NetworkAction::Loss {
                     parts_per_million,
                     link,
                     is_one_way,
                 }
-            }),
+            }
+        ),
         (node(), option::of(node()), option::of(nodes())).prop_map(|(name, to, on)| {
             NetworkAction::Resolve {
                 name,
@@ -239,6 +234,7 @@ fn client() -> Gen<ClientAction> {
         UpgradeType::Downgrade,
         UpgradeType::UnsafeDowngrade,
     ]);
+    let text = || spanned(any_text());
     let execution = select(vec![Execution::Apply, Execution::ValidateOnly]);
     let update = (word(), "[0-9]{1,3}", change, execution);
     let update = update.prop_map(|(feature, level, change, execution)| {
@@ -251,17 +247,11 @@ fn client() -> Gen<ClientAction> {
         }
     });
     prop_oneof![
-        (node(), option::of(any_text())).prop_map(|(node, directory)| match directory {
-            Some(id) => ClientAction::AddVoterWithDirectory {
-                node,
-                directory: Spanned::unspanned(id)
-            },
-            None => ClientAction::AddVoter(node),
-        }),
-        (node(), option::of(any_text())).prop_map(|(node, directory)| ClientAction::RemoveVoter {
-            node,
-            directory: directory.map(Spanned::unspanned),
-        }),
+        node().prop_map(ClientAction::AddVoter),
+        (node(), text())
+            .prop_map(|(node, directory)| ClientAction::AddVoterWithDirectory { node, directory }),
+        (node(), option::of(text()))
+            .prop_map(|(node, directory)| ClientAction::RemoveVoter { node, directory }),
         node().prop_map(ClientAction::UnregisterController),
         release().prop_map(ClientAction::RegisterBrokers),
         release().prop_map(ClientAction::AmendBrokers),
@@ -269,14 +259,13 @@ fn client() -> Gen<ClientAction> {
         Just(ClientAction::InjectException),
         node().prop_map(ClientAction::DescribeFeatures),
         id().prop_map(|id| ClientAction::BrokerHeartbeat(id.value)),
-        (any_text(), 1..9u32).prop_map(|(name, partitions)| ClientAction::CreateTopic {
-            name: Spanned::unspanned(name),
-            partitions,
-        }),
-        any_text().prop_map(|name| ClientAction::DeleteTopic(Spanned::unspanned(name))),
-        [any_text(), any_text(), any_text()].prop_map(|texts| {
-            let [topic, key, value] = texts.map(Spanned::unspanned);
-            ClientAction::SetTopicConfig { topic, key, value }
+        (text(), 1..9u32)
+            .prop_map(|(name, partitions)| ClientAction::CreateTopic { name, partitions }),
+        text().prop_map(ClientAction::DeleteTopic),
+        (text(), text(), text()).prop_map(|(topic, key, value)| ClientAction::SetTopicConfig {
+            topic,
+            key,
+            value
         }),
         update,
     ]
@@ -342,8 +331,21 @@ fn declares_nodes(command: &Command) -> bool {
     )
 }
 
+prop_compose! {
+    fn roll()(
+        nodes in nodes(),
+        is_leader_last in any::<bool>(),
+        release in option::of(release()),
+        until in option::of(condition()),
+    ) -> Roll {
+        Roll { nodes, is_leader_last, release, until }
+    }
+}
+
 fn timing() -> Gen<Timing> {
     let boxed = || immediate_command().prop_map(Box::new);
+    let until = select(vec![WriteUntil::Committed, WriteUntil::Logged]);
+    let unambiguous = boxed().prop_filter("ambiguous", |command| !declares_nodes(command));
     prop_oneof![
         time().prop_map(Timing::RunFor),
         (condition(), time(), else_clause())
@@ -353,38 +355,14 @@ fn timing() -> Gen<Timing> {
         }),
         (nodes(), option::of(release())).prop_map(|(nodes, on)| Timing::Restart(nodes, on)),
         (nodes(), release()).prop_map(|(nodes, release)| Timing::Upgrade(nodes, release)),
-        (
-            nodes(),
-            any::<bool>(),
-            option::of(release()),
-            option::of(condition())
-        )
-            .prop_map(|(nodes, is_leader_last, release, until)| Timing::Roll(
-                crate::verbs::time::Roll {
-                    nodes,
-                    is_leader_last,
-                    release,
-                    until
-                }
-            )),
+        roll().prop_map(Timing::Roll),
         Just(Timing::MarkLeader),
         (node(), time()).prop_map(|(node, within)| Timing::MakeLeader(node, within)),
         client().prop_map(Timing::Admin),
-        (
-            any_text(),
-            select(vec![WriteUntil::Committed, WriteUntil::Logged])
-        )
-            .prop_map(|(path, until)| Timing::Write {
-                path: Spanned::unspanned(path),
-                until,
-            }),
+        (spanned(any_text()), until).prop_map(|(path, until)| Timing::Write { path, until }),
         (time(), boxed()).prop_map(|(at, command)| Timing::At(at, command)),
         (0..1000_u32, boxed()).prop_map(|(step, command)| Timing::After(step, command)),
-        (
-            condition(),
-            boxed().prop_filter("ambiguous", |command| !declares_nodes(command))
-        )
-            .prop_map(|(when, command)| Timing::When(when, command)),
+        (condition(), unambiguous).prop_map(|(when, command)| Timing::When(when, command)),
     ]
     .boxed()
 }

@@ -1,12 +1,12 @@
 use determinism::Rng;
 
 use crate::action::Declaration;
-use crate::{Command, Spanned, parse, parse_command, without_secrets};
+use crate::{Command, parse, parse_command, without_secrets};
 
 fn set(key: &str, value: &str) -> Command {
     Command::Declaration(Declaration::Set {
         node: None,
-        key: Spanned::unspanned(key.to_owned()),
+        key: key.into(),
         value: value.to_owned(),
     })
 }

@@ -2,20 +2,19 @@
 
 use std::fmt;
 
-use protocol::controller::Execution;
 use winnow::combinator::{alt, empty, opt};
 use winnow::prelude::*;
 
 use super::metadata::{execution, request};
+use super::metadata_text::named;
+use crate::Span;
 use crate::action::{ClientAction, CompoundError, CompoundRequest, MetadataRequest, UpgradeType};
 use crate::grammar::{
-    Input, ParseResult, abort, after, after_either, keyword, node_number, number, release, spanned,
-    text,
+    Input, ParseResult, after, after_either, flag, keyword, node_number, number, refuse, release,
+    spanned, text,
 };
-use crate::metadata_syntax::flag;
 use crate::nodes::node;
 use crate::token::{optional, word_or_quoted};
-use crate::{Problem, Span};
 
 /// Parses `ITEM [and ITEM]… [api-version N]`.
 pub(crate) fn client(input: &mut Input<'_>) -> ParseResult<ClientAction> {
@@ -26,28 +25,25 @@ pub(crate) fn client(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     };
     while let Some(next) = opt(after("and", spanned(item))).parse_next(input)? {
         if let Err(error) = request.push(next.value) {
-            return refuse(input, next.span, error);
+            return refuse_item(input, next.span, error);
         }
     }
     if let Some(version) =
         opt(after("api-version", spanned(number("a version")))).parse_next(input)?
         && let Err(error) = request.set_api_version(version.value)
     {
-        return refuse(input, version.span, error);
+        return refuse_item(input, version.span, error);
     }
     Ok(request.into())
 }
 
-fn refuse<T>(input: &mut Input<'_>, span: Span, error: CompoundError) -> ParseResult<T> {
+fn refuse_item<T>(input: &mut Input<'_>, span: Span, error: CompoundError) -> ParseResult<T> {
     let suggestion = match error {
         CompoundError::OtherOptions => "give all items the same options, or write a line for each",
         CompoundError::NoSuchVersion => "leave out `api-version`",
         CompoundError::SingleItemApi | CompoundError::OtherApi => "write it on a line of its own",
     };
-    abort(
-        input,
-        Problem::new(span, error.to_string()).with_suggestion(suggestion),
-    )
+    refuse(input, span, error.to_string(), suggestion)
 }
 
 fn item(input: &mut Input<'_>) -> ParseResult<ClientAction> {
@@ -60,13 +56,11 @@ fn item(input: &mut Input<'_>) -> ParseResult<ClientAction> {
         after("remove-voter", voter())
             .map(|(node, directory)| ClientAction::RemoveVoter { node, directory }),
         after("unregister-controller", node).map(ClientAction::UnregisterController),
-        after(
-            "register-brokers",
-            (after("on", release), opt(keyword("amend"))),
-        )
-        .map(|(release, amend)| match amend {
-            Some(_) => ClientAction::AmendBrokers(release), // keeps the incarnation ids
-            None => ClientAction::RegisterBrokers(release),
+        after("register-brokers", (after("on", release), flag("amend"))).map(|arguments| {
+            match arguments {
+                (release, true) => ClientAction::AmendBrokers(release),
+                (release, false) => ClientAction::RegisterBrokers(release),
+            }
         }),
         keyword("describe-quorum").value(ClientAction::DescribeQuorum),
         after("describe-features", node).map(ClientAction::DescribeFeatures),
@@ -95,6 +89,7 @@ fn update_feature(direction: UpgradeType) -> impl Fn(&mut Input<'_>) -> ParseRes
 /// Parses the commands for topics, brokers and other metadata, and `inject-error` with its alias `meet-bug`.
 fn other_request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let topic = || text("a topic");
+    let config = (topic(), text("a key"), text("a value"));
     alt((
         request,
         after_either(["inject-error", "meet-bug"], empty).value(ClientAction::InjectException),
@@ -108,11 +103,11 @@ fn other_request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
                 ClientAction::DeleteTopic(name)
             }
         }),
-        after(
-            "set-topic-config",
-            (topic(), text("a key"), text("a value")),
-        )
-        .map(|(topic, key, value)| ClientAction::SetTopicConfig { topic, key, value }),
+        after("set-topic-config", config).map(|(topic, key, value)| ClientAction::SetTopicConfig {
+            topic,
+            key,
+            value,
+        }),
     ))
     .parse_next(input)
 }
@@ -122,11 +117,8 @@ impl fmt::Display for ClientAction {
         match self {
             ClientAction::AddVoter(node) => write!(f, "add-voter {node}"),
             ClientAction::AddVoterWithDirectory { node, directory } => {
-                write!(
-                    f,
-                    "add-voter {node} directory {}",
-                    word_or_quoted(&directory.value)
-                )
+                let directory = word_or_quoted(&directory.value);
+                write!(f, "add-voter {node} directory {directory}")
             }
             ClientAction::RemoveVoter { node, directory } => {
                 let directory = directory.as_ref().map(|id| word_or_quoted(&id.value));
@@ -140,19 +132,15 @@ impl fmt::Display for ClientAction {
                 let count = optional("partitions", (*partitions != 1).then_some(partitions));
                 write!(f, "create-topic {}{count}", word_or_quoted(&name.value))
             }
-            ClientAction::DeleteTopic(name) => {
-                write!(f, "delete-topic {}", word_or_quoted(&name.value))
-            }
+            ClientAction::DeleteTopic(name) => named("delete-topic", &name.value).fmt(f),
             ClientAction::SetTopicConfig { topic, key, value } => {
-                let [topic, key, value] =
-                    [topic, key, value].map(|text| word_or_quoted(&text.value));
-                write!(f, "set-topic-config {topic} {key} {value}")
+                let line = named("set-topic-config", &topic.value);
+                line.text(&key.value).text(&value.value).fmt(f)
             }
             ClientAction::BrokerHeartbeat(id) => write!(f, "broker-heartbeat {id}"),
             ClientAction::DescribeFeatures(node) => write!(f, "describe-features {node}"),
-            ClientAction::StartBroker(id, None) => write!(f, "start-broker {id}"),
-            ClientAction::StartBroker(id, Some(release)) => {
-                write!(f, "start-broker {id} on {release}")
+            ClientAction::StartBroker(id, release) => {
+                write!(f, "start-broker {id}{}", optional("on", *release))
             }
             ClientAction::StopBroker(id) => write!(f, "stop-broker {id}"),
             ClientAction::InjectException => f.write_str("meet-bug"),
@@ -163,18 +151,13 @@ impl fmt::Display for ClientAction {
                 change,
                 execution,
             } => {
-                let dry_run = match execution {
-                    Execution::Apply => "",
-                    Execution::ValidateOnly => " dry-run",
+                let verb = match change {
+                    UpgradeType::Upgrade => "upgrade-feature",
+                    UpgradeType::Downgrade | UpgradeType::UnsafeDowngrade => "downgrade-feature",
                 };
-                let (verb, unsafe_flag) = match change {
-                    UpgradeType::Upgrade => ("upgrade-feature", ""),
-                    UpgradeType::Downgrade => ("downgrade-feature", ""),
-                    UpgradeType::UnsafeDowngrade => ("downgrade-feature", " unsafe"),
-                };
-                let (feature, level) =
-                    (word_or_quoted(&feature.value), word_or_quoted(&level.value));
-                write!(f, "{verb} {feature} {level}{unsafe_flag}{dry_run}")
+                let line = named(verb, &feature.value).text(&level.value);
+                let line = line.flag("unsafe", *change == UpgradeType::UnsafeDowngrade);
+                line.execution(*execution).fmt(f)
             }
         }
     }

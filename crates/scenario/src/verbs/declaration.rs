@@ -3,25 +3,19 @@
 use std::fmt;
 
 use protocol::delivery::Wire;
-use records::NodeId;
 use winnow::combinator::{alt, opt, preceded, repeat};
 use winnow::prelude::*;
 
 use super::environment;
 use crate::action::{Declaration, QuorumKind};
 use crate::grammar::{
-    Input, ParseResult, abort, after, keyword, node_number, number, one_of, release, text,
-    verbatim, word_of_kind,
+    Input, ParseResult, after, from_table, keyword, node_number, number, one_of, refuse, release,
+    text, verbatim, word_of_kind,
 };
 use crate::names::canonical_case;
 use crate::nodes::node_numbers;
 use crate::token::{quoted, word_or_quoted};
-use crate::{Problem, Spanned, duration, moment};
-
-const QUORUM_KINDS: [(&str, QuorumKind); 2] = [
-    ("static", QuorumKind::Static),
-    ("dynamic", QuorumKind::Dynamic),
-];
+use crate::{Spanned, duration, moment};
 
 const WIRE_MODES: [(&str, Wire); 2] = [("on", Wire::On), ("off", Wire::Off)];
 
@@ -50,13 +44,14 @@ fn cluster(input: &mut Input<'_>) -> ParseResult<Declaration> {
         clock.map(Declaration::Clock),
         after("random", keyword("delays")).map(|_| Declaration::RandomDelays),
         after("small", after("appends", number("a number"))).map(Declaration::SmallAppends),
-        after("wire", one_of("`on` or `off`", &WIRE_MODES)).map(Declaration::Wire),
+        after("wire", from_table("`on` or `off`", &WIRE_MODES)).map(Declaration::Wire),
     ))
     .parse_next(input)
 }
 
 /// `strict` and `pedantic` enable more checks. `with` injects a known bug or overrides a rule, and `without` fixes a bug.
 fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
+    let assignment = (opt(node_number), property_name, verbatim("a value"));
     alt((
         after("connection", keyword("errors")).map(|_| Declaration::ConnectionErrors),
         after("format-seed", number("a whole number")).map(Declaration::FormatSeed),
@@ -65,11 +60,7 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
             keyword("pedantic").value(Declaration::Pedantic),
         )),
         after("release", release).map(Declaration::Release),
-        after(
-            "set",
-            (opt(node_number), property_name, verbatim("a value")),
-        )
-        .map(|(node, key, value)| Declaration::Set { node, key, value }),
+        after("set", assignment).map(|(node, key, value)| Declaration::Set { node, key, value }),
         after("unset", (opt(node_number), text("a property name")))
             .map(|(node, key)| Declaration::Unset { node, key }),
         after("with", text("a known bug").map(canonical_case)).map(Declaration::With),
@@ -83,19 +74,13 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
 
 /// The names of `accept` may be separated by commas, as those of `--accept` are.
 fn split_at_commas(words: Vec<Spanned<String>>) -> Vec<Spanned<String>> {
-    let names = words.into_iter().flat_map(|word| {
-        let names = word
-            .value
-            .split(',')
-            .filter(|name| !name.is_empty() || word.value.is_empty());
-        names
-            .map(|name| Spanned {
-                value: name.to_owned(),
-                ..word.clone()
-            })
-            .collect::<Vec<_>>()
-    });
-    names.collect()
+    let mut names = Vec::new();
+    for Spanned { value, span } in words {
+        let parts = value.split(',');
+        let parts = parts.filter(|name| !name.is_empty() || value.is_empty());
+        names.extend(parts.map(|name| Spanned::new(name.to_owned(), span.clone())));
+    }
+    names
 }
 
 /// The words for several nodes that a user may put before the key of `set`.
@@ -106,22 +91,17 @@ fn property_name(input: &mut Input<'_>) -> ParseResult<Spanned<String>> {
     let has_extra_word = input.len() > 2;
     let name = text("a property name").parse_next(input)?;
     if has_extra_word && NODE_GROUPS.contains(&name.value.as_str()) {
-        let message = format!(
-            "`set` takes one node number or none, and not `{}`",
-            name.value
-        );
-        let problem = Problem::new(name.span, message);
-        return abort(
-            input,
-            problem.with_suggestion("leave it out to set the property on every node"),
-        );
+        let message = format!("`set` takes one node number or none, and not `{name}`");
+        let hint = "leave it out to set the property on every node";
+        return refuse(input, name.span, message, hint);
     }
     Ok(name)
 }
 
 /// Parses `quorum static` or `quorum dynamic`. The word `quorum` alone is a different command, which prints the quorum.
 pub(super) fn quorum(input: &mut Input<'_>) -> ParseResult<QuorumKind> {
-    preceded(keyword("quorum"), one_of("a kind of quorum", &QUORUM_KINDS)).parse_next(input)
+    let kind = one_of("a kind of quorum", &QuorumKind::ALL, QuorumKind::name);
+    preceded(keyword("quorum"), kind).parse_next(input)
 }
 
 /// Parses the initial time, `clock 2026-12-17`, into ms since 1970. `clock 2 forward 3s` is a different command.
@@ -134,37 +114,27 @@ impl fmt::Display for Declaration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Declaration::Title(title) => write!(f, "title {}", quoted(title)),
-            Declaration::Shows(words) => {
-                f.write_str("shows")?;
-                words
-                    .iter()
-                    .try_for_each(|word| write!(f, " {}", word_or_quoted(word)))
-            }
+            Declaration::Shows(words) => write_words(f, "shows", words),
             Declaration::FormatSeed(seed) => write!(f, "format-seed {seed}"),
             Declaration::Seed(seed) => write!(f, "seed {seed}"),
-            Declaration::Controllers(nodes) => write_ids(f, "controllers", nodes),
-            Declaration::Observers(nodes) => write_ids(f, "observers", nodes),
-            Declaration::Brokers(nodes) => write_ids(f, "brokers", nodes),
+            Declaration::Controllers(nodes) => write_words(f, "controllers", nodes),
+            Declaration::Observers(nodes) => write_words(f, "observers", nodes),
+            Declaration::Brokers(nodes) => write_words(f, "brokers", nodes),
             Declaration::Release(release) => write!(f, "release {release}"),
             Declaration::Quorum(kind) => write!(f, "quorum {}", kind.name()),
             Declaration::Set { node, key, value } => {
-                write_ids(f, "set", node.as_slice())?;
+                write_words(f, "set", node.as_slice())?;
                 let (key, value) = (word_or_quoted(&key.value), word_or_quoted(value));
                 write!(f, " {key} {value}")
             }
             Declaration::Unset { node, key } => {
-                write_ids(f, "unset", node.as_slice())?;
+                write_words(f, "unset", node.as_slice())?;
                 write!(f, " {}", word_or_quoted(&key.value))
             }
             Declaration::Clock(ms) => write!(f, "clock {}", moment::format(*ms)),
             Declaration::With(bug) => write!(f, "with {}", word_or_quoted(&bug.value)),
             Declaration::Without(bug) => write!(f, "without {}", word_or_quoted(&bug.value)),
-            Declaration::Accept(names) => {
-                f.write_str("accept")?;
-                names
-                    .iter()
-                    .try_for_each(|name| write!(f, " {}", word_or_quoted(&name.value)))
-            }
+            Declaration::Accept(names) => write_words(f, "accept", names),
             // A syntax tree is always in the current language.
             Declaration::Version(_) => write!(f, "version {}", crate::VERSION),
             Declaration::ConnectionErrors => f.write_str("connection errors"),
@@ -172,13 +142,11 @@ impl fmt::Display for Declaration {
             Declaration::StartTime(min, max) if min == max => {
                 write!(f, "start-time {}", duration::print(*min))
             }
-            Declaration::StartTime(min, max) => write!(
-                f,
-                "start-time {}..{}",
-                duration::print(*min),
-                duration::print(*max)
-            ),
-            Declaration::Zone(name, nodes) => write_ids(f, &format!("zone {name}"), nodes),
+            Declaration::StartTime(min, max) => {
+                let [min, max] = [*min, *max].map(duration::print);
+                write!(f, "start-time {min}..{max}")
+            }
+            Declaration::Zone(name, nodes) => write_words(f, &format!("zone {name}"), nodes),
             Declaration::Latency(None, time) => write!(f, "latency {}", duration::print(*time)),
             Declaration::Latency(Some([a, b]), time) => {
                 write!(f, "latency {a} {b} {}", duration::print(*time))
@@ -193,7 +161,10 @@ impl fmt::Display for Declaration {
     }
 }
 
-fn write_ids(f: &mut fmt::Formatter<'_>, verb: &str, nodes: &[Spanned<NodeId>]) -> fmt::Result {
+/// Writes a verb and its arguments, with quotes where they are needed.
+fn write_words(f: &mut fmt::Formatter<'_>, verb: &str, words: &[impl ToString]) -> fmt::Result {
     f.write_str(verb)?;
-    nodes.iter().try_for_each(|node| write!(f, " {node}"))
+    words
+        .iter()
+        .try_for_each(|word| write!(f, " {}", word_or_quoted(&word.to_string())))
 }

@@ -3,54 +3,36 @@
 use std::fmt;
 
 use releases::Release;
-use winnow::combinator::{alt, opt, preceded};
+use winnow::combinator::{alt, empty, opt, preceded, terminated};
 use winnow::prelude::*;
 use winnow::stream::Stream;
 
-use super::metadata_text::keyword_for;
-use crate::Problem;
 use crate::action::{
     DiskAction, Format, FormatVoters, QuorumKind, RELEASE_VERSION, ReformatPolicy, TruncateTo,
-    VoterListFlaw,
 };
 use crate::condition_syntax::metadata_version;
 use crate::file_ref::file_ref;
-use crate::grammar::one_of;
 use crate::grammar::{
-    Input, ParseResult, abort, after, after_either, formatted_feature_level, keyword, node_number,
-    number, release, spanned, text,
+    Input, ParseResult, after, after_either, formatted_feature_level, keyword, node_number, number,
+    release, spanned, text,
 };
+use crate::grammar::{flag, refuse, variant};
 use crate::metadata_syntax::word;
 use crate::nodes::nodes;
 use crate::token::{optional, word_or_quoted};
 
 pub(crate) fn disk(input: &mut Input<'_>) -> ParseResult<DiskAction> {
-    alt((whole_disks, files)).parse_next(input)
-}
-
-fn whole_disks(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     alt((
         after("format", format).map(DiskAction::Format),
         after("load", load),
         after("wipe", nodes).map(DiskAction::Wipe),
         after("swap", (node_number, node_number)).map(|(a, b)| DiskAction::Swap(a, b)),
-        after(
-            "back-up",
-            (
-                node_number,
-                after("as", text("a name")),
-                opt(keyword("synced-only")),
-            ),
-        )
-        .map(|(node, name, flag)| DiskAction::BackUp {
-            node,
-            name,
-            is_synced_only: flag.is_some(),
-        }),
+        after("back-up", back_up),
         after("restore", (text("a name"), after("to", node_number)))
             .map(|(name, node)| DiskAction::Restore { name, node }),
         after("clone", (node_number, after("to", node_number)))
             .map(|(from, to)| DiskAction::Clone { from, to }),
+        files,
     ))
     .parse_next(input)
 }
@@ -59,6 +41,14 @@ fn load(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     let (node, path) = (node_number, after("from", text("a path"))).parse_next(input)?;
     let into = opt(after("into", word("a directory"))).parse_next(input)?;
     Ok(DiskAction::Load { node, path, into })
+}
+
+fn back_up(input: &mut Input<'_>) -> ParseResult<DiskAction> {
+    Ok(DiskAction::BackUp {
+        node: node_number(input)?,
+        name: after("as", text("a name")).parse_next(input)?,
+        is_synced_only: flag("synced-only")(input)?,
+    })
 }
 
 /// Parses the commands on single files. `copy` saves a file under a name, and `put` writes a saved file to a node.
@@ -79,19 +69,13 @@ fn files(input: &mut Input<'_>) -> ParseResult<DiskAction> {
 }
 
 fn truncation_point(input: &mut Input<'_>) -> ParseResult<TruncateTo> {
-    let batches = (
-        number("a number"),
-        keyword("batches"),
-        opt(preceded(
-            keyword("and"),
-            (number("a number"), keyword("records")),
-        )),
-    );
+    let count = |unit| terminated(number("a number"), keyword(unit));
+    let records = opt(preceded(keyword("and"), count("records")));
     alt((
         (keyword("control"), keyword("batches")).value(TruncateTo::ControlBatches),
-        (number("a number"), keyword("bytes")).map(|(bytes, _)| TruncateTo::Bytes(bytes)),
-        batches.map(|(batches, _, records)| match records {
-            Some((records, _)) => TruncateTo::Records { batches, records },
+        terminated(number("a number"), keyword("bytes")).map(TruncateTo::Bytes),
+        (count("batches"), records).map(|(batches, records)| match records {
+            Some(records) => TruncateTo::Records { batches, records },
             None => TruncateTo::Batches(batches),
         }),
     ))
@@ -117,12 +101,11 @@ fn initial_controllers(input: &mut Input<'_>) -> ParseResult<FormatVoters> {
     if names_release {
         return Ok(FormatVoters::InitialControllers);
     }
-    let flaw = one_of("a mistake such as no-port", VoterListFlaw::NAMES);
-    let flaw = opt(after("with", flaw)).parse_next(input)?;
-    Ok(flaw.map_or(
-        FormatVoters::InitialControllers,
-        FormatVoters::FlawedControllers,
+    alt((
+        after("with", variant("a mistake such as no-port")).map(FormatVoters::FlawedControllers),
+        empty.value(FormatVoters::InitialControllers),
     ))
+    .parse_next(input)
 }
 
 fn format_option(input: &mut Input<'_>) -> ParseResult<FormatOption> {
@@ -157,10 +140,8 @@ fn format(input: &mut Input<'_>) -> ParseResult<Format> {
     fn set<T>(field: &mut Option<T>, value: T, name: &'static str) -> Option<&'static str> {
         field.replace(value).map(|_| name)
     }
-    let mut format = Format {
-        nodes: nodes(input)?,
-        ..Format::new([], None, None)
-    };
+    let mut format = Format::new([], None, None);
+    format.nodes = nodes(input)?;
     while let Some(option) = opt(spanned(format_option)).parse_next(input)? {
         let repeated = match option.value {
             FormatOption::Release(release) => set(&mut format.release, release, "release"),
@@ -171,11 +152,10 @@ fn format(input: &mut Input<'_>) -> ParseResult<Format> {
             FormatOption::MetadataVersion(version) => {
                 set(&mut format.metadata_version, version, "metadata.version")
             }
-            FormatOption::Formatted(policy) => set(
-                &mut format.formatted,
-                policy,
-                "treatment of a formatted directory",
-            ),
+            FormatOption::Formatted(policy) => {
+                let name = "treatment of a formatted directory";
+                set(&mut format.formatted, policy, name)
+            }
             FormatOption::Feature(feature) => {
                 format.features.push(feature);
                 None
@@ -188,8 +168,8 @@ fn format(input: &mut Input<'_>) -> ParseResult<Format> {
         if let Some(name) = repeated {
             let last = input.previous_tokens().next();
             let span = last.map_or(option.span, |token| token.span.clone());
-            let problem = Problem::new(span, format!("the {name} is given twice"));
-            return abort(input, problem.with_suggestion("keep one of them"));
+            let message = format!("the {name} is given twice");
+            return refuse(input, span, message, "keep one of them");
         }
     }
     Ok(format)
@@ -238,32 +218,11 @@ impl fmt::Display for DiskAction {
     }
 }
 
-impl fmt::Display for TruncateTo {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            TruncateTo::Bytes(bytes) => write!(f, "{bytes} bytes"),
-            TruncateTo::Batches(batches) => write!(f, "{batches} batches"),
-            TruncateTo::ControlBatches => f.write_str("control batches"),
-            TruncateTo::Records { batches, records } => {
-                write!(f, "{batches} batches and {records} records")
-            }
-        }
-    }
-}
-
 impl fmt::Display for Format {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "format {}{}", self.nodes, optional("with", self.release))?;
-        match self.voters {
-            Some(FormatVoters::Standalone) => f.write_str(" standalone")?,
-            Some(FormatVoters::InitialControllers) => f.write_str(" initial-controllers")?,
-            Some(FormatVoters::NoInitialControllers) => f.write_str(" no-initial-controllers")?,
-            Some(FormatVoters::FlawedControllers(flaw)) => write!(
-                f,
-                " initial-controllers with {}",
-                keyword_for(VoterListFlaw::NAMES, &flaw)
-            )?,
-            None => {}
+        if let Some(voters) = self.voters {
+            write!(f, " {voters}")?;
         }
         if let Some(id) = &self.cluster_id {
             write!(f, " cluster-id {}", word_or_quoted(id))?;
@@ -277,10 +236,7 @@ impl fmt::Display for Format {
         for user in &self.scram {
             write!(f, " scram {}", word_or_quoted(user))?;
         }
-        match self.formatted {
-            Some(ReformatPolicy::Again) => f.write_str(" again"),
-            Some(ReformatPolicy::IgnoreFormatted) => f.write_str(" ignore-formatted"),
-            None => Ok(()),
-        }
+        self.formatted
+            .map_or(Ok(()), |policy| write!(f, " {policy}"))
     }
 }

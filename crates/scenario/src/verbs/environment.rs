@@ -8,9 +8,9 @@ use winnow::prelude::*;
 use winnow::stream::Stream;
 
 use crate::action::{Declaration, EnvironmentKind};
-use crate::grammar::{Input, ParseResult, abort, after, time, word_of_kind};
+use crate::grammar::{Input, ParseResult, abort, after, numeric_word, refuse, time};
 use crate::nodes::{node_numbers, zone_name};
-use crate::{Problem, duration};
+use crate::{Problem, Spanned, duration};
 
 /// Every timeout of the quorum is far shorter, so a longer time is a mistake in the unit.
 pub(crate) const MAX_TIME: Time = Time::from_secs(60);
@@ -20,13 +20,10 @@ const MAX_START_TIME: Time = Time::from_secs(3_600);
 
 pub(super) fn declaration(input: &mut Input<'_>) -> ParseResult<Declaration> {
     let start_time = |input: &mut Input<'_>| range_up_to(input, MAX_START_TIME);
+    let kind = alt((after("lan", lan), after("ideal", ideal)));
     let zones = opt((zone_name, cut_err(zone_name)).map(<[_; 2]>::from));
     alt((
-        after(
-            "environment",
-            alt((after("lan", lan), after("ideal", ideal))),
-        )
-        .map(Declaration::Environment),
+        after("environment", kind).map(Declaration::Environment),
         after("start-time", start_time).map(|(min, max)| Declaration::StartTime(min, max)),
         after("zone", (zone_name, node_numbers)).map(|(name, ids)| Declaration::Zone(name, ids)),
         after("latency", (zones, time)).map(|(zones, time)| Declaration::Latency(zones, time)),
@@ -43,10 +40,7 @@ fn ideal(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
     let name = option.kind.as_written();
     let message = format!("`environment ideal` has fixed times, so it takes no `{name}`");
     let hint = format!("write `environment lan {name} …`, or remove `{name}` and its times");
-    abort(
-        input,
-        Problem::new(option.span.clone(), message).with_suggestion(hint),
-    )
+    refuse(input, option.span.clone(), message, &hint)
 }
 
 fn lan(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
@@ -64,25 +58,16 @@ fn range(input: &mut Input<'_>) -> ParseResult<(Time, Time)> {
 
 /// Parses `1ms..5ms`, or `2ms` for a fixed time.
 fn range_up_to(input: &mut Input<'_>, limit: Time) -> ParseResult<(Time, Time)> {
-    let word = word_of_kind(input, "times such as 1ms..5ms", |word| {
-        word.starts_with(|c: char| c.is_ascii_digit())
-            .then_some(word)
-    })?;
-    parse_range(word.value, limit).or_else(|mut problem| {
-        problem.span = word.span.clone();
-        abort(input, problem)
-    })
+    let Spanned { value, span } = numeric_word(input, "times such as 1ms..5ms")?;
+    parse_range(value, limit).or_else(|problem| abort(input, Problem { span, ..problem }))
 }
 
 fn parse_range(word: &str, limit: Time) -> Result<(Time, Time), Problem> {
-    let reject =
-        |message: String, hint: String| Err(Problem::new(0..0, message).with_suggestion(hint));
+    let reject = |message, hint: &str| Err(Problem::new(0..0, message).with_suggestion(hint));
     let (first, last) = word.split_once("..").unwrap_or((word, word));
     if last.is_empty() {
-        return reject(
-            format!("`{word}` has no end"),
-            "write both times, as in 1ms..5ms".to_owned(),
-        );
+        let hint = "write both times, as in 1ms..5ms";
+        return reject(format!("`{word}` has no end"), hint);
     }
     let time = |text| {
         let hint = "give each time its unit, as in 2ms or 500us..5ms";
@@ -90,15 +75,13 @@ fn parse_range(word: &str, limit: Time) -> Result<(Time, Time), Problem> {
     };
     let (min, max) = (time(first)?, time(last)?);
     if min > max {
-        return reject(
-            format!("`{word}` ends before it begins"),
-            format!("write `{last}..{first}`"),
-        );
+        let hint = format!("write `{last}..{first}`");
+        return reject(format!("`{word}` ends before it begins"), &hint);
     }
     if max > limit {
         return reject(
             format!("`{last}` is too long for every message, sync or start"),
-            format!("the longest time is {}", duration::print(limit)),
+            &format!("the longest time is {}", duration::print(limit)),
         );
     }
     Ok((min, max))
@@ -112,12 +95,8 @@ impl fmt::Display for EnvironmentKind {
         f.write_str("lan")?;
         for (name, range) in [("link", link), ("sync", sync)] {
             if let Some((min, max)) = *range {
-                write!(
-                    f,
-                    " {name} {}..{}",
-                    duration::print(min),
-                    duration::print(max)
-                )?;
+                let [min, max] = [min, max].map(duration::print);
+                write!(f, " {name} {min}..{max}")?;
             }
         }
         Ok(())

@@ -42,15 +42,6 @@ fn disk_state(input: &mut Input<'_>) -> ParseResult<DiskState> {
     .parse_next(input)
 }
 
-impl fmt::Display for MachineAction {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            MachineAction::Clock(nodes, change) => write!(f, "clock {nodes} {change}"),
-            MachineAction::Disk(nodes, state) => write!(f, "disk {nodes} {state}"),
-        }
-    }
-}
-
 impl fmt::Display for ClockChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (word, time) = match self {

@@ -5,38 +5,21 @@ use protocol::controller::{
     ReplicationFactorChange, RequestedBrokerState,
 };
 use records::{Float64, NodeId};
-use winnow::combinator::{alt, cut_err, opt, repeat};
+use winnow::combinator::{alt, cut_err, empty, opt, repeat};
 use winnow::prelude::*;
 
 use super::request_flaws::with_flaw;
-use crate::action::{ClientAction, Incarnation, MetadataRequest, RegistrationFlaw, WrongEpoch};
+use crate::Spanned;
+use crate::action::{ClientAction, Incarnation, MetadataRequest};
 use crate::grammar::{
-    Input, ParseResult, abort, after, keyword, number, one_of, ordinal, spanned, text, word_of_kind,
+    Input, ParseResult, after, flag, from_table, keyword, number, ordinal, refuse, spanned, text,
+    variant, word_of_kind,
 };
 use crate::metadata_syntax::{
-    ANY, PATTERNS, acl, broker, config_resource, flag, mechanism, operation, partition, permission,
+    ANY, PATTERNS, acl, broker, config_resource, mechanism, operation, partition, permission,
     resource_type, word,
 };
-use crate::{Problem, Spanned};
 
-pub(super) const WRONG_EPOCHS: &[(&str, WrongEpoch)] = &[
-    ("old-leader-epoch", WrongEpoch::OldLeader),
-    ("new-leader-epoch", WrongEpoch::NewLeader),
-    ("old-partition-epoch", WrongEpoch::OldPartition),
-    ("new-partition-epoch", WrongEpoch::NewPartition),
-    ("old-broker-epoch", WrongEpoch::OldBroker),
-    ("old-replica-epoch", WrongEpoch::OldReplica),
-];
-pub(super) const REGISTRATION_FLAWS: &[(&str, RegistrationFlaw)] = &[
-    ("reserved-directory", RegistrationFlaw::ReservedDirectory),
-    ("repeated-directory", RegistrationFlaw::RepeatedDirectory),
-    ("foreign-directory", RegistrationFlaw::ForeignDirectory),
-    ("old-metadata-version", RegistrationFlaw::OldMetadataVersion),
-    ("missing-features", RegistrationFlaw::MissingFeatures),
-    ("unknown-feature", RegistrationFlaw::UnknownFeature),
-    ("other-cluster-id", RegistrationFlaw::OtherClusterId),
-    ("zk-migration", RegistrationFlaw::ZkMigration),
-];
 const DEFAULT_SCRAM_ITERATIONS: i32 = 4096;
 const MAX_DIRECTORIES: u32 = 1000;
 
@@ -44,7 +27,8 @@ pub(super) fn request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     alt((
         after("create-topic", new_topic),
         after("broker-heartbeat", heartbeat),
-        alt((topic_request, acl_request, user_request, broker_request)).map(ClientAction::Metadata),
+        alt((topic_request, acl_request, broker_request)).map(ClientAction::Metadata),
+        alt((quota_request, credential_request)).map(ClientAction::Metadata),
     ))
     .parse_next(input)
 }
@@ -118,36 +102,39 @@ fn heartbeat(input: &mut Input<'_>) -> ParseResult<ClientAction> {
 }
 
 fn topic_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
-    let factor_change = opt(keyword("same-factor")).map(|same| {
-        same.map_or(ReplicationFactorChange::Allowed, |_| {
-            ReplicationFactorChange::Refused
-        })
-    });
-    let target = alt((
-        after("to", (brokers, factor_change)).map(Some),
-        keyword("cancel").value(None),
-    ));
     alt((
         after("create-partitions", create_partitions),
         after("alter-config", alter_config),
         after("replace-config", replace_config),
         after("elect-all-leaders", election_kind).map(MetadataRequest::ElectAllLeaders),
-        after("reassign", (partition, target)).map(|((topic, partition), target)| {
-            MetadataRequest::Reassign {
-                topic,
-                partition,
-                target,
-            }
-        }),
-        after("elect-leader", (partition, election_kind)).map(|((topic, partition), kind)| {
-            MetadataRequest::ElectLeader {
-                topic,
-                partition,
-                kind,
-            }
-        }),
+        after("reassign", reassignment),
+        after("elect-leader", election),
     ))
     .parse_next(input)
+}
+
+fn reassignment(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
+    let factor_change = alt((
+        keyword("same-factor").value(ReplicationFactorChange::Refused),
+        empty.value(ReplicationFactorChange::Allowed),
+    ));
+    let replicas = after("to", (brokers, factor_change)).map(Some);
+    let (topic, partition) = partition(input)?;
+    let target = alt((replicas, keyword("cancel").value(None))).parse_next(input)?;
+    Ok(MetadataRequest::Reassign {
+        topic,
+        partition,
+        target,
+    })
+}
+
+fn election(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
+    let ((topic, partition), kind) = (partition, election_kind).parse_next(input)?;
+    Ok(MetadataRequest::ElectLeader {
+        topic,
+        partition,
+        kind,
+    })
 }
 
 fn election_kind(input: &mut Input<'_>) -> ParseResult<ElectionKind> {
@@ -204,7 +191,7 @@ fn acl_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
         opt(after("operation", operation)),
         opt(after("resource", resource_type)),
         opt(after("name", word("a name"))),
-        opt(one_of("`literal`, `prefixed` or `match`", PATTERNS)),
+        opt(from_table("`literal`, `prefixed` or `match`", PATTERNS)),
         opt(after("host", word("a host"))),
     );
     alt((
@@ -223,42 +210,40 @@ fn acl_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     .parse_next(input)
 }
 
-fn user_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
+fn quota_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let value = |input: &mut Input<'_>| {
-        let value = word_of_kind(input, "a number", |word| {
-            word.parse().ok().filter(|value: &f64| value.is_finite())
-        })?;
-        Ok(Some(Float64::from(value.value)))
+        let finite = |word: &str| word.parse().ok().filter(|value: &f64| value.is_finite());
+        Ok(Float64::from(
+            word_of_kind(input, "a number", finite)?.value,
+        ))
     };
+    let (key, value) = alt((
+        after("set-quota", (word("a quota"), value.map(Some))),
+        after("delete-quota", word("a quota")).map(|key| (key, None)),
+    ))
+    .parse_next(input)?;
+    Ok(MetadataRequest::AlterQuota {
+        key,
+        value,
+        entity: cut_err(quota_entity).parse_next(input)?,
+        execution: execution(input)?,
+    })
+}
+
+fn credential_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let user = || (word("a user"), mechanism);
     let iterations = opt(after("iterations", number("a number of iterations")))
         .map(|count| count.or(Some(DEFAULT_SCRAM_ITERATIONS)));
-    let quota = alt((
-        after("set-quota", (word("a quota"), value)),
-        after("delete-quota", word("a quota")).map(|key| (key, None)),
-    ));
-    let credential = alt((
+    let ((user, mechanism), iterations) = alt((
         after("set-credential", (user(), iterations)),
         after("delete-credential", user()).map(|user| (user, None)),
-    ));
-    alt((
-        (quota, cut_err(quota_entity), execution).map(|((key, value), entity, execution)| {
-            MetadataRequest::AlterQuota {
-                key,
-                value,
-                entity,
-                execution,
-            }
-        }),
-        credential.map(
-            |((user, mechanism), iterations)| MetadataRequest::AlterCredential {
-                user,
-                mechanism,
-                iterations,
-            },
-        ),
     ))
-    .parse_next(input)
+    .parse_next(input)?;
+    Ok(MetadataRequest::AlterCredential {
+        user,
+        mechanism,
+        iterations,
+    })
 }
 
 fn quota_entity(input: &mut Input<'_>) -> ParseResult<QuotaEntity> {
@@ -280,8 +265,8 @@ fn quota_entity(input: &mut Input<'_>) -> ParseResult<QuotaEntity> {
     for Spanned { value, span } in parts {
         let (kind, name) = value;
         if entity.insert(kind.to_owned(), name).is_some() {
-            let problem = Problem::new(span, format!("the quota is for a second `{kind}`"));
-            return abort(input, problem.with_suggestion("write one command for each"));
+            let message = format!("the quota is for a second `{kind}`");
+            return refuse(input, span, message, "write one command for each");
         }
     }
     Ok(entity)
@@ -293,16 +278,13 @@ fn dir_count(input: &mut Input<'_>) -> ParseResult<u32> {
     if value <= MAX_DIRECTORIES {
         return Ok(value);
     }
-    let problem = Problem::new(span, format!("`{value}` is too large"));
-    abort(
-        input,
-        problem.with_suggestion(format!("the largest number here is {MAX_DIRECTORIES}")),
-    )
+    let hint = format!("the largest number here is {MAX_DIRECTORIES}");
+    refuse(input, span, format!("`{value}` is too large"), &hint)
 }
 
 fn alter_partition(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let (topic, partition) = partition(input)?;
-    let wrong_epoch = one_of("an epoch such as old-leader-epoch", WRONG_EPOCHS);
+    let wrong_epoch = variant("an epoch such as old-leader-epoch");
     Ok(MetadataRequest::AlterPartition {
         topic,
         partition,
@@ -325,7 +307,7 @@ fn assign_directory(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
 
 fn registration(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let broker = broker(input)?;
-    let flaw = one_of("a flaw such as foreign-directory", REGISTRATION_FLAWS);
+    let flaw = variant("a flaw such as foreign-directory");
     if let Some(flaw) = opt(after("with", flaw)).parse_next(input)? {
         return Ok(MetadataRequest::RegisterFlawedBroker { broker, flaw });
     }

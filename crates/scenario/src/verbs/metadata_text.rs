@@ -1,15 +1,15 @@
 //! Prints a [`MetadataRequest`] (a change of cluster metadata) or an [`Entity`] (such as a topic or an ACL) in scenario syntax.
 
 use std::fmt::{self, Display};
+use std::iter;
 
+use itertools::Itertools;
 use protocol::controller::{
     AclBinding, AclFilter, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution,
     QuotaEntity, ReplicationFactorChange, RequestedBrokerState, ResourceKind,
 };
 use records::NodeId;
 
-use super::metadata::{REGISTRATION_FLAWS, WRONG_EPOCHS};
-use super::request_flaws::REQUEST_FLAWS;
 use crate::action::{Incarnation, MetadataRequest};
 use crate::condition::Entity;
 use crate::metadata_syntax::{
@@ -18,50 +18,71 @@ use crate::metadata_syntax::{
 use crate::token::word_or_quoted;
 
 /// Collects the tokens of a printed command. `word` appends its argument verbatim, and `text` quotes it if necessary.
-#[derive(Default)]
-struct LineBuilder(Vec<String>);
+pub(super) struct LineBuilder(Vec<String>);
 
-pub(super) fn keyword_for<T: PartialEq>(list: &[(&'static str, T)], value: &T) -> &'static str {
+fn keyword_for<T: PartialEq>(list: &[(&'static str, T)], value: &T) -> &'static str {
     list.iter()
         .find(|(_, known)| known == value)
         .map_or("unknown", |(name, _)| name)
 }
 
+fn line(start: impl Display) -> LineBuilder {
+    LineBuilder(vec![start.to_string()])
+}
+
+/// A line that begins with a verb and a name.
+pub(super) fn named(verb: &str, name: &str) -> LineBuilder {
+    line(verb).text(name)
+}
+
 impl LineBuilder {
-    fn word(&mut self, word: impl Display) -> &mut Self {
+    fn word(mut self, word: impl Display) -> Self {
         self.0.push(format!("{word}"));
         self
     }
 
-    fn text(&mut self, text: &str) -> &mut Self {
+    pub(super) fn text(self, text: &str) -> Self {
         self.word(word_or_quoted(text))
     }
 
-    fn flag(&mut self, name: &str, is_set: bool) -> &mut Self {
-        self.0.extend(is_set.then(|| name.to_owned()));
-        self
+    pub(super) fn flag(self, name: &str, is_set: bool) -> Self {
+        if is_set { self.word(name) } else { self }
     }
 
-    fn option(&mut self, name: &str, value: Option<impl Display>) -> &mut Self {
+    fn option(mut self, name: &str, value: Option<impl Display>) -> Self {
         self.0.extend(value.map(|value| format!("{name} {value}")));
         self
     }
 
-    fn list(&mut self, name: &str, items: &[impl Display]) -> &mut Self {
-        items.iter().fold(self.word(name), LineBuilder::word)
+    fn list(self, name: &str, items: &[impl Display]) -> Self {
+        self.word(name).words(items)
     }
 
-    fn assignments(&mut self, assignments: &[Vec<NodeId>]) -> &mut Self {
+    fn words(self, words: impl IntoIterator<Item: Display>) -> Self {
+        words.into_iter().fold(self, LineBuilder::word)
+    }
+
+    fn assignments(self, assignments: &[Vec<NodeId>]) -> Self {
         assignments
             .iter()
             .fold(self, |line, replicas| line.list("on", replicas))
     }
 
-    fn execution(&mut self, execution: Execution) -> &mut Self {
+    fn configs(self, verb: &str, configs: &[(String, String)]) -> Self {
+        configs.iter().fold(self, |line, (key, value)| {
+            line.word(verb).text(key).text(value)
+        })
+    }
+
+    pub(super) fn execution(self, execution: Execution) -> Self {
         self.flag("dry-run", execution == Execution::ValidateOnly)
     }
 
-    fn resource(&mut self, resource: &ConfigResource) -> &mut Self {
+    fn election(self, kind: ElectionKind) -> Self {
+        self.flag("unclean", kind == ElectionKind::Unclean)
+    }
+
+    fn resource(self, resource: &ConfigResource) -> Self {
         match resource.kind {
             ResourceKind::Topic => self.word("topic").text(&resource.name),
             _ if resource.name.is_empty() => self.word("cluster"),
@@ -69,24 +90,21 @@ impl LineBuilder {
         }
     }
 
-    fn changes(&mut self, resource: &ConfigResource, changes: &[ConfigChange]) -> &mut Self {
-        self.resource(resource);
-        for change in changes {
-            let verb = match change.operation {
-                ConfigOperation::Set => "set",
-                ConfigOperation::Append => "append",
-                ConfigOperation::Subtract => "subtract",
-                _ => "delete",
-            };
-            self.word(verb).text(&change.name);
-            if let Some(value) = &change.value {
-                self.text(value);
-            }
-        }
-        self
+    fn change(self, change: &ConfigChange) -> Self {
+        let verb = match change.operation {
+            ConfigOperation::Set => "set",
+            ConfigOperation::Append => "append",
+            ConfigOperation::Subtract => "subtract",
+            _ => "delete",
+        };
+        let line = self.word(verb).text(&change.name);
+        change
+            .value
+            .iter()
+            .fold(line, |line, value| line.text(value))
     }
 
-    fn acl(&mut self, acl: &AclBinding) -> &mut Self {
+    fn acl(self, acl: &AclBinding) -> Self {
         self.word(keyword_for(PERMISSIONS, &acl.permission_type))
             .text(&acl.principal)
             .word(keyword_for(OPERATIONS, &acl.operation))
@@ -97,24 +115,18 @@ impl LineBuilder {
             .option("host", (acl.host != "*").then(|| word_or_quoted(&acl.host)))
     }
 
-    fn acl_filter(&mut self, filter: &AclFilter) -> &mut Self {
+    fn acl_filter(self, filter: &AclFilter) -> Self {
         let code = |list, code| (code != ANY).then(|| keyword_for(list, &code));
-        self.flag(
-            keyword_for(PERMISSIONS, &filter.permission_type),
-            filter.permission_type != ANY,
-        )
-        .option("principal", filter.principal.as_deref().map(word_or_quoted))
-        .option("operation", code(OPERATIONS, filter.operation))
-        .option("resource", code(RESOURCES, filter.resource_type))
-        .option("name", filter.resource_name.as_deref().map(word_or_quoted))
-        .flag(
-            keyword_for(PATTERNS, &filter.pattern_type),
-            filter.pattern_type != ANY,
-        )
-        .option("host", filter.host.as_deref().map(word_or_quoted))
+        self.words(code(PERMISSIONS, filter.permission_type))
+            .option("principal", filter.principal.as_deref().map(word_or_quoted))
+            .option("operation", code(OPERATIONS, filter.operation))
+            .option("resource", code(RESOURCES, filter.resource_type))
+            .option("name", filter.resource_name.as_deref().map(word_or_quoted))
+            .words(code(PATTERNS, filter.pattern_type))
+            .option("host", filter.host.as_deref().map(word_or_quoted))
     }
 
-    fn quota_entity(&mut self, entity: &QuotaEntity) -> &mut Self {
+    fn quota_entity(self, entity: &QuotaEntity) -> Self {
         entity
             .iter()
             .fold(self.word("for"), |line, (kind, name)| match name {
@@ -122,267 +134,206 @@ impl LineBuilder {
                 None => line.word(format_args!("default-{kind}")),
             })
     }
+}
 
-    fn request(&mut self, request: &MetadataRequest) -> &mut Self {
-        match request {
-            MetadataRequest::CreateTopic {
-                name,
-                partitions,
-                replication_factor,
-                assignments,
-                configs,
-                execution,
-            } => {
-                self.word("create-topic")
-                    .text(name)
-                    .option("partitions", *partitions);
-                self.option("replication-factor", *replication_factor)
-                    .assignments(assignments);
-                for (key, value) in configs {
-                    self.word("config").text(key).text(value);
-                }
-                self.execution(*execution)
-            }
-            MetadataRequest::CreatePartitions {
-                topic,
-                count,
-                assignments,
-                execution,
-            } => self
-                .word("create-partitions")
-                .text(topic)
-                .word(count)
-                .assignments(assignments)
-                .execution(*execution),
-            MetadataRequest::AlterConfig {
-                resource,
-                changes,
-                execution,
-            } => self
-                .word("alter-config")
-                .changes(resource, changes)
-                .execution(*execution),
-            MetadataRequest::DeleteTopicById(name) => {
-                self.word("delete-topic").text(name).word("by-id")
-            }
-            MetadataRequest::ReplaceConfig {
-                resource,
-                configs,
-                execution,
-            } => {
-                self.word("replace-config").resource(resource);
-                for (key, value) in configs {
-                    self.word("set").text(key).text(value);
-                }
-                self.execution(*execution)
-            }
-            MetadataRequest::Flawed(request, flaw) => self
-                .request(request)
-                .word("with")
-                .word(keyword_for(REQUEST_FLAWS, flaw)),
-            MetadataRequest::Compound(request) => {
-                for (index, item) in request.items().iter().enumerate() {
-                    self.flag("and", index > 0).word(item);
-                }
-                self.option("api-version", request.api_version())
-            }
-            _ => self.leader_request(request),
+fn request_line(request: &MetadataRequest) -> LineBuilder {
+    match request {
+        MetadataRequest::CreateTopic {
+            name,
+            partitions,
+            replication_factor,
+            assignments,
+            configs,
+            execution,
+        } => named("create-topic", name)
+            .option("partitions", *partitions)
+            .option("replication-factor", *replication_factor)
+            .assignments(assignments)
+            .configs("config", configs)
+            .execution(*execution),
+        MetadataRequest::CreatePartitions {
+            topic,
+            count,
+            assignments,
+            execution,
+        } => named("create-partitions", topic)
+            .word(count)
+            .assignments(assignments)
+            .execution(*execution),
+        MetadataRequest::AlterConfig {
+            resource,
+            changes,
+            execution,
+        } => changes
+            .iter()
+            .fold(line("alter-config").resource(resource), LineBuilder::change)
+            .execution(*execution),
+        MetadataRequest::DeleteTopicById(name) => named("delete-topic", name).word("by-id"),
+        MetadataRequest::ReplaceConfig {
+            resource,
+            configs,
+            execution,
+        } => line("replace-config")
+            .resource(resource)
+            .configs("set", configs)
+            .execution(*execution),
+        MetadataRequest::Flawed(request, flaw) => line(request).word("with").word(flaw),
+        MetadataRequest::Compound(request) => line(request.items().iter().format(" and "))
+            .option("api-version", request.api_version()),
+        MetadataRequest::CreateAcl(acl) => line("create-acl").acl(acl),
+        MetadataRequest::DeleteAcls(filter) => line("delete-acls").acl_filter(filter),
+        MetadataRequest::AlterQuota {
+            key,
+            value,
+            entity,
+            execution,
+        } => {
+            let start = match value {
+                Some(value) => named("set-quota", key).word(value.get()),
+                None => named("delete-quota", key),
+            };
+            start.quota_entity(entity).execution(*execution)
         }
+        MetadataRequest::AlterCredential {
+            user,
+            mechanism,
+            iterations,
+        } => {
+            let verb = iterations.map_or("delete-credential", |_| "set-credential");
+            let start = named(verb, user).word(keyword_for(MECHANISMS, mechanism));
+            start.option("iterations", *iterations)
+        }
+        _ => replication_line(request),
     }
+}
 
-    fn leader_request(&mut self, request: &MetadataRequest) -> &mut Self {
-        match request {
-            MetadataRequest::Reassign {
-                topic,
-                partition,
-                target,
-            } => {
-                self.word("reassign").text(topic).word(partition);
-                match target {
-                    Some((replicas, factor)) => self
-                        .list("to", replicas)
-                        .flag("same-factor", *factor == ReplicationFactorChange::Refused),
-                    None => self.word("cancel"),
-                }
-            }
-            MetadataRequest::ElectLeader {
-                topic,
-                partition,
-                kind,
-            } => self
-                .word("elect-leader")
-                .text(topic)
-                .word(partition)
-                .flag("unclean", *kind == ElectionKind::Unclean),
-            MetadataRequest::ElectAllLeaders(kind) => self
-                .word("elect-all-leaders")
-                .flag("unclean", *kind == ElectionKind::Unclean),
-            _ => self.security_request(request),
+/// The requests about brokers and their replicas.
+fn replication_line(request: &MetadataRequest) -> LineBuilder {
+    use RequestedBrokerState::{Fence, FenceAndShutDown, ShutDown};
+    match request {
+        MetadataRequest::RegisterBroker {
+            broker,
+            directories,
+            incarnation,
+        } => line("register-broker")
+            .word(broker)
+            .option("directories", (*directories != 1).then_some(directories))
+            .flag("clean", *incarnation == Incarnation::AfterShutdown)
+            .flag("amend", *incarnation == Incarnation::Same),
+        MetadataRequest::RegisterFlawedBroker { broker, flaw } => {
+            line(format_args!("register-broker {broker} with {flaw}"))
         }
+        MetadataRequest::UnregisterBroker(broker) => line("unregister-broker").word(broker),
+        MetadataRequest::AllocateProducerIds(broker) => line("allocate-producer-ids").word(broker),
+        MetadataRequest::Heartbeat {
+            broker,
+            wish,
+            is_behind,
+            is_stale,
+            offline,
+            cordoned,
+        } => line("broker-heartbeat")
+            .word(broker)
+            .flag("fence", matches!(wish, Fence | FenceAndShutDown))
+            .flag("shutdown", matches!(wish, ShutDown | FenceAndShutDown))
+            .flag("behind", *is_behind)
+            .flag("stale", *is_stale)
+            .option("offline", *offline)
+            .flag("cordon", cordoned.is_some())
+            .words(cordoned.iter().flatten()),
+        MetadataRequest::AlterPartition {
+            topic,
+            partition,
+            isr,
+            is_recovering,
+            sender,
+            wrong_epoch,
+        } => named("alter-partition", topic)
+            .word(partition)
+            .list("isr", isr)
+            .flag("recovering", *is_recovering)
+            .option("from", *sender)
+            .option("with", *wrong_epoch),
+        MetadataRequest::AssignDirectory {
+            topic,
+            partition,
+            broker,
+            directory,
+        } => named("assign-directory", topic)
+            .word(format!("{partition} broker {broker} directory {directory}")),
+        MetadataRequest::Reassign {
+            topic,
+            partition,
+            target,
+        } => {
+            let start = named("reassign", topic).word(partition);
+            match target {
+                Some((replicas, factor)) => start
+                    .list("to", replicas)
+                    .flag("same-factor", *factor == ReplicationFactorChange::Refused),
+                None => start.word("cancel"),
+            }
+        }
+        MetadataRequest::ElectLeader {
+            topic,
+            partition,
+            kind,
+        } => named("elect-leader", topic).word(partition).election(*kind),
+        MetadataRequest::ElectAllLeaders(kind) => line("elect-all-leaders").election(*kind),
+        _ => unreachable!("`request_line` prints the other requests"),
     }
+}
 
-    fn security_request(&mut self, request: &MetadataRequest) -> &mut Self {
-        match request {
-            MetadataRequest::CreateAcl(acl) => self.word("create-acl").acl(acl),
-            MetadataRequest::DeleteAcls(filter) => self.word("delete-acls").acl_filter(filter),
-            MetadataRequest::AlterQuota {
-                key,
-                value,
-                entity,
-                execution,
-            } => {
-                match value {
-                    Some(value) => self.word("set-quota").text(key).word(value.get()),
-                    None => self.word("delete-quota").text(key),
-                };
-                self.quota_entity(entity).execution(*execution)
-            }
-            MetadataRequest::AlterCredential {
-                user,
-                mechanism,
-                iterations,
-            } => {
-                self.word(if iterations.is_some() {
-                    "set-credential"
-                } else {
-                    "delete-credential"
-                });
-                self.text(user)
-                    .word(keyword_for(MECHANISMS, mechanism))
-                    .option("iterations", *iterations)
-            }
-            _ => self.broker_request(request),
-        }
-    }
-
-    fn broker_request(&mut self, request: &MetadataRequest) -> &mut Self {
-        match request {
-            MetadataRequest::RegisterBroker {
-                broker,
-                directories,
-                incarnation,
-            } => self
-                .word("register-broker")
-                .word(broker)
-                .option("directories", (*directories != 1).then_some(directories))
-                .flag("clean", *incarnation == Incarnation::AfterShutdown)
-                .flag("amend", *incarnation == Incarnation::Same),
-            MetadataRequest::RegisterFlawedBroker { broker, flaw } => self
-                .word("register-broker")
-                .word(broker)
-                .word("with")
-                .word(keyword_for(REGISTRATION_FLAWS, flaw)),
-            MetadataRequest::UnregisterBroker(broker) => {
-                self.word("unregister-broker").word(broker)
-            }
-            MetadataRequest::Heartbeat {
-                broker,
-                wish: state,
-                is_behind,
-                is_stale,
-                offline,
-                cordoned,
-            } => {
-                use RequestedBrokerState::{Fence, FenceAndShutDown, ShutDown};
-                self.word("broker-heartbeat")
-                    .word(broker)
-                    .flag("fence", matches!(state, Fence | FenceAndShutDown))
-                    .flag("shutdown", matches!(state, ShutDown | FenceAndShutDown))
-                    .flag("behind", *is_behind)
-                    .flag("stale", *is_stale)
-                    .option("offline", *offline);
-                cordoned
-                    .iter()
-                    .fold(self, |line, directories| line.list("cordon", directories))
-            }
-            MetadataRequest::AlterPartition {
-                topic,
-                partition,
-                isr,
-                is_recovering,
-                sender,
-                wrong_epoch,
-            } => {
-                self.word("alter-partition")
-                    .text(topic)
-                    .word(partition)
-                    .list("isr", isr);
-                self.flag("recovering", *is_recovering)
-                    .option("from", *sender);
-                let epoch = wrong_epoch.map(|epoch| keyword_for(WRONG_EPOCHS, &epoch));
-                self.option("with", epoch)
-            }
-            MetadataRequest::AssignDirectory {
-                topic,
-                partition,
-                broker,
-                directory,
-            } => {
-                self.word("assign-directory").text(topic).word(partition);
-                self.word("broker")
-                    .word(broker)
-                    .word("directory")
-                    .word(directory)
-            }
-            MetadataRequest::AllocateProducerIds(broker) => {
-                self.word("allocate-producer-ids").word(broker)
-            }
-            _ => self,
-        }
+impl Display for LineBuilder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0.join(" "))
     }
 }
 
 impl Display for MetadataRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&LineBuilder::default().request(self).0.join(" "))
+        request_line(self).fmt(f)
     }
 }
 
 impl Display for Entity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut line = LineBuilder::default();
-        match self {
-            Entity::Topic { name, partitions } => line
-                .word("topic")
-                .text(name)
-                .option("partitions", *partitions),
+        let line = match self {
+            Entity::Topic { name, partitions } => {
+                named("topic", name).option("partitions", *partitions)
+            }
             Entity::Partition {
                 topic,
                 index,
                 leader,
                 isr,
             } => {
-                line.word("partition").text(topic).word(index);
-                match leader {
-                    Some(NodeId(..0)) => line.word("leader none"),
-                    _ => line.option("leader", *leader),
+                let start = named("partition", topic).word(index);
+                let start = match leader {
+                    Some(NodeId(..0)) => start.word("leader none"),
+                    _ => start.option("leader", *leader),
                 };
-                isr.iter().fold(&mut line, |line, isr| {
-                    line.list("isr", isr).flag("none", isr.is_empty())
-                })
+                match isr {
+                    Some(isr) => start.list("isr", isr).flag("none", isr.is_empty()),
+                    None => start,
+                }
             }
             Entity::Config {
                 resource,
                 key,
                 value,
-            } => {
-                line.word("config").resource(resource);
-                match value {
-                    Some(value) => line.text(&format!("{key}={value}")),
-                    None => line.text(key),
-                }
-            }
-            Entity::Acl(acl) => line.word("acl").acl(acl),
+            } => line("config")
+                .resource(resource)
+                .text(&iter::once(key).chain(value).join("=")),
+            Entity::Acl(acl) => line("acl").acl(acl),
             Entity::ScramUser {
                 name,
                 mechanism,
                 iterations,
-            } => mechanism
-                .iter()
-                .map(|code| keyword_for(MECHANISMS, code))
-                .fold(line.word("scram-user").text(name), LineBuilder::word)
+            } => named("scram-user", name)
+                .words(mechanism.map(|code| keyword_for(MECHANISMS, &code)))
                 .option("iterations", *iterations),
         };
-        f.write_str(&line.0.join(" "))
+        line.fmt(f)
     }
 }

@@ -3,134 +3,68 @@
 
 use std::fmt;
 
-use winnow::combinator::{alt, cut_err, opt, separated, terminated};
+use itertools::Itertools;
+use winnow::combinator::{alt, cut_err, empty, opt, separated, terminated};
+use winnow::error::EmptyError;
 use winnow::prelude::*;
 
-use crate::action::{LinkEnds, MessageFault, MessageKind, MessageRange, NetworkAction};
-use crate::duration;
+use crate::action::{LinkEnds, MessageFault, MessageRange, NetworkAction, NodeSelector};
 use crate::grammar::{
-    Input, ParseResult, after, after_either, bar, is_digits, keyword, number, one_of, ordinal,
-    time, word_of_kind,
+    Input, ParseResult, after, after_either, bar, flag, is_digits, keyword, number, ordinal, time,
+    variant, word_of_kind,
 };
 use crate::nodes::{node, nodes};
-
-pub const MESSAGE_KINDS: [(&str, MessageKind); 22] = [
-    ("vote-request", MessageKind::VoteRequest),
-    ("vote-response", MessageKind::VoteResponse),
-    (
-        "begin-quorum-epoch-request",
-        MessageKind::BeginQuorumEpochRequest,
-    ),
-    (
-        "begin-quorum-epoch-response",
-        MessageKind::BeginQuorumEpochResponse,
-    ),
-    (
-        "end-quorum-epoch-request",
-        MessageKind::EndQuorumEpochRequest,
-    ),
-    (
-        "end-quorum-epoch-response",
-        MessageKind::EndQuorumEpochResponse,
-    ),
-    ("fetch-request", MessageKind::FetchRequest),
-    ("fetch-response", MessageKind::FetchResponse),
-    ("data-fetch-response", MessageKind::DataFetchResponse),
-    ("fetch-snapshot-request", MessageKind::FetchSnapshotRequest),
-    (
-        "fetch-snapshot-response",
-        MessageKind::FetchSnapshotResponse,
-    ),
-    ("api-versions-request", MessageKind::ApiVersionsRequest),
-    ("api-versions-response", MessageKind::ApiVersionsResponse),
-    ("add-raft-voter-request", MessageKind::AddRaftVoterRequest),
-    ("add-raft-voter-response", MessageKind::AddRaftVoterResponse),
-    (
-        "remove-raft-voter-request",
-        MessageKind::RemoveRaftVoterRequest,
-    ),
-    (
-        "remove-raft-voter-response",
-        MessageKind::RemoveRaftVoterResponse,
-    ),
-    (
-        "update-raft-voter-request",
-        MessageKind::UpdateRaftVoterRequest,
-    ),
-    (
-        "update-raft-voter-response",
-        MessageKind::UpdateRaftVoterResponse,
-    ),
-    (
-        "controller-registration-request",
-        MessageKind::ControllerRegistrationRequest,
-    ),
-    (
-        "controller-registration-response",
-        MessageKind::ControllerRegistrationResponse,
-    ),
-    ("any", MessageKind::Any),
-];
+use crate::token::{optional, optional_time};
+use crate::{Spanned, duration};
 
 pub(crate) fn network(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
-    alt((links, messages)).parse_next(input)
-}
-
-fn links(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
+    use NetworkAction::{Cut, CutOneWay, Mend, MendOneWay};
     alt((
-        after("cut", cut),
+        after("cut", on_link(CutOneWay, Cut)),
         after("break", (node, node)).map(|(a, b)| NetworkAction::Break(a, b)),
         after("isolate", nodes).map(NetworkAction::Isolate),
         after_either(["split", "partition"], separated(2.., nodes, bar)).map(NetworkAction::Split),
-        after_either(["repair", "mend"], repair),
+        after_either(["repair", "mend"], on_link(MendOneWay, Mend)),
         keyword("heal").value(NetworkAction::Heal),
         after("limit", (link, after("to", bytes_per_second)))
             .map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
         after("resolve", resolve),
-        after("loss", loss),
+        alt((after("loss", loss), messages)),
     ))
     .parse_next(input)
 }
 
 fn messages(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
+    let link_delay = (link, after("by", time)).map(|(link, by)| NetworkAction::Delay(link, by));
+    let delayed = after("by", time).map(MessageFault::Delayed);
+    let stranded = after("for", time).map(MessageFault::Stranded);
     alt((
-        after("delay", alt((link_delay, message_rule(delay_argument)))),
-        after("drop", message_rule(|_| Ok(MessageFault::Dropped))),
-        after("strand", message_rule(strand_argument)),
+        after("delay", alt((link_delay, message_rule(delayed)))),
+        after("drop", message_rule(empty.value(MessageFault::Dropped))),
+        after("strand", message_rule(stranded)),
     ))
     .parse_next(input)
 }
 
-fn cut(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
-    (node, opt(keyword("to")), node)
-        .map(|(from, one_way, to)| match one_way {
-            Some(_) => NetworkAction::CutOneWay(LinkEnds { from, to }),
-            None => NetworkAction::Cut(from, to),
-        })
-        .parse_next(input)
-}
-
-fn repair(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
-    (node, opt(keyword("to")), node)
-        .map(|(from, one_way, to)| match one_way {
-            Some(_) => NetworkAction::MendOneWay(LinkEnds { from, to }),
-            None => NetworkAction::Mend(from, to),
-        })
-        .parse_next(input)
+/// Parses `A to B` for one direction, or `A B` for both.
+fn on_link(
+    one_way: fn(LinkEnds) -> NetworkAction,
+    both_ways: fn(Spanned<NodeSelector>, Spanned<NodeSelector>) -> NetworkAction,
+) -> impl Fn(&mut Input<'_>) -> ParseResult<NetworkAction> {
+    move |input| match (node, flag("to"), node).parse_next(input)? {
+        (from, true, to) => Ok(one_way(LinkEnds { from, to })),
+        (a, false, b) => Ok(both_ways(a, b)),
+    }
 }
 
 fn link(input: &mut Input<'_>) -> ParseResult<LinkEnds> {
-    (node, after("to", node))
-        .map(|(from, to)| LinkEnds { from, to })
-        .parse_next(input)
+    let (from, to) = (node, after("to", node)).parse_next(input)?;
+    Ok(LinkEnds { from, to })
 }
 
 fn loss(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
-    let rate = word_of_kind(
-        input,
-        "a share below 100%, such as 2% or 0.5%",
-        parts_per_million,
-    )?;
+    let kind = "a share below 100%, such as 2% or 0.5%";
+    let rate = word_of_kind(input, kind, parts_per_million)?;
     let ends = opt((node, opt(keyword("to")), cut_err(node))).parse_next(input)?;
     Ok(NetworkAction::Loss {
         parts_per_million: rate.value,
@@ -148,36 +82,20 @@ fn parts_per_million(word: &str) -> Option<u32> {
     parts.filter(|parts| is_number && *parts < 1_000_000)
 }
 
-fn link_delay(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
-    (link, after("by", time))
-        .map(|(link, delay)| NetworkAction::Delay(link, delay))
-        .parse_next(input)
-}
-
 fn bytes_per_second(input: &mut Input<'_>) -> ParseResult<u64> {
     let unit = (keyword("bytes"), keyword("per"), keyword("second"));
     terminated(number("a number"), unit).parse_next(input)
 }
 
-fn delay_argument(input: &mut Input<'_>) -> ParseResult<MessageFault> {
-    let delay = after("by", time);
-    delay.map(MessageFault::Delayed).parse_next(input)
-}
-
-fn strand_argument(input: &mut Input<'_>) -> ParseResult<MessageFault> {
-    let delay = after("for", time);
-    delay.map(MessageFault::Stranded).parse_next(input)
-}
-
 /// Parses `delay`, `drop` or `strand` into `Single`, a fault on individual messages. `fault` parses the effect on them.
 fn message_rule<'i>(
-    mut fault: impl FnMut(&mut Input<'i>) -> ParseResult<MessageFault>,
+    mut fault: impl ModalParser<Input<'i>, MessageFault, EmptyError>,
 ) -> impl FnMut(&mut Input<'i>) -> ParseResult<NetworkAction> {
     move |input| {
         Ok(NetworkAction::Single {
-            kind: one_of("a kind of message", &MESSAGE_KINDS).parse_next(input)?,
+            kind: variant("a kind of message").parse_next(input)?,
             link: opt(link).parse_next(input)?,
-            fate: fault(input)?,
+            fate: fault.parse_next(input)?,
             which: message_range(input)?,
         })
     }
@@ -186,19 +104,12 @@ fn message_rule<'i>(
 /// Parses a DNS override: `name` is the node whose host name changes, and `on` the nodes that see the change.
 fn resolve(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     let target = alt((keyword("nothing").value(None), node.map(Some)));
-    (
-        node,
-        after("to", target),
-        opt(after("on", nodes)),
-        opt(keyword("except-itself")),
-    )
-        .map(|(name, to, on, flag)| NetworkAction::Resolve {
-            name,
-            to,
-            on,
-            spares_itself: flag.is_some(),
-        })
-        .parse_next(input)
+    Ok(NetworkAction::Resolve {
+        name: node(input)?,
+        to: after("to", target).parse_next(input)?,
+        on: opt(after("on", nodes)).parse_next(input)?,
+        spares_itself: flag("except-itself")(input)?,
+    })
 }
 
 /// Parses `next N [after K]` (skip `K` messages, then affect `N`) or `number K` (only the `K`th). The default is all messages.
@@ -206,23 +117,8 @@ fn message_range(input: &mut Input<'_>) -> ParseResult<MessageRange> {
     let skipped = opt(after("after", number("a number"))).map(Option::unwrap_or_default);
     let next = after("next", (number("a number"), skipped));
     let single = after("number", ordinal).map(|number| (1, number - 1));
-    let range = opt(alt((next, single))).parse_next(input)?;
-    Ok(
-        range.map_or(MessageRange::All, |(count, after)| MessageRange::Next {
-            count,
-            after,
-        }),
-    )
-}
-
-impl MessageKind {
-    /// The keyword in scenarios.
-    pub fn name(self) -> &'static str {
-        MESSAGE_KINDS
-            .iter()
-            .find(|(_, kind)| *kind == self)
-            .map_or("any", |(name, _)| name)
-    }
+    let range = alt((next, single)).map(|(count, after)| MessageRange::Next { count, after });
+    alt((range, empty.value(MessageRange::All))).parse_next(input)
 }
 
 impl fmt::Display for LinkEnds {
@@ -238,10 +134,7 @@ impl fmt::Display for NetworkAction {
             NetworkAction::CutOneWay(link) => write!(f, "cut {link}"),
             NetworkAction::Break(a, b) => write!(f, "break {a} {b}"),
             NetworkAction::Isolate(nodes) => write!(f, "isolate {nodes}"),
-            NetworkAction::Split(sides) => {
-                let sides: Vec<String> = sides.iter().map(ToString::to_string).collect();
-                write!(f, "split {}", sides.join(" | "))
-            }
+            NetworkAction::Split(sides) => write!(f, "split {}", sides.iter().format(" | ")),
             NetworkAction::Mend(a, b) => write!(f, "mend {a} {b}"),
             NetworkAction::MendOneWay(link) => write!(f, "mend {link}"),
             NetworkAction::Heal => f.write_str("heal"),
@@ -254,29 +147,20 @@ impl fmt::Display for NetworkAction {
                 on,
                 spares_itself,
             } => {
-                write!(f, "resolve {name} to ")?;
-                match to {
-                    Some(to) => to.fmt(f)?,
-                    None => f.write_str("nothing")?,
-                }
+                let to = to.as_ref().map_or("nothing".into(), ToString::to_string);
                 let flag = if *spares_itself { " except-itself" } else { "" };
-                write!(f, "{}{flag}", crate::token::optional("on", on.as_ref()))
+                let on = optional("on", on.as_ref());
+                write!(f, "resolve {name} to {to}{on}{flag}")
             }
             NetworkAction::Loss {
                 parts_per_million,
                 link,
                 is_one_way,
             } => {
-                let rate = format!(
-                    "{}.{:04}",
-                    parts_per_million / 10_000,
-                    parts_per_million % 10_000
-                );
-                write!(
-                    f,
-                    "loss {}%",
-                    rate.trim_end_matches('0').trim_end_matches('.')
-                )?;
+                let (whole, fraction) = (parts_per_million / 10_000, parts_per_million % 10_000);
+                let rate = format!("{whole}.{fraction:04}");
+                let rate = rate.trim_end_matches('0').trim_end_matches('.');
+                write!(f, "loss {rate}%")?;
                 match link {
                     Some(link) if *is_one_way => write!(f, " {link}"),
                     Some(LinkEnds { from, to }) => write!(f, " {from} {to}"),
@@ -287,24 +171,18 @@ impl fmt::Display for NetworkAction {
                 write!(f, "limit {link} to {bytes} bytes per second")
             }
             NetworkAction::Single {
-                fate: fault,
+                fate,
                 kind,
                 link,
-                which: range,
+                which,
             } => {
-                let (verb, delay) = match fault {
-                    MessageFault::Dropped => ("drop", None),
-                    MessageFault::Delayed(delay) => ("delay", Some(("by", delay))),
-                    MessageFault::Stranded(delay) => ("strand", Some(("for", delay))),
+                let (verb, delay) = match *fate {
+                    MessageFault::Dropped => ("drop", String::new()),
+                    MessageFault::Delayed(time) => ("delay", optional_time("by", Some(time))),
+                    MessageFault::Stranded(time) => ("strand", optional_time("for", Some(time))),
                 };
-                write!(f, "{verb} {}", kind.name())?;
-                if let Some(link) = link {
-                    write!(f, " {link}")?;
-                }
-                if let Some((word, delay)) = delay {
-                    write!(f, " {word} {}", duration::print(*delay))?;
-                }
-                range.fmt(f)
+                let link = link.as_ref().map_or_default(|link| format!(" {link}"));
+                write!(f, "{verb} {}{link}{delay}{which}", kind.name())
             }
         }
     }

@@ -7,13 +7,14 @@ use releases::Release;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
-use crate::action::{DiskPoint, PausedThread, PowerLoss, ProcessAction};
+use crate::action::{DiskPoint, PowerLoss, ProcessAction};
 use crate::duration;
 use crate::grammar::{
-    Input, ParseResult, after, after_either, number, one_of, ordinal, release, text, time,
+    Input, ParseResult, after, after_either, from_table, number, ordinal, release, text, time,
+    variant,
 };
 use crate::nodes::nodes;
-use crate::token::{optional, word_or_quoted};
+use crate::token::{optional, optional_time, word_or_quoted};
 
 /// The disk operations at which a fault can be injected.
 pub(crate) const OPERATIONS: [(&str, Operation); 11] = [
@@ -30,16 +31,7 @@ pub(crate) const OPERATIONS: [(&str, Operation); 11] = [
     ("set-read-only", Operation::SetReadOnly),
 ];
 
-const THREADS: [(&str, PausedThread); 2] = [
-    ("controller", PausedThread::Controller),
-    ("loader", PausedThread::Loader),
-];
-
 pub(crate) fn process(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
-    alt((lifecycle, faults)).parse_next(input)
-}
-
-fn lifecycle(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
     alt((
         after("start", (nodes, on_release))
             .map(|(nodes, release)| ProcessAction::Start(nodes, release)),
@@ -53,20 +45,19 @@ fn lifecycle(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
         ),
         after("pause", pause),
         after("resume", nodes).map(ProcessAction::Resume),
+        faults,
     ))
     .parse_next(input)
 }
 
 fn pause(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
     let nodes = nodes(input)?;
-    Ok(
-        match opt(one_of("`controller` or `loader`", &THREADS)).parse_next(input)? {
-            Some(thread) => {
-                ProcessAction::PauseThread(nodes, thread, after("for", time).parse_next(input)?)
-            }
-            None => ProcessAction::Pause(nodes, opt(after("for", time)).parse_next(input)?),
-        },
-    )
+    let thread = opt(variant("`controller` or `loader`")).parse_next(input)?;
+    let mut length = after("for", time);
+    Ok(match thread {
+        Some(thread) => ProcessAction::PauseThread(nodes, thread, length.parse_next(input)?),
+        None => ProcessAction::Pause(nodes, opt(length).parse_next(input)?),
+    })
 }
 
 /// Parses disk faults: an I/O error (`fail`), an fsync that persists nothing (`ignore`), a flipped bit in a read (`flip`),
@@ -91,27 +82,22 @@ pub(super) fn on_release(input: &mut Input<'_>) -> ParseResult<Option<Release>> 
 
 /// Parses the options of `lose-unsynced`. With `torn N`, part of the unsynced data survives, chosen with the seed `N`.
 fn power_loss(input: &mut Input<'_>) -> ParseResult<PowerLoss> {
-    let torn = opt(after("torn", number("a whole number")));
-    (opt(after("at", disk_point)), torn)
-        .map(|(at, torn)| PowerLoss { at, torn })
-        .parse_next(input)
+    Ok(PowerLoss {
+        at: opt(after("at", disk_point)).parse_next(input)?,
+        torn: opt(after("torn", number("a whole number"))).parse_next(input)?,
+    })
 }
 
 fn flip(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
-    let bit = opt(after("bit", number("a number")));
-    (nodes, after("at", disk_point), bit)
-        .map(|(nodes, at, bit)| ProcessAction::Flip {
-            nodes,
-            at,
-            bit: bit.unwrap_or(0),
-        })
-        .parse_next(input)
+    let bit = opt(after("bit", number("a number"))).map(Option::unwrap_or_default);
+    let (nodes, at, bit) = (nodes, after("at", disk_point), bit).parse_next(input)?;
+    Ok(ProcessAction::Flip { nodes, at, bit })
 }
 
 /// Parses the disk operation that triggers a fault: `sync 3 of FILE`, or `operation 3` for the third of any kind.
 fn disk_point(input: &mut Input<'_>) -> ParseResult<DiskPoint> {
     let on_file = (
-        one_of("a disk operation", &OPERATIONS),
+        from_table("a disk operation", &OPERATIONS),
         opt(ordinal),
         after("of", text("a file name")),
     )
@@ -129,9 +115,8 @@ impl fmt::Display for ProcessAction {
             ProcessAction::Start(nodes, release) => {
                 write!(f, "start {nodes}{}", optional("on", *release))
             }
-            ProcessAction::Stop(nodes, None) => write!(f, "stop {nodes}"),
-            ProcessAction::Stop(nodes, Some(limit)) => {
-                write!(f, "stop {nodes} within {}", duration::print(*limit))
+            ProcessAction::Stop(nodes, limit) => {
+                write!(f, "stop {nodes}{}", optional_time("within", *limit))
             }
             ProcessAction::Crash(nodes) => write!(f, "crash {nodes}"),
             ProcessAction::CrashAt(nodes, point) => write!(f, "crash {nodes} at {point}"),
@@ -144,17 +129,12 @@ impl fmt::Display for ProcessAction {
                 let (at, torn) = (optional("at", at.as_ref()), optional("torn", *torn));
                 write!(f, "lose-unsynced {nodes}{at}{torn}")
             }
-            ProcessAction::Pause(nodes, None) => write!(f, "pause {nodes}"),
-            ProcessAction::Pause(nodes, Some(time)) => {
-                write!(f, "pause {nodes} for {}", duration::print(*time))
+            ProcessAction::Pause(nodes, time) => {
+                write!(f, "pause {nodes}{}", optional_time("for", *time))
             }
             ProcessAction::PauseThread(nodes, thread, time) => {
-                write!(
-                    f,
-                    "pause {nodes} {} for {}",
-                    thread.name(),
-                    duration::print(*time)
-                )
+                let (thread, time) = (thread.name(), duration::print(*time));
+                write!(f, "pause {nodes} {thread} for {time}")
             }
             ProcessAction::Resume(nodes) => write!(f, "resume {nodes}"),
         }

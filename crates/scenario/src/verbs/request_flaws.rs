@@ -5,24 +5,15 @@ use winnow::combinator::opt;
 use winnow::prelude::*;
 
 use crate::action::{MetadataRequest, RequestFlaw};
-use crate::grammar::{Input, ParseResult, abort, after, one_of, spanned};
+use crate::grammar::{Input, ParseResult, abort, after, spanned, variant};
 use crate::{Problem, Spanned};
-
-pub(super) const REQUEST_FLAWS: &[(&str, RequestFlaw)] = &[
-    ("partition-gap", RequestFlaw::PartitionGap),
-    ("partitions-from-1", RequestFlaw::PartitionsFromOne),
-    ("repeated-partition", RequestFlaw::RepeatedPartition),
-    ("reversed-partitions", RequestFlaw::ReversedPartitions),
-    ("default-partitions", RequestFlaw::DefaultPartitions),
-    ("null-values", RequestFlaw::NullValues),
-];
 
 /// Returns `request` with the flaw that follows it, if any.
 pub(super) fn with_flaw(
     input: &mut Input<'_>,
     request: MetadataRequest,
 ) -> ParseResult<MetadataRequest> {
-    let flaw = spanned(one_of("a flaw such as null-values", REQUEST_FLAWS));
+    let flaw = spanned(variant("a flaw such as null-values"));
     let Some(Spanned { value, span }) = opt(after("with", flaw)).parse_next(input)? else {
         return Ok(request);
     };
@@ -37,9 +28,13 @@ pub(super) fn with_flaw(
 /// Whether the flaw changes the request, and which requests it changes.
 fn requirement(flaw: RequestFlaw, request: &MetadataRequest) -> (bool, &'static str) {
     use MetadataRequest::{AlterConfig, CreateTopic, ReplaceConfig};
-    let assigned = match request {
-        CreateTopic { assignments, .. } => assignments.len(),
-        _ => 0,
+    let (assigned, has_count) = match request {
+        CreateTopic {
+            assignments,
+            partitions,
+            ..
+        } => (assignments.len(), partitions.is_some()),
+        _ => (0, true),
     };
     let sets_config = match request {
         CreateTopic { configs, .. } | ReplaceConfig { configs, .. } => !configs.is_empty(),
@@ -54,14 +49,7 @@ fn requirement(flaw: RequestFlaw, request: &MetadataRequest) -> (bool, &'static 
         | RequestFlaw::RepeatedPartition
         | RequestFlaw::ReversedPartitions => (assigned > 1, "`create-topic` with two or more `on`"),
         RequestFlaw::DefaultPartitions => (
-            assigned == 0
-                && matches!(
-                    request,
-                    CreateTopic {
-                        partitions: None,
-                        ..
-                    }
-                ),
+            assigned == 0 && !has_count,
             "`create-topic` without `partitions` and `on`",
         ),
         RequestFlaw::NullValues => (sets_config, "a `config` or a `set`"),

@@ -13,14 +13,15 @@ use super::client::client;
 use super::process::on_release;
 use crate::action::Nodes;
 use crate::condition_syntax::condition;
+use crate::duration;
 use crate::grammar::{
-    Input, ParseResult, abort, after, after_either, keyword, nested, number, release, text, time,
+    Input, ParseResult, after, after_either, flag, keyword, nested, number, refuse, release, text,
+    time,
 };
 use crate::nodes::{node, nodes};
-use crate::token::{optional, word_or_quoted};
+use crate::token::{optional, optional_time, word_or_quoted};
 use crate::verbs::syntax::Command;
 pub use crate::verbs::syntax::{Roll, Timing, WriteUntil};
-use crate::{Problem, duration};
 
 /// The default limit of `make-leader`. Before 4.0, the chosen voter can lose many rounds to rivals that have voted for themselves.
 pub const ELECTION_TIMEOUT: Time = Time::from_secs(120);
@@ -30,15 +31,13 @@ pub(crate) fn timing(
     input: &mut Input<'_>,
     command: fn(&mut Input<'_>) -> ParseResult<Command>,
 ) -> ParseResult<Timing> {
+    let step = after("step", number("a number"));
     alt((
         after("run", run),
         after("at", (time, nested(command)))
             .map(|(time, command)| Timing::At(time, Box::new(command))),
-        after(
-            "after",
-            (after("step", number("a number")), nested(command)),
-        )
-        .map(|(step, command)| Timing::After(step, Box::new(command))),
+        after("after", (step, nested(command)))
+            .map(|(step, command)| Timing::After(step, Box::new(command))),
         after("when", (condition, nested(command)))
             .map(|(condition, command)| Timing::When(condition, Box::new(command))),
         after("repeat", number("a number of times")).map(|times| Timing::Repeat(times, Vec::new())),
@@ -83,24 +82,19 @@ fn run_until(input: &mut Input<'_>) -> ParseResult<Timing> {
 }
 
 fn within(input: &mut Input<'_>) -> ParseResult<Time> {
-    let end = input
-        .previous_tokens()
-        .next()
-        .map_or(0, |last| last.span.end);
-    if input.is_empty() {
-        let problem = Problem::new(end..end, "`run until` needs a time limit");
-        return abort(
-            input,
-            problem.with_suggestion("add one, such as `within 10s`"),
-        );
+    if input.is_empty()
+        && let Some(last) = input.previous_tokens().next()
+    {
+        let (end, hint) = (last.span.end, "add one, such as `within 10s`");
+        return refuse(input, end..end, "`run until` needs a time limit", hint);
     }
     after("within", time).parse_next(input)
 }
 
 fn roll(input: &mut Input<'_>) -> ParseResult<Timing> {
     let targets = opt(nodes).parse_next(input)?.unwrap_or_else(Nodes::all);
-    let is_leader_last = opt(keyword("leader-last")).parse_next(input)?.is_some();
-    let has_condition = opt(peek(keyword("until"))).parse_next(input)?.is_some();
+    let is_leader_last = flag("leader-last")(input)?;
+    let has_condition = peek(flag("until")).parse_next(input)?;
     let to = if input.is_empty() || has_condition {
         None
     } else {
@@ -124,7 +118,7 @@ impl fmt::Display for Timing {
             Timing::RunFor(time) => write!(f, "run {}", duration::print(*time)),
             Timing::RunUntil(condition, within, invariant) => {
                 let is_default = condition.default_timeout() == Some(*within);
-                let within = optional("within", (!is_default).then(|| duration::print(*within)));
+                let within = optional_time("within", (!is_default).then_some(*within));
                 write!(f, "run until {condition}{within}{}", format_else(invariant))
             }
             Timing::RunWhile(condition, length, invariant) => {
@@ -141,16 +135,12 @@ impl fmt::Display for Timing {
             }
             Timing::Upgrade(nodes, release) => write!(f, "upgrade {nodes} to {release}"),
             Timing::Roll(roll) => {
-                let order = if roll.is_leader_last {
-                    " leader-last"
-                } else {
-                    ""
-                };
-                let (to, until) = (
-                    optional("to", roll.release),
-                    optional("until", roll.until.as_ref()),
-                );
-                write!(f, "roll {}{order}{to}{until}", roll.nodes)
+                write!(f, "roll {}", roll.nodes)?;
+                if roll.is_leader_last {
+                    f.write_str(" leader-last")?;
+                }
+                let until = optional("until", roll.until.as_ref());
+                write!(f, "{}{until}", optional("to", roll.release))
             }
             Timing::Admin(request) => write!(f, "admin {request}"),
             Timing::MakeLeader(node, within) => {

@@ -12,7 +12,7 @@ use scenario::action::{
     ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFault, MessageKind, MessageRange,
     NetworkAction, Nodes, PowerLoss, ProcessAction,
 };
-use scenario::verbs::network::MESSAGE_KINDS;
+use strum::VariantArray;
 use world::{Machine, TraceEvent, TraceOptions};
 
 use super::bounds::{Budget, Kind};
@@ -95,20 +95,15 @@ pub(super) fn look_ahead(
 ) -> Lookahead {
     let mut probe = clone_with_tracing(cluster);
     let journal_position = probe.run.observer().journal().len();
-    probe.advance(next_instant(cluster).unwrap_or(cluster.run.now()), |_| {
-        false
-    });
-    let sent = sent_messages(
-        &probe.run,
-        &probe.run.observer().journal()[journal_position..],
-    );
+    let next = next_instant(cluster).unwrap_or(cluster.run.now());
+    probe.advance(next, |_| false);
+    let entries = &probe.run.observer().journal()[journal_position..];
+    let sent = sent_messages(&probe.run, entries);
     let (mut deviations, mut active_nodes) = (Vec::new(), Vec::new());
     for (before, after) in cluster.machines().zip(probe.machines()) {
         let node = before.id();
-        let operations = after
-            .disk()
-            .operations()
-            .saturating_sub(before.disk().operations()) as u32;
+        let [old, new] = [before, after].map(|machine| machine.disk().operations());
+        let operations = new.saturating_sub(old) as u32;
         let outgoing = || sent.iter().filter(|message| message.from == node);
         if operations > 0 || outgoing().next().is_some() {
             active_nodes.push(node);
@@ -197,10 +192,8 @@ pub(super) fn sent_messages(run: &Run, entries: &[JournalEntry]) -> Vec<SentMess
         else {
             continue;
         };
-        let kind = MESSAGE_KINDS
-            .iter()
-            .find(|(name, _)| name == kind)
-            .map_or(MessageKind::Any, |(_, kind)| *kind);
+        let mut kinds = MessageKind::VARIANTS.iter().copied();
+        let kind = (kinds.find(|known| known.name() == *kind)).unwrap_or(MessageKind::Any);
         let earlier_count = counts.get(&(from, *to, kind)).copied().unwrap_or(0);
         *counts.entry((from, *to, kind)).or_default() += 1;
         if kind != MessageKind::Any {
@@ -208,9 +201,8 @@ pub(super) fn sent_messages(run: &Run, entries: &[JournalEntry]) -> Vec<SentMess
         }
         // Skip the admin client's messages, because scenario commands cannot address its links.
         if let Some(&TraceEvent::Sent { arrives, .. }) = entry.what.as_trace()
-            && [from, *to]
-                .iter()
-                .all(|id| run.world().machine(*id).is_some())
+            && run.world().machine(from).is_some()
+            && run.world().machine(*to).is_some()
         {
             messages.push(SentMessage {
                 from,

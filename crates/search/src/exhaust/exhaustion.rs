@@ -5,7 +5,6 @@ use engine::PendingChecks;
 use engine::judge::{AcceptedBugs, AddedFaults, Policy};
 use engine::playback::Options;
 use records::NodeId;
-use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Problem, Scenario, Spanned};
 
@@ -15,8 +14,8 @@ use super::goal::Goal;
 use super::inputs::{Causes, Inputs};
 use super::replay::Replays;
 use super::result::SearchResult;
-use super::start::{MAX_TASKS, Start, StartError, trailing_expectations_start};
-use super::walk::{Reductions, State, Violations, Walk};
+use super::start::{MAX_TASKS, Start, StartError, expectation, trailing_expectations_start};
+use super::walk::{Reductions, State, Walk};
 use crate::InputFiles;
 use crate::shrink::file_loader;
 use crate::timeouts::ALL_TIMEOUTS;
@@ -62,18 +61,8 @@ struct Walks {
 }
 
 impl ExhaustiveSearch {
-    /// Runs the scenario, and prepares a search from its final state. Nodes that are down at that point are started.
-    pub fn of(
-        scenario: &Scenario,
-        options: &Options,
-        files: &InputFiles,
-        bounds: Bounds,
-    ) -> Result<Self, StartError> {
-        Self::beginning_at(Start::End, scenario, (options, None), files, bounds)
-    }
-
-    /// Like [`Self::of`], but the faults begin at `start`, and the search goes on past the `accepted` known bugs. See
-    /// [`Policy::accepting`].
+    /// Runs the scenario, and prepares a search whose faults begin at `start`. Nodes that are down at its end are started. The search
+    /// goes on past the `accepted` known bugs: see [`Policy::accepting`].
     pub fn beginning_at(
         start: Start,
         scenario: &Scenario,
@@ -100,10 +89,9 @@ impl ExhaustiveSearch {
             });
         }
         let expectations = split_trailing_expectations(&mut inputs.scenario);
+        let warning = finished_request_warning(&inputs.scenario);
         let mut search = Self::from_end_of(inputs, expectations, bounds)?;
-        search
-            .warnings
-            .extend(finished_request_warning(&search.inputs.scenario));
+        search.warnings.extend(warning);
         Ok(search)
     }
 
@@ -126,17 +114,14 @@ impl ExhaustiveSearch {
         .map_err(StartError::Scenario)?;
         let start_time = run.now();
         let release = |machine: &world::Machine| {
-            if machine.starts() > 0 {
-                machine.rules().release
-            } else {
-                run.spec().process_release(None)
-            }
+            let is_started = machine.starts() > 0;
+            let own = is_started.then(|| machine.rules().release);
+            (
+                machine.id(),
+                own.unwrap_or_else(|| run.spec().process_release(None)),
+            )
         };
-        let releases = run
-            .world()
-            .machines()
-            .map(|machine| (machine.id(), release(machine)))
-            .collect();
+        let releases = run.world().machines().map(release).collect();
         let mut cluster = Cluster::from_run(run, Vec::new(), releases, Supervision::RestartKilled);
         cluster.advance(start_time, |run| {
             pending_checks.check_never(run);
@@ -159,7 +144,9 @@ impl ExhaustiveSearch {
             deviations: Vec::new(),
             last_deviation: start_time,
             recorded_until: start_time,
-            violations: Violations::new(&inputs),
+            accepts_bugs: inputs.accepts_bugs(),
+            judged_count: 0,
+            is_violated: false,
         };
         let mut walks = Walks {
             goal,
@@ -296,27 +283,24 @@ impl Walks {
         let end = state.cluster.run.now() + ALL_TIMEOUTS;
         state.advance(end, |_| false);
         let length = end.since(state.recorded_until);
-        state.cluster.director.record(Timing::RunFor(length).into());
-        let mut unfired_faults = state.cluster.run.unfired_faults();
-        state
-            .pending_checks
-            .close(&mut state.cluster.run, expectations);
-        let mut judgement = state
-            .pending_checks
-            .judge(&state.cluster.run, AddedFaults::None);
+        state.cluster.record(Timing::RunFor(length));
+        let (run, checks) = (&mut state.cluster.run, &mut state.pending_checks);
+        let mut unfired_faults = run.unfired_faults();
+        checks.close(run, expectations);
+        let mut judgement = checks.judge(run, AddedFaults::None);
         if inputs.accepts_bugs() {
             state.attribute(inputs, &mut self.causes, &mut judgement);
             self.causes = std::mem::take(&mut self.causes).into_fault_free();
         }
         unfired_faults.retain(|_| !judgement.policy.requires_effects);
         // After a violation, ignore failed commands: the violation probably caused them, and is reported instead.
-        let ineffective = judgement
-            .failed_commands()
-            .next()
-            .filter(|_| judgement.first_failure().is_none());
-        ineffective.map_or(Ok(unfired_faults), |problem| {
-            Err(StartError::Scenario(problem.clone()))
-        })
+        match (
+            judgement.failed_commands().next(),
+            judgement.first_failure(),
+        ) {
+            (Some(problem), None) => Err(StartError::Scenario(problem.clone())),
+            _ => Ok(unfired_faults),
+        }
     }
 }
 
@@ -340,21 +324,14 @@ fn step(state: &mut State) {
 fn split_trailing_expectations(scenario: &mut Scenario) -> Vec<Spanned<Condition>> {
     let start = trailing_expectations_start(&scenario.lines);
     let last = scenario.lines.split_off(start);
-    let commands = scenario::document::statements(&last).map(|statement| &statement.command);
-    let expectations = commands.filter_map(|Spanned { value, span }| match value.as_assertion() {
-        Some(Assertion::Expect(condition, _)) => {
-            Some(Spanned::new(condition.clone(), span.clone()))
-        }
-        _ => None,
-    });
-    expectations.collect()
+    scenario::document::statements(&last)
+        .filter_map(expectation)
+        .collect()
 }
 
 /// Warns if the last command is an `admin`, which waits for its response, so that the search cannot disturb the request.
 fn finished_request_warning(scenario: &Scenario) -> Option<Problem> {
-    let last = &scenario::document::statements(&scenario.lines)
-        .last()?
-        .command;
+    let last = &scenario.statements().last()?.command;
     let message = "this request has finished before the faults begin; with --from-line, they hit it in flight";
     matches!(last.value, Command::Timing(Timing::Admin(_)))
         .then(|| Problem::new(last.span.clone(), message))

@@ -6,7 +6,9 @@ use records::NodeId;
 use scenario::Condition;
 use scenario::action::{ClientAction, Nodes};
 use scenario::condition::Fact;
-use world::{Direction, LinkState, Machine};
+use world::Machine;
+
+use crate::sweep::is_cut;
 
 /// The first broker id that [`probe`] tries to register.
 const FIRST_PROBE_BROKER: i32 = 1_000;
@@ -42,11 +44,8 @@ impl Goal {
         ];
         if !impaired.is_empty() {
             // `stable` leaves out the nodes that cannot reach the leader, and also those that are down.
-            facts = vec![
-                Fact::Running(Nodes::all()),
-                Fact::Stable,
-                Fact::RequestsCompleted,
-            ];
+            let all_run = Fact::Running(Nodes::all());
+            facts = vec![all_run, Fact::Stable, Fact::RequestsCompleted];
         } else if run.holds(&Condition::all(facts.clone())) && !run.holds(&Fact::Writable.into()) {
             // The scenario has just taken the majority away, and the leader has not noticed yet.
             facts.push(Fact::Writable);
@@ -79,10 +78,8 @@ impl Goal {
             None => run.spec().controllers.clone(),
         };
         let has_majority = |id: &NodeId| {
-            let connected = voters
-                .iter()
-                .filter(|other| self.is_connected(run, *id, **other));
-            connected.count() > voters.len() / 2
+            let is_connected = |other: &&NodeId| self.is_connected(run, *id, **other);
+            voters.iter().filter(is_connected).count() > voters.len() / 2
         };
         self.impaired.is_empty() || voters.iter().any(has_majority)
     }
@@ -121,14 +118,6 @@ pub(super) fn probe(run: &Run) -> (Option<ClientAction>, i64) {
         brokers.is_none_or(|all| all.broker(*id).is_none()) && run.world().machine(*id).is_none()
     };
     let id = (FIRST_PROBE_BROKER..i32::MAX).map(NodeId).find(is_free);
-    (
-        id.map(ClientAction::BrokerHeartbeat),
-        active.map_or(0, node::NodeView::log_end_offset),
-    )
-}
-
-/// Whether the link between two nodes is cut in either direction.
-fn is_cut(run: &Run, a: NodeId, b: NodeId) -> bool {
-    let state = |from, to| run.world().network().state(Direction { from, to });
-    state(a, b) == LinkState::Cut || state(b, a) == LinkState::Cut
+    let log_end = active.map_or(0, node::NodeView::log_end_offset);
+    (id.map(ClientAction::BrokerHeartbeat), log_end)
 }

@@ -91,8 +91,8 @@ impl Causes {
         ScenarioInputs::new(&scenario(), &inputs.options, &inputs.files)
             .attribute(judgement, events);
         let entries = judgement.violations();
-        self.of_task.extend(
-            entries.filter_map(|entry| Some((entry.violation.clone(), entry.causes.clone()?))),
-        );
+        let known =
+            entries.filter_map(|entry| Some((entry.violation.clone(), entry.causes.clone()?)));
+        self.of_task.extend(known);
     }
 }

@@ -32,20 +32,15 @@ pub(super) struct Fault {
 
 impl Fault {
     pub(super) fn command(&self) -> Command {
-        let action = Command::Action(self.deviation.action.clone());
         match self.step {
-            Some(_) => action,
-            None => Timing::At(self.at, Box::new(action)).into(),
+            Some(_) => self.deviation.action.clone().into(),
+            None => self.timed_command(),
         }
     }
 
     /// The fault with its time, for a reader.
     pub(super) fn timed_command(&self) -> Command {
-        Timing::At(
-            self.at,
-            Box::new(Command::Action(self.deviation.action.clone())),
-        )
-        .into()
+        Command::Action(self.deviation.action.clone()).at(self.at)
     }
 
     pub(super) fn hits_at(&self) -> Time {
@@ -126,16 +121,11 @@ impl<'a> Playthrough<'a> {
         self.start_stopped_nodes(cluster)?;
         let now = cluster.run().now();
         if now < self.plan.window_end {
-            self.add(
-                cluster,
-                Timing::RunFor(self.plan.window_end.since(now)).into(),
-            )?;
+            let rest = Timing::RunFor(self.plan.window_end.since(now));
+            self.add(cluster, rest.into())?;
         }
         let settled = [Fact::Stable, Fact::RequestsCompleted].into_iter();
-        let wait = Wait {
-            for_restarts: true,
-            condition: Condition::all(settled.filter(|_| self.plan.settles)),
-        };
+        let wait = Wait::with_restarts(Condition::all(settled.filter(|_| self.plan.settles)));
         self.has_settled = self.wait(cluster, &wait)?;
         self.stable_at = cluster.run().now();
         while self.next_step < self.plan.steps.len() {
@@ -196,12 +186,9 @@ impl<'a> Playthrough<'a> {
             is_refused,
             down_count: stopped.len(),
         });
-        match step
-            .missed_start(stopped)
-            .filter(|_| !self.faults.is_empty())
-        {
-            Some(start) => self.add(cluster, start),
-            None => Ok(()),
+        match step.missed_start(stopped) {
+            Some(start) if !self.faults.is_empty() => self.add(cluster, start),
+            _ => Ok(()),
         }
     }
 
@@ -215,14 +202,7 @@ impl<'a> Playthrough<'a> {
         self.added.push((self.next_step, step.command().clone()));
         // Once `stable` has held again, the fault is no excuse, and nothing changes before the second attempt.
         if self.has_fault_since(self.stable_at, cluster.run()) {
-            let condition = Fact::Stable.into();
-            self.wait(
-                cluster,
-                &Wait {
-                    for_restarts: true,
-                    condition,
-                },
-            )?;
+            self.wait(cluster, &Wait::with_restarts(Fact::Stable.into()))?;
         }
         self.has_waited = true;
         self.next_step += 1;
@@ -240,9 +220,8 @@ impl<'a> Playthrough<'a> {
         command: Command,
     ) -> Result<(), Problem> {
         self.added.push((self.next_step, command.clone()));
-        cluster
-            .execute_statement(&Inputs::added_line(command), false)
-            .map(drop)
+        let line = Inputs::added_line(command);
+        cluster.execute_statement(&line, false).map(drop)
     }
 
     /// Returns whether the condition holds. A timeout is left to the later lines and to the final checks, which say what is wrong.
@@ -254,10 +233,8 @@ impl<'a> Playthrough<'a> {
         let within = LIVENESS_BOUND + self.plan.restart_after + cluster.run().long_start();
         // Another process can be killed during the wait.
         for _ in 0..=self.faults.len() {
-            let killed = cluster
-                .killed_nodes()
-                .into_iter()
-                .filter(|_| wait.for_restarts);
+            let killed = cluster.killed_nodes().into_iter();
+            let killed = killed.filter(|_| wait.for_restarts);
             let mut condition = Condition::all(killed.map(|id| Fact::Running(Nodes::single(id))));
             condition.clauses.extend(wait.condition.clauses.clone());
             if condition.clauses.is_empty() || cluster.run().holds(&condition) {
@@ -302,11 +279,8 @@ impl<'a> Playthrough<'a> {
             cluster.fail(problem);
         }
         let restarts = cluster.restarts().into_iter().map(|restart| (0, restart));
-        let planned = self
-            .faults
-            .iter()
-            .filter(|fault| fault.step.is_none())
-            .count();
+        let planned = self.faults.iter().filter(|fault| fault.step.is_none());
+        let planned = planned.count();
         self.added.splice(planned..planned, restarts);
     }
 
@@ -315,10 +289,8 @@ impl<'a> Playthrough<'a> {
         cluster.stop_watching(|_| true);
         if !cluster.run().spec().brokers.is_empty() {
             // A broker that has stopped its heartbeats stays unfenced until its session expires.
-            self.add(
-                cluster,
-                Timing::RunFor(detection_time(cluster.run())).into(),
-            )?;
+            let wait = Timing::RunFor(detection_time(cluster.run()));
+            self.add(cluster, wait.into())?;
         }
         if !self.await_stages(cluster)? || self.plan.recovery.unmet_property().is_some() {
             return Ok(());
@@ -329,8 +301,7 @@ impl<'a> Playthrough<'a> {
         }
         // If the request is refused, a no-op record serves the same purpose.
         let has_grown = Fact::Committed(Count::AtLeast(log_end + 1), None).into();
-        let invariant = scenario::Spanned::unspanned("LIVE-1".to_owned());
-        let wait = Timing::RunUntil(has_grown, LIVENESS_BOUND, Some(invariant));
+        let wait = Timing::RunUntil(has_grown, LIVENESS_BOUND, Some("LIVE-1".into()));
         self.add(cluster, wait.into())?;
         self.await_stages(cluster).map(drop)
     }
@@ -349,10 +320,8 @@ impl<'a> Playthrough<'a> {
     }
 
     pub(super) fn commands(&self) -> Vec<Command> {
-        self.added
-            .iter()
-            .map(|(_, command)| command.clone())
-            .collect()
+        let added = self.added.iter();
+        added.map(|(_, command)| command.clone()).collect()
     }
 
     pub(super) fn script(&self) -> PathScript {
@@ -381,18 +350,12 @@ impl<'a> Playthrough<'a> {
 fn stopped_nodes(cluster: &Continuation<'_, '_, '_>) -> Vec<NodeId> {
     let (run, killed) = (cluster.run(), cluster.killed_nodes());
     let is_stopped = |machine: &&Machine| {
+        let mut files = machine.disk().files_in(machine.metadata_dir());
         !run.is_up(machine.id())
             && !killed.contains(&machine.id())
             && machine.exit_reason().is_none()
-            && machine
-                .disk()
-                .files_in(machine.metadata_dir())
-                .next()
-                .is_some()
+            && files.next().is_some()
     };
-    run.world()
-        .machines()
-        .filter(is_stopped)
-        .map(Machine::id)
-        .collect()
+    let machines = run.world().machines();
+    machines.filter(is_stopped).map(Machine::id).collect()
 }

@@ -18,13 +18,12 @@ pub(super) struct Recording {
 
 impl Recording {
     pub(super) fn of(start: &PausedRun, inputs: &Inputs, path: &mut Playthrough<'_>) -> Self {
-        let (end, instants) = start
-            .clone()
-            .resume(&mut file_loader(&inputs.files), |cluster| {
-                cluster.record_activity();
-                path.play(cluster);
-                cluster.take_activity()
-            });
+        let load = &mut file_loader(&inputs.files);
+        let (end, instants) = start.clone().resume(load, |cluster| {
+            cluster.record_activity();
+            path.play(cluster);
+            cluster.take_activity()
+        });
         Recording { end, instants }
     }
 
@@ -47,13 +46,9 @@ impl Recording {
         let first = self.instants.partition_point(|part| part.at < last.at);
         let is_active = |node: &NodeId| {
             self.instants[first..=index].iter().any(|part| {
-                part.nodes
-                    .get(node)
-                    .is_some_and(|node| node.disk_operations > 0)
-                    || self
-                        .messages(part)
-                        .iter()
-                        .any(|message| message.from == *node)
+                let activity = part.nodes.get(node);
+                activity.is_some_and(|activity| activity.disk_operations > 0)
+                    || (self.messages(part).iter()).any(|message| message.from == *node)
             })
         };
         let running = last.nodes.iter().filter(|(_, node)| node.is_up);

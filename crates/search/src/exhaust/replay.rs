@@ -7,7 +7,6 @@ use engine::judge::{AddedFaults, Judgement, Policy, UnacknowledgedRequest};
 use engine::playback::ScenarioOutcome;
 use records::NodeId;
 use scenario::document::statements;
-use scenario::verbs::assertion::Assertion;
 use scenario::{Command, Condition, Problem, Scenario, Spanned};
 
 use super::bounds::{Bounds, Budget, Kind};
@@ -18,8 +17,10 @@ use super::goal::{Goal, has_exit};
 use super::inputs::{Causes, Inputs};
 use super::playthrough::{Fault, Plan, Playthrough};
 use super::recording::Recording;
-use super::result::{Counterexample, PathEnd, SearchResult};
-use super::start::{MAX_TASKS, StartError, header_length, trailing_expectations_start};
+use super::result::{PathEnd, SearchResult};
+use super::start::{
+    MAX_TASKS, StartError, expectation, header_length, trailing_expectations_start,
+};
 use super::steps::Step;
 use super::walk::Reductions;
 use crate::shrink::file_loader;
@@ -36,9 +37,9 @@ pub(super) struct Replays {
     plan: Plan,
     bounds: Bounds,
     fault_free: FaultFreePath,
-    pub(super) warnings: Vec<Problem>,
     /// The `expect` lines that are moved to the end of every path.
     pub(super) expectations: Vec<Spanned<Condition>>,
+    pub(super) warnings: Vec<Problem>,
     pub(super) started: Vec<NodeId>,
     pub(super) is_partitioned: bool,
 }
@@ -80,13 +81,7 @@ impl Replays {
             return Err(StartError::TooLong);
         }
         let moved = plan.steps[plan.steps_in_place..].iter();
-        let expectations = moved.filter_map(|step| match step.command().as_assertion()? {
-            Assertion::Expect(condition, _) => Some(Spanned::new(
-                condition.clone(),
-                step.statement.command.span.clone(),
-            )),
-            _ => None,
-        });
+        let expectations = moved.filter_map(|step| expectation(&step.statement));
         let (mut path, mut causes) = (Playthrough::new(inputs, &plan, &[]), Causes::default());
         let (mut outcome, _) = run_path(start.clone(), inputs, &mut path, &mut |_| {});
         let whole = path.script().scenario;
@@ -109,12 +104,11 @@ impl Replays {
             },
         };
         let recording = &replays.fault_free.recording;
-        let is_idle = recording.instants.iter().all(|instant| {
-            instant
-                .nodes
-                .values()
-                .all(|node| !node.has_event && node.disk_operations == 0)
-        });
+        let mut activities = recording
+            .instants
+            .iter()
+            .flat_map(|instant| instant.nodes.values());
+        let is_idle = activities.all(|node| !node.has_event && node.disk_operations == 0);
         if is_idle && !replays.fails_without_faults() {
             return Err(StartError::Idle);
         }
@@ -163,11 +157,8 @@ impl Replays {
         if depth == 0 {
             search.finish_path();
         } else if !self.fails_without_faults() {
-            search.branch(
-                &self.fault_free.recording,
-                task,
-                Budget::new(self.bounds, depth),
-            );
+            let budget = Budget::new(self.bounds, depth);
+            search.branch(&self.fault_free.recording, task, budget);
         }
         search.result
     }
@@ -189,14 +180,9 @@ fn fit_plan(
     };
     // A scenario may end with a command that needs time, as it does for a search from its end.
     let last = plan.steps.len() - trailing_count;
-    if matches!(
-        plan.steps[..last].last().map(Step::command),
-        Some(Command::Action(_))
-    ) {
-        let outcome = record(plan)?
-            .0
-            .end
-            .finish(&inputs.scenario, &inputs.options);
+    if let Some(Command::Action(_)) = plan.steps[..last].last().map(Step::command) {
+        let (recording, ..) = record(plan)?;
+        let outcome = recording.end.finish(&inputs.scenario, &inputs.options);
         let is_trailing = |failure: &Problem| {
             plan.steps[last..]
                 .iter()
@@ -212,18 +198,16 @@ fn fit_plan(
         step.fault_free = fault_free;
     }
     let run = recording.end.run();
-    if has_exit(run) || !Goal::of(run).is_reachable(run) || !plan.settles && has_stopped_node(run) {
+    let has_stopped_node = run
+        .world()
+        .machines()
+        .any(|machine| !run.is_up(machine.id()));
+    if has_exit(run) || !Goal::of(run).is_reachable(run) || !plan.settles && has_stopped_node {
         let load = &mut file_loader(&inputs.files);
         let (_, recovery) = recording.end.clone().resume(load, Recovery::observe);
         plan.recovery = recovery.map_err(StartError::Scenario)?;
     }
     Ok((recording, started))
-}
-
-fn has_stopped_node(run: &engine::run::Run) -> bool {
-    run.world()
-        .machines()
-        .any(|machine| !run.is_up(machine.id()))
 }
 
 /// Runs a whole path. Also returns its number of instants. `inspect` gets its last state.
@@ -313,11 +297,7 @@ impl Task<'_> {
     fn faults_at(&self, recording: &Recording, index: usize, budget: Budget) -> Vec<Fault> {
         let (instant, mut faults) = (&recording.instants[index], Vec::new());
         let before = |deviation| Fault {
-            at: if instant.mark.is_some() {
-                instant.at
-            } else {
-                instant.at.since(TICK)
-            },
+            at: instant.mark.map_or(instant.at.since(TICK), |_| instant.at),
             step: instant.mark,
             target: Some(instant.at),
             deviation,
@@ -331,19 +311,15 @@ impl Task<'_> {
                 self.reordering_delays(message, before, budget.remaining(Kind::Reordering));
             faults.extend(message_faults(message, delays).map(before));
         }
+        let after = |deviation| Fault {
+            at: instant.at + TICK,
+            step: None,
+            target: None,
+            deviation,
+        };
         for node in recording.active_nodes(index) {
             let timeout = recording.end.run().world().machine(node).map(early_timeout);
-            faults.extend(
-                crashes(node, None)
-                    .into_iter()
-                    .chain(timeout)
-                    .map(|deviation| Fault {
-                        at: instant.at + TICK,
-                        step: None,
-                        target: None,
-                        deviation,
-                    }),
-            );
+            faults.extend(crashes(node, None).into_iter().chain(timeout).map(after));
         }
         faults.retain(|fault| budget.remaining(fault.deviation.kind) >= fault.deviation.cost);
         faults
@@ -368,15 +344,10 @@ impl Task<'_> {
         let recording = self.record(&[&self.faults[..], &[held_back]].concat());
         let mut overtakers = Overtakers::of(message);
         for instant in &recording.instants {
-            if instant
-                .nodes
-                .get(&message.to)
-                .is_some_and(|node| node.has_event)
-            {
-                overtakers.add_event(
-                    instant.at,
-                    recording.entries(instant).iter().any(is_arrival),
-                );
+            let receiver = instant.nodes.get(&message.to);
+            if receiver.is_some_and(|node| node.has_event) {
+                let has_arrival = recording.entries(instant).iter().any(is_arrival);
+                overtakers.add_event(instant.at, has_arrival);
             }
         }
         overtakers.delays.truncate(count as usize);
@@ -396,10 +367,9 @@ impl Task<'_> {
             }
         });
         let judgement = &mut outcome.judgement;
+        let scenario = || path.script().scenario;
         self.causes
-            .attribute(inputs, (judgement, outcome.events), || {
-                path.script().scenario
-            });
+            .attribute(inputs, (judgement, outcome.events), scenario);
         let last_fault = faults.iter().map(Fault::hits_at).max();
         let recovered_at = last_fault.map(|at| at + replays.plan.restart_after + ALL_TIMEOUTS);
         // A crash closes the connection, and a leader that resigns responds. So a request that is still pending is owed a response.
@@ -407,28 +377,17 @@ impl Task<'_> {
             !request.is_pending && !request.span.is_empty() && Some(request.at) <= recovered_at
         };
         let fault_free = (&replays.fault_free.scenario, &replays.fault_free.judgement);
-        let lost = LostRequests::excuse(
-            judgement,
-            can_cost,
-            fault_free,
-            (&inputs.options, &inputs.files),
-        );
+        let settings = (&inputs.options, &inputs.files);
+        let lost = LostRequests::excuse(judgement, can_cost, fault_free, settings);
         // A signal interrupts the path and its reruns, which then mean nothing.
         if self.must_stop() {
             return;
         }
-        let (result, end) = (
-            &mut self.result,
-            PathEnd::of(
-                judgement,
-                (&outcome.bootstrap, outcome.answers.clone()),
-                &replays.expectations,
-            ),
-        );
+        let state = (&outcome.bootstrap, outcome.answers.clone());
+        let end = PathEnd::of(judgement, state, &replays.expectations);
+        let result = &mut self.result;
         result.states += instant_count.max(1);
-        result
-            .ends
-            .extend(last_state.map(determinism::Fingerprint::value));
+        result.ends.extend(last_state.map(Fingerprint::value));
         if judgement.passed() {
             result
                 .unacknowledged
@@ -438,22 +397,12 @@ impl Task<'_> {
         if end.violated.is_none() {
             path.forget_final_checks();
         }
-        let deviations = || faults.iter().map(Fault::timed_command).collect();
-        result.add_path(
-            (judgement, judgement.result()),
-            (end, outcome.hash_with_files),
-            || (deviations(), path.commands(), Some(path.script())),
-        );
-        if let Some(failure) = judgement.first_failure() {
-            result.add_counterexample(Counterexample {
-                violation: failure.violation.clone(),
-                causes: failure.causes.clone().unwrap_or_default(),
-                commands: path.commands(),
-                deviations: deviations(),
-                hash: outcome.hash,
-                script: Some(path.script()),
-                judgement: judgement.clone(),
-            });
-        }
+        let describe = || {
+            let deviations = faults.iter().map(Fault::timed_command).collect();
+            (deviations, path.commands(), Some(path.script()))
+        };
+        let verdict = (&*judgement, judgement.result());
+        result.add_path(verdict, (end, outcome.hash_with_files), describe);
+        result.add_failure(judgement, || (outcome.hash, describe()));
     }
 }

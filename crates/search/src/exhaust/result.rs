@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::judge::{Batch, Checks, Judgement, RunKind, RunResult};
+use engine::judge::{Batch, Checks, Judgement, RunResult};
 use engine::observer::BootstrapOutcome;
 use engine::run::Answer;
 use invariants::Violation;
@@ -147,6 +147,9 @@ pub struct SearchResult {
     pub examples: BTreeMap<(PathEnd, Vec<String>), PathExample>,
 }
 
+/// The deviations, the commands and the script of a path.
+type Description = (Vec<Command>, Vec<Command>, Option<PathScript>);
+
 impl SearchResult {
     /// Merges the result of a later part of the search.
     pub fn merge(&mut self, other: SearchResult) {
@@ -183,17 +186,37 @@ impl SearchResult {
         }
     }
 
-    pub(super) fn add_counterexample(&mut self, example: Counterexample) {
+    fn add_counterexample(&mut self, example: Counterexample) {
         let candidates = self.counterexample.take().into_iter().chain([example]);
         self.counterexample = candidates.min_by_key(|example| example.violation.at);
     }
 
-    /// Adds a finished path. `describe` returns its deviations, commands and script, and is called only if the path becomes an example.
+    /// Adds a path as a counterexample, if it has a failure. `describe` also returns its hash.
+    pub(super) fn add_failure(
+        &mut self,
+        judgement: &Judgement,
+        describe: impl FnOnce() -> (u64, Description),
+    ) {
+        if let Some(failure) = judgement.first_failure() {
+            let (hash, (deviations, commands, script)) = describe();
+            self.add_counterexample(Counterexample {
+                violation: failure.violation.clone(),
+                causes: failure.causes.clone().unwrap_or_default(),
+                commands,
+                deviations,
+                hash,
+                script,
+                judgement: judgement.clone(),
+            });
+        }
+    }
+
+    /// Adds a finished path. `describe` is called only if the path becomes an example.
     pub(super) fn add_path(
         &mut self,
         (judgement, result): (&Judgement, RunResult),
         (end, hash): (PathEnd, u64),
-        describe: impl FnOnce() -> (Vec<Command>, Vec<Command>, Option<PathScript>),
+        describe: impl FnOnce() -> Description,
     ) {
         self.checks.merge(judgement.checks());
         for warning in judgement.warnings() {
@@ -201,28 +224,22 @@ impl SearchResult {
                 .entry(warning.span.start)
                 .or_insert_with(|| warning.clone());
         }
-        self.batch.add(
-            (),
-            RunKind {
-                result,
-                ..judgement.kind()
-            },
-        );
+        let mut kind = judgement.kind();
+        kind.result = result;
+        self.batch.add((), kind);
         let bugs = judgement.known_bugs();
         let names = bugs.iter().map(|(name, _)| name.to_owned()).collect();
-        let example = self
-            .examples
-            .entry((end.clone(), names))
-            .or_insert_with(|| {
-                let (deviations, commands, script) = describe();
-                PathExample {
-                    count: 0,
-                    judgement: judgement.clone(),
-                    deviations,
-                    commands,
-                    script,
-                }
-            });
+        let entry = self.examples.entry((end.clone(), names));
+        let example = entry.or_insert_with(|| {
+            let (deviations, commands, script) = describe();
+            PathExample {
+                count: 0,
+                judgement: judgement.clone(),
+                deviations,
+                commands,
+                script,
+            }
+        });
         example.count += 1;
         if let Some(script) = &example.script {
             self.scripts

@@ -3,7 +3,7 @@
 use scenario::action::ClientAction;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{Action, Command, Problem, Scenario, ScenarioLine};
+use scenario::{Action, Command, Condition, Problem, Scenario, ScenarioLine, Spanned, Statement};
 
 /// The maximum number of states on the path without deviations. Each of them branches, so a larger search would never finish.
 pub(super) const MAX_TASKS: usize = 20_000;
@@ -27,10 +27,9 @@ impl Start {
 }
 
 fn is_change(line: &ScenarioLine) -> bool {
-    let ScenarioLine::Statement(statement) = line else {
+    let Some(command) = line.command() else {
         return false;
     };
-    let command = &statement.command.value;
     match command.deferred().unwrap_or(command) {
         Command::Action(Action::Client(request)) | Command::Timing(Timing::Admin(request)) => {
             !matches!(
@@ -51,25 +50,29 @@ fn is_change(line: &ScenarioLine) -> bool {
 
 /// The number of lines before the first one that is no declaration. No fault can precede these.
 pub(super) fn header_length(scenario: &Scenario) -> usize {
-    let is_header = |line: &&ScenarioLine| match line {
-        ScenarioLine::Statement(statement) => {
-            matches!(statement.command.value, Command::Declaration(_))
-        }
-        _ => true,
-    };
+    let is_header =
+        |line: &&ScenarioLine| matches!(line.command(), None | Some(Command::Declaration(_)));
     scenario.lines.iter().take_while(is_header).count()
 }
 
 /// The index from which all lines are `expect` lines, or only print.
 pub(super) fn trailing_expectations_start(lines: &[ScenarioLine]) -> usize {
-    let is_trailing = |line: &&ScenarioLine| match line {
-        ScenarioLine::Statement(statement) => matches!(
-            statement.command.value,
-            Command::Judging(Assertion::Expect(_, None)) | Command::Looking(_)
-        ),
-        _ => true,
+    let is_trailing = |line: &&ScenarioLine| {
+        matches!(
+            line.command(),
+            None | Some(Command::Judging(Assertion::Expect(_, None)) | Command::Looking(_))
+        )
     };
     lines.len() - lines.iter().rev().take_while(is_trailing).count()
+}
+
+/// The condition of an `expect` line, at the position of that line.
+pub(super) fn expectation(statement: &Statement) -> Option<Spanned<Condition>> {
+    let Spanned { value, span } = &statement.command;
+    let Assertion::Expect(condition, _) = value.as_assertion()? else {
+        return None;
+    };
+    Some(Spanned::new(condition.clone(), span.clone()))
 }
 
 /// Why a search cannot begin.

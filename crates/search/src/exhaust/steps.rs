@@ -64,6 +64,15 @@ pub(super) struct Wait {
     pub(super) condition: Condition,
 }
 
+impl Wait {
+    pub(super) fn with_restarts(condition: Condition) -> Self {
+        Wait {
+            for_restarts: true,
+            condition,
+        }
+    }
+}
+
 impl Step {
     /// The steps of these lines, in the order of their execution.
     pub(super) fn all_of(lines: &[ScenarioLine]) -> Result<Vec<Step>, StartError> {
@@ -86,27 +95,24 @@ impl Step {
     /// cluster has not been stable since the fault.
     pub(super) fn wait(&self, run: &Run, killed: &[NodeId], is_disturbed: bool) -> Option<Wait> {
         let readiness = self.fault_free.before;
-        let wait = |for_restarts, condition| {
-            Some(Wait {
-                for_restarts,
-                condition,
-            })
-        };
         let as_ready = Condition::all(readiness.fact());
         match self.command() {
             Command::Timing(Timing::RunFor(_) | Timing::RunUntil(..))
             | Command::Looking(_)
             | Command::Declaration(_) => None,
             // `stable` does not wait for a process that is down.
-            _ if readiness == Readiness::Stable => wait(true, as_ready),
+            _ if readiness == Readiness::Stable => Some(Wait::with_restarts(as_ready)),
             Command::Judging(Assertion::Expect(condition, _))
                 if is_disturbed && !run.holds(condition) =>
             {
-                wait(true, condition.clone())
+                Some(Wait::with_restarts(condition.clone()))
             }
             // The admin client waits by itself.
             Command::Timing(Timing::Admin(_)) | Command::Judging(Assertion::Expect(..)) => None,
-            command => wait(may_need(command, run, killed), as_ready),
+            command => Some(Wait {
+                for_restarts: may_need(command, run, killed),
+                condition: as_ready,
+            }),
         }
     }
 
@@ -121,9 +127,8 @@ impl Step {
             .0
             .iter()
             .any(|node| node.value == NodeSelector::OldLeader);
-        (starts_old_leader && stopped.len() > self.fault_free.down_count).then(|| {
-            Command::Action(ProcessAction::Start(Nodes::from_ids(stopped), *release).into())
-        })
+        (starts_old_leader && stopped.len() > self.fault_free.down_count)
+            .then(|| ProcessAction::Start(Nodes::from_ids(stopped), *release).into())
     }
 }
 

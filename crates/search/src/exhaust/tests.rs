@@ -1,8 +1,11 @@
-use engine::playback::{Options, run};
+use engine::playback::{Options, StopRule};
+use itertools::Itertools;
 use scenario::parse;
 
-use super::{Bounds, Counterexample, ExhaustiveSearch, SearchResult, StartError};
+use super::{Bounds, Counterexample, ExhaustiveSearch, SearchResult, Start, StartError};
 use crate::InputFiles;
+use crate::shrink::trial;
+use crate::tests::run_text;
 
 const ONE_NODE: &str = "controllers 1\nstart-time 0s\nformat 1\n";
 /// Both followers get the first records in the same instant.
@@ -26,48 +29,34 @@ fn drops_within(drops: u32, window: determinism::Time) -> Bounds {
 
 fn try_search(text: &str, bounds: Bounds) -> Result<ExhaustiveSearch, StartError> {
     let scenario = parse(text).unwrap();
-    ExhaustiveSearch::of(&scenario, &Options::default(), &InputFiles::new(), bounds)
+    let settings = (&Options::default(), None);
+    ExhaustiveSearch::beginning_at(Start::End, &scenario, settings, &InputFiles::new(), bounds)
 }
 
 fn search(text: &str, bounds: Bounds) -> ExhaustiveSearch {
     try_search(text, bounds).unwrap()
 }
 
-fn search_tasks(
-    search: &ExhaustiveSearch,
-    depth: u32,
-    tasks: std::ops::Range<usize>,
-) -> SearchResult {
-    let mut all = SearchResult::default();
-    tasks.for_each(|task| all.merge(search.search(depth, task, &|| false)));
-    all
-}
-
 fn counterexample(search: &ExhaustiveSearch, depth: u32) -> Option<Counterexample> {
-    search_tasks(search, depth, 0..search.tasks()).counterexample
+    let mut all = SearchResult::default();
+    (0..search.tasks()).for_each(|task| all.merge(search.search(depth, task, &|| false)));
+    all.counterexample
 }
 
 #[test]
 fn a_counterexample_is_a_scenario_with_the_same_hash() {
     for environment in ["ideal", "lan"] {
-        assert_a_power_loss_replays(format!("environment {environment}\n{ONE_NODE}"));
+        assert_a_power_loss_replays(&format!("environment {environment}\n{ONE_NODE}"));
     }
 }
 
-fn assert_a_power_loss_replays(text: String) {
+fn assert_a_power_loss_replays(text: &str) {
     let mut bounds = bounds(0, 0);
     bounds.power_losses = 1;
-    let search = search(&text, bounds);
+    let search = search(text, bounds);
     assert_eq!(counterexample(&search, 0), None);
     let example = counterexample(&search, 1).unwrap();
-    let text = example
-        .commands
-        .iter()
-        .fold(text, |text, command| format!("{text}{command}\n"));
-    let outcome = run(&parse(&text).unwrap(), &Options::default(), &mut |_| {
-        Err(String::new())
-    })
-    .unwrap();
+    let outcome = run_text(&format!("{text}{}\n", example.commands.iter().format("\n")));
     assert_eq!(
         (outcome.hash, &outcome.violations[..1]),
         (example.hash, &[example.violation][..])
@@ -155,22 +144,17 @@ fn an_invalid_start_state_is_refused() {
     let refusal = |rest: &str| try_search(&format!("{ONE_NODE}{rest}"), Bounds::default()).err();
     assert_eq!(refusal("start 1\nrun 200ms\n"), Some(StartError::Settled));
     for rest in ["at 5s crash 1\n", "expect active\nrun 1ms\n"] {
-        assert!(
-            matches!(refusal(rest), Some(StartError::Scenario(_))),
-            "{rest}"
-        );
+        let is_invalid = matches!(refusal(rest), Some(StartError::Scenario(_)));
+        assert!(is_invalid, "{rest}");
     }
 }
 
 #[test]
 fn a_fingerprint_covers_disk_content_and_messages_in_flight() {
     let fingerprint_after = |rest: &str| {
-        let run = engine::playback::run_until(
-            &parse(&format!("{THREE_NODES}{rest}")).unwrap(),
-            &Options::default(),
-            engine::playback::StopRule::End,
-            &mut |_| Err(String::new()),
-        );
+        let scenario = parse(&format!("{THREE_NODES}{rest}")).unwrap();
+        let files = InputFiles::new();
+        let run = trial(&scenario, &Options::default(), &files, StopRule::End);
         let mut fingerprint = determinism::Fingerprint::default();
         run.unwrap().run.fingerprint(&mut fingerprint);
         fingerprint.value()

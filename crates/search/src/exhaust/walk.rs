@@ -16,7 +16,7 @@ use super::bounds::Budget;
 use super::deviation::{Deviation, look_ahead, next_instant};
 use super::goal::{Goal, probe};
 use super::inputs::{Causes, Inputs};
-use super::result::{Counterexample, PathEnd, SearchResult};
+use super::result::{PathEnd, SearchResult};
 use crate::explore::LIVENESS_BOUND;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
 use crate::workload::Cluster;
@@ -42,25 +42,12 @@ pub(super) struct State {
     pub(super) last_deviation: Time,
     /// The time up to which the recorded script covers the run. Initially, the end of the input scenario.
     pub(super) recorded_until: Time,
-    pub(super) violations: Violations,
-}
-
-/// Decides whether the violations of a path end it.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Violations {
-    /// Whether any of them may turn out to be an accepted known bug. Only a violation of liveness then ends the path.
-    may_be_accepted: bool,
-    judged_count: usize,
-    end_the_path: bool,
-}
-
-impl Violations {
-    pub(super) fn new(inputs: &Inputs) -> Self {
-        Violations {
-            may_be_accepted: inputs.accepts_bugs(),
-            ..Violations::default()
-        }
-    }
+    /// Whether a violation may turn out to be an accepted known bug. Only a violation of liveness then ends the path.
+    pub(super) accepts_bugs: bool,
+    /// The number of unexpected violations when they were last judged.
+    pub(super) judged_count: usize,
+    /// Whether a violation has ended the path.
+    pub(super) is_violated: bool,
 }
 
 impl State {
@@ -74,27 +61,21 @@ impl State {
     }
 
     fn judge_new_violations(&mut self) {
-        let (run, violations) = (&self.cluster.run, &mut self.violations);
+        let run = &self.cluster.run;
         let count = self.pending_checks.unexpected_count(run);
-        if !violations.may_be_accepted
-            && std::mem::replace(&mut violations.judged_count, count) != count
-        {
+        if !self.accepts_bugs && std::mem::replace(&mut self.judged_count, count) != count {
             let judgement = self.pending_checks.judge(run, AddedFaults::MayLoseRequests);
-            violations.end_the_path = judgement.first_failure().is_some();
+            self.is_violated = judgement.first_failure().is_some();
         }
     }
 
     fn require(&mut self, condition: Condition, invariant: &str) {
-        if !self.is_violated() {
+        if !self.is_violated {
             let is_stuck = !self.cluster.run.holds(&condition);
             self.cluster.expect(condition, invariant);
-            self.violations.end_the_path = is_stuck && self.violations.may_be_accepted;
+            self.is_violated = is_stuck && self.accepts_bugs;
             self.judge_new_violations();
         }
-    }
-
-    fn is_violated(&self) -> bool {
-        self.violations.end_the_path
     }
 
     /// Finds the known causes in the judgement of this path.
@@ -105,11 +86,8 @@ impl State {
         judgement: &mut Judgement,
     ) {
         let scenario = || inputs.scenario_with(self.cluster.clone().into_script().0);
-        causes.attribute(
-            inputs,
-            (judgement, self.cluster.run.world().events()),
-            scenario,
-        );
+        let events = self.cluster.run.world().events();
+        causes.attribute(inputs, (judgement, events), scenario);
     }
 }
 
@@ -139,17 +117,15 @@ impl Walk<'_> {
         let now = state.cluster.run.now();
         let is_overdue =
             next_instant(&state.cluster).is_none_or(|next| next > self.deadline(state));
-        state.is_violated()
+        state.is_violated
             || is_overdue
             || state.cluster.run.is_stopped()
             || (now >= self.window_end && now > state.last_deviation && self.has_settled(state))
     }
 
     pub(super) fn has_settled(&self, state: &State) -> bool {
-        state
-            .cluster
-            .run
-            .holds(self.goal.settled(&state.cluster.run))
+        let run = &state.cluster.run;
+        run.holds(self.goal.settled(run))
     }
 
     fn deadline(&self, state: &State) -> Time {
@@ -209,15 +185,12 @@ impl Walk<'_> {
             next.advance(now, |_| false);
             (next.budget, next.last_deviation) =
                 (next.budget.spend(deviation.kind, deviation.cost), now);
-            next.deviations
-                .push(Timing::At(now, Box::new(Command::Action(deviation.action.clone()))).into());
+            let command = Command::Action(deviation.action.clone());
+            next.deviations.push(command.at(now));
             // An action that is not tied to a point in the next instant takes effect now, and can change that instant on every node.
             let is_deferred = next.cluster.run.world().hash() == state.cluster.run.world().hash();
-            let commuting = explored
-                .iter()
-                .filter(|other| is_deferred && other.node != deviation.node)
-                .cloned()
-                .collect();
+            let mut commuting = explored.clone();
+            commuting.retain(|other| is_deferred && other.node != deviation.node);
             self.explore_from(next, commuting);
             explored.extend(is_deferred.then_some(deviation));
         }
@@ -229,10 +202,8 @@ impl Walk<'_> {
         if self.reductions == Reductions::Off {
             return false;
         }
-        let mut fingerprint = fingerprint(&state.cluster);
-        state
-            .pending_checks
-            .fingerprint(&state.cluster.run, &mut fingerprint);
+        let (run, mut fingerprint) = (&state.cluster.run, fingerprint(&state.cluster));
+        state.pending_checks.fingerprint(run, &mut fingerprint);
         fingerprint.add_hash(&(state.budget, &state.last_active_nodes, state.last_deviation));
         !self.visited.insert(fingerprint.value())
     }
@@ -279,12 +250,12 @@ impl Walk<'_> {
 
     /// Asserts that the cluster has settled by `deadline`, and records the elapsed time in the script.
     fn require_settled(&self, state: &mut State, deadline: Time) {
-        if !state.is_violated() && !self.has_settled(state) {
+        if !state.is_violated && !self.has_settled(state) {
             state.advance(deadline, |_| false);
         }
         let now = state.cluster.run.now();
         let length = now.since(std::mem::replace(&mut state.recorded_until, now));
-        state.cluster.director.record(Timing::RunFor(length).into());
+        state.cluster.record(Timing::RunFor(length));
         state.require(Fact::Ready.into(), "LIVE-1");
         state.require(self.goal.settled(&state.cluster.run).clone(), "LIVE-3");
     }
@@ -312,7 +283,7 @@ impl Walk<'_> {
             return;
         }
         let mut deadline = self.deadline(&state);
-        if state.deviations.is_empty() && !state.is_violated() && self.has_settled(&state) {
+        if state.deviations.is_empty() && !state.is_violated && self.has_settled(&state) {
             // A fault that the scenario injected may still be active, and may not have caused a timeout yet.
             state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
             deadline = self.settle(&mut state);
@@ -321,7 +292,7 @@ impl Walk<'_> {
         let unfenced = (!brokers.is_empty())
             .then(|| Condition::from(Fact::Unfenced(Nodes::from_ids(brokers))));
         if let Some(unfenced) = &unfenced
-            && !state.is_violated()
+            && !state.is_violated
             && self.has_settled(&state)
         {
             // A broker that has stopped its heartbeats stays unfenced until its session expires.
@@ -338,32 +309,27 @@ impl Walk<'_> {
             .pending_checks
             .close(&mut state.cluster.run, self.expectations);
         state.judge_new_violations();
-        let script_length = state.cluster.command_count();
+        let script_length = state.cluster.director.script.len();
         // A path that has not used up its budget was checked at a smaller depth.
-        if state.budget.total == 0 && !state.is_violated() {
+        if state.budget.total == 0 && !state.is_violated {
             self.require_progress(&mut state);
         }
         if self.keeps_ends {
             self.result.ends.insert(fingerprint(&state.cluster).value());
         }
-        let mut judgement = state
-            .pending_checks
-            .judge(&state.cluster.run, AddedFaults::MayLoseRequests);
+        let (run, checks) = (&state.cluster.run, &state.pending_checks);
+        let mut judgement = checks.judge(run, AddedFaults::MayLoseRequests);
         state.attribute(self.inputs, &mut self.causes, &mut judgement);
         if state.budget.total == 0 {
             self.record_path(&state, &judgement, script_length);
         }
-        if let Some(failure) = judgement.first_failure() {
-            self.result.add_counterexample(Counterexample {
-                violation: failure.violation.clone(),
-                causes: failure.causes.clone().unwrap_or_default(),
-                hash: state.cluster.run.hash(),
-                commands: state.cluster.into_script().0,
-                deviations: state.deviations,
-                script: None,
-                judgement: judgement.clone(),
-            });
-        }
+        self.result.add_failure(&judgement, || {
+            let hash = state.cluster.run.hash();
+            (
+                hash,
+                (state.deviations, state.cluster.into_script().0, None),
+            )
+        });
     }
 }
 

@@ -2,6 +2,7 @@
 
 use determinism::{Rng, Time};
 use engine::run::setting::address;
+use itertools::Itertools;
 use releases::Rules;
 use scenario::action::ClientAction;
 use scenario::condition::Fact;
@@ -9,19 +10,19 @@ use scenario::condition::Fact;
 use super::liveness::{self, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
 use crate::workload::{
-    Clients, Cluster, ClusterShape, Faults, Supervision, any_request, set_config,
+    Clients, Cluster, ClusterShape, Fault, FaultContract, Faults, any_request, pick, set_config,
 };
 
 /// The faults and their weights. None of them loses data, so any voter may be removed.
-const FAULTS: [(&str, u32); 8] = [
-    ("crash", 3),
-    ("stop", 1),
-    ("isolation", 5),
-    ("cut", 1),
-    ("pause", 1),
-    ("lost-messages", 1),
-    ("messages-of-one-kind", 2),
-    ("thread-pauses", 1),
+const FAULTS: [(Fault, u32); 8] = [
+    (Fault::Kill, 3),
+    (Fault::Cut, 1),
+    (Fault::Partition, 5),
+    (Fault::Drop, 1),
+    (Fault::TargetedMessages, 2),
+    (Fault::Pause, 1),
+    (Fault::Stop, 1),
+    (Fault::ThreadPause, 1),
 ];
 /// An interval of 0 disables no-op records, so that a log ends with the record of the last request.
 const IDLE_INTERVALS_MS: [&str; 4] = ["0", "0", "500", "5000"];
@@ -30,13 +31,11 @@ const SNAPSHOT_BYTES: [&str; 4] = ["1", "150", "1000", "20971520"];
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("admin");
-    let mut pick = |values: &[&'static str]| rng.pick(values).copied().unwrap_or_default();
+    let interval = pick(&mut rng, &IDLE_INTERVALS_MS);
+    let bytes = pick(&mut rng, &SNAPSHOT_BYTES);
     let settings = [
-        ("metadata.max.idle.interval.ms", pick(&IDLE_INTERVALS_MS)),
-        (
-            "metadata.log.max.record.bytes.between.snapshots",
-            pick(&SNAPSHOT_BYTES),
-        ),
+        ("metadata.max.idle.interval.ms", interval),
+        ("metadata.log.max.record.bytes.between.snapshots", bytes),
     ];
     let mut shape = shape
         .with_settings(&settings)
@@ -45,19 +44,18 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
         shape = shape.with_observers(rng.range(1, 4), rules);
     }
     // An old metadata.version leaves room for upgrades.
-    let oldest = shape.releases().map(|(_, release)| release).min();
-    if let Some(oldest) = oldest.filter(|_| rng.chance(1, 2)) {
+    if rng.chance(1, 2) {
+        let oldest = shape.oldest_release();
         let version = (oldest >= releases::Release::V3_9_0).then(|| "3.9-IV0".to_owned());
         shape = shape.formatted_by(oldest, version);
     }
-    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
+    let mut cluster = shape.forked_cluster();
     set_bootstrap_servers(&mut cluster, &mut rng);
     cluster.start_all(|| Time::from_millis(rng.below(500)));
-    let faults = Faults::weighted(cluster.rng("faults"), cluster.ids(), &FAULTS, 5_000);
-    let description = format!(
-        "{shape}, idle interval {} ms, snapshots after {} bytes; {faults}",
-        settings[0].1, settings[1].1
-    );
+    let (fault_rng, ids) = (cluster.rng("faults"), cluster.ids());
+    let faults = Faults::weighted(fault_rng, ids, &FAULTS, 5_000, FaultContract::Within);
+    let description =
+        format!("{shape}, idle interval {interval} ms, snapshots after {bytes} bytes; {faults}");
     let clients = Clients::unrestricted(cluster.rng("clients"));
     cluster.director.begin_clients(Time::ZERO, clients);
     cluster.director.begin_faults(Time::ZERO, faults);
@@ -71,20 +69,19 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
 /// If there are observers, makes every node a bootstrap server of the initial voters, because requests may replace all voters.
 /// For some seeds, also gives the first observer a single voter as its only bootstrap server.
 pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
-    let addresses: Vec<String> = cluster.ids().into_iter().map(address).collect();
+    let addresses = cluster.ids().into_iter().map(address).join(",");
     let spec = cluster.run.spec();
     if !spec.observers.is_empty() {
         for id in spec.controllers.clone() {
-            cluster.declare(set_config(Some(id), BOOTSTRAP_KEY, &addresses.join(",")));
+            cluster.declare(set_config(Some(id), BOOTSTRAP_KEY, &addresses));
         }
     }
     let spec = cluster.run.spec();
-    if let (Some(observer), Some(voter), true) = (
-        spec.observers.first(),
-        rng.pick(&spec.controllers),
-        rng.chance(1, 3),
-    ) {
-        cluster.declare(set_config(Some(*observer), BOOTSTRAP_KEY, &address(*voter)));
+    let voter = pick(rng, &spec.controllers);
+    if rng.chance(1, 3)
+        && let Some(observer) = spec.observers.first()
+    {
+        cluster.declare(set_config(Some(*observer), BOOTSTRAP_KEY, &address(voter)));
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 /// How often, at most, a build is rerun with different random timing to look for a failure that only the other build had.
-pub const OTHER_SCHEDULES: u64 = 4;
+const OTHER_SCHEDULES: u64 = 4;
 
 /// The failures of one seed or scenario, grouped by the build on which they occur.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,12 +49,9 @@ mod tests {
     fn a_failure_is_shared_if_the_other_build_has_it_in_any_schedule() {
         let set = |text: &str| text.chars().collect::<BTreeSet<char>>();
         let in_last_schedule = |text: &'static str| {
-            move |schedule| {
-                set(if schedule == OTHER_SCHEDULES {
-                    text
-                } else {
-                    ""
-                })
+            move |schedule| match schedule {
+                OTHER_SCHEDULES => set(text),
+                _ => BTreeSet::new(),
             }
         };
         let comparison = Comparison::of(

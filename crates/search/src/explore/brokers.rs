@@ -3,19 +3,21 @@
 
 use config::ProcessRole;
 use determinism::{Rng, Time};
+use itertools::{Itertools, iproduct};
 use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::{Release, Rules};
-use scenario::action::{ClientAction, FileRef, NodeSelector, Nodes, ProcessAction};
-use scenario::condition::{Clause, Count, Fact, PartitionState, Polarity};
+use scenario::action::{ClientAction, NodeSelector, Nodes, ProcessAction};
+use scenario::condition::{Count, Fact, PartitionState, Polarity};
 use scenario::{Condition, Spanned};
 
 use super::fault_weights::FaultMix;
 use super::liveness::{self, CLUSTER_RECOVERS, PROMPTNESS};
 use super::outcome::SeedOutcome;
 use crate::workload::{
-    Cluster, ClusterShape, FaultTiming, Faults, Supervision, has_segment_key, upgrade_request,
+    Cluster, ClusterShape, FaultTiming, file_on, has_segment_key, parse_action, pick,
+    upgrade_request,
 };
 
 pub(super) const BROKER_LIVENESS: &str = "LIVE-2";
@@ -50,74 +52,56 @@ pub(super) fn run_seed(
 ) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("brokers");
     let releases: Vec<Release> = rules.iter().map(|rules| rules.release).collect();
-    let count = if is_combined {
-        rng.range(0, 2)
-    } else {
-        rng.range(2, 5)
-    };
-    let brokers: Vec<Release> = (0..count)
-        .filter_map(|_| rng.pick(&releases).copied())
-        .collect();
+    let (min, max) = if is_combined { (0, 2) } else { (2, 5) };
+    let count = rng.range(min, max);
+    let brokers: Vec<Release> = (0..count).map(|_| pick(&mut rng, &releases)).collect();
     // A replica exits if a fetch exceeds its segment size, so use small segments only if one config key sets them on all releases.
-    let is_same_segment_key =
-        rules.iter().all(has_segment_key) || !rules.iter().any(has_segment_key);
-    if is_same_segment_key {
+    if rules.iter().map(has_segment_key).all_equal() {
         shape = shape.with_random_snapshots(rules);
     }
     let shape = shape
         .with_brokers(&brokers, is_combined)
         .with_settings(&SETTINGS);
-    let mut cluster = shape.cluster(Supervision::RestartAll);
+    let mut cluster = shape.cluster();
     cluster.start_all(|| Time::from_millis(rng.below(3_000)));
-    let (voters, broker_only): (Vec<NodeId>, Vec<NodeId>) = cluster
-        .ids()
-        .into_iter()
-        .partition(|id| cluster.run.has_role(*id, ProcessRole::Controller));
-    let faults = Faults::random(
-        cluster.rng("faults"),
-        voters,
-        &FaultMix::Brokers.weights(),
-        FaultTiming::AfterElections,
-    )
-    .allow_data_loss_on(broker_only);
+    let is_controller = |id: &NodeId| cluster.run.has_role(*id, ProcessRole::Controller);
+    let (voters, broker_only): (Vec<_>, Vec<_>) =
+        cluster.ids().into_iter().partition(is_controller);
+    let faults = FaultMix::Brokers.draw(&cluster, voters, FaultTiming::AfterElections);
+    let faults = faults.allow_data_loss_on(broker_only);
     let description = format!("{shape}; {faults}");
-    let mut recovered_in = cluster
-        .await_controller()
-        .and_then(|_| await_brokers(&mut cluster));
-    if recovered_in.is_some() {
+    let recovered_in = cluster.await_controller().and_then(|_| {
+        await_brokers(&mut cluster)?;
         // Wait until every node has registered, so that the controller can reject upgrades that a node does not support.
         cluster.eventually(Fact::Quiescent, CLUSTER_RECOVERS);
-        let [topic, key, value] = ["t0", "min.insync.replicas", &rng.range(1, 4).to_string()]
-            .map(|text| Spanned::unspanned(text.to_owned()));
-        cluster.act(ClientAction::CreateTopic {
-            name: topic.clone(),
-            partitions: 3,
-        });
-        cluster.run_for(Time::from_secs(1));
-        cluster.act(ClientAction::SetTopicConfig { topic, key, value });
-        cluster.run_for(Time::from_secs(1));
+        let min_isr = format!(
+            "set-topic-config t0 min.insync.replicas {}",
+            rng.range(1, 4)
+        );
+        for request in ["create-topic t0 partitions 3", &min_isr] {
+            cluster.act(parse_action(request));
+            cluster.run_for(Time::from_secs(1));
+        }
         let end = cluster.run.now() + Time::from_millis(rng.range(10_000, 30_000));
         cluster.director.begin_faults(cluster.run.now(), faults);
         while cluster.run.now() < end {
             random_change(&mut cluster, &mut rng, &releases);
             cluster.run_for(Time::from_millis(rng.range(50, 2_000)));
         }
-        recovered_in = liveness::check_recovery(&mut cluster)
-            .and_then(|quorum_recovery| Some(quorum_recovery + await_brokers(&mut cluster)?));
-        if recovered_in.is_some() {
-            check_sessions(&mut cluster, &mut rng);
-        }
-    }
+        let recovered_in = liveness::check_recovery(&mut cluster)? + await_brokers(&mut cluster)?;
+        check_sessions(&mut cluster, &mut rng);
+        Some(recovered_in)
+    });
     liveness::finish_run(cluster, seed, description, recovered_in)
 }
 
+fn all_unfenced() -> Fact {
+    Fact::Unfenced(Nodes(vec![Spanned::unspanned(NodeSelector::Brokers)]))
+}
+
 fn await_brokers(cluster: &mut Cluster) -> Option<Time> {
-    let brokers = Nodes(vec![Spanned::unspanned(NodeSelector::Brokers)]);
     let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
-    cluster.eventually(
-        Condition::all([Fact::Unfenced(brokers), in_sync]),
-        BROKER_LIVENESS,
-    )
+    cluster.eventually(Condition::all([all_unfenced(), in_sync]), BROKER_LIVENESS)
 }
 
 /// Checks that a crashed broker is fenced when its session expires, also after a failover, and that a controlled shutdown finishes sooner.
@@ -154,12 +138,7 @@ fn check_expiry_after_failover(cluster: &mut Cluster, id: NodeId) -> Option<Time
 }
 
 fn check_no_fencing(cluster: &mut Cluster) {
-    let brokers = Nodes(vec![Spanned::unspanned(NodeSelector::Brokers)]);
-    cluster.run_while(
-        Fact::Unfenced(brokers),
-        SESSION_TIMEOUT + HEARTBEAT,
-        BROKER_LIVENESS,
-    );
+    cluster.run_while(all_unfenced(), SESSION_TIMEOUT + HEARTBEAT, BROKER_LIVENESS);
 }
 
 fn check_session_expiry(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
@@ -169,55 +148,38 @@ fn check_session_expiry(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
 }
 
 fn check_prompt_shutdown(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
-    cluster.act(ProcessAction::Stop(Nodes::single(id), None));
-    let is_shut_down = Condition::all([
-        Fact::Fenced(Nodes::single(id)),
-        Fact::Down(Nodes::single(id)),
-    ]);
+    let node = || Nodes::single(id);
+    cluster.act(ProcessAction::Stop(node(), None));
+    let is_shut_down = Condition::all([Fact::Fenced(node()), Fact::Down(node())]);
     cluster.wait(is_shut_down, SESSION_TIMEOUT, Some(PROMPTNESS))
 }
 
 /// Checks that each broker has the directories of its replicas, and none of a deleted partition.
 fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
     let topics = cluster.run.active_process()?.image().topics();
-    let mut clauses = Vec::new();
-    for id in &cluster.run.spec().brokers {
-        for (topic, number) in (0..TOPIC_COUNT).flat_map(|topic| {
-            (0..PARTITION_LIMIT as i32).map(move |number| (format!("t{topic}"), number))
-        }) {
-            let partition = topics
-                .by_name(&topic)
-                .and_then(|topic| topic.partition(number));
-            let is_replica = partition.is_some_and(|partition| partition.replicas.contains(&id.0));
-            let polarity = if is_replica {
-                Polarity::Positive
-            } else {
-                Polarity::Negative
-            };
-            let file = FileRef {
-                node: NodeSelector::Number(*id),
-                path: format!("{topic}-{number}/partition.metadata"),
-            };
-            clauses.push(Clause {
-                sense: polarity,
-                fact: Fact::File(Spanned::unspanned(file)),
-            });
+    let brokers = &cluster.run.spec().brokers;
+    let replicas = iproduct!(brokers, 0..TOPIC_COUNT, 0..PARTITION_LIMIT as i32);
+    let mut conditions = replicas.map(|(id, topic, number)| {
+        let image = topics.by_name(&format!("t{topic}"));
+        let partition = image.and_then(|topic| topic.partition(number));
+        let path = format!("t{topic}-{number}/partition.metadata");
+        let mut condition = Condition::from(Fact::File(file_on(*id, path)));
+        if partition.is_none_or(|partition| !partition.replicas.contains(&id.0)) {
+            condition.clauses[0].sense = Polarity::Negative;
         }
-    }
-    // Wait only for the first unmet clause, to keep the recorded scenario short.
-    let mut conditions = clauses.into_iter().map(|clause| Condition {
-        clauses: vec![clause],
+        condition
     });
-    match conditions.find(|condition| !cluster.run.holds(condition)) {
+    // Wait only for the first unmet condition, to keep the recorded scenario short.
+    let unmet = conditions.find(|condition| !cluster.run.holds(condition));
+    match unmet {
         Some(unmet) => cluster.wait(unmet, HEARTBEAT, Some(BROKER_LIVENESS)),
         None => Some(Time::ZERO),
     }
 }
 
 fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
-    let spanned = |text: &str| Spanned::unspanned(text.to_owned());
-    let topic = spanned(&format!("t{}", rng.below(TOPIC_COUNT)));
-    let release = *rng.pick(releases).expect("some release is explored");
+    let topic = Spanned::unspanned(format!("t{}", rng.below(TOPIC_COUNT)));
+    let release = pick(rng, releases);
     match rng.below(10) {
         0..5 => cluster.act(ClientAction::CreateTopic {
             name: topic,
@@ -225,12 +187,9 @@ fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
         }),
         5 => cluster.act(ClientAction::DeleteTopic(topic)),
         6..8 => {
-            let (key, value) = rng.pick(&TOPIC_CONFIGS).expect("the list is not empty");
-            cluster.act(ClientAction::SetTopicConfig {
-                topic,
-                key: spanned(key),
-                value: spanned(value),
-            });
+            let (key, value) = pick(rng, &TOPIC_CONFIGS);
+            let (key, value) = (key.into(), value.into());
+            cluster.act(ClientAction::SetTopicConfig { topic, key, value });
         }
         8 => {
             let level = release.rules().features.latest_production.0.to_string();
@@ -238,7 +197,7 @@ fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
         }
         // Upgrades to the newest release, so that no node is ever downgraded.
         _ => {
-            let id = *rng.pick(&cluster.ids()).expect("a cluster has nodes");
+            let id = pick(rng, &cluster.ids());
             let newest = releases.iter().copied().fold(release, Release::max);
             cluster.director.set_next_release(id, newest);
         }
@@ -259,7 +218,7 @@ mod tests {
         let shape = shape
             .with_brokers(&[Release::V4_4_0], false)
             .with_settings(&SETTINGS);
-        let mut cluster = shape.cluster(Supervision::RestartAll);
+        let mut cluster = shape.cluster();
         cluster.start_all(|| Time::ZERO);
         await_brokers(&mut cluster).unwrap();
         cluster.director.disable_restart(BROKER);

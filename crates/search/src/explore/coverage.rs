@@ -9,7 +9,10 @@ use raft::Role::{Candidate, Follower, Leader, Prospective, Resigned, Unattached}
 use records::NodeId;
 use releases::raft::PreVote;
 use releases::{ActiveRule, Rules};
-use scenario::verbs::network::MESSAGE_KINDS;
+use scenario::Command;
+use scenario::action::MessageKind;
+use strum::VariantArray;
+use world::Machine;
 
 use crate::workload::Cluster;
 
@@ -79,7 +82,7 @@ pub(super) fn goals(rules: &[Rules]) -> BTreeSet<CoverageEvent> {
             points.extend(to.iter().map(|to| transition(from.name(), to.name())));
         }
     }
-    let kinds = MESSAGE_KINDS.iter().map(|(name, _)| *name);
+    let kinds = MessageKind::VARIANTS.iter().map(|kind| kind.name());
     let kinds = kinds.filter(|name| !["any", "data-fetch-response"].contains(name));
     points.extend(kinds.map(|kind| point(LOST_MESSAGE, kind)));
     points
@@ -101,14 +104,12 @@ pub(super) fn reached_points(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
             _ => event_point(entry),
         });
     }
-    for machine in run.world().machines() {
-        let faults = machine.disk().fired_faults().iter();
-        points
-            .extend(faults.map(|(kind, at)| point("disk fault", format!("{}: {kind}", at.name()))));
+    let disks = cluster.machines().map(Machine::disk);
+    for (kind, at) in disks.flat_map(|disk| disk.fired_faults().iter()) {
+        points.insert(point("disk fault", format!("{}: {kind}", at.name())));
     }
     let bootstrap = run.observer().bootstrap_outcome();
-    let is_custom = run
-        .world()
+    let is_custom = cluster
         .machines()
         .any(|machine| !machine.rules().release.changes().is_empty());
     if is_custom && !bootstrap.differences.is_empty() && run.observer().is_uniformly_formatted() {
@@ -123,7 +124,7 @@ pub(super) fn reached_points(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
         let what = format!("{}: {before}, {after}", listener.name());
         points.insert(point("callbacks", what));
     }
-    let actions = cluster.director.actions();
+    let actions = cluster.director.script.iter().filter_map(Command::deferred);
     points.extend(actions.map(|action| point("action", without_numbers(&action.to_string()))));
     points
 }

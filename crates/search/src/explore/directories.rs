@@ -2,11 +2,12 @@
 //! `bootstrap.checkpoint`, and the zero checkpoint, which is the snapshot at offset 0.
 
 use determinism::{Rng, Time};
+use itertools::Itertools;
 use raft_log::checkpoint::ZERO_CHECKPOINT_PATH;
 use records::NodeId;
 use releases::Release;
 use releases::storage::BootstrapFile;
-use scenario::action::{DiskAction, Format, FormatVoters, QuorumKind, ReformatPolicy};
+use scenario::action::{DiskAction, Format, Nodes, QuorumKind, ReformatPolicy};
 
 use crate::workload::{Cluster, ClusterShape, parse_action};
 
@@ -26,7 +27,7 @@ pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) ->
     let mut rng = Rng::from_seed(seed).fork("directories");
     let (states_differ, options_differ) = (rng.chance(1, 2), rng.chance(1, 2));
     let first = random_directory(shape, &mut rng);
-    let descriptions = shape.releases().map(|(id, _)| {
+    let mut descriptions = shape.releases().map(|(id, _)| {
         let mut directory = random_directory(shape, &mut rng);
         if !states_differ {
             directory.state = first.state;
@@ -35,9 +36,9 @@ pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) ->
             directory.formats.clone_from(&first.formats);
         }
         set_up_directory(cluster, id, &directory);
-        directory.state.to_string()
+        directory.state
     });
-    let states = descriptions.collect::<Vec<_>>().join(" ");
+    let states = descriptions.join(" ");
     cluster.run_for(Time::ZERO);
     let options = if options_differ {
         "different"
@@ -48,7 +49,7 @@ pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) ->
 }
 
 fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
-    let is_dynamic = shape.quorum() == QuorumKind::Dynamic;
+    let is_dynamic = shape.quorum == QuorumKind::Dynamic;
     let newest = shape.releases().map(|(_, release)| release).max();
     let new_tool = newest
         .filter(|release| {
@@ -56,17 +57,13 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
                 && release.rules().storage.bootstrap_file != BootstrapFile::LegacyFile
         })
         .unwrap_or(Release::V4_4_0);
-    let is_supported = |name: &&str| {
+    // A dynamic quorum needs at least 3.9-IV0, so it skips the first version.
+    let mut versions = VERSIONS[is_dynamic.into()..].to_vec();
+    versions.retain(|name| {
         shape
             .releases()
             .all(|(_, release)| is_stable_in(release, name))
-    };
-    // A dynamic quorum needs at least 3.9-IV0, so it skips the first version.
-    let versions: Vec<&str> = VERSIONS
-        .into_iter()
-        .skip(is_dynamic.into())
-        .filter(is_supported)
-        .collect();
+    });
     // A release before 3.9 cannot start from a zero checkpoint, nor from the feature levels that newer tools write.
     let oldest = shape.releases().map(|(_, release)| release.base()).min();
     let old_tool = oldest.filter(|oldest| *oldest < Release::V3_9_0);
@@ -81,19 +78,13 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
             .map(str::to_owned)
             .collect(),
         formatted: Some(ReformatPolicy::Again),
-        ..Format::new(
-            [],
-            Some(tool),
-            is_dynamic.then_some(FormatVoters::InitialControllers),
-        )
+        ..Format::new([], Some(tool), shape.format_voters())
     });
     // Without a zero checkpoint, no node of a dynamic quorum knows the voters.
     // Without any bootstrap file, a leader takes its own newest levels, which an older node cannot load.
     let needs_a_file = oldest != newest.map(Release::base);
-    let state = rng.range(
-        if is_dynamic { 2 } else { needs_a_file.into() },
-        if old_tool.is_some() { 2 } else { 5 },
-    );
+    let lowest = if is_dynamic { 2 } else { needs_a_file.into() };
+    let state = rng.range(lowest, if old_tool.is_some() { 2 } else { 5 });
     Directory { state, formats }
 }
 
@@ -107,11 +98,9 @@ fn is_stable_in(release: Release, version: &str) -> bool {
 
 fn set_up_directory(cluster: &mut Cluster, id: NodeId, Directory { state, formats }: &Directory) {
     let format = |cluster: &mut Cluster, index: usize| {
-        let nodes = scenario::action::Nodes::single(id);
-        cluster.act(DiskAction::Format(Format {
-            nodes,
-            ..formats[index].clone()
-        }));
+        let mut format = formats[index].clone();
+        format.nodes = Nodes::single(id);
+        cluster.act(DiskAction::Format(format));
     };
     let edit = |cluster: &mut Cluster, text: String| cluster.act(parse_action(&text));
     let legacy = format!("{id}:bootstrap.checkpoint");
@@ -121,12 +110,10 @@ fn set_up_directory(cluster: &mut Cluster, id: NodeId, Directory { state, format
         edit(cluster, format!("copy {legacy} as legacy-{id}"));
     }
     format(cluster, 1);
+    let zero = format!("{id}:{ZERO_CHECKPOINT_PATH}");
     match state {
-        0 | 1 => edit(cluster, format!("remove {id}:{ZERO_CHECKPOINT_PATH}")),
-        2 => edit(
-            cluster,
-            format!("truncate {id}:{ZERO_CHECKPOINT_PATH} to control batches"),
-        ),
+        0 | 1 => edit(cluster, format!("remove {zero}")),
+        2 => edit(cluster, format!("truncate {zero} to control batches")),
         _ => {}
     }
     if has_legacy {
@@ -145,23 +132,20 @@ mod tests {
     use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 
     use super::*;
-    use crate::workload::Supervision;
 
     #[test]
     fn seeds_cover_all_five_states_and_mixed_clusters() {
         let (mut states, mut mixed_clusters) = (BTreeSet::new(), 0);
         for seed in 0..20 {
             let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
-            let mut cluster = shape.cluster(Supervision::RestartAll);
+            let mut cluster = shape.cluster();
             prepare(&mut cluster, &shape, seed);
             let state = |machine: &world::Machine| {
-                let has_zero = machine
-                    .disk()
-                    .has_entry(&format!("/data/{ZERO_CHECKPOINT_PATH}"));
-                let has_records = !checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID)
-                    .1
-                    .is_empty();
-                (!legacy_records(machine).is_empty(), has_zero, has_records)
+                let path = format!("/data/{ZERO_CHECKPOINT_PATH}");
+                let has_zero = machine.disk().has_entry(&path);
+                let (_, records) = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID);
+                let has_legacy = !legacy_records(machine).is_empty();
+                (has_legacy, has_zero, !records.is_empty())
             };
             let node_states: BTreeSet<_> = cluster.machines().map(state).collect();
             mixed_clusters += usize::from(node_states.len() > 1);
@@ -187,19 +171,13 @@ mod tests {
     fn the_storage_tool_of_3_8_gets_only_the_level_that_it_accepts() {
         let formats = directories(&[Release::V3_8_1]).into_iter();
         let levels = formats.filter_map(|directory| directory.formats[0].metadata_version.clone());
-        assert_eq!(
-            levels.collect::<BTreeSet<_>>(),
-            ["3.7-IV4".to_owned()].into()
-        );
+        assert_eq!(levels.dedup().collect_vec(), ["3.7-IV4"]);
     }
 
     #[test]
     fn only_a_cluster_of_one_release_can_lack_a_bootstrap_file() {
-        let lacks_file = |releases| {
-            directories(releases)
-                .iter()
-                .any(|directory| directory.state == 0)
-        };
+        let lacks_file =
+            |releases| (directories(releases).iter()).any(|directory| directory.state == 0);
         assert!(lacks_file(&[Release::V4_3_1]));
         assert!(!lacks_file(&[Release::V3_9_2, Release::V4_3_1]));
     }

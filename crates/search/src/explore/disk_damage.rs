@@ -1,15 +1,14 @@
 //! Damages or replaces the disk of one voter while all nodes have the same log.
 
 use determinism::{Rng, Time};
-use disk::Operation;
 use records::NodeId;
-use scenario::Spanned;
-use scenario::action::{DiskAction, DiskPoint, FileRef, NodeSelector, Nodes, ProcessAction};
+use scenario::Action;
+use scenario::action::{DiskAction, Nodes, ProcessAction};
 use scenario::condition::Fact;
 
 use super::liveness::CLUSTER_RECOVERS;
-use super::situation_runner::{await_log_past, lose_disk, new_disk};
-use crate::workload::Cluster;
+use super::situation_runner::{await_log_past, new_disk};
+use crate::workload::{Cluster, file_on, parse_action, pick};
 
 /// The smallest quorum in which one voter can lose acknowledged data.
 const MIN_VOTERS: usize = 3;
@@ -73,8 +72,8 @@ impl PlannedDamage {
         if !rng.chance(percentage, 100) || voters.len() < MIN_VOTERS {
             return None;
         }
-        let (kind, description) = rng.pick(&DAMAGE_KINDS).copied()?;
-        let victim = rng.pick(voters).copied()?;
+        let (kind, description) = pick(&mut rng, &DAMAGE_KINDS);
+        let victim = pick(&mut rng, voters);
         Some(PlannedDamage {
             kind,
             description,
@@ -93,17 +92,13 @@ impl PlannedDamage {
     pub(super) fn inject(mut self, cluster: &mut Cluster) -> Option<Time> {
         cluster.eventually(Fact::Converged, CLUSTER_RECOVERS)?;
         let (victim, committed) = (self.victim, cluster.run.high_watermark());
+        cluster.crash_without_restart(victim);
         match self.kind {
-            DiskDamage::Lost => lose_disk(cluster, victim),
-            DiskDamage::StaleBackup => {
-                cluster.crash_without_restart(victim);
-                cluster.act(restore(victim));
-            }
+            DiskDamage::Lost => cluster.act(new_disk(cluster, victim, None)),
+            DiskDamage::StaleBackup => cluster.act(restore(victim)),
             DiskDamage::Swapped => {
-                let other = self.rng.pick(&cluster.others(victim)).copied()?;
-                let swap =
-                    || DiskAction::Swap(Spanned::unspanned(victim), Spanned::unspanned(other));
-                cluster.crash_without_restart(victim);
+                let other = pick(&mut self.rng, &cluster.others(victim));
+                let swap = || parse_action(&format!("swap {victim} {other}"));
                 cluster.crash_without_restart(other);
                 cluster.act(swap());
                 run_temporarily(cluster, &[victim, other], WRONG_DISK_TIME);
@@ -111,36 +106,24 @@ impl PlannedDamage {
                 cluster.allow_restart(other, Time::from_millis(self.rng.range(0, 3_000)));
             }
             DiskDamage::Cloned => {
-                let other = self.rng.pick(&cluster.others(victim)).copied()?;
-                cluster.crash_without_restart(victim);
+                let other = pick(&mut self.rng, &cluster.others(victim));
                 cluster.act(back_up(victim));
-                cluster.act(DiskAction::Clone {
-                    from: Spanned::unspanned(other),
-                    to: Spanned::unspanned(victim),
-                });
+                cluster.act(parse_action(&format!("clone {other} to {victim}")));
                 run_temporarily(cluster, &[victim], WRONG_DISK_TIME);
                 cluster.act(restore(victim));
             }
             DiskDamage::WrongCluster => {
-                cluster.crash_without_restart(victim);
                 cluster.act(back_up(victim));
                 cluster.act(new_disk(cluster, victim, Some(OTHER_CLUSTER_ID)));
                 run_temporarily(cluster, &[victim], FOREIGN_CLUSTER_TIME);
                 cluster.act(restore(victim));
             }
             DiskDamage::FlippedBit => {
-                cluster.crash_without_restart(victim);
-                cluster.act(ProcessAction::Flip {
-                    nodes: Nodes::single(victim),
-                    at: DiskPoint {
-                        what: Some((Operation::Read, "*.log".to_owned())),
-                        nth: 1,
-                    },
-                    bit: FIRST_CHECKSUMMED_BIT + self.rng.below(300),
-                });
+                let bit = FIRST_CHECKSUMMED_BIT + self.rng.below(300);
+                let line = format!("flip {victim} at read of *.log bit {bit}");
+                cluster.act(parse_action(&line));
             }
             DiskDamage::MissingFile => {
-                cluster.crash_without_restart(victim);
                 cluster.run_for(Time::ZERO);
                 let machine = cluster.machine(victim);
                 let directory = machine.partition_dir().to_owned();
@@ -150,10 +133,8 @@ impl PlannedDamage {
                 };
                 let existing: Vec<&str> = OPTIONAL_FILES.iter().filter(exists).copied().collect();
                 if let Some(name) = self.rng.pick(&existing) {
-                    cluster.act(DiskAction::Remove(Spanned::unspanned(FileRef {
-                        node: NodeSelector::Number(victim),
-                        path: disk::path::join(raft_log::log::METADATA_LOG_DIR_NAME, name),
-                    })));
+                    let path = disk::path::join(raft_log::log::METADATA_LOG_DIR_NAME, name);
+                    cluster.act(DiskAction::Remove(file_on(victim, path)));
                 }
             }
         }
@@ -162,21 +143,12 @@ impl PlannedDamage {
     }
 }
 
-const BACKUP_NAME: &str = "kept";
-
-pub(super) fn back_up(node: NodeId) -> DiskAction {
-    DiskAction::BackUp {
-        node: Spanned::unspanned(node),
-        name: Spanned::unspanned(BACKUP_NAME.to_owned()),
-        is_synced_only: true,
-    }
+pub(super) fn back_up(node: NodeId) -> Action {
+    parse_action(&format!("back-up {node} as kept synced-only"))
 }
 
-pub(super) fn restore(node: NodeId) -> DiskAction {
-    DiskAction::Restore {
-        name: Spanned::unspanned(BACKUP_NAME.to_owned()),
-        node: Spanned::unspanned(node),
-    }
+pub(super) fn restore(node: NodeId) -> Action {
+    parse_action(&format!("restore kept to {node}"))
 }
 
 /// Starts the nodes `ids`, and kills those that still run after `length`. Kafka may refuse to start on a foreign or damaged disk.
@@ -186,9 +158,9 @@ pub(super) fn run_temporarily(cluster: &mut Cluster, ids: &[NodeId], length: Tim
         cluster.act(ProcessAction::Start(Nodes::single(*id), Some(release)));
     }
     cluster.run_for(length);
-    let is_up = |id: &&NodeId| cluster.machine(**id).process().is_some();
-    let running_nodes: Vec<NodeId> = ids.iter().filter(is_up).copied().collect();
-    for id in running_nodes {
-        cluster.crash_without_restart(id);
+    for id in ids {
+        if cluster.machine(*id).process().is_some() {
+            cluster.crash_without_restart(*id);
+        }
     }
 }

@@ -3,10 +3,11 @@
 //! A rule is a behavior that differs between Kafka releases. It affected a run if varying the rule changes the run's hash.
 
 use engine::ViolationFilter;
-use engine::playback::{Options, StopRule, run_until};
+use engine::playback::{InputFiles, Options, StopRule};
 use releases::{ActiveRule, Variation};
 
 use super::outcome::SeedOutcome;
+use crate::shrink::trial;
 
 impl SeedOutcome {
     /// The `rules` that affected this run, up to its first violation. Bisects them, so finding none costs about one run.
@@ -25,9 +26,8 @@ impl SeedOutcome {
                 variation,
                 ..Options::default()
             };
-            let mut load = |_: &str| Err("a seed loads no files".to_owned());
             let stop = StopRule::Violation(ViolationFilter::AnyViolation, self.events);
-            let result = run_until(&scenario, &options, stop, &mut load);
+            let result = trial(&scenario, &options, &InputFiles::new(), stop);
             result.ok().map(|result| result.run.hash())
         };
         let original_hash = if self.violations.is_empty() {

@@ -1,5 +1,9 @@
-//! The faults of the profiles that inject them through [`Faults::random`](crate::workload::Faults::random). A kind of weight 4 occurs in half
+//! The faults of the profiles that inject them through [`Faults::random`]. A kind of weight 4 occurs in half
 //! of the seeds, and one of weight 1 in an eighth.
+
+use records::NodeId;
+
+use crate::workload::{Cluster, Fault, FaultTiming, Faults};
 
 /// The columns of [`WEIGHTS`].
 #[derive(Clone, Copy)]
@@ -12,33 +16,35 @@ pub(super) enum FaultMix {
     Brokers,
 }
 
-const WEIGHTS: [(&str, [u32; 3]); 22] = [
-    ("crash", [4, 4, 4]),
-    ("crash-at-a-disk-operation", [4, 4, 4]),
-    ("power-loss", [4, 4, 4]),
-    ("stop", [4, 4, 4]),
-    ("cut", [4, 4, 4]),
-    ("isolation", [4, 4, 4]),
-    ("pause", [4, 4, 4]),
-    ("lost-messages", [4, 4, 4]),
-    ("slow-links", [4, 4, 4]),
-    ("packet-loss", [2, 2, 2]),
-    ("disk-errors", [2, 1, 1]),
-    ("broken-connections", [1, 1, 2]),
-    ("read-errors", [1, 1, 1]),
-    ("clock-skew", [1, 1, 1]),
-    ("narrow-links", [1, 1, 1]),
-    ("messages-of-one-kind", [1, 2, 1]),
-    ("overtaken-requests", [1, 2, 1]),
-    ("dns-errors", [1, 1, 1]),
-    ("early-stops", [1, 1, 1]),
-    ("full-disks", [1, 1, 1]),
-    ("slow-disks", [2, 1, 1]),
-    ("thread-pauses", [3, 3, 4]),
+const WEIGHTS: [(Fault, [u32; 3]); 22] = [
+    (Fault::Kill, [4, 4, 4]),
+    (Fault::Crash, [4, 4, 4]),
+    (Fault::PowerLoss, [4, 4, 4]),
+    (Fault::Stop, [4, 4, 4]),
+    (Fault::Cut, [4, 4, 4]),
+    (Fault::Partition, [4, 4, 4]),
+    (Fault::Pause, [4, 4, 4]),
+    (Fault::Drop, [4, 4, 4]),
+    (Fault::SlowLink, [4, 4, 4]),
+    (Fault::PacketLoss, [2, 2, 2]),
+    (Fault::DiskError, [2, 1, 1]),
+    (Fault::BrokenConnections, [1, 1, 2]),
+    (Fault::ReadError, [1, 1, 1]),
+    (Fault::ClockSkew, [1, 1, 1]),
+    (Fault::LowBandwidth, [1, 1, 1]),
+    (Fault::TargetedMessages, [1, 2, 1]),
+    (Fault::OvertakenRequests, [1, 2, 1]),
+    (Fault::DnsError, [1, 1, 1]),
+    (Fault::EarlyStop, [1, 1, 1]),
+    (Fault::FullDisk, [1, 1, 1]),
+    (Fault::SlowDisk, [2, 1, 1]),
+    (Fault::ThreadPause, [3, 3, 4]),
 ];
 
 impl FaultMix {
-    pub(super) fn weights(self) -> [(&'static str, u32); WEIGHTS.len()] {
-        WEIGHTS.map(|(name, weights)| (name, weights[self as usize]))
+    /// The faults of one run, on the nodes `ids`.
+    pub(super) fn draw(self, cluster: &Cluster, ids: Vec<NodeId>, timing: FaultTiming) -> Faults {
+        let weights = WEIGHTS.map(|(kind, weights)| (kind, weights[self as usize]));
+        Faults::random(cluster.rng("faults"), ids, &weights, timing)
     }
 }

@@ -1,9 +1,10 @@
 //! Runs the storage tool with the mistakes that operators make. TOOL-2 checks each result.
 
-use crate::workload::{Cluster, parse_action, set_config};
+use crate::workload::{Cluster, parse_action, pick, set_config};
 use determinism::{Rng, Time};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::action::{DiskAction, Format, FormatVoters, Nodes, ReformatPolicy, VoterListFlaw};
+use strum::VariantArray;
 
 pub(super) const OTHER_CLUSTER_ID: &str = "b3RoZXItY2x1c3Rlci1pZA";
 
@@ -27,11 +28,11 @@ const SCRAM_ARGUMENTS: [&str; 16] = [
     "SCRAM-SHA-256=[name=carol,password=x,iterations=many]",
 ];
 
-fn on_one_node(cluster: &Cluster, format: &Format, rng: &mut Rng) -> Option<Format> {
-    Some(Format {
-        nodes: Nodes::single(*rng.pick(&cluster.ids())?),
+fn on_one_node(cluster: &Cluster, format: &Format, rng: &mut Rng) -> Format {
+    Format {
+        nodes: Nodes::single(pick(rng, &cluster.ids())),
         ..format.clone()
-    })
+    }
 }
 
 fn run_tool(cluster: &mut Cluster, format: Format) {
@@ -46,37 +47,31 @@ pub(super) fn try_wrong_options(
     rng: &mut Rng,
 ) -> Option<()> {
     for _ in 0..rng.below(12) {
-        let mut format = on_one_node(cluster, correct, rng)?;
+        let mut format = on_one_node(cluster, correct, rng);
         match rng.below(5) {
             0 => format.scram.push((*rng.pick(&SCRAM_ARGUMENTS)?).to_owned()),
             1 => {
-                format.voters = Some(FormatVoters::FlawedControllers(
-                    rng.pick(VoterListFlaw::NAMES)?.1,
-                ));
+                let flaw = pick(rng, VoterListFlaw::VARIANTS);
+                format.voters = Some(FormatVoters::FlawedControllers(flaw));
             }
             2 => {
                 let table = correct.release?.features();
                 let version = *rng.pick(&[table.minimum_bootstrap, table.latest_testing])?;
                 format.metadata_version = Some(table.metadata_version(version)?.name.to_owned());
                 if rng.chance(1, 3) {
-                    format
-                        .features
-                        .push((METADATA_VERSION.to_owned(), version.0));
+                    let level = (METADATA_VERSION.to_owned(), version.0);
+                    format.features.push(level);
                 }
                 format.scram.push("alice".to_owned());
             }
             3 if rng.chance(1, 3) => format.features.push(("unknown-feature".to_owned(), 1)),
             _ => {
-                format
-                    .features
-                    .push((KRAFT_VERSION.to_owned(), *rng.pick(&[0, 0, 1, 1, 2])?));
-                let others = [
-                    None,
-                    Some(FormatVoters::Standalone),
-                    Some(FormatVoters::NoInitialControllers),
-                ];
+                use FormatVoters::{NoInitialControllers, Standalone};
+                let level = pick(rng, &[0, 0, 1, 1, 2]);
+                format.features.push((KRAFT_VERSION.to_owned(), level));
                 if rng.chance(1, 2) {
-                    format.voters = *rng.pick(&others)?;
+                    format.voters =
+                        pick(rng, &[None, Some(Standalone), Some(NoInitialControllers)]);
                 }
             }
         }
@@ -92,46 +87,31 @@ pub(super) fn try_wrong_options(
 fn try_unreadable_directory(cluster: &mut Cluster, correct: &Format, rng: &mut Rng) -> Option<()> {
     const KEY: &[u8] = b"version=";
     let id = *rng.pick(&cluster.ids())?;
-    let format = Format {
-        nodes: Nodes::single(id),
-        ..correct.clone()
-    };
+    let mut format = correct.clone();
+    format.nodes = Nodes::single(id);
     run_tool(cluster, format.clone());
     let machine = cluster.machine(id);
-    let file = machine
-        .disk()
-        .peek(&disk::path::join(machine.metadata_dir(), "meta.properties"))?;
+    let path = disk::path::join(machine.metadata_dir(), "meta.properties");
+    let file = machine.disk().peek(&path)?;
     let byte = file.windows(KEY.len()).position(|window| window == KEY)? + KEY.len();
-    cluster.act(parse_action(&format!(
-        "corrupt {id}:meta.properties at byte {byte}"
-    )));
+    let corruption = format!("corrupt {id}:meta.properties at byte {byte}");
+    cluster.act(parse_action(&corruption));
     if rng.chance(1, 2) {
         let directories = &cluster.machine(id).config().server().log_dirs;
         let directories = format!("{},/added", directories.join(","));
         cluster.declare(set_config(Some(id), "log.dirs", &directories));
     }
-    let formatted = rng.chance(1, 2).then_some(ReformatPolicy::IgnoreFormatted);
-    run_tool(
-        cluster,
-        Format {
-            formatted,
-            ..format
-        },
-    );
+    format.formatted = rng.chance(1, 2).then_some(ReformatPolicy::IgnoreFormatted);
+    run_tool(cluster, format);
     Some(())
 }
 
 /// Runs the tool on disks that are formatted already. It must leave them as they are.
-pub(super) fn try_formatted_disks(
-    cluster: &mut Cluster,
-    correct: &Format,
-    rng: &mut Rng,
-) -> Option<()> {
+pub(super) fn try_formatted_disks(cluster: &mut Cluster, correct: &Format, rng: &mut Rng) {
     for _ in 0..rng.below(3) {
-        let mut format = on_one_node(cluster, correct, rng)?;
+        let mut format = on_one_node(cluster, correct, rng);
         format.formatted = rng.chance(1, 2).then_some(ReformatPolicy::IgnoreFormatted);
         format.cluster_id = rng.chance(1, 3).then(|| OTHER_CLUSTER_ID.to_owned());
         run_tool(cluster, format);
     }
-    Some(())
 }

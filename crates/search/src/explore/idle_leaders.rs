@@ -1,7 +1,7 @@
 //! A run in which an idle quorum loses its leaders in turn. Each keeps records that nobody else has. Without no-op records,
 //! a snapshot can end in an old epoch and remain the latest one while the log before it is deleted.
 
-use crate::workload::{Cluster, ClusterShape, Supervision, parse_action};
+use crate::workload::{Cluster, ClusterShape, parse_action};
 use determinism::{Rng, Time};
 use engine::run::Run;
 use node::NodeView;
@@ -26,7 +26,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape) -> SeedOutcome {
         ("metadata.log.max.record.bytes.between.snapshots", bytes),
         ("metadata.max.retention.bytes", "1"),
     ]);
-    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
+    let mut cluster = shape.forked_cluster();
     cluster.start_all(|| Time::ZERO);
     let recovered_in = cluster.await_controller().and_then(|_| {
         cluster.run_for(Time::from_secs(2));
@@ -51,9 +51,8 @@ fn cut_off_leader(cluster: &mut Cluster, rng: &mut Rng) {
     let (Some(leader), old_epoch) = (cluster.run.leader(), epoch(&cluster.run)) else {
         return;
     };
-    cluster.director.count_fault();
     cluster.act(NetworkAction::Heal);
-    cluster.act(NetworkAction::Isolate(Nodes::single(leader)));
+    cluster.inject(NetworkAction::Isolate(Nodes::single(leader)));
     let count = rng.below(10);
     write(cluster, rng, count);
     cluster.run_until(FAILOVER, |run| epoch(run) > old_epoch);

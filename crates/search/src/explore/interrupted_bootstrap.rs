@@ -3,7 +3,7 @@
 //! Kafka splits that transaction only if it is very large, and `small appends` needs the model. So the run cuts the batch that holds
 //! it, which leaves the log that an interruption between two batches would.
 
-use crate::workload::{Cluster, ClusterShape, LIVENESS_BOUND, Supervision};
+use crate::workload::{Cluster, ClusterShape, LIVENESS_BOUND, file_on};
 use determinism::{Rng, Time};
 use raft_log::batch::read_batches;
 use raft_log::legacy;
@@ -11,8 +11,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use records::metadata::MetadataRecord;
 use releases::{KnownBug, Release, Rules};
-use scenario::Spanned;
-use scenario::action::{DiskAction, FileRef, NodeSelector, TruncateTo};
+use scenario::action::{DiskAction, TruncateTo};
 use scenario::condition::Fact;
 use world::Machine;
 
@@ -47,7 +46,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape) -> SeedOutcome {
     // The tool of a build could format at a level that the model lacks.
     let oldest = releases.iter().map(|(_, release)| model_of(*release)).min();
     let shape = shape.formatted_by(oldest.expect("a cluster has nodes"), None);
-    let mut cluster = shape.cluster(Supervision::RestartAll);
+    let mut cluster = shape.cluster();
     let legacy_files = count_legacy_files(&cluster);
     for (id, release) in &releases {
         cluster.director.set_next_release(*id, model_of(*release));
@@ -123,7 +122,13 @@ fn cut_logs(cluster: &mut Cluster, ids: &[NodeId], rng: &mut Rng) {
     // Only if every log is cut do the checks stop counting the transaction as committed.
     for (index, id) in ids.iter().enumerate() {
         let records = if index < holders { kept_records } else { 0 };
-        cluster.act(cut(*id, transaction.batches_before, records as u32));
+        let (batches, records) = (transaction.batches_before, records as u32);
+        let keep = match records {
+            0 => TruncateTo::Batches(batches),
+            _ => TruncateTo::Records { batches, records },
+        };
+        let file = file_on(*id, disk::path::join(METADATA_LOG_DIR_NAME, FIRST_SEGMENT));
+        cluster.act(DiskAction::Truncate { file, keep });
     }
 }
 
@@ -145,19 +150,6 @@ fn last_transaction(cluster: &Cluster, id: NodeId) -> Option<Transaction> {
         })
     });
     transactions.last()
-}
-
-fn cut(id: NodeId, batches: u32, records: u32) -> DiskAction {
-    DiskAction::Truncate {
-        file: Spanned::unspanned(FileRef {
-            node: NodeSelector::Number(id),
-            path: disk::path::join(METADATA_LOG_DIR_NAME, FIRST_SEGMENT),
-        }),
-        keep: match records {
-            0 => TruncateTo::Batches(batches),
-            _ => TruncateTo::Records { batches, records },
-        },
-    }
 }
 
 /// The first of `ids` have the longest logs. They are in the majority that starts first, so one of them wins the election.

@@ -1,6 +1,6 @@
 //! A run in which a node restarts with more log than one read of Kafka holds, while the leader cannot commit.
 
-use crate::workload::{Cluster, ClusterShape, Supervision, parse_action};
+use crate::workload::{Cluster, ClusterShape, parse_action};
 use determinism::{Rng, Time};
 use releases::Rules;
 use scenario::action::{NetworkAction, Nodes, ProcessAction};
@@ -16,7 +16,7 @@ const VALUE_BYTES: usize = 30_000;
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &Rules) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("large log");
     let shape = shape.with_observer(rules.clone());
-    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
+    let mut cluster = shape.forked_cluster();
     cluster.start_all(|| Time::ZERO);
     let recovered_in = fill_log(&mut cluster, &mut rng)
         .and_then(|()| restart_observer(&mut cluster, &mut rng))
@@ -29,9 +29,8 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &Rules) -> SeedOut
 fn fill_log(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     cluster.await_controller()?;
     let change = |operation: &str, value: &str| {
-        parse_action(&format!(
-            "alter-config cluster {operation} {LIST_CONFIG} {value}"
-        ))
+        let line = format!("alter-config cluster {operation} {LIST_CONFIG} {value}");
+        parse_action(&line)
     };
     send_and_wait(cluster, change("set", &"a".repeat(VALUE_BYTES)))?;
     for operation in ["append", "subtract"].repeat(rng.range(135, 165) as usize) {
@@ -45,15 +44,11 @@ fn restart_observer(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let (leader, observer) = (cluster.run.leader()?, *cluster.ids().last()?);
     let mut others = cluster.others(leader);
     others.retain(|id| *id != observer);
-    cluster.director.count_fault();
     cluster.crash_without_restart(observer);
-    cluster.act(NetworkAction::Split(vec![
-        Nodes::from_ids([leader, observer]),
-        Nodes::from_ids(others),
-    ]));
-    cluster.act(parse_action(
-        "set-quota producer_byte_rate 1 for user alice",
-    ));
+    let sides = vec![Nodes::from_ids([leader, observer]), Nodes::from_ids(others)];
+    cluster.inject(NetworkAction::Split(sides));
+    let write = "set-quota producer_byte_rate 1 for user alice";
+    cluster.act(parse_action(write));
     cluster.allow_restart(observer, Time::from_millis(rng.below(500)));
     cluster.run_for(Time::from_secs(2));
     cluster.act(ProcessAction::Crash(Nodes::single(leader)));

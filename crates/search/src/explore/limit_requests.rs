@@ -4,7 +4,7 @@
 use determinism::Rng;
 use scenario::Action;
 
-use crate::workload::parse_action;
+use crate::workload::{parse_action, pick};
 
 /// Each group creates, changes, deletes and recreates one kind of entity. There are few names, so that the requests interact.
 pub(super) const LIFE_CYCLES: &[&[&str]] = &[
@@ -235,7 +235,7 @@ fn expand_repetition(choice: &str) -> String {
 pub(super) fn expand_template(template: &str, rng: &mut Rng) -> Action {
     let parts = template.split(['{', '}']).map(|part| {
         let choices: Vec<&str> = part.split('|').collect();
-        expand_repetition(rng.pick(&choices).expect("a split gives at least one part"))
+        expand_repetition(pick(rng, &choices))
     });
     parse_action(&parts.collect::<String>())
 }
@@ -249,17 +249,9 @@ mod tests {
     #[test]
     fn expanded_templates_round_trip_through_the_parser() {
         let mut rng = Rng::from_seed(1);
-        let groups = LIFE_CYCLES
-            .iter()
-            .chain(DISRUPTIONS)
-            .chain(SEQUENCES)
-            .copied();
-        for template in groups
-            .flatten()
-            .chain(BOUNDARY_REQUESTS)
-            .chain(GUARD_REQUESTS)
-            .chain(FLAWED_REQUESTS)
-        {
+        let requests = [BOUNDARY_REQUESTS, GUARD_REQUESTS, FLAWED_REQUESTS];
+        let groups = [LIFE_CYCLES, DISRUPTIONS, SEQUENCES, &requests].concat();
+        for template in groups.concat() {
             for _ in 0..60 {
                 let request = Command::Action(expand_template(template, &mut rng));
                 assert_eq!(parse_command(&request.to_string()), Ok(request));

@@ -10,9 +10,9 @@ use super::limit_requests::{
     BOUNDARY_REQUESTS, DISRUPTIONS, GUARD_REQUESTS, LIFE_CYCLES, SEQUENCES, expand_template,
 };
 use super::liveness::{self, send_and_wait};
-use super::metadata::{CLEANING_INTERVAL, register_brokers};
+use super::metadata::{CLEANING_INTERVAL, finish_checked_requests, register_brokers};
 use super::outcome::SeedOutcome;
-use crate::workload::{Cluster, ClusterShape, SCRIPTED_BROKERS, Supervision};
+use crate::workload::{Cluster, ClusterShape, SCRIPTED_BROKERS, pick};
 
 /// The duration of a fault, which exceeds the fetch timeout.
 const FAULT_DURATION: Time = Time::from_secs(4);
@@ -21,34 +21,27 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
     let mut rng = Rng::from_seed(seed).fork("limits");
     let has_short_logs = rng.chance(1, 4);
     // A batch of 10,000 records does not fit into a small segment.
-    let disruption = rng
-        .pick(DISRUPTIONS)
-        .copied()
-        .filter(|_| !has_short_logs && rng.chance(1, 6));
+    let disruption = pick(&mut rng, DISRUPTIONS);
+    let disruption = (!has_short_logs && rng.chance(1, 6)).then_some(disruption);
     if has_short_logs {
         shape = shape.with_short_logs(rules);
     } else if rng.chance(1, 3) {
         shape = shape.with_settings(&[("metadata.log.max.record.bytes.between.snapshots", "4000")]);
     }
     if rng.chance(1, 4) {
-        shape = shape.pedantic().with_observers(1, rules);
+        shape.is_pedantic = true;
+        shape = shape.with_observers(1, rules);
     }
     // A real controller would fence the scripted brokers, which send no periodic heartbeats, between two requests.
     let shape = shape.with_settings(&[("broker.session.timeout.ms", "600000")]);
-    let mut templates: Vec<&str> = LIFE_CYCLES
-        .iter()
-        .filter(|_| rng.chance(1, 2))
-        .flat_map(|group| group.repeat(2))
-        .collect();
+    let life_cycles = LIFE_CYCLES.iter().filter(|_| rng.chance(1, 2));
+    let mut templates: Vec<&str> = life_cycles.flat_map(|group| group.repeat(2)).collect();
     templates.extend(BOUNDARY_REQUESTS.iter().filter(|_| rng.chance(1, 3)));
     templates.push(LIFE_CYCLES[0][0]);
     templates.extend(GUARD_REQUESTS.iter().filter(|_| rng.chance(1, 2)));
-    let sequences = SEQUENCES
-        .iter()
-        .copied()
-        .filter(|_| rng.chance(1, 2))
-        .collect();
-    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
+    let mut sequences = SEQUENCES.to_vec();
+    sequences.retain(|_| rng.chance(1, 2));
+    let mut cluster = shape.forked_cluster();
     cluster.start_all(|| Time::ZERO);
     let mut workload = Workload {
         cluster: &mut cluster,
@@ -58,12 +51,7 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
         has_short_logs,
     };
     let result = workload.run(disruption);
-    let description = format!(
-        "{shape}; {} requests checked",
-        cluster.run.checked_request_count()
-    );
-    let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
-    liveness::finish_run(cluster, seed, description, recovered_in)
+    finish_checked_requests(cluster, seed, &shape, result)
 }
 
 /// Sends requests and injects faults. Its methods return `None` after a failure that ends the run.
@@ -80,9 +68,7 @@ impl Workload<'_> {
     fn run(&mut self, disruption: Option<&[&str]>) -> Option<()> {
         register_brokers(self.cluster)?;
         if let Some(templates) = disruption {
-            templates
-                .iter()
-                .try_for_each(|template| self.send(template))?;
+            self.send_all(templates)?;
             self.send("delete-topic c")?;
         }
         for _ in 0..self.rng.range(2, 4) {
@@ -108,12 +94,16 @@ impl Workload<'_> {
         self.cluster.await_controller().map(drop)
     }
 
+    fn send_all(&mut self, templates: &[&str]) -> Option<()> {
+        templates
+            .iter()
+            .try_for_each(|template| self.send(template))
+    }
+
     fn send_requests(&mut self) -> Option<()> {
         if let Some(sequence) = self.sequences.pop() {
             self.send("delete-topic s")?;
-            sequence
-                .iter()
-                .try_for_each(|template| self.send(template))?;
+            self.send_all(sequence)?;
         }
         for _ in 0..self.rng.range(5, 30) {
             let template = *self.rng.pick(&self.templates)?;
@@ -127,6 +117,7 @@ impl Workload<'_> {
         let leader = self.cluster.run.leader()?;
         let others = self.cluster.others(leader);
         let follower = self.rng.pick(&others).filter(|_| others.len() > 1).copied();
+        let leader = Nodes::single(leader);
         self.cluster.director.count_fault();
         match (self.rng.below(5), follower.map(Nodes::single)) {
             (0, Some(follower)) => {
@@ -137,13 +128,9 @@ impl Workload<'_> {
                 }
             }
             (1, Some(follower)) => self.cluster.act(ProcessAction::Crash(follower)),
-            (2, Some(_)) => self
-                .cluster
-                .act(NetworkAction::Isolate(Nodes::single(leader))),
+            (2, Some(_)) => self.cluster.act(NetworkAction::Isolate(leader)),
             (3, _) => self.cluster.act(ProcessAction::Crash(Nodes::all())),
-            _ => self
-                .cluster
-                .act(ProcessAction::Stop(Nodes::single(leader), None)),
+            _ => self.cluster.act(ProcessAction::Stop(leader, None)),
         }
         self.cluster.run_for(FAULT_DURATION);
         self.cluster.act(NetworkAction::Heal);

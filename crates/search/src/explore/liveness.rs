@@ -2,6 +2,7 @@
 //! timeout (LIVE-4).
 
 use determinism::Time;
+use engine::run::Run;
 use invariants::Skip;
 use records::NodeId;
 use records::metadata::MetadataRecord;
@@ -35,12 +36,8 @@ pub(super) fn heal_and_recover(cluster: &mut Cluster, invariant: Option<&str>) -
     cluster.director.end_faults(&cluster.run);
     let start = cluster.run.now();
     cluster.wait(Fact::Ready, LIVENESS_BOUND, invariant)?;
-    let next_offset = greater_than(cluster.run.high_watermark());
-    cluster.wait(
-        Fact::Committed(next_offset, None),
-        LIVENESS_BOUND,
-        invariant,
-    )?;
+    let has_grown = Fact::Committed(greater_than(cluster.run.high_watermark()), None);
+    cluster.wait(has_grown, LIVENESS_BOUND, invariant)?;
     Some(cluster.run.now().since(start))
 }
 
@@ -68,10 +65,8 @@ fn catch_up_bound(cluster: &Cluster) -> Time {
             2 * quorum.election_timeout_ms,
             quorum.election_backoff_max_ms,
         ];
-        timeouts
-            .iter()
-            .map(|ms| u64::from(ms.unsigned_abs()))
-            .sum::<u64>()
+        let millis = timeouts.map(|ms| u64::from(ms.unsigned_abs()));
+        millis.iter().sum::<u64>()
     };
     let round_ms = cluster.machines().map(round_ms_of).max().unwrap_or(0);
     Time::from_millis(3 * round_ms)
@@ -92,21 +87,20 @@ fn can_find_leader(cluster: &Cluster, id: NodeId) -> bool {
         .map_or(machine.config(), node::NodeView::config);
     let config = node::raft_config(config, records::Uuid::ZERO, "");
     let voters = leader.voters();
-    let static_voters = config
-        .static_voters
-        .iter()
-        .map(|(_, address)| address)
-        .filter(|_| config.bootstrap_servers.is_empty());
-    let mut servers = config.bootstrap_servers.iter().chain(static_voters);
-    servers.any(|server| {
-        voters.voter_keys().any(|voter| {
-            voters
-                .listeners(voter.id)
-                .iter()
-                .any(|(_, address)| address == server)
-        })
-    }) || leader.log_kraft_version() == 0
-        || voters.voter_keys().any(|voter| voter.id == id)
+    let mut servers = Vec::from_iter(&config.bootstrap_servers);
+    if servers.is_empty() {
+        servers.extend(config.static_voters.iter().map(|(_, address)| address));
+    }
+    let is_known = |voter: NodeId| {
+        voters
+            .listeners(voter)
+            .iter()
+            .any(|(_, address)| servers.contains(&address))
+    };
+    leader.log_kraft_version() == 0
+        || voters
+            .voter_keys()
+            .any(|voter| voter.id == id || is_known(voter.id))
 }
 
 /// Whether the node's release lacks a committed feature level. That happens if a rollback races with a feature upgrade.
@@ -124,32 +118,43 @@ fn is_too_old(cluster: &Cluster, id: NodeId) -> bool {
         })
 }
 
-/// Waits until every node has all records that are committed now.
-pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
-    let (nodes, skipped_nodes): (Vec<_>, Vec<_>) = cluster
-        .ids()
-        .into_iter()
-        .partition(|id| can_find_leader(cluster, *id) && !is_too_old(cluster, *id));
-    let nodes = if skipped_nodes.is_empty() {
+/// Selects these nodes, with `all` if there are no others.
+pub(crate) fn nodes_or_all(ids: Vec<NodeId>, run: &Run) -> Nodes {
+    if ids.len() == run.world().machines().count() {
         Nodes::all()
     } else {
-        for id in skipped_nodes {
-            let skip = if is_too_old(cluster, id) {
-                Skip::UnsupportedLevel
-            } else {
-                Skip::StrandedNode
-            };
-            cluster.skip_nodes(skip, [id]);
+        Nodes::from_ids(ids)
+    }
+}
+
+/// The facts that hold once the nodes have all records that are committed now. `caught-up` alone also holds with a stale high watermark.
+pub(crate) fn have_caught_up(nodes: Nodes, run: &Run) -> Vec<Fact> {
+    let offset = Count::AtLeast(run.high_watermark());
+    let mut facts = vec![Fact::CaughtUp(nodes.clone())];
+    facts.extend(
+        nodes
+            .0
+            .into_iter()
+            .map(|node| Fact::Committed(offset, Some(node))),
+    );
+    facts
+}
+
+/// Waits until every node has all records that are committed now.
+pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
+    let mut ids = Vec::new();
+    for id in cluster.ids() {
+        if is_too_old(cluster, id) {
+            cluster.skip_nodes(Skip::UnsupportedLevel, [id]);
+        } else if !can_find_leader(cluster, id) {
+            cluster.skip_nodes(Skip::StrandedNode, [id]);
+        } else {
+            ids.push(id);
         }
-        Nodes::from_ids(nodes)
-    };
-    let offset = Count::AtLeast(cluster.run.high_watermark());
-    let committed = nodes
-        .0
-        .iter()
-        .map(|node| Fact::Committed(offset, Some(node.clone())));
-    let facts = std::iter::once(Fact::CaughtUp(nodes.clone())).chain(committed);
-    let caught_up = Condition::all(facts.chain([Fact::RequestsCompleted]));
+    }
+    let mut facts = have_caught_up(nodes_or_all(ids, &cluster.run), &cluster.run);
+    facts.push(Fact::RequestsCompleted);
+    let caught_up = Condition::all(facts);
     cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_CATCH_UP))
 }
 
@@ -185,10 +190,8 @@ pub(super) fn check_prompt_commit(cluster: &mut Cluster) -> Option<Time> {
     }
     settled_leader(cluster)?;
     let all_nodes = Spanned::unspanned(NodeSelector::All);
-    let committed = Fact::Committed(
-        Count::AtLeast(cluster.run.high_watermark()),
-        Some(all_nodes),
-    );
+    let offset = Count::AtLeast(cluster.run.high_watermark());
+    let committed = Fact::Committed(offset, Some(all_nodes));
     let timeout = Time::from_micros(MAX_FETCH_WAIT.as_micros() / 2);
     cluster.wait(committed, timeout, Some(PROMPTNESS))
 }
@@ -203,10 +206,8 @@ pub(super) fn check_prompt_handover(cluster: &mut Cluster) -> Option<Time> {
     }
     let quorum = &cluster.machine(leader).config().server().quorum;
     let fetch_timeout = Time::from_millis(quorum.fetch_timeout_ms.unsigned_abs().into());
-    let has_new_leader = Fact::advanced(
-        Nodes::from_ids(cluster.others(leader)),
-        cluster.run.high_watermark(),
-    );
+    let others = Nodes::from_ids(cluster.others(leader));
+    let has_new_leader = Fact::MovedOn(others, cluster.run.high_watermark());
     cluster.act(ProcessAction::Stop(Nodes::single(leader), None));
     let timeout = fetch_timeout.since(MAX_FETCH_WAIT);
     cluster.wait(has_new_leader, timeout, Some(PROMPTNESS))
@@ -218,14 +219,14 @@ mod tests {
     use scenario::action::QuorumKind;
 
     use super::*;
-    use crate::workload::{ClusterShape, Supervision, parse_action};
+    use crate::workload::{ClusterShape, parse_action};
 
     #[test]
     fn a_node_without_a_process_is_stranded_if_its_bootstrap_servers_are_gone() {
         for (servers, is_stranded) in [("node-1:9093", false), ("node-7:9093", true)] {
             let rules = Release::V4_4_0.rules();
             let shape = ClusterShape::plain(1, QuorumKind::Dynamic, 1, &rules).with_observer(rules);
-            let mut cluster = shape.cluster(Supervision::RestartAll);
+            let mut cluster = shape.cluster();
             let key = "controller.quorum.bootstrap.servers";
             cluster.declare(crate::workload::set_config(Some(NodeId(2)), key, servers));
             cluster.act(parse_action("start 1"));
@@ -242,14 +243,12 @@ mod tests {
             ("drop end-quorum-epoch-request", Some(PROMPTNESS)),
         ] {
             let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
-            let mut cluster = shape.cluster(Supervision::RestartAll);
+            let mut cluster = shape.cluster();
             cluster.start_all(|| Time::ZERO);
             cluster.act(parse_action(fault));
             check_prompt_handover(&mut cluster);
-            assert_eq!(
-                cluster.violations().first().map(|violation| violation.id),
-                expected
-            );
+            let violation = cluster.violations().first();
+            assert_eq!(violation.map(|violation| violation.id), expected);
         }
     }
 }

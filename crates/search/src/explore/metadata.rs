@@ -3,6 +3,7 @@
 
 use determinism::{Rng, Time};
 use quorum_controller::request::Execution;
+use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION};
 use releases::replication::LongConfigValues;
 use releases::{Release, Rules};
 use scenario::action::{
@@ -13,7 +14,7 @@ use super::limit_requests::{FLAWED_REQUESTS, GUARD_REQUESTS, OVERLONG_CONFIG, ex
 use super::liveness::{self, send_and_wait};
 use super::outcome::SeedOutcome;
 use crate::workload::{
-    Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, Supervision, update_feature,
+    Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, pick, update_feature,
 };
 
 /// Config keys with candidate values. Short sessions expire between requests, and a linger of zero speeds requests up.
@@ -45,8 +46,7 @@ pub(super) const CLEANING_INTERVAL: Time = Time::from_secs(61);
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("metadata");
-    let settings =
-        SETTINGS.map(|(key, values)| (key, rng.pick(values).copied().unwrap_or_default()));
+    let settings = SETTINGS.map(|(key, values)| (key, pick(&mut rng, values)));
     let mut shape = shape.with_settings(&settings);
     let loads_snapshot = shape.releases().count() >= 3 && rng.chance(1, 2);
     if loads_snapshot {
@@ -57,13 +57,21 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
         shape = shape.with_settings(&[("broker.session.timeout.ms", "9000")]);
     }
     let shape = with_random_tasks_and_version(shape, rules, &mut rng);
-    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
+    let mut cluster = shape.forked_cluster();
     cluster.start_all(|| Time::ZERO);
     let result = run_workload(&mut cluster, &mut rng, loads_snapshot);
-    let description = format!(
-        "{shape}; {} requests checked",
-        cluster.run.checked_request_count()
-    );
+    finish_checked_requests(cluster, seed, &shape, result)
+}
+
+/// Ends a run of sequential requests. `result` is `None` if a failure has interrupted them.
+pub(super) fn finish_checked_requests(
+    mut cluster: Cluster,
+    seed: u64,
+    shape: &ClusterShape,
+    result: Option<()>,
+) -> SeedOutcome {
+    let count = cluster.run.checked_request_count();
+    let description = format!("{shape}; {count} requests checked");
     let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
     liveness::finish_run(cluster, seed, description, recovered_in)
 }
@@ -73,31 +81,24 @@ fn with_random_tasks_and_version(
     rules: &[Rules],
     rng: &mut Rng,
 ) -> ClusterShape {
-    let settings =
-        PERIODIC_SETTINGS.map(|(key, values)| (key, rng.pick(values).copied().unwrap_or_default()));
+    let settings = PERIODIC_SETTINGS.map(|(key, values)| (key, pick(rng, values)));
     let mut shape = shape.with_settings(&settings);
     // The model has only the default of this internal setting.
-    if rules
-        .iter()
-        .all(|rules| rules.release.runs_on_jars() && rules.release.base() >= Release::V3_9_0)
-        && rng.chance(1, 2)
-    {
+    let has_setting =
+        |rules: &Rules| rules.release.runs_on_jars() && rules.release.base() >= Release::V3_9_0;
+    if rules.iter().all(has_setting) && rng.chance(1, 2) {
         shape = shape.with_settings(&[("unclean.leader.election.interval.ms", "500")]);
     }
-    let is_static = shape.quorum() == scenario::action::QuorumKind::Static;
-    let version = rng.pick(&RECORD_VERSIONS[if is_static { 0 } else { 5 }..]);
-    let oldest = rules.iter().map(|rules| rules.release).min();
-    match oldest.zip(version).filter(|_| rng.chance(2, 5)) {
-        Some((tool, name))
-            if tool
-                .features()
-                .metadata_version_named(name)
-                .is_some_and(|info| info.version <= tool.features().latest_production) =>
-        {
-            shape.formatted_by(tool, Some((*name).to_owned()))
-        }
-        _ => shape,
+    let is_static = shape.quorum == scenario::action::QuorumKind::Static;
+    let name = pick(rng, &RECORD_VERSIONS[if is_static { 0 } else { 5 }..]);
+    if let Some(tool) = rules.iter().map(|rules| rules.release).min()
+        && rng.chance(2, 5)
+        && let Some(info) = tool.features().metadata_version_named(name)
+        && info.version <= tool.features().latest_production
+    {
+        shape = shape.formatted_by(tool, Some(name.to_owned()));
     }
+    shape
 }
 
 /// Waits for the quorum, and then registers and unfences the scripted brokers, which send requests but have no process.
@@ -188,14 +189,10 @@ fn force_snapshot_load(cluster: &mut Cluster, rng: &mut Rng, kinds: &[u64]) -> O
 
 fn feature_update(rng: &mut Rng) -> ClientAction {
     let (feature, level, change) = match rng.below(3) {
-        0 => ("metadata.version", "23", UpgradeType::Upgrade),
-        1 => (
-            "eligible.leader.replicas.version",
-            "1",
-            UpgradeType::Upgrade,
-        ),
+        0 => (METADATA_VERSION, "23", UpgradeType::Upgrade),
+        1 => (ELIGIBLE_LEADER_REPLICAS_VERSION, "1", UpgradeType::Upgrade),
         _ => (
-            "eligible.leader.replicas.version",
+            ELIGIBLE_LEADER_REPLICAS_VERSION,
             "0",
             UpgradeType::Downgrade,
         ),

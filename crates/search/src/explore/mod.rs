@@ -64,16 +64,17 @@ mod workload;
 
 pub use self::workload::{DEFAULT_VOTERS, RunMetrics, Workload};
 #[doc(hidden)]
-pub use baseline::{Comparison, OTHER_SCHEDULES};
+pub use baseline::Comparison;
 pub use coverage::{CoverageEvent, NOT_AS_FORMATTED};
 pub use engine::run::BugOverrides;
 pub use exploration::{Exploration, ImpossibleSelection};
 pub use liveness::LIVENESS_BOUND;
+pub(crate) use liveness::{have_caught_up, nodes_or_all};
 pub use outcome::SeedOutcome;
-pub use profile::{Profile, UnknownProfile};
+pub use profile::Profile;
 pub use recipe::{Recipe, RecipeError};
 pub use scenario::action::QuorumKind;
 pub use selection::Selection;
-pub use situation::{Situation, UnknownSituation};
+pub use situation::Situation;
 
 pub use crate::workload::{FaultContract, UnknownFault};

@@ -49,26 +49,21 @@ impl SeedOutcome {
         recovered_in: Option<Time>,
     ) -> Self {
         let (run, world) = (&cluster.run, cluster.run.world());
-        let (simulated, check_summary) = (world.now(), run.check_summary());
-        let violations = check_summary.violations().to_vec();
-        let hash = run.hash_with(&check_summary);
-        let (events, messages) = (world.events(), world.messages_sent());
-        let reached = coverage::reached_points(&cluster);
-        let (script, faults) = cluster.into_script();
+        let check_summary = run.check_summary();
         SeedOutcome {
             seed,
             drawn: description,
-            violations,
-            script,
-            faults,
+            violations: check_summary.violations().to_vec(),
+            faults: cluster.director.fault_count(),
             recovered_in,
-            reached,
-            hash,
-            events,
-            messages,
-            simulated,
+            reached: coverage::reached_points(&cluster),
+            hash: run.hash_with(&check_summary),
+            events: world.events(),
+            messages: world.messages_sent(),
+            simulated: world.now(),
             check_summary,
             switched_off: BTreeSet::new(),
+            script: cluster.director.script,
         }
     }
 
@@ -81,10 +76,8 @@ impl SeedOutcome {
 
     /// The verdict that `kraftsim run` gives for [`Self::scenario`].
     pub fn verdict(&self, accepted: AcceptedBugs) -> Judgement {
-        let judgement = Judgement::new(
-            self.check_summary.clone(),
-            Policy::for_random_runs(accepted),
-        );
+        let policy = Policy::for_random_runs(accepted);
+        let judgement = Judgement::new(self.check_summary.clone(), policy);
         generated_verdict(judgement, self.events, || self.scenario())
     }
 }

@@ -1,8 +1,20 @@
-use std::fmt;
-use std::str::FromStr;
+use strum::{Display, EnumString, IntoStaticStr, VariantArray};
 
 /// A built-in test profile: the kind of cluster, workload and faults that each seed generates.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Display,
+    EnumString,
+    IntoStaticStr,
+    VariantArray,
+)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Profile {
     /// The first start of a quorum of one to five controllers, with faults at every stage of it.
     Bootstrap,
@@ -32,60 +44,11 @@ pub enum Profile {
 
 impl Profile {
     pub fn all() -> impl Iterator<Item = Profile> {
-        [
-            Profile::Bootstrap,
-            Profile::Quorum,
-            Profile::Membership,
-            Profile::Brokers,
-            Profile::Combined,
-            Profile::Setup,
-            Profile::Admin,
-            Profile::Storage,
-            Profile::Metadata,
-            Profile::Voters,
-            Profile::Directories,
-            Profile::Limits,
-        ]
-        .into_iter()
+        Self::VARIANTS.iter().copied()
     }
 
     /// The name on the command line.
     pub fn name(self) -> &'static str {
-        match self {
-            Profile::Bootstrap => "bootstrap",
-            Profile::Quorum => "quorum",
-            Profile::Membership => "membership",
-            Profile::Brokers => "brokers",
-            Profile::Combined => "combined",
-            Profile::Setup => "setup",
-            Profile::Admin => "admin",
-            Profile::Storage => "storage",
-            Profile::Metadata => "metadata",
-            Profile::Voters => "voters",
-            Profile::Directories => "directories",
-            Profile::Limits => "limits",
-        }
-    }
-}
-
-impl fmt::Display for Profile {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
-}
-
-/// The error for a name that is not a built-in profile.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "unknown profile `{0}`: there are bootstrap, quorum, membership, brokers, combined, setup, admin, storage, metadata, voters, directories and limits"
-)]
-pub struct UnknownProfile(String);
-
-impl FromStr for Profile {
-    type Err = UnknownProfile;
-
-    fn from_str(text: &str) -> Result<Self, UnknownProfile> {
-        let profile = Profile::all().find(|profile| profile.name() == text);
-        profile.ok_or_else(|| UnknownProfile(text.to_owned()))
+        self.into()
     }
 }

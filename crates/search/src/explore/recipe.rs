@@ -9,8 +9,8 @@ use super::disk_damage::PlannedDamage;
 use super::outcome::SeedOutcome;
 use super::{liveness, rejoin};
 use crate::workload::{
-    Administration, Clients, ClusterShape, FaultContract, FaultPlan, FaultTiming, Faults,
-    Supervision, UnknownFault,
+    Administration, Clients, ClusterShape, Fault, FaultContract, FaultTiming, Faults, UnknownFault,
+    parse_kind,
 };
 
 /// A test profile that is defined by data. Each seed starts a cluster, injects faults for some time, and then checks recovery.
@@ -72,7 +72,8 @@ const MAX_TIME_MS: u64 = 3_600_000;
 impl Recipe {
     /// Checks the numbers and the names of the faults.
     pub fn check(&self) -> Result<(), RecipeError> {
-        self.plan().map(|_| ())
+        self.check_numbers()?;
+        Ok(self.weights().map(drop)?)
     }
 
     fn check_numbers(&self) -> Result<(), RecipeError> {
@@ -110,22 +111,14 @@ impl Recipe {
         check("faults", "the sum of all weights", weights.sum(), 0, 1_000)
     }
 
-    pub(super) fn plan(&self) -> Result<FaultPlan, RecipeError> {
-        self.check_numbers()?;
-        let timing = if self.at_activations {
-            FaultTiming::AfterElections
-        } else {
-            FaultTiming::Random
-        };
-        let pause_ms = self.longest_pause_ms;
-        let plan = FaultPlan::new(&self.faults, pause_ms, timing, self.contract);
-        Ok(plan?)
+    fn weights(&self) -> Result<Vec<(Fault, u32)>, UnknownFault> {
+        let parse = |(name, weight): (&String, &u32)| Ok((parse_kind(name)?, *weight));
+        self.faults.iter().map(parse).collect()
     }
 
     pub(super) fn run_seed(
         &self,
         seed: u64,
-        plan: &FaultPlan,
         mut shape: ClusterShape,
         rules: &[Rules],
     ) -> SeedOutcome {
@@ -138,9 +131,20 @@ impl Recipe {
             shape = shape.with_short_logs(rules);
         }
         shape = shape.with_random_idle_interval();
-        let mut cluster = shape.cluster(Supervision::RestartAll);
+        let mut cluster = shape.cluster();
         cluster.start_all(|| Time::ZERO);
-        let mut faults = Faults::from_plan(cluster.rng("faults"), cluster.ids(), plan);
+        let weights = self.weights().expect("the exploration has checked them");
+        let (fault_rng, ids) = (cluster.rng("faults"), cluster.ids());
+        let mut faults = Faults::weighted(
+            fault_rng,
+            ids,
+            &weights,
+            self.longest_pause_ms,
+            self.contract,
+        );
+        if !self.at_activations {
+            faults.timing = FaultTiming::Random;
+        }
         if self.changes {
             // The voter set may shrink, and the voters that can lose data must stay a minority.
             faults = faults.limit_data_loss_to_one_node();

@@ -1,14 +1,13 @@
 //! Checks that the leader does not change when isolated followers rejoin (invariant LDR-3).
 
 use determinism::Time;
-use node::NodeView;
 use scenario::Spanned;
 use scenario::action::{NetworkAction, Nodes};
 use scenario::condition::Fact;
 
 use super::liveness::ALL_CATCH_UP;
 use super::situation_runner::{STABLE_LEADER, skips_stable_leader};
-use crate::workload::{Cluster, leader_voters};
+use crate::workload::{Cluster, leader_voters, pick};
 
 /// The minimum duration of the partition, which exceeds the fetch timeout of 2 s.
 const MIN_PARTITION_MS: u64 = 2_500;
@@ -20,36 +19,28 @@ const STABLE_FOR: Time = Time::from_secs(5);
 
 /// Partitions the largest minority from a working quorum, and heals the partition. The partitioned followers still reach each
 /// other, so they get some pre-votes. Skipped if a release lacks pre-vote, because a rejoining node may then force an election.
-pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
+pub(super) fn check_minority_rejoin(cluster: &mut Cluster) -> Option<()> {
     if skips_stable_leader(cluster) {
-        return;
+        return None;
     }
     cluster.run_for(SETTLE_TIME);
-    if cluster.eventually(Fact::Converged, ALL_CATCH_UP).is_none() {
-        return;
-    }
-    let Some(leader) = cluster.run.leader() else {
-        return;
-    };
-    let (Some((voters, _)), Some(epoch)) = (
-        leader_voters(&cluster.run),
-        cluster.machine(leader).process().map(NodeView::epoch),
-    ) else {
-        return;
-    };
+    cluster.eventually(Fact::Converged, ALL_CATCH_UP)?;
+    let (leader, (voters, _)) = (cluster.run.leader()?, leader_voters(&cluster.run)?);
+    let epoch = cluster.machine(leader).process()?.epoch();
     let followers = voters.iter().map(|voter| voter.id);
     let followers: Vec<_> = followers.filter(|id| *id != leader).collect();
     let is_leader = || Fact::Leads(Spanned::unspanned(leader), epoch);
     if followers.is_empty() {
         // The only voter is its own majority.
-        return cluster.run_while(is_leader(), STABLE_FOR, STABLE_LEADER);
+        cluster.run_while(is_leader(), STABLE_FOR, STABLE_LEADER);
+        return Some(());
     }
     let leader_is_voter = followers.len() < voters.len();
     if followers.len() < 2 || !leader_is_voter {
-        return;
+        return None;
     }
     let mut rng = cluster.rng("a follower returns");
-    let follower = *rng.pick(&followers).expect("there are two others");
+    let follower = pick(&mut rng, &followers);
     let duration = Time::from_millis(rng.range(MIN_PARTITION_MS, MAX_PARTITION_MS));
     let mut minority = vec![follower];
     minority.extend(followers.iter().filter(|id| **id != follower));
@@ -63,4 +54,5 @@ pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
     cluster.run_while(is_leader(), duration, STABLE_LEADER);
     cluster.act(NetworkAction::Heal);
     cluster.run_while(is_leader(), STABLE_FOR, STABLE_LEADER);
+    Some(())
 }

@@ -14,14 +14,13 @@ pub struct Selection {
 impl Selection {
     /// The selected situations (all, if none is selected), without those that do not support the selected number of voters.
     pub(super) fn eligible_situations(&self) -> Vec<Situation> {
-        let mut eligible_situations = match self.situations.as_slice() {
+        let mut eligible = match self.situations.as_slice() {
             [] => Situation::ALL.to_vec(),
             chosen => chosen.to_vec(),
         };
-        eligible_situations.retain(|situation| {
-            self.voters
-                .is_none_or(|voters| situation.supports_voters(voters))
-        });
-        eligible_situations
+        if let Some(voters) = self.voters {
+            eligible.retain(|situation| situation.supports_voters(voters));
+        }
+        eligible
     }
 }

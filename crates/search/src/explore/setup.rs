@@ -16,19 +16,15 @@ use super::limit_requests::{GUARD_REQUESTS, expand_template};
 use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS};
 use super::maintenance;
 use super::outcome::SeedOutcome;
-use crate::workload::{Cluster, ClusterShape, Supervision, selector, supports, upgrade_request};
+use crate::workload::{Cluster, ClusterShape, pick, selector, supports, upgrade_request};
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("setup");
-    let oldest = shape
-        .releases()
-        .map(|(_, release)| release)
-        .min()
-        .unwrap_or(Release::V4_4_0);
+    let oldest = shape.oldest_release();
     let can_start_on_older_release =
-        shape.quorum() == QuorumKind::Static && oldest >= Release::V3_9_0;
+        shape.quorum == QuorumKind::Static && oldest >= Release::V3_9_0;
     let description = shape.to_string();
-    let is_one_release = shape.releases().all(|(_, release)| release == oldest);
+    let is_one_release = shape.has_one_release();
     let (mut cluster, variant) = match rng.below(12) {
         0 | 1 if can_start_on_older_release => (
             with_wildcard_listener(shape, bugs, &mut rng),
@@ -43,23 +39,17 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         ),
         4 if is_one_release && oldest.base() >= Release::V3_9_0 => {
             let shape = shape.with_settings(&[("unstable.feature.versions.enable", "true")]);
-            (
-                with_random_format(&shape, oldest, &mut rng),
-                "unstable versions are enabled",
-            )
+            let cluster = with_random_format(&shape, oldest, &mut rng);
+            (cluster, "unstable versions are enabled")
         }
         5..9 if shape.releases().count() >= 3 => (
             with_foreign_node(&shape, oldest),
             "one node is first formatted for another cluster",
         ),
-        9 if is_one_release && shape.quorum() == QuorumKind::Dynamic => {
-            let rules = bugs
-                .rules(oldest)
-                .expect("the exploration has checked the bugs");
-            (
-                with_random_format(&shape.with_observer(rules), oldest, &mut rng),
-                "an observer is formatted like the voters",
-            )
+        9 if is_one_release && shape.quorum == QuorumKind::Dynamic => {
+            let rules = bugs.rules(oldest).expect("the bugs have been checked");
+            let cluster = with_random_format(&shape.with_observer(rules), oldest, &mut rng);
+            (cluster, "an observer is formatted like the voters")
         }
         _ => (
             with_random_format(&shape, oldest, &mut rng),
@@ -67,18 +57,14 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         ),
     };
     cluster.start_all(|| Time::ZERO);
-    if cluster
-        .wait(Fact::Leader(None), ELECTION_BOUND, Some(CLUSTER_RECOVERS))
-        .is_some()
-        && rng.chance(1, 2)
-    {
+    let elected_in = cluster.wait(Fact::Leader(None), ELECTION_BOUND, Some(CLUSTER_RECOVERS));
+    if elected_in.is_some() && rng.chance(1, 2) {
         race_with_activation(&mut cluster, &mut rng);
     }
-    let recovered_in = cluster
-        .violations()
-        .is_empty()
-        .then(|| cluster.wait(Fact::Ready, ELECTION_BOUND, Some(CLUSTER_RECOVERS)))
-        .flatten();
+    let mut recovered_in = None;
+    if cluster.violations().is_empty() {
+        recovered_in = cluster.wait(Fact::Ready, ELECTION_BOUND, Some(CLUSTER_RECOVERS));
+    }
     let commit_time = recovered_in.and_then(|_| {
         cluster.director.end_faults(&cluster.run);
         if is_one_release && rng.chance(3, 4) {
@@ -101,10 +87,8 @@ fn race_with_activation(cluster: &mut Cluster, rng: &mut Rng) {
     }
     for template in GUARD_REQUESTS {
         if rng.chance(1, 8) {
-            cluster.act_at(
-                now + Time::from_micros(rng.below(12_000)),
-                expand_template(template, rng),
-            );
+            let at = now + Time::from_micros(rng.below(12_000));
+            cluster.act_at(at, expand_template(template, rng));
         }
     }
     cluster.run_for(Time::from_millis(12));
@@ -118,17 +102,15 @@ const ELECTION_BOUND: Time = Time::from_secs(180);
 
 /// Empties and formats all disks with the options that the kind of quorum needs.
 fn default_format(cluster: &Cluster, shape: &ClusterShape, tool: Release) -> Format {
-    let voters =
-        (shape.quorum() == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers);
     Format {
         formatted: Some(ReformatPolicy::Again),
-        ..Format::new(cluster.ids(), Some(tool), voters)
+        ..Format::new(cluster.ids(), Some(tool), shape.format_voters())
     }
 }
 
 /// A running cluster in which the last node had another cluster id. The operator has noticed that, and has formatted it again.
 fn with_foreign_node(shape: &ClusterShape, tool: Release) -> Cluster {
-    let mut cluster = shape.cluster(Supervision::RestartAll);
+    let mut cluster = shape.cluster();
     let id = *cluster.ids().last().expect("a cluster has nodes");
     let correct = Format {
         nodes: Nodes::single(id),
@@ -150,24 +132,23 @@ fn with_foreign_node(shape: &ClusterShape, tool: Release) -> Cluster {
 
 /// Formats with random options for the `kafka-storage` of release `tool`. Uses the defaults if eight attempts give no usable quorum.
 fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
-    let mut cluster = shape.cluster(Supervision::RestartAll);
+    let mut cluster = shape.cluster();
     let mut default_format = default_format(&cluster, shape, tool);
     let default_voters = default_format.voters;
     try_wrong_options(&mut cluster, &default_format, rng);
-    default_format
-        .scram
-        .extend(rng.chance(1, 2).then(|| SALTED_USER.to_owned()));
+    if rng.chance(1, 2) {
+        default_format.scram.push(SALTED_USER.to_owned());
+    }
     for _ in 0..8 {
         let mut format = randomize_format(default_format.clone(), tool, rng);
         format.scram.extend(default_format.scram.clone());
+        let can_run = |(_, release)| release == tool || supports_format(release, &format, tool);
         let is_usable = format.voters == default_voters
             && format
                 .features
                 .iter()
                 .all(|(name, _)| name != KRAFT_VERSION)
-            && shape
-                .releases()
-                .all(|(_, release)| release == tool || supports_format(release, &format, tool));
+            && shape.releases().all(can_run);
         cluster.act(DiskAction::Format(format));
         cluster.run_for(Time::ZERO);
         let has_files = |machine: &world::Machine| {
@@ -195,37 +176,30 @@ fn supports_format(release: Release, format: &Format, tool: Release) -> bool {
 }
 
 fn randomize_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
+    use FormatVoters::{InitialControllers, NoInitialControllers, Standalone};
     let feature_table = tool.rules().features;
     if rng.chance(1, 2) {
         let options = [
             None,
-            Some(FormatVoters::Standalone),
-            Some(FormatVoters::InitialControllers),
-            Some(FormatVoters::NoInitialControllers),
+            Some(Standalone),
+            Some(InitialControllers),
+            Some(NoInitialControllers),
         ];
-        format.voters = rng.pick(&options).copied().flatten();
+        format.voters = pick(rng, &options);
     }
     let version = rng.pick(feature_table.metadata_versions);
     if rng.chance(1, 2) {
         format.metadata_version = version.map(|info| info.name.to_owned());
     }
     if rng.chance(1, 8) {
-        format
-            .features
-            .extend(version.map(|info| (METADATA_VERSION.to_owned(), info.version.0)));
+        let level = version.map(|info| (METADATA_VERSION.to_owned(), info.version.0));
+        format.features.extend(level);
     }
     for feature in feature_table.features {
         if feature.name != KRAFT_VERSION && rng.chance(1, 6) {
-            let levels = [
-                0,
-                1.min(feature.latest_production),
-                feature.latest_production,
-                feature.latest_testing() + 1,
-            ];
-            format.features.extend(
-                rng.pick(&levels)
-                    .map(|level| (feature.name.to_owned(), *level)),
-            );
+            let (latest, unknown) = (feature.latest_production, feature.latest_testing() + 1);
+            let level = pick(rng, &[0, 1.min(latest), latest, unknown]);
+            format.features.push((feature.name.to_owned(), level));
         }
     }
     let user_count = if rng.chance(1, 6) { rng.range(1, 3) } else { 0 };
@@ -234,21 +208,17 @@ fn randomize_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format 
 }
 
 /// Creates a cluster on an older release. Bugs are injected afterwards, because one could make that release reject the configuration.
-fn cluster_on_release(shape: ClusterShape, release: Release, bugs: &BugOverrides) -> Cluster {
-    let mut cluster = shape
-        .with_first_release(release)
-        .cluster(Supervision::RestartAll);
+fn cluster_on_release(mut shape: ClusterShape, release: Release, bugs: &BugOverrides) -> Cluster {
+    shape.first_release = Some(release);
+    let mut cluster = shape.cluster();
     bugs.declarations()
         .for_each(|declaration| cluster.declare(declaration));
     cluster
 }
 
 fn with_wildcard_listener(shape: ClusterShape, bugs: &BugOverrides, rng: &mut Rng) -> Cluster {
-    let listeners = if rng.chance(1, 2) {
-        "CONTROLLER://:9093"
-    } else {
-        "CONTROLLER://0.0.0.0:9093"
-    };
+    let (no_host, wildcard) = ("CONTROLLER://:9093", "CONTROLLER://0.0.0.0:9093");
+    let listeners = if rng.chance(1, 2) { no_host } else { wildcard };
     let shape = shape.with_settings(&[("listeners", listeners)]);
     cluster_on_release(shape, Release::V3_8_1, bugs)
 }
@@ -266,11 +236,8 @@ fn upgraded_cluster(shape: ClusterShape, bugs: &BugOverrides) -> Cluster {
     cluster.start_all(|| Time::ZERO);
     cluster.await_controller();
     let version = "3.9-IV0".to_owned();
-    cluster.act(upgrade_request(
-        METADATA_VERSION,
-        &version,
-        Execution::Apply,
-    ));
+    let upgrade = upgrade_request(METADATA_VERSION, &version, Execution::Apply);
+    cluster.act(upgrade);
     cluster.eventually(Fact::MetadataVersion(Some(version), None), ALL_CATCH_UP);
     cluster.run_for(Time::from_secs(2));
     for (id, release) in releases {
@@ -287,9 +254,7 @@ fn with_slow_links(shape: ClusterShape, rng: &mut Rng) -> Cluster {
         ("controller.quorum.election.timeout.ms", "500"),
         ("controller.quorum.election.backoff.max.ms", "100"),
     ];
-    let mut cluster = shape
-        .with_settings(&settings)
-        .cluster(Supervision::RestartAll);
+    let mut cluster = shape.with_settings(&settings).cluster();
     let delay = Time::from_millis(rng.range(120, 210));
     for from in cluster.ids() {
         for to in cluster.others(from) {

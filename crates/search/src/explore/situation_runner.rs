@@ -14,7 +14,7 @@ use world::Machine;
 
 use super::liveness::{CLUSTER_RECOVERS, greater_than};
 use super::situation::Situation;
-use crate::workload::{Cluster, selector};
+use crate::workload::{Cluster, pick, selector};
 
 /// The invariant that is violated by a needless leader change.
 pub(super) const STABLE_LEADER: &str = "LDR-3";
@@ -40,7 +40,11 @@ impl Situation {
         if self == Situation::CutFromTheStart {
             let mut order = cluster.ids();
             rng.shuffle(&mut order);
-            cut_links(cluster, &order, INITIAL_CUTS_3_NODES, INITIAL_CUTS_5_NODES);
+            cut_links(
+                cluster,
+                &order,
+                [INITIAL_CUTS_3_NODES, INITIAL_CUTS_5_NODES],
+            );
         }
         cluster.start_all(|| Time::ZERO);
         let has_leader = Condition::all([Fact::Ready, Fact::Leader(None)]);
@@ -68,7 +72,7 @@ impl Situation {
                 let mut order = cluster.others(leader);
                 rng.shuffle(&mut order);
                 order.insert(0, leader);
-                cut_links(cluster, &order, LEADER_CUTS_3_NODES, LEADER_CUTS_5_NODES);
+                cut_links(cluster, &order, [LEADER_CUTS_3_NODES, LEADER_CUTS_5_NODES]);
                 check_stable_leader(cluster, leader)
             }
             Situation::TwoLeadersInARow => {
@@ -77,7 +81,7 @@ impl Situation {
                 isolate_until_progress(cluster, second)?;
                 await_progress_on_all(cluster)
             }
-            Situation::DiskLost => replace_random_disk(cluster, leader, &mut rng),
+            Situation::DiskLost => replace_random_disk(cluster, &mut rng),
         }
     }
 }
@@ -126,18 +130,15 @@ fn split(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
 /// Waits until one of these nodes is the active controller and commits a new record.
 fn await_progress(cluster: &mut Cluster, nodes: &[NodeId]) -> Option<Time> {
     let nodes = Nodes::from_ids(nodes.iter().copied());
-    let has_progress = Fact::advanced(nodes, cluster.run.high_watermark());
+    let has_progress = Fact::MovedOn(nodes, cluster.run.high_watermark());
     cluster.eventually(has_progress, CLUSTER_RECOVERS)
 }
 
 /// Waits until every node, including the restarted or reconnected ones, learns of a new commit.
 fn await_progress_on_all(cluster: &mut Cluster) -> Option<Time> {
     let next_offset = greater_than(cluster.run.high_watermark());
-    let all = || Spanned::unspanned(NodeSelector::All);
-    let all_committed = Condition::all([
-        Fact::Running(Nodes::all()),
-        Fact::Committed(next_offset, Some(all())),
-    ]);
+    let committed = Fact::Committed(next_offset, Some(Spanned::unspanned(NodeSelector::All)));
+    let all_committed = Condition::all([Fact::Running(Nodes::all()), committed]);
     cluster.eventually(all_committed, CLUSTER_RECOVERS)
 }
 
@@ -158,10 +159,8 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
         let is_leader = Fact::Leads(Spanned::unspanned(leader), epoch);
         cluster.run_while(is_leader, STABLE_FOR, STABLE_LEADER);
         if cluster.violations().len() == violations_before {
-            cluster.expect(
-                Fact::Committed(next_offset, Some(selector(leader))),
-                CLUSTER_RECOVERS,
-            );
+            let has_grown = Fact::Committed(next_offset, Some(selector(leader)));
+            cluster.expect(has_grown, CLUSTER_RECOVERS);
         }
     }
     cluster.act(NetworkAction::Heal);
@@ -169,10 +168,9 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
 }
 
 /// Replaces the disk of a random node. All nodes first catch up, so that losing the node's records and vote is safe.
-fn replace_random_disk(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> Option<Time> {
+fn replace_random_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     cluster.eventually(Fact::Converged, CLUSTER_RECOVERS)?;
-    let ids = cluster.ids();
-    let victim = rng.pick(&ids).copied().unwrap_or(leader);
+    let victim = pick(rng, &cluster.ids());
     let committed = cluster.run.high_watermark();
     lose_disk(cluster, victim);
     cluster.allow_restart(victim, Time::from_millis(rng.range(200, 5_000)));
@@ -198,10 +196,7 @@ pub(super) fn lose_disk(cluster: &mut Cluster, id: NodeId) {
 /// The action that gives node `id` a newly formatted disk. `cluster_id` overrides the id of this cluster.
 pub(super) fn new_disk(cluster: &Cluster, id: NodeId, cluster_id: Option<&str>) -> DiskAction {
     let spec = cluster.run.spec();
-    let voters = match spec.quorum {
-        QuorumKind::Static => None,
-        QuorumKind::Dynamic => Some(FormatVoters::NoInitialControllers),
-    };
+    let voters = (spec.quorum == QuorumKind::Dynamic).then_some(FormatVoters::NoInitialControllers);
     let release = spec.tool_release(None);
     DiskAction::Format(Format {
         cluster_id: cluster_id.map(str::to_owned),
@@ -210,18 +205,8 @@ pub(super) fn new_disk(cluster: &Cluster, id: NodeId, cluster_id: Option<&str>) 
     })
 }
 
-fn cut_links(
-    cluster: &mut Cluster,
-    order: &[NodeId],
-    three_node_links: Links,
-    five_node_links: Links,
-) {
-    let links = if order.len() < 5 {
-        three_node_links
-    } else {
-        five_node_links
-    };
-    for &(from, to) in links {
+fn cut_links(cluster: &mut Cluster, order: &[NodeId], [of_three, of_five]: [Links; 2]) {
+    for &(from, to) in if order.len() < 5 { of_three } else { of_five } {
         let (from, to) = (selector(order[from]), selector(order[to]));
         cluster.act(NetworkAction::Cut(from, to));
     }

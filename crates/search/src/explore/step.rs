@@ -3,7 +3,7 @@
 
 use crate::workload::{
     Cluster, Faults, MetadataRequests, SCRIPTED_BROKERS, add_voter, any_request, leader_voters,
-    non_voters, random_thread_pause, remove_voter, supports, upgrade_request,
+    non_voters, pick, random_thread_pause, remove_voter, supports, upgrade_request,
 };
 use config::ProcessRole;
 use determinism::{Rng, Time};
@@ -78,14 +78,12 @@ impl Mix {
         // A state of the metadata is often many requests away, and faults would make most of them fail.
         if rng.chance(1, 5) {
             let metadata: Kind = |step| step.metadata_requests();
-            return Mix(vec![metadata, metadata, metadata, |step| {
-                step.template_requests()
-            }]);
+            let templates: Kind = |step| step.template_requests();
+            return Mix(vec![metadata, metadata, metadata, templates]);
         }
         let kinds = KINDS.into_iter().filter(|_| rng.chance(2, 3));
-        Mix(kinds
-            .flat_map(|(kind, weight)| std::iter::repeat_n(kind, weight))
-            .collect())
+        let weighted = kinds.flat_map(|(kind, weight)| std::iter::repeat_n(kind, weight));
+        Mix(weighted.collect())
     }
 
     pub(super) fn take_step(&self, cluster: &mut Cluster, budget: &FaultBudget, mut rng: Rng) {
@@ -96,11 +94,8 @@ impl Mix {
             rng,
         };
         for _ in 0..4 {
-            if step
-                .rng
-                .pick(&self.0)
-                .is_some_and(|kind| kind(&mut step).is_some())
-            {
+            let kind = step.rng.pick(&self.0);
+            if kind.and_then(|kind| kind(&mut step)).is_some() {
                 break;
             }
         }
@@ -126,23 +121,16 @@ impl Step<'_> {
     fn expects_election(&self) -> bool {
         let run = &self.cluster.run;
         let is_awake = |id: NodeId| {
-            run.world()
-                .machine(id)
-                .is_some_and(|machine| machine.process().is_some() && !machine.is_paused())
+            let machine = run.world().machine(id);
+            machine.is_some_and(|machine| machine.process().is_some() && !machine.is_paused())
         };
         let has_majority = |node: NodeView<'_>| {
-            let reaches = |to: &NodeId| {
-                run.world().network().state(Direction {
-                    from: node.id(),
-                    to: *to,
-                }) != LinkState::Cut
+            let (from, network) = (node.id(), run.world().network());
+            let reaches = |&to: &NodeId| {
+                is_awake(to) && network.state(Direction { from, to }) != LinkState::Cut
             };
-            let reachable = node
-                .voters()
-                .voter_ids()
-                .filter(|id| is_awake(*id))
-                .filter(reaches);
-            is_awake(node.id()) && 2 * reachable.count() > node.voters().len()
+            let reachable = node.voters().voter_ids().filter(reaches);
+            is_awake(from) && 2 * reachable.count() > node.voters().len()
         };
         let mut nodes = self.cluster.machines().filter_map(Machine::process);
         !run.active_process().is_some_and(has_majority) && nodes.any(has_majority)
@@ -154,36 +142,29 @@ impl Step<'_> {
         let run = &self.cluster.run;
         let (journal_length, was_active, was_leading) =
             (run.observer().journal().len(), active(run), leading(run));
-        let doublings = match self.rng.below(8) {
-            0..3 if self.expects_election() => {
-                self.cluster
-                    .run_until(ELECTION_TIMEOUT, |run| active(run) > was_active);
+        let (choice, expects_election) = (self.rng.below(8), self.expects_election());
+        let cluster = &mut *self.cluster;
+        let doublings = match choice {
+            0..3 if expects_election => {
+                cluster.run_until(ELECTION_TIMEOUT, |run| active(run) > was_active);
                 10
             }
-            3 if self.expects_election() => {
-                self.cluster
-                    .run_until(ELECTION_TIMEOUT, |run| leading(run) > was_leading);
+            3 if expects_election => {
+                cluster.run_until(ELECTION_TIMEOUT, |run| leading(run) > was_leading);
                 8
             }
             4 => {
-                self.cluster.run_until(Time::from_millis(500), |run| {
-                    run.observer().journal().len() > journal_length
-                });
+                let has_entry = |run: &Run| run.observer().journal().len() > journal_length;
+                cluster.run_until(Time::from_millis(500), has_entry);
                 8
             }
-            5 => {
-                let time = Time::from_millis(self.rng.range(100, 3_000));
-                return self.cluster.run_for(time);
-            }
+            5 => return cluster.run_for(Time::from_millis(self.rng.range(100, 3_000))),
             _ => 12,
         };
         // Without any wait, the next step races with what the event has set off.
-        let time = self.random_time(doublings);
-        self.cluster.run_for(if self.rng.chance(1, 4) {
-            Time::ZERO
-        } else {
-            time
-        });
+        let (time, is_raced) = (self.random_time(doublings), self.rng.chance(1, 4));
+        self.cluster
+            .run_for(if is_raced { Time::ZERO } else { time });
     }
 
     /// The leader, the node of the last event, or any node.
@@ -200,18 +181,12 @@ impl Step<'_> {
             .or(any)
     }
 
-    fn inject(&mut self, fault: impl Into<Action>) {
-        self.cluster.director.count_fault();
-        self.cluster.act(fault);
-    }
-
     fn random_fault(&mut self) -> Option<()> {
         let id = self.target()?;
         let rng = Rng::from_seed(self.rng.next_u64());
         let faults = Faults::of_all_kinds(rng, self.budget.lossy_node);
-        self.cluster
-            .director
-            .inject_at(self.cluster.run.now(), id, faults);
+        let now = self.cluster.run.now();
+        self.cluster.director.inject_at(now, id, faults);
         Some(())
     }
 
@@ -225,14 +200,12 @@ impl Step<'_> {
             self.cluster.act(NetworkAction::Heal);
         }
         let fault = if !others.is_empty() && self.rng.chance(1, 3) {
-            NetworkAction::Split(vec![
-                Nodes::from_ids([id, companion]),
-                Nodes::from_ids(others),
-            ])
+            let pair = Nodes::from_ids([id, companion]);
+            NetworkAction::Split(vec![pair, Nodes::from_ids(others)])
         } else {
             NetworkAction::Isolate(Nodes::single(id))
         };
-        self.inject(fault);
+        self.cluster.inject(fault);
         Some(())
     }
 
@@ -257,7 +230,7 @@ impl Step<'_> {
             5 => ProcessAction::Crash(Nodes::all()),
             _ => ProcessAction::Crash(node),
         };
-        self.inject(fault);
+        self.cluster.inject(fault);
         // The next process is interrupted too, while it starts.
         if self.rng.chance(1, 4) {
             self.arm_crash(id, 32);
@@ -290,10 +263,8 @@ impl Step<'_> {
             (None, horizon)
         };
         let nth = self.rng.range(1, count) as u32;
-        self.inject(ProcessAction::CrashAt(
-            Nodes::single(id),
-            DiskPoint { what, nth },
-        ));
+        let crash = ProcessAction::CrashAt(Nodes::single(id), DiskPoint { what, nth });
+        self.cluster.inject(crash);
         Some(())
     }
 
@@ -301,7 +272,7 @@ impl Step<'_> {
     fn pause_thread(&mut self) -> Option<()> {
         let id = self.target()?;
         let pause = random_thread_pause(&self.cluster.run, id, &mut self.rng)?;
-        self.inject(pause);
+        self.cluster.inject(pause);
         Some(())
     }
 
@@ -311,22 +282,16 @@ impl Step<'_> {
         if self.rng.chance(1, 2) {
             self.arm_crash(id, 16);
         }
-        self.inject(MachineAction::Clock(
-            Nodes::single(id),
-            ClockChange::Forward(CLEANING_INTERVAL),
-        ));
+        let jump = MachineAction::Clock(Nodes::single(id), ClockChange::Forward(CLEANING_INTERVAL));
+        self.cluster.inject(jump);
         Some(())
     }
 
     /// Whether the quorum survives the removal of any voter but the leader of two.
     fn may_remove_voters(&self) -> bool {
         let has_its_disk = |key: &records::ReplicaKey| {
-            let process = self
-                .cluster
-                .run
-                .world()
-                .machine(key.id)
-                .and_then(Machine::last_process);
+            let machine = self.cluster.run.world().machine(key.id);
+            let process = machine.and_then(Machine::last_process);
             process.is_some_and(|node| key.directory_id.is_none_or(|id| id == node.directory_id()))
         };
         let voters = leader_voters(&self.cluster.run);
@@ -399,11 +364,8 @@ impl Step<'_> {
                 _ if image.topics().is_empty() && rng.chance(1, 2) => MetadataRequests::TOPIC,
                 _ => rng.below(MetadataRequests::KINDS),
             };
-            Some(
-                MetadataRequests { rng, image }
-                    .generate_in_any_form(kind)
-                    .into(),
-            )
+            let request = MetadataRequests { rng, image }.generate_in_any_form(kind);
+            Some(request.into())
         })
     }
 
@@ -421,10 +383,8 @@ impl Step<'_> {
             return Some(());
         }
         let life_cycle = *self.rng.pick(LIFE_CYCLES)?;
-        let templates =
-            *self
-                .rng
-                .pick(&[life_cycle, life_cycle, BOUNDARY_REQUESTS, GUARD_REQUESTS])?;
+        let groups = [life_cycle, life_cycle, BOUNDARY_REQUESTS, GUARD_REQUESTS];
+        let templates = pick(&mut self.rng, &groups);
         self.send(|rng, _| Some(expand_template(rng.pick(templates)?, rng)))
     }
 

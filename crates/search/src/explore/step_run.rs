@@ -1,8 +1,9 @@
 //! Step runs: a sequence of faults and requests that pick their nodes by role. The cluster draws its properties
 //! independently, so it has the combinations that no other run has.
 
-use crate::workload::{Cluster, ClusterShape, Supervision};
+use crate::workload::{Cluster, ClusterShape};
 use determinism::{Rng, Time};
+use itertools::Itertools;
 use releases::raft::RequestTracking;
 use releases::{Release, Rules};
 use scenario::action::Nodes;
@@ -13,8 +14,6 @@ use super::brokers::{BROKER_LIVENESS, SETTINGS as BROKER_SETTINGS};
 use super::liveness;
 use super::outcome::SeedOutcome;
 use super::step::{FaultBudget, Mix};
-
-pub(super) const VOTER_COUNTS: &[u64] = &[1, 3, 3, 3, 3, 4, 5];
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("steps");
@@ -35,11 +34,11 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     }
     cluster.director.end_faults(&cluster.run);
     let brokers = Nodes::from_ids(cluster.run.spec().brokers.clone());
-    let recovered_in = cluster.await_controller().filter(|_| {
-        brokers.0.is_empty()
-            || cluster
-                .eventually(Fact::Unfenced(brokers), BROKER_LIVENESS)
-                .is_some()
+    let recovered_in = cluster.await_controller().and_then(|recovered_in| {
+        if !brokers.0.is_empty() {
+            cluster.eventually(Fact::Unfenced(brokers), BROKER_LIVENESS)?;
+        }
+        Some(recovered_in)
     });
     let description = format!("{shape}; {count} steps that follow the roles");
     liveness::finish_run(cluster, seed, description, recovered_in)
@@ -47,10 +46,8 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
 
 fn start_cluster(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> (Cluster, ClusterShape) {
     let releases: Vec<Release> = rules.iter().map(|rules| rules.release).collect();
-    let (observers, brokers) = (
-        rng.below(4) / 2 + rng.below(4) / 3,
-        rng.below(8).saturating_sub(5),
-    );
+    let observers = rng.below(4) / 2 + rng.below(4) / 3;
+    let brokers = rng.below(8).saturating_sub(5);
     let (has_short_logs, is_quiet, is_pedantic) =
         (rng.chance(1, 3), rng.chance(1, 4), rng.chance(1, 2));
     let mut shape = shape.with_random_chunk_sizes(rules);
@@ -58,12 +55,8 @@ fn start_cluster(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> (Cluste
         shape = shape.with_observers(observers, rules);
     }
     if brokers > 0 {
-        let newest = releases.iter().map(|release| release.base()).max();
-        let newest = releases
-            .iter()
-            .copied()
-            .filter(|release| Some(release.base()) == newest)
-            .cycle();
+        let newest = releases.iter().max_set_by_key(|release| release.base());
+        let newest = newest.into_iter().copied().cycle();
         let releases: Vec<Release> = newest.take(brokers as usize).collect();
         shape = shape
             .with_brokers(&releases, false)
@@ -83,9 +76,11 @@ fn start_cluster(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> (Cluste
         rules.release.runs_on_jars() || rules.raft.request_tracking == RequestTracking::PerVoter
     };
     if is_pedantic && !rules.iter().any(has_lasting_bugs) {
-        shape = shape.pedantic_for_new_defects(&releases);
+        // Most clusters would show some known bugs under the pedantic checks, so those are fixed unless they are injected.
+        shape.bugs = shape.bugs.without_pedantic_bugs(&releases);
+        shape.is_pedantic = true;
     }
-    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
+    let mut cluster = shape.forked_cluster();
     set_bootstrap_servers(&mut cluster, rng);
     cluster.start_all(|| Time::from_millis(rng.below(300)));
     (cluster, shape)
@@ -109,9 +104,6 @@ mod tests {
                 script.contains(&Command::Declaration(Declaration::Pedantic))
             })
         };
-        assert_eq!(
-            [Release::V3_7_2, Release::V3_8_1].map(has_pedantic_run),
-            [false, true]
-        );
+        assert!(!has_pedantic_run(Release::V3_7_2) && has_pedantic_run(Release::V3_8_1));
     }
 }

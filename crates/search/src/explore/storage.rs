@@ -5,18 +5,14 @@ use raft_log::batch::{BatchReader, read_batches};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use releases::Rules;
-use scenario::Spanned;
-use scenario::action::{
-    ClientAction, ClockChange, DiskAction, DiskPoint, FileRef, MachineAction, NodeSelector, Nodes,
-    ProcessAction, TruncateTo,
-};
+use scenario::action::{ClientAction, DiskAction, TruncateTo};
 use scenario::condition::Fact;
 
 use super::disk_damage::{back_up, restore, run_temporarily};
 use super::liveness::{self, ALL_CATCH_UP};
 use super::outcome::SeedOutcome;
 use super::situation_runner::lose_disk;
-use crate::workload::{Clients, Cluster, ClusterShape, Supervision, leader_voters};
+use crate::workload::{Clients, Cluster, ClusterShape, file_on, leader_voters, parse_action, pick};
 
 /// Alternative snapshot and retention settings: snapshots by size, frequent snapshots by time, and rare snapshots.
 const SETTINGS: [[(&str, &str); 3]; 3] = [
@@ -55,7 +51,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     let mut rng = Rng::from_seed(seed).fork("storage");
     let settings = rng.pick(&SETTINGS).expect("the list is not empty");
     let shape = shape.with_settings(settings).with_random_chunk_sizes(rules);
-    let mut cluster = shape.cluster(Supervision::RestartAll);
+    let mut cluster = shape.cluster();
     cluster.start_all(|| Time::ZERO);
     let mut description = format!("{shape}, {}={}", settings[0].0, settings[0].1);
     let mut recovered_in = cluster.await_controller();
@@ -82,25 +78,21 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
 
 /// Advances a node's clock to trigger log cleaning, and sometimes crashes the node during the cleaning.
 fn force_log_cleaning(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
-    let node = Nodes::single(*rng.pick(&cluster.ids())?);
+    let id = *rng.pick(&cluster.ids())?;
     if rng.chance(1, 2) {
-        let nth = rng.range(1, 30) as u32;
-        let point = DiskPoint { what: None, nth };
-        cluster.act(ProcessAction::CrashAt(node.clone(), point));
+        let crash = format!("crash {id} at operation {}", rng.range(1, 30));
+        cluster.act(parse_action(&crash));
     }
-    let jump = Time::from_secs(*rng.pick(&[61, 61, 8 * 86_400])?);
-    cluster.act(MachineAction::Clock(node, ClockChange::Forward(jump)));
+    let jump = pick(rng, &[61, 61, 8 * 86_400]);
+    cluster.act(parse_action(&format!("clock {id} forward {jump}s")));
     cluster.run_for(Time::from_secs(2));
     Some(())
 }
 
 fn restart(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
-    let node = Nodes::single(*rng.pick(&cluster.ids())?);
-    cluster.act(if rng.chance(1, 2) {
-        ProcessAction::Crash(node)
-    } else {
-        ProcessAction::Stop(node, None)
-    });
+    let id = *rng.pick(&cluster.ids())?;
+    let verb = if rng.chance(1, 2) { "crash" } else { "stop" };
+    cluster.act(parse_action(&format!("{verb} {id}")));
     cluster.run_for(Time::from_secs(2));
     Some(())
 }
@@ -126,10 +118,8 @@ fn idle(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 fn pick_redundant_follower(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
     cluster.eventually(Fact::Converged, ALL_CATCH_UP)?;
     let has_original_disks = leader_voters(&cluster.run)?.0.iter().all(|voter| {
-        let actual = cluster
-            .machine(voter.id)
-            .process()
-            .map(node::NodeView::directory_id);
+        let process = cluster.machine(voter.id).process();
+        let actual = process.map(node::NodeView::directory_id);
         voter.directory_id.is_none() || voter.directory_id == actual
     });
     let followers = cluster.others(cluster.run.leader()?);
@@ -176,22 +166,12 @@ fn position_in_batch(batches: BatchReader, byte: u64) -> Option<u64> {
 
 fn random_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction>> {
     let disk = machine.disk();
-    let root_files = disk
-        .files_in(machine.metadata_dir())
-        .map(|file| file.name.to_owned());
-    let log_files = disk
-        .files_in(machine.partition_dir())
-        .map(|file| disk::path::join(METADATA_LOG_DIR_NAME, file.name));
-    let paths: Vec<String> = root_files
-        .chain(log_files)
-        .filter(|path| !path.ends_with(".deleted"))
-        .collect();
-    let file = |path: &String| {
-        Spanned::unspanned(FileRef {
-            node: NodeSelector::Number(machine.id()),
-            path: path.clone(),
-        })
-    };
+    let names_in = |directory| disk.files_in(directory).map(|file| file.name);
+    let mut paths = Vec::from_iter(names_in(machine.metadata_dir()).map(str::to_owned));
+    let in_log = |name| disk::path::join(METADATA_LOG_DIR_NAME, name);
+    paths.extend(names_in(machine.partition_dir()).map(in_log));
+    paths.retain(|path| !path.ends_with(".deleted"));
+    let file = |path: &String| file_on(machine.id(), path.clone());
     let is_snapshot = |path: &&String| {
         raft_log::checkpoint::parse_name(disk::path::file_name(path))
             .is_ok_and(|name| name.is_some_and(|name| name.id.offset > 0))
@@ -208,15 +188,13 @@ fn random_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskActi
     let content = disk
         .peek(&disk::path::join(machine.metadata_dir(), path))
         .filter(|content| !content.is_empty())?;
-    let byte = rng.below(content.len() as u64);
+    let (file, byte) = (file(path), rng.below(content.len() as u64));
     let is_segment = raft_log::log::is_segment_file(disk::path::file_name(path));
     let position = position_in_batch(read_batches("", &content, 0), byte);
     // Never truncate at a batch boundary: Kafka cannot detect that whole batches are missing between two segments.
     if is_segment && rng.chance(1, 4) && byte > 0 && position != Some(0) {
-        return Some(vec![DiskAction::Truncate {
-            file: file(path),
-            keep: TruncateTo::Bytes(byte),
-        }]);
+        let keep = TruncateTo::Bytes(byte);
+        return Some(vec![DiskAction::Truncate { file, keep }]);
     }
     // No checksum covers the offset and the epoch of a batch, so Kafka cannot detect a change there. In a snapshot, a corrupt
     // length that points beyond the end of the file makes Kafka stop reading without an error.
@@ -225,10 +203,5 @@ fn random_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskActi
     } else {
         matches!(position, Some(8..12)) // batchLength
     };
-    (!is_undetectable).then(|| {
-        vec![DiskAction::Corrupt {
-            file: file(path),
-            byte,
-        }]
-    })
+    (!is_undetectable).then(|| vec![DiskAction::Corrupt { file, byte }])
 }

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use determinism::Time;
 use disk::Disk as _;
 use engine::observer::log_reader;
+use itertools::Itertools;
 use raft_log::batch::BatchBuilder;
 use records::NodeId;
 use releases::Release;
@@ -11,14 +12,14 @@ use scenario::action::{Nodes, ProcessAction, QuorumKind};
 use scenario::condition::Fact;
 use world::SimDisk;
 
-use crate::workload::{Cluster, ClusterShape, Supervision};
+use crate::workload::{Cluster, ClusterShape};
 
 const LOG_DIR: &str = "/data/__cluster_metadata-0";
-const FIRST_SEGMENT: &str = "00000000000000000000.log";
+const FIRST_SEGMENT: &str = "/data/__cluster_metadata-0/00000000000000000000.log";
 
 fn running_cluster(seed: u64) -> Cluster {
     let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
-    let mut cluster = shape.cluster(Supervision::RestartAll);
+    let mut cluster = shape.cluster();
     cluster.start_all(|| Time::ZERO);
     let elapsed = cluster.wait(Fact::Ready, Time::from_secs(12), None);
     assert!(elapsed.is_some());
@@ -32,12 +33,17 @@ fn tamper(cluster: &mut Cluster, id: NodeId, edit: impl Fn(&mut SimDisk)) {
     cluster.run.observe(id);
 }
 
+/// The violated invariants after an empty snapshot with this id appears on node 2.
+fn violations_with_snapshot(mut cluster: Cluster, id: &str) -> Vec<&'static str> {
+    let path = format!("{LOG_DIR}/{id}.checkpoint");
+    tamper(&mut cluster, NodeId(2), |disk| disk.create(&path).unwrap());
+    violated_ids(&cluster)
+}
+
 fn violated_ids(cluster: &Cluster) -> Vec<&'static str> {
     let violations = cluster.run.observer().invariants().violations().iter();
-    let mut ids: Vec<&str> = violations.map(|violation| violation.id).collect();
-    ids.sort_unstable();
-    ids.dedup();
-    ids
+    let ids = violations.map(|violation| violation.id);
+    ids.sorted().dedup().collect()
 }
 
 #[test]
@@ -58,39 +64,28 @@ fn an_unsynced_vote_is_reported() {
 #[test]
 fn an_unsynced_batch_is_reported() {
     let mut cluster = running_cluster(1);
-    let path = format!("{LOG_DIR}/{FIRST_SEGMENT}");
-    let foreign_log = running_cluster(2)
-        .machine(NodeId(1))
-        .disk()
-        .peek(&path)
-        .unwrap();
+    let other = running_cluster(2);
+    let foreign_log = other.machine(NodeId(1)).disk().peek(FIRST_SEGMENT).unwrap();
     tamper(&mut cluster, NodeId(2), |disk| {
-        disk.append(&path, &foreign_log).unwrap();
+        disk.append(FIRST_SEGMENT, &foreign_log).unwrap();
     });
     assert!(violated_ids(&cluster).contains(&"DUR-1"));
 }
 
 #[test]
 fn a_snapshot_of_uncommitted_records_is_reported() {
-    let mut cluster = running_cluster(1);
-    tamper(&mut cluster, NodeId(2), |disk| {
-        let path = format!("{LOG_DIR}/00000000000000009999-0000000001.checkpoint");
-        disk.create(&path).unwrap();
-    });
-    assert_eq!(violated_ids(&cluster), ["SNAP-1"]);
+    let ids = violations_with_snapshot(running_cluster(1), "00000000000000009999-0000000001");
+    assert_eq!(ids, ["SNAP-1"]);
 }
 
 #[test]
 fn truncation_below_the_high_watermark_is_reported() {
     let mut cluster = running_cluster(1);
     let leader = cluster.run.leader().unwrap();
-    for id in cluster.ids() {
-        if id != leader {
-            tamper(&mut cluster, id, |disk| {
-                disk.truncate(&format!("{LOG_DIR}/{FIRST_SEGMENT}"), 0)
-                    .unwrap();
-            });
-        }
+    for id in cluster.others(leader) {
+        tamper(&mut cluster, id, |disk| {
+            disk.truncate(FIRST_SEGMENT, 0).unwrap();
+        });
     }
     cluster.run_for(Time::from_secs(2));
     let ids = violated_ids(&cluster);
@@ -115,7 +110,7 @@ fn a_diverged_image_is_reported() {
 fn long_running_cluster() -> Cluster {
     let shape = ClusterShape::plain(1, QuorumKind::Static, 2, &Release::V4_4_0.rules());
     let shape = shape.with_settings(&[("metadata.log.max.snapshot.interval.ms", "250000")]);
-    let mut cluster = shape.cluster(Supervision::RestartAll);
+    let mut cluster = shape.cluster();
     cluster.start_all(|| Time::ZERO);
     cluster.run_for(Time::from_secs(1_200));
     cluster
@@ -141,12 +136,8 @@ fn the_observer_prunes_old_no_op_records() {
 
 #[test]
 fn a_wrong_snapshot_epoch_in_the_pruned_range_is_reported() {
-    let mut cluster = long_running_cluster();
-    tamper(&mut cluster, NodeId(2), |disk| {
-        let path = format!("{LOG_DIR}/00000000000000000400-0000000099.checkpoint");
-        disk.create(&path).unwrap();
-    });
-    assert!(violated_ids(&cluster).contains(&"SNAP-1"));
+    let ids = violations_with_snapshot(long_running_cluster(), "00000000000000000400-0000000099");
+    assert!(ids.contains(&"SNAP-1"));
 }
 
 #[test]
@@ -163,21 +154,14 @@ fn a_change_to_the_epoch_of_a_pruned_batch_is_reported() {
 fn rewrite_pruned_batch(epoch_delta: i32) -> Vec<&'static str> {
     let mut cluster = long_running_cluster();
     let mut log = log_reader::batches(cluster.machine(NodeId(2)));
-    let mut replacement = BatchBuilder::data(
-        log[500].base_offset(),
-        log[500].leader_epoch() + epoch_delta,
-        1,
-    );
-    replacement
-        .append_data(&log[500].data_records().unwrap()[0])
-        .unwrap();
+    let (old, epoch) = (&log[500], log[500].leader_epoch() + epoch_delta);
+    let mut replacement = BatchBuilder::data(old.base_offset(), epoch, 1);
+    let record = &old.data_records().unwrap()[0];
+    replacement.append_data(record).unwrap();
     log[500] = replacement.finish();
-    let bytes: Bytes = log
-        .iter()
-        .flat_map(|batch| batch.bytes().to_vec())
-        .collect();
+    let bytes = Bytes::from_iter(log.iter().flat_map(|batch| batch.bytes().to_vec()));
     tamper(&mut cluster, NodeId(2), |disk| {
-        disk.put(&format!("{LOG_DIR}/{FIRST_SEGMENT}"), bytes.clone());
+        disk.put(FIRST_SEGMENT, bytes.clone());
     });
     restart(&mut cluster, NodeId(2));
     violated_ids(&cluster)

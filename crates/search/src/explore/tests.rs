@@ -1,18 +1,25 @@
-use engine::playback::{Options, run};
+use engine::playback::ScenarioOutcome;
 use releases::Release;
-use scenario::parse;
 
-use super::{BugOverrides, Exploration, Profile, QuorumKind, Selection, Situation};
+use super::{BugOverrides, Exploration, Profile, QuorumKind, SeedOutcome, Selection, Situation};
+use crate::tests::run_text;
 
-fn with_fixes(ids: &[&str]) -> BugOverrides {
-    BugOverrides {
-        with: Vec::new(),
-        without: ids.iter().map(|id| (*id).to_owned()).collect(),
-    }
+fn explore(profile: Profile, releases: &[Release]) -> Exploration {
+    Exploration::new(profile, releases, BugOverrides::default()).unwrap()
 }
 
-fn explore(profile: Profile, releases: &[Release], bugs: BugOverrides) -> Exploration {
-    Exploration::new(profile, releases, bugs).expect("these are known bugs")
+/// Runs one seed on 4.4.0 with these bugs injected and fixed.
+fn first_seed(profile: Profile, bugs: BugOverrides) -> SeedOutcome {
+    let exploration = Exploration::new(profile, &[Release::V4_4_0], bugs);
+    exploration.expect("these are known bugs").run_seed(1)
+}
+
+/// Runs the text of a seed's scenario, which must have the same hash.
+fn replay(outcome: &SeedOutcome) -> ScenarioOutcome {
+    let text = outcome.scenario().to_string();
+    let replay = run_text(&text);
+    assert_eq!(replay.hash, outcome.hash, "{text}");
+    replay
 }
 
 #[test]
@@ -20,15 +27,10 @@ fn an_injected_bug_is_found_and_its_seed_passes_with_the_fix() {
     let run = |with: &[&str]| {
         let (with, without) = (with.iter().map(|id| (*id).to_owned()).collect(), Vec::new());
         let bugs = BugOverrides { with, without }.without_known_bugs(&[Release::V4_4_0]);
-        explore(Profile::Bootstrap, &[Release::V4_4_0], bugs).run_seed(1)
+        first_seed(Profile::Bootstrap, bugs)
     };
-    let outcome = run(&["KAFKA-15345"]);
-    assert!(
-        outcome
-            .violations
-            .iter()
-            .any(|violation| violation.id == "CB-1")
-    );
+    let violations = run(&["KAFKA-15345"]).violations;
+    assert!(violations.iter().any(|violation| violation.id == "CB-1"));
     assert_eq!(run(&[]).violations, []);
 }
 
@@ -40,30 +42,21 @@ fn selected_parameters_override_the_seed() {
         quorum: Some(QuorumKind::Static),
     };
     let releases = [Release::V4_3_1, Release::V4_4_0];
-    let exploration = explore(Profile::Quorum, &releases, BugOverrides::default())
-        .with_selection(selection)
-        .unwrap();
+    let exploration = explore(Profile::Quorum, &releases);
+    let exploration = exploration.with_selection(selection).unwrap();
     for seed in 1..=6 {
-        let description = exploration.run_seed(seed).drawn;
-        assert!(
-            description.starts_with("static quorum of "),
-            "{description}"
-        );
-        assert!(
-            description.contains("4.3.1") && description.contains("4.4.0"),
-            "{description}"
-        );
-        assert!(
-            description.contains(Situation::Split.description()),
-            "{description}"
-        );
+        let drawn = exploration.run_seed(seed).drawn;
+        assert!(drawn.starts_with("static quorum of "), "{drawn}");
+        for part in ["4.3.1", "4.4.0", Situation::Split.description()] {
+            assert!(drawn.contains(part), "{drawn}");
+        }
     }
     let impossible = Selection {
         situations: vec![Situation::CutWhileLed],
         voters: Some(4),
         quorum: None,
     };
-    let exploration = explore(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
+    let exploration = explore(Profile::Quorum, &[Release::V4_4_0]);
     assert!(exploration.with_selection(impossible).is_err());
 }
 
@@ -72,18 +65,14 @@ fn assert_a_seed_passes_and_replays(profile: Profile) {
     let known = releases::KNOWN_BUGS
         .iter()
         .filter(|bug| bug.affects.contains(&Release::V4_4_0) && !bug.is_outside_fault_model());
-    let bugs = with_fixes(&known.map(|bug| bug.id).collect::<Vec<_>>());
-    let outcome = explore(profile, &[Release::V4_4_0], bugs).run_seed(1);
+    let (with, without) = (Vec::new(), known.map(|bug| bug.id.to_owned()).collect());
+    let outcome = first_seed(profile, BugOverrides { with, without });
     assert_eq!(outcome.violations, [], "{profile}");
     let last = outcome.script.last().unwrap().to_string();
     assert!(last.starts_with("run until caught-up"), "{profile}: {last}");
-    let scenario = parse(&outcome.scenario().to_string()).unwrap();
-    let replay = run(&scenario, &Options::default(), &mut |_| Err(String::new())).unwrap();
-    assert_eq!(
-        (replay.events, replay.simulated, replay.hash),
-        (outcome.events, outcome.simulated, outcome.hash),
-        "{profile}:\n{scenario}"
-    );
+    let replay = replay(&outcome);
+    assert_eq!(replay.events, outcome.events, "{profile}");
+    assert_eq!(replay.simulated, outcome.simulated, "{profile}");
 }
 
 macro_rules! a_seed_passes_and_replays {
@@ -118,11 +107,7 @@ a_seed_passes_and_replays! {
 
 #[test]
 fn seeds_replay_in_lan_and_with_paused_threads() {
-    let exploration = explore(
-        Profile::Bootstrap,
-        &[Release::V4_3_1],
-        BugOverrides::default(),
-    );
+    let exploration = explore(Profile::Bootstrap, &[Release::V4_3_1]);
     let mut unseen = vec![
         "environment lan",
         "run 40s",
@@ -134,11 +119,7 @@ fn seeds_replay_in_lan_and_with_paused_threads() {
         let (text, count) = (outcome.scenario().to_string(), unseen.len());
         unseen.retain(|part| !text.contains(part));
         if unseen.len() < count {
-            let replay = run(&parse(&text).unwrap(), &Options::default(), &mut |_| {
-                Err(String::new())
-            })
-            .unwrap();
-            assert_eq!(replay.hash, outcome.hash, "{text}");
+            let _ = replay(&outcome);
         }
         if unseen.is_empty() {
             return;
@@ -149,7 +130,7 @@ fn seeds_replay_in_lan_and_with_paused_threads() {
 
 #[test]
 fn a_bootstrap_that_is_interrupted_twice_recovers_and_replays() {
-    let exploration = explore(Profile::Setup, &[Release::V4_4_0], BugOverrides::default());
+    let exploration = explore(Profile::Setup, &[Release::V4_4_0]);
     let outcome = (1..200)
         .map(|seed| exploration.run_seed(seed))
         .filter(|outcome| outcome.drawn.contains("inside the bootstrap transaction"))
@@ -158,24 +139,19 @@ fn a_bootstrap_that_is_interrupted_twice_recovers_and_replays() {
     assert_eq!(outcome.violations, []);
     let text = outcome.scenario().to_string();
     assert!(text.contains(" batches and 1 records"), "{text}");
-    let replay = run(&parse(&text).unwrap(), &Options::default(), &mut |_| {
-        Err(String::new())
-    })
-    .unwrap();
-    assert_eq!(replay.hash, outcome.hash, "{text}");
+    let _ = replay(&outcome);
 }
 
 #[test]
 fn a_dry_run_is_accepted_where_the_real_upgrade_would_add_a_config() {
     const DRY_RUN: &str = "upgrade-feature eligible.leader.replicas.version 1 dry-run\n";
     const STATE: &str = "run until answered within 70s\nexpect response NONE\nexpect no config cluster min.insync.replicas\n";
-    let exploration = explore(Profile::Setup, &[Release::V4_4_0], BugOverrides::default());
+    let exploration = explore(Profile::Setup, &[Release::V4_4_0]);
     let is_reached = |seed| {
         let text = exploration.run_seed(seed).scenario().to_string();
         text.split_once(DRY_RUN).is_some_and(|(before, _)| {
-            let scenario = parse(&format!("{before}{DRY_RUN}{STATE}")).unwrap();
-            let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
-            outcome.unwrap().failures.is_empty()
+            let outcome = run_text(&format!("{before}{DRY_RUN}{STATE}"));
+            outcome.failures.is_empty()
         })
     };
     assert!((1..20).any(is_reached));
@@ -183,19 +159,14 @@ fn a_dry_run_is_accepted_where_the_real_upgrade_would_add_a_config() {
 
 #[test]
 fn a_process_loses_its_first_bootstrap_and_writes_it_again_after_an_interrupted_format() {
-    let exploration = explore(Profile::Setup, &[Release::V4_4_0], BugOverrides::default());
+    let exploration = explore(Profile::Setup, &[Release::V4_4_0]);
     let is_reached = |seed| {
         let outcome = exploration.run_seed(seed);
         if !outcome.drawn.contains("the first activation is lost") {
             return false;
         }
-        let scenario = parse(&outcome.scenario().to_string()).unwrap();
-        let replay = run(&scenario, &Options::default(), &mut |_| Err(String::new())).unwrap();
-        assert_eq!(
-            (replay.hash, &*outcome.violations),
-            (outcome.hash, &[][..]),
-            "{scenario}"
-        );
+        let (scenario, replay) = (outcome.scenario(), replay(&outcome));
+        assert_eq!(outcome.violations, [], "{scenario}");
         matches!(&replay.activations[..], [first, second, ..]
             if first.node == second.node && second.bootstrap_records > 0 && scenario.to_string().contains("isolate"))
     };

@@ -1,18 +1,16 @@
 //! A first start with the faults that random timing rarely gives: the storage tool is interrupted, and a container's start script runs
 //! it again. Then the first active controller loses its leadership before the bootstrap is committed, and leads again.
 
-use crate::workload::{Cluster, ClusterShape, Supervision, parse_action};
+use crate::workload::{Cluster, ClusterShape, parse_action};
 use determinism::{Rng, Time};
 use engine::run::Run;
 use records::NodeId;
 use releases::{KnownBug, Release};
-use scenario::action::{DiskAction, Format, FormatVoters, QuorumKind, ReformatPolicy};
+use scenario::action::{DiskAction, Format, FormatVoters, ReformatPolicy};
 use scenario::condition::Fact;
 
 use super::outcome::SeedOutcome;
 use super::{liveness, maintenance};
-
-pub(super) const VOTER_COUNTS: &[u64] = &[1, 2, 3, 3, 3, 3, 5];
 
 /// The number of operations with which the tool changes a directory, at most.
 const OPERATIONS_PER_DIRECTORY: u64 = 20;
@@ -22,27 +20,24 @@ const ELECTION_TIME: Time = Time::from_secs(15);
 
 pub(super) fn run_seed(seed: u64, shape: &ClusterShape) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("troubled start steps");
-    let mut cluster = shape.cluster(Supervision::RestartAll);
-    let releases = || shape.releases().map(|(_, release)| release);
-    let oldest = releases().min().expect("a cluster has nodes");
+    let mut cluster = shape.cluster();
+    let oldest = shape.oldest_release();
     // The previous tool leaves the states 1 and 2 of KIP-1170.
-    let has_legacy_file = oldest.base() >= Release::V4_4_0 && rng.chance(1, 3);
-    let tool = if has_legacy_file {
-        Release::V4_3_1
-    } else {
-        oldest
-    };
-    let is_dynamic = shape.quorum() == QuorumKind::Dynamic;
-    let voters = is_dynamic.then_some(FormatVoters::InitialControllers);
+    let mut tool = oldest;
+    if oldest.base() >= Release::V4_4_0 && rng.chance(1, 3) {
+        tool = Release::V4_3_1;
+    }
     for id in cluster.ids() {
-        format_until_done(&mut cluster, id, (tool, voters), &mut rng);
+        format_until_done(&mut cluster, id, (tool, shape.format_voters()), &mut rng);
     }
     // Up to 4.0, a process that has lost its records and leads again hits KAFKA-20839, which would hide other bugs.
-    let has_bug = releases().any(|release| KnownBug::KAFKA_20839.is_in(release));
+    let has_bug = shape
+        .releases()
+        .any(|(_, release)| KnownBug::KAFKA_20839.is_in(release));
     let keeps_process = rng.chance(if has_bug { 1 } else { 5 }, 6);
     lose_first_activation(&mut cluster, keeps_process, &mut rng);
     let mut recovered_in = liveness::check_recovery(&mut cluster);
-    if recovered_in.is_some() && releases().all(|release| release == oldest) && rng.chance(1, 3) {
+    if recovered_in.is_some() && shape.has_one_release() && rng.chance(1, 3) {
         recovered_in = maintenance::run(&mut cluster, &mut rng)
             .and_then(|()| liveness::check_recovery(&mut cluster));
     }
@@ -70,11 +65,8 @@ fn format_until_done(
     let directories = cluster.machine(id).config().server().all_directories();
     let operations = OPERATIONS_PER_DIRECTORY * directories.len() as u64;
     // After an older tool, a power loss would mostly end in UNSYNCED-BOOTSTRAP.
-    let kinds = if KnownBug::UNSYNCED_BOOTSTRAP.is_in(tool) {
-        2
-    } else {
-        4
-    };
+    let syncs_bootstrap = !KnownBug::UNSYNCED_BOOTSTRAP.is_in(tool);
+    let kinds = if syncs_bootstrap { 4 } else { 2 };
     perform(cluster, &format!("wipe {id}"));
     for _ in 0..rng.range(1, 3) {
         let point = format!("{id} at operation {}", rng.range(1, operations + 1));
@@ -141,10 +133,8 @@ fn truncate_by_successor(cluster: &mut Cluster, first: NodeId) -> Option<()> {
     perform(cluster, "heal");
     perform(cluster, &format!("isolate {first}"));
     for id in &others {
-        perform(
-            cluster,
-            &format!("pause {id} controller for {ELECTION_TIME}"),
-        );
+        let pause = format!("pause {id} controller for {ELECTION_TIME}");
+        perform(cluster, &pause);
     }
     let successor = |run: &Run| others.iter().copied().find(|id| is_leader(run, *id));
     cluster.run_until(ELECTION_TIME, |run| successor(run).is_some());

@@ -1,14 +1,10 @@
 //! Profile `voters`: injects a fault within milliseconds of each voter change, which independent random timing rarely achieves.
 
 use determinism::{Rng, Time};
-use disk::Operation;
 use records::NodeId;
 use releases::Rules;
 use scenario::Action;
-use scenario::action::{
-    ClientAction, DiskPoint, MessageFault, MessageKind, MessageRange, NetworkAction, Nodes,
-    ProcessAction,
-};
+use scenario::action::{ClientAction, MessageKind, NetworkAction, Nodes, ProcessAction};
 use scenario::condition::Fact;
 
 use super::admin::set_bootstrap_servers;
@@ -16,7 +12,7 @@ use super::liveness;
 use super::outcome::SeedOutcome;
 use super::situation_runner::lose_disk;
 use crate::workload::{
-    Cluster, ClusterShape, Supervision, add_voter, leader_voters, non_voters, remove_voter,
+    Cluster, ClusterShape, add_voter, leader_voters, non_voters, parse_action, remove_voter,
 };
 
 /// Ranges of fault durations in ms, chosen around the fetch timeout, the request timeout and the leader's check-quorum timeout.
@@ -34,12 +30,11 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
             ("metadata.max.idle.interval.ms", "0"),
         ]);
     }
-    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
+    let mut cluster = shape.forked_cluster();
     set_bootstrap_servers(&mut cluster, &mut rng);
     for id in cluster.run.spec().observers.clone() {
         if rng.chance(1, 4) {
-            cluster.director.count_fault();
-            cluster.act(crash_at_append(Nodes::single(id)));
+            cluster.inject(crash_at_append(&Nodes::single(id)));
         }
     }
     cluster.start_all(|| Time::ZERO);
@@ -47,15 +42,14 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     for _ in 0..rng.range(3, 6) {
         recovered_in = recovered_in.and_then(|_| change_voter_with_fault(&mut cluster, &mut rng));
     }
-    if shape.has_auto_join() {
+    if shape.has_auto_join {
         recovered_in = recovered_in.and_then(|time| replace_a_disk(&mut cluster).map(|()| time));
     }
     liveness::finish_run(cluster, seed, shape.to_string(), recovered_in)
 }
 
-fn crash_at_append(nodes: Nodes) -> Action {
-    let what = Some((Operation::Append, "*.log".to_owned()));
-    ProcessAction::CrashAt(nodes, DiskPoint { what, nth: 1 }).into()
+fn crash_at_append(nodes: &Nodes) -> Action {
+    parse_action(&format!("crash {nodes} at append of *.log"))
 }
 
 /// Ends all faults after `delay`, and waits for recovery. Returns the time until a controller was active; `None` on a timeout.
@@ -87,11 +81,8 @@ fn replace_a_disk(cluster: &mut Cluster) -> Option<()> {
 
 fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     let (leader, (voters, _)) = (cluster.run.leader()?, leader_voters(&cluster.run)?);
-    let followers: Vec<NodeId> = voters
-        .iter()
-        .map(|key| key.id)
-        .filter(|id| *id != leader)
-        .collect();
+    let mut followers: Vec<NodeId> = voters.iter().map(|key| key.id).collect();
+    followers.retain(|id| *id != leader);
     let follower = rng.pick(&followers).copied().unwrap_or(leader);
     // Keep at least two voters: see docs/findings/leader-of-two-removes-itself.md.
     let (changed_voter, request) = match rng.pick(&non_voters(&cluster.ids(), &voters)) {
@@ -109,19 +100,9 @@ fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time>
     let fault: Action = match rng.below(6) {
         0 => ProcessAction::Pause(victims, None).into(),
         1 => ProcessAction::Crash(victims).into(),
-        2 => crash_at_append(victims),
+        2 => crash_at_append(&victims),
         3 => {
-            let which = MessageRange::Next {
-                count: 1_000,
-                after: rng.below(4) as u32,
-            };
-            NetworkAction::Single {
-                fate: MessageFault::Dropped,
-                kind: MessageKind::FetchResponse,
-                link: None,
-                which,
-            }
-            .into()
+            NetworkAction::drop_next(MessageKind::FetchResponse, 1_000, rng.below(4) as u32).into()
         }
         _ => NetworkAction::Isolate(victims).into(),
     };
@@ -136,8 +117,7 @@ fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time>
     let recovered_in = recover(cluster, Time::from_millis(60 + rng.range(min, max)))?;
     if rng.chance(1, 2) {
         let restarted = *rng.pick(&[changed_voter, follower])?;
-        cluster.director.count_fault();
-        cluster.act(ProcessAction::Crash(Nodes::single(restarted)));
+        cluster.inject(ProcessAction::Crash(Nodes::single(restarted)));
         return recover(cluster, Time::from_millis(100));
     }
     Some(recovered_in)

@@ -4,15 +4,17 @@ use scenario::Condition;
 use scenario::action::{Nodes, QuorumKind};
 use scenario::condition::Fact;
 
+use super::liveness::ALL_CATCH_UP;
 use super::outcome::SeedOutcome;
 use super::situation::Situation;
-use crate::workload::{Cluster, ClusterShape, Supervision};
+use crate::workload::{Cluster, ClusterShape};
 
 /// The default number of controllers in a workload, except for [`Workload::Rig`].
 pub const DEFAULT_VOTERS: u64 = 3;
 
 /// A benchmark: the same work for every seed, with all invariants checked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum Workload {
     /// Starts newly formatted controllers (three by default), and runs until one is active and all are registered.
     Activate3,
@@ -21,6 +23,7 @@ pub enum Workload {
     /// Like `Idle3`, for ten simulated hours.
     Long,
     /// Every [`Situation`] except the lost disk, with the timing and load of Kafka's `RaftEventSimulationTest`.
+    #[strum(serialize = "raft-simulation")]
     Rig,
 }
 
@@ -71,20 +74,8 @@ const RAFT_SIMULATION_SETTINGS: [(&str, &str); 8] = [
 const RAFT_SIMULATION_FETCH_WAIT_MS: i32 = 100;
 
 impl Workload {
-    pub const ALL: [Workload; 4] = [
-        Workload::Activate3,
-        Workload::Idle3,
-        Workload::Long,
-        Workload::Rig,
-    ];
-
     pub fn name(self) -> &'static str {
-        match self {
-            Workload::Activate3 => "activate3",
-            Workload::Idle3 => "idle3",
-            Workload::Long => "long",
-            Workload::Rig => "raft-simulation",
-        }
+        self.into()
     }
 
     /// Runs one seed to its end, with `voters` controllers. [`Workload::Rig`] ignores `voters`.
@@ -93,7 +84,7 @@ impl Workload {
             ClusterShape::plain(seed, QuorumKind::Dynamic, voters, &Release::V4_4_0.rules())
         };
         let start_cluster = || {
-            let mut cluster = shape(voters).forked_cluster(Supervision::RestartAll);
+            let mut cluster = shape(voters).forked_cluster();
             cluster.start_all(|| Time::ZERO);
             cluster
         };
@@ -106,11 +97,7 @@ impl Workload {
             Workload::Activate3 => {
                 let mut cluster = start_cluster();
                 let settled = Condition::all([Fact::Ready, Fact::Registered(Nodes::all())]);
-                cluster.wait(
-                    settled,
-                    Time::from_secs(12),
-                    Some(super::liveness::ALL_CATCH_UP),
-                );
+                cluster.wait(settled, Time::from_secs(12), Some(ALL_CATCH_UP));
                 measure(cluster, seed)
             }
             Workload::Idle3 => idle(Time::from_secs(120)),
@@ -119,7 +106,7 @@ impl Workload {
                 let run = |situation: Situation| {
                     let voters = situation.default_sizes().first().copied().unwrap_or(3);
                     let shape = shape(voters).with_settings(&RAFT_SIMULATION_SETTINGS);
-                    let mut cluster = shape.forked_cluster(Supervision::RestartAll);
+                    let mut cluster = shape.forked_cluster();
                     cluster.run.change_rules(|rules| {
                         rules.max_fetch_wait_ms = RAFT_SIMULATION_FETCH_WAIT_MS;
                     });
@@ -127,11 +114,9 @@ impl Workload {
                     measure(cluster, seed)
                 };
                 // A disk may be wiped only while all nodes have the same log, which never happens under this load.
-                let runs = Situation::ALL
-                    .into_iter()
-                    .filter(|situation| *situation != Situation::DiskLost)
-                    .map(run);
-                runs.fold(RunMetrics::default(), RunMetrics::merge)
+                let situations = Situation::ALL.into_iter();
+                let kept = situations.filter(|situation| *situation != Situation::DiskLost);
+                kept.map(run).fold(RunMetrics::default(), RunMetrics::merge)
             }
         }
     }

@@ -2,11 +2,12 @@
 
 use determinism::Time;
 use scenario::Action;
-use scenario::action::{Declaration, ProcessAction};
+use scenario::action::ProcessAction;
 use scenario::verbs::time::Timing;
-use scenario::{Command, Scenario, Spanned};
+use scenario::{Command, Scenario};
 
 use crate::script::Script;
+use crate::workload::set_config;
 
 /// Commands, each with the time at which it began in the original run.
 #[derive(Clone)]
@@ -30,22 +31,14 @@ impl TimedScript {
     /// The commands that have begun, and are due, at `end`.
     pub(super) fn until(commands: &[Command], began: &[Time], end: Time) -> Self {
         let all = commands.iter().cloned().zip(began.iter().copied());
-        TimedScript(
-            all.filter(|(command, began)| time_of_effect(command, *began) <= end)
-                .collect(),
-        )
+        let due = all.filter(|(command, began)| time_of_effect(command, *began) <= end);
+        TimedScript(due.collect())
     }
 
     /// Shortens the wait that is going on at `end`, and drops what follows at that instant.
     pub(super) fn ending_at(&self, end: Time) -> Self {
         let mut commands = self.0.clone();
-        let is_wait = |command: &Command| {
-            matches!(
-                command,
-                Command::Timing(Timing::RunFor(_) | Timing::RunUntil(..) | Timing::RunWhile(..))
-            )
-        };
-        if let Some((command, began)) = commands.last_mut().filter(|(command, _)| is_wait(command))
+        if let Some((command, began)) = commands.last_mut().filter(|(command, _)| command.is_wait())
         {
             *command = Timing::RunFor(end.since(*began)).into();
         }
@@ -53,17 +46,10 @@ impl TimedScript {
     }
 
     pub(super) fn with_setting(mut self, key: &str, value: &str) -> Self {
-        let (key, value) = (Spanned::unspanned(key.to_owned()), value.to_owned());
-        let setting = Command::Declaration(Declaration::Set {
-            node: None,
-            key,
-            value,
-        });
-        let declarations = self
-            .0
-            .iter()
-            .take_while(|(command, _)| matches!(command, Command::Declaration(_)));
-        self.0.insert(declarations.count(), (setting, Time::ZERO));
+        let is_declaration = |(command, _): &&(Command, Time)| command.as_declaration().is_some();
+        let position = self.0.iter().take_while(is_declaration).count();
+        let setting = set_config(None, key, value).into();
+        self.0.insert(position, (setting, Time::ZERO));
         self
     }
 
@@ -115,12 +101,15 @@ impl TimedScript {
 
     pub(super) fn followed_by(&self, more: &[Command]) -> Scenario {
         let commands = self.0.iter().map(|(command, _)| command).chain(more);
-        Script::from(commands.cloned().collect::<Vec<_>>()).scenario()
+        let commands = commands.cloned().collect();
+        Script { commands }.scenario()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use itertools::Itertools;
+
     use super::*;
 
     #[test]
@@ -136,12 +125,7 @@ mod tests {
         let script = TimedScript::until(&commands, &[Time::ZERO; 5], Time::from_secs(4));
         let paused = |moment| {
             let paused = script.paused(moment, "start", Time::from_secs(10)).unwrap();
-            paused
-                .0
-                .iter()
-                .map(|(command, _)| command.to_string())
-                .collect::<Vec<_>>()
-                .join("; ")
+            paused.0.iter().map(|(command, _)| command).join("; ")
         };
         assert_eq!(
             paused(Moment::Before),

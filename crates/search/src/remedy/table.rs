@@ -49,12 +49,8 @@ mod tests {
     fn each_remedy_belongs_to_a_workaround() {
         for name in super::REMEDIES.iter().flat_map(|row| row.0) {
             let of_bug = KnownBug::named(name).ok().and_then(|bug| bug.workaround);
-            assert!(
-                of_bug
-                    .or_else(|| KnownFailure::named(name)?.workaround)
-                    .is_some(),
-                "{name}"
-            );
+            let workaround = of_bug.or_else(|| KnownFailure::named(name)?.workaround);
+            assert!(workaround.is_some(), "{name}");
         }
     }
 }

@@ -3,7 +3,6 @@
 use determinism::Time;
 use engine::judge::RunResult;
 use engine::observer::JournalEvent;
-use engine::playback::ScenarioOutcome;
 use engine::run::DownAfterStatement;
 use records::NodeId;
 use scenario::action::{Action, NodeSelector, Nodes, ProcessAction};
@@ -22,7 +21,7 @@ use crate::removable::Removable;
 pub(super) struct Handling {
     pub(super) restart: Restart,
     /// The index of a line, and the wait for the crashed process that follows it.
-    wait: Option<(usize, Command)>,
+    wait: Option<(usize, Statement)>,
     /// The index of an `admin` line that may be refused, and the wait and the second attempt that follow it.
     retry: Option<(usize, [Statement; 2])>,
     /// Starts of the nodes that a `start old-leader` misses.
@@ -44,15 +43,10 @@ impl Handling {
 
     /// The statements that are added to the scenario, each with the index of the line that it follows, in order.
     pub(super) fn insertions(&self) -> Vec<(usize, Statement)> {
-        let wait = self
-            .wait
-            .iter()
-            .map(|(line, wait)| (*line, Statement::new(wait.clone())));
-        let retry = self
-            .retry
-            .iter()
-            .flat_map(|(line, added)| added.clone().map(|statement| (*line, statement)));
-        let mut insertions: Vec<_> = wait.chain(retry).collect();
+        let mut insertions = Vec::from_iter(self.wait.clone());
+        if let Some((line, added)) = &self.retry {
+            insertions.extend(added.clone().map(|statement| (*line, statement)));
+        }
         insertions.sort_by_key(|(line, _)| *line);
         insertions
     }
@@ -81,15 +75,12 @@ impl Sweep<'_> {
         trial: &SweepTrial,
     ) -> bool {
         // `Removable::of` returns `Faults` exactly for liveness violations. Any other new violation stands, whatever has led to it.
-        let is_safe = trial
-            .outcome
-            .iter()
-            .all(|ScenarioOutcome { judgement, .. }| {
-                judgement.failures().all(|entry| {
-                    Removable::of(&Failure::of(&entry.violation)) == Removable::Faults
-                        || judgement.result_of(entry) == RunResult::KnownBug
-                })
-            });
+        let is_safe = trial.outcome.iter().all(|outcome| {
+            outcome.judgement.failures().all(|entry| {
+                Removable::of(&Failure::of(&entry.violation)) == Removable::Faults
+                    || outcome.judgement.result_of(entry) == RunResult::KnownBug
+            })
+        });
         let crash = match (point, handling.restart) {
             (SweepPoint::Crash { node, at, .. }, Restart::At(_)) => Some((*node, *at)),
             _ => None,
@@ -138,10 +129,7 @@ impl Sweep<'_> {
         };
         if let Some(line) = self.line_at(statement) {
             let condition = Condition::all([Fact::Running(Nodes::single(node)), Fact::Stable]);
-            handling.wait = Some((
-                line,
-                Timing::RunUntil(condition, LIVENESS_BOUND + self.start_time, None).into(),
-            ));
+            handling.wait = Some((line, self.wait_for(condition)));
         } else {
             // A wait inside a `repeat` would apply to every round.
             *handling = Handling::new(Restart::AfterStep(*step));
@@ -184,9 +172,13 @@ impl Sweep<'_> {
         let mut again = Statement::new(refused.command.value.clone());
         // A statement is identified by where it starts.
         again.command.span = refused.command.span.start + 1..refused.command.span.end;
-        let wait = Timing::RunUntil(Fact::Stable.into(), LIVENESS_BOUND + self.start_time, None);
-        handling.retry = Some((line, [Statement::new(wait.into()), again]));
+        handling.retry = Some((line, [self.wait_for(Fact::Stable.into()), again]));
         true
+    }
+
+    fn wait_for(&self, condition: Condition) -> Statement {
+        let limit = LIVENESS_BOUND + self.start_time;
+        Statement::new(Timing::RunUntil(condition, limit, None).into())
     }
 
     /// The index of the top-level line with this command.
@@ -200,13 +192,9 @@ impl Sweep<'_> {
     /// Lets the cluster recover before the final expectations are checked, if they have failed during the downtime.
     fn postpone_final_checks(&self, handling: &mut Handling, trial: &SweepTrial, at: Time) -> bool {
         let lines = self.scenario.lines.iter().rev();
-        let checks = lines.take_while(|line| match line {
-            ScenarioLine::Statement(statement) => {
-                let command = &statement.command.value;
-                command.as_assertion().is_some() || command.as_inspection().is_some()
-            }
-            _ => true,
-        });
+        let is_check =
+            |command: &Command| matches!(command, Command::Judging(_) | Command::Looking(_));
+        let checks = lines.take_while(|line| line.command().is_none_or(is_check));
         let count = checks.count();
         let is_down = trial
             .failed_at
@@ -235,11 +223,8 @@ impl Sweep<'_> {
     }
 
     fn command_at(&self, span: &Span) -> Option<&Command> {
-        let mut commands = self
-            .scenario
-            .all_statements()
-            .into_iter()
-            .map(|statement| &statement.command);
+        let statements = self.scenario.all_statements().into_iter();
+        let mut commands = statements.map(|statement| &statement.command);
         let command = commands.find(|command| !span.is_empty() && command.span == *span)?;
         Some(&command.value)
     }

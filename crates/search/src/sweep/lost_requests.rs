@@ -6,7 +6,7 @@
 use determinism::Time;
 use engine::judge::{Judgement, UnacknowledgedRequest};
 use engine::playback::{Options, run};
-use scenario::action::{MessageFault, MessageKind, MessageRange, NetworkAction};
+use scenario::action::{MessageKind, NetworkAction};
 use scenario::document::{ScenarioLine, Statement};
 use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario, Span};
@@ -81,15 +81,9 @@ fn with_lost_requests(lines: &[ScenarioLine], requests: &[Span]) -> Vec<Scenario
             if let Command::Timing(Timing::Repeat(_, body)) = &mut command.value {
                 *body = with_lost_requests(body, requests);
             } else if requests.contains(&command.span) {
-                let drop_next = NetworkAction::Single {
-                    fate: MessageFault::Dropped,
-                    kind: MessageKind::Any,
-                    link: None,
-                    which: MessageRange::Next { count: 1, after: 0 },
-                };
                 let mut drop = command.value.clone();
-                *drop.inner_mut() = Command::Action(drop_next.into());
-                changed.push(ScenarioLine::Statement(Statement::new(drop)));
+                *drop.inner_mut() = NetworkAction::drop_next(MessageKind::Any, 1, 0).into();
+                changed.push(drop.into());
             }
         }
         changed.push(line);

@@ -32,10 +32,8 @@ impl Counter {
     }
 
     fn last_reset_before(&self, number: u32) -> Option<(u32, u64)> {
-        self.resets
-            .iter()
-            .rfind(|(count, _)| *count < number)
-            .copied()
+        let mut resets = self.resets.iter().copied();
+        resets.rfind(|(count, _)| *count < number)
     }
 }
 
@@ -130,29 +128,28 @@ impl Planner {
         }
     }
 
-    /// Whether the fault interrupts `kafka-storage format`, and no server.
-    pub(super) fn interrupts_format(&self, point: &SweepPoint) -> bool {
-        matches!(point, SweepPoint::Crash { node, number, .. } if self.formats.contains_key(&(*node, *number)))
+    /// The node, the step and the command of the `kafka-storage format` that the fault interrupts; `None` if it hits a server.
+    pub(super) fn interrupted_format(
+        &self,
+        point: &SweepPoint,
+    ) -> Option<(NodeId, &(u64, Format))> {
+        let SweepPoint::Crash { node, number, .. } = *point else {
+            return None;
+        };
+        Some((node, self.formats.get(&(node, number))?))
     }
 
     /// The commands that plan the fault, and the restart or the second `format` after a crash.
     pub(super) fn commands(&self, point: &SweepPoint, restart: Restart) -> Vec<Command> {
-        let (counter, number, format) = match *point {
-            SweepPoint::Crash { node, number, .. } => {
-                let format = self.formats.get(&(node, number));
-                (
-                    self.disks.get(&node),
-                    number,
-                    format.map(|format| (node, format)),
-                )
-            }
-            SweepPoint::Loss { number, .. } => (Some(&self.messages), number, None),
+        let (counter, number) = match *point {
+            SweepPoint::Crash { node, number, .. } => (self.disks.get(&node), number),
+            SweepPoint::Loss { number, .. } => (Some(&self.messages), number),
         };
         let fault = match counter.and_then(|counter| counter.last_reset_before(number)) {
             Some((past, step)) => after_step(step, point.fault(past)),
             None => point.fault(0),
         };
-        let Some((node, (step, format))) = format else {
+        let Some((node, (step, format))) = self.interrupted_format(point) else {
             return [fault].into_iter().chain(point.restart(restart)).collect();
         };
         // The interrupted tool may have finished some directories. Planning the fault is one more step before it.

@@ -5,9 +5,7 @@ use std::fmt;
 use determinism::Time;
 use records::NodeId;
 use scenario::Command;
-use scenario::action::{
-    DiskPoint, MessageFault, MessageKind, MessageRange, NetworkAction, Nodes, ProcessAction,
-};
+use scenario::action::{DiskPoint, MessageKind, NetworkAction, Nodes, ProcessAction};
 use scenario::verbs::time::Timing;
 
 /// How long a process that crashed stays down.
@@ -53,25 +51,15 @@ impl SweepPoint {
 
     /// The command that plans the fault, once `past` of the operations or messages that the point's number counts have happened.
     pub(super) fn fault(&self, past: u32) -> Command {
-        Command::Action(match self {
+        match self {
             SweepPoint::Crash { node, number, .. } => {
-                let point = DiskPoint {
-                    what: None,
-                    nth: number - past,
-                };
-                ProcessAction::CrashAt(Nodes::single(*node), point).into()
+                let (what, nth) = (None, number - past);
+                ProcessAction::CrashAt(Nodes::single(*node), DiskPoint { what, nth }).into()
             }
-            SweepPoint::Loss { number, .. } => NetworkAction::Single {
-                fate: MessageFault::Dropped,
-                kind: MessageKind::Any,
-                link: None,
-                which: MessageRange::Next {
-                    count: 1,
-                    after: number - past - 1,
-                },
+            SweepPoint::Loss { number, .. } => {
+                NetworkAction::drop_next(MessageKind::Any, 1, number - past - 1).into()
             }
-            .into(),
-        })
+        }
     }
 
     /// The command that starts the crashed process again, if there is one.
@@ -82,7 +70,7 @@ impl SweepPoint {
         let start = Command::Action(ProcessAction::Start(Nodes::single(*node), None).into());
         match restart {
             Restart::Never => None,
-            Restart::At(time) => Some(Timing::At(time, Box::new(start)).into()),
+            Restart::At(time) => Some(start.at(time)),
             Restart::AfterStep(step) => Some(after_step(step, start)),
         }
     }
@@ -100,21 +88,18 @@ impl fmt::Display for SweepPoint {
                 operation,
                 at,
                 ..
-            } => {
-                write!(f, "node {node} crashes at {at}, before {operation}")
-            }
+            } => write!(f, "node {node} crashes at {at}, before {operation}"),
             SweepPoint::Loss {
                 from, to, kind, at, ..
             } => {
                 if from == to {
-                    write!(f, "the {kind} of node {from} to itself at {at} is lost")
-                } else {
-                    let [from, to] = [from, to].map(|id| match *id {
-                        world::ADMINISTRATOR => "the admin client".to_owned(),
-                        id => format!("node {id}"),
-                    });
-                    write!(f, "the {kind} from {from} to {to} at {at} is lost")
+                    return write!(f, "the {kind} of node {from} to itself at {at} is lost");
                 }
+                let [from, to] = [from, to].map(|id| match *id {
+                    world::ADMINISTRATOR => "the admin client".to_owned(),
+                    id => format!("node {id}"),
+                });
+                write!(f, "the {kind} from {from} to {to} at {at} is lost")
             }
         }
     }

@@ -10,13 +10,13 @@ use engine::{Continuation, run_continued};
 use node::ExitReason;
 use records::NodeId;
 use scenario::action::Nodes;
-use scenario::condition::{Count, Fact};
+use scenario::condition::Fact;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition, Problem, Scenario, Span, Spanned};
+use scenario::{Condition, Problem, Scenario, Span};
 use world::{Direction, LinkState, Machine};
 
-use crate::explore::LIVENESS_BOUND;
+use crate::explore::{LIVENESS_BOUND, have_caught_up, nodes_or_all};
 use crate::shrink::file_loader;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
 
@@ -38,50 +38,35 @@ impl Stage {
         }
     }
 
-    fn spanned_id(self) -> Spanned<String> {
-        Spanned::unspanned(self.invariant().to_owned())
-    }
-
     /// The condition that completes this stage; `None` if no node takes part in it.
     fn condition(self, run: &Run) -> Option<Condition> {
         let mut ids = healthy_nodes(run);
         ids.retain(|id| self != Stage::Unfenced || run.has_role(*id, ProcessRole::Broker));
-        let nodes = match ids.len() {
-            0 if self != Stage::Writable => return None,
-            count if count == run.world().machines().count() => Nodes::all(),
-            _ => Nodes::from_ids(ids),
-        };
         Some(match self {
             Stage::Writable => Condition::all([Fact::Ready, Fact::Writable]),
-            Stage::Unfenced => Fact::Unfenced(nodes).into(),
-            Stage::CaughtUp => {
-                // `Fact::CaughtUp` also holds for a node with a stale high watermark, so require the current one too.
-                let offset = Count::AtLeast(run.high_watermark());
-                let committed = nodes
-                    .0
-                    .iter()
-                    .map(|node| Fact::Committed(offset, Some(node.clone())));
-                Condition::all([Fact::CaughtUp(nodes.clone())].into_iter().chain(committed))
-            }
+            _ if ids.is_empty() => return None,
+            Stage::Unfenced => Fact::Unfenced(nodes_or_all(ids, run)).into(),
+            Stage::CaughtUp => Condition::all(have_caught_up(nodes_or_all(ids, run), run)),
         })
     }
 }
 
 /// The running nodes that are neither paused nor partitioned from the leader.
 fn healthy_nodes(run: &Run) -> Vec<NodeId> {
-    let is_cut = |from, to| run.world().network().state(Direction { from, to }) == LinkState::Cut;
-    let is_cut_off = |id| {
-        run.leader()
-            .is_some_and(|leader| is_cut(id, leader) || is_cut(leader, id))
-    };
-    let machines = run
-        .world()
-        .machines()
-        .filter(|machine| !machine.is_paused());
-    machines
-        .map(Machine::id)
+    let is_cut_off = |id| run.leader().is_some_and(|leader| is_cut(run, id, leader));
+    let machines = run.world().machines();
+    let awake = machines
+        .filter(|machine| !machine.is_paused())
+        .map(Machine::id);
+    awake
         .filter(|id| run.is_up(*id) && !is_cut_off(*id))
         .collect()
+}
+
+/// Whether the link between two nodes is cut in either direction.
+pub(crate) fn is_cut(run: &Run, a: NodeId, b: NodeId) -> bool {
+    let state = |from, to| run.world().network().state(Direction { from, to });
+    state(a, b) == LinkState::Cut || state(b, a) == LinkState::Cut
 }
 
 /// The state that the cluster eventually reaches if the scenario runs without an injected fault.
@@ -116,11 +101,8 @@ impl Recovery {
             &mut CrashOverlaps::default(),
             observe,
         )?;
-        recovery.expiring_assertions = extended_run
-            .failures
-            .into_iter()
-            .map(|failure| failure.span)
-            .collect();
+        let failures = extended_run.failures.into_iter();
+        recovery.expiring_assertions = failures.map(|failure| failure.span).collect();
         Ok(recovery)
     }
 
@@ -150,10 +132,12 @@ impl Recovery {
 
     /// The liveness property of the first stage that is not reached; `None` if the cluster recovers.
     pub(crate) fn unmet_property(&self) -> Option<&'static str> {
-        let mut missing_stages = Stage::ALL
-            .into_iter()
-            .filter(|stage| !self.stages.contains(stage));
-        missing_stages.next().map(Stage::invariant)
+        let mut stages = Stage::ALL.into_iter();
+        Some(
+            stages
+                .find(|stage| !self.stages.contains(stage))?
+                .invariant(),
+        )
     }
 
     /// Waits past `restart_at`, and then for each stage that the fault-free run reached. A timeout violates a liveness property.
@@ -190,10 +174,8 @@ impl Recovery {
             return Ok(true);
         }
         let running = Fact::Running(Nodes::from_ids(exited)).into();
-        cluster.execute(Command::from(Assertion::Expect(
-            running,
-            Some(Stage::CaughtUp.spanned_id()),
-        )))?;
+        let invariant = Some(Stage::CaughtUp.invariant().into());
+        cluster.execute(Assertion::Expect(running, invariant).into())?;
         Ok(false)
     }
 
@@ -219,7 +201,7 @@ fn wait_for(stage: Stage, cluster: &mut Continuation<'_, '_, '_>) -> Result<bool
         return Ok(true);
     };
     let limit = LIVENESS_BOUND + cluster.run().long_start();
-    let wait = Timing::RunUntil(condition.clone(), limit, Some(stage.spanned_id()));
+    let wait = Timing::RunUntil(condition.clone(), limit, Some(stage.invariant().into()));
     cluster.execute(wait.into())?;
     Ok(cluster.run().holds(&condition))
 }

@@ -6,15 +6,21 @@ use scenario::parse;
 use scenario::verbs::time::Timing;
 
 use super::*;
+use crate::tests::run_text;
+
+fn sweep_of(scenario: &Scenario) -> Sweep<'_> {
+    let files = Box::leak(Box::default());
+    Sweep::accepting(scenario, files, &Options::default(), None).unwrap()
+}
 
 /// Sweeps the points of a scenario that `is_selected` chooses.
 fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPoint, SweepTrial)> {
-    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
-    let sweep = Sweep::of(&scenario, &files).unwrap();
+    let scenario = parse(text).unwrap();
+    let sweep = sweep_of(&scenario);
     assert_eq!(*sweep.without.outcome(), SweepOutcome::Passed, "{text}");
     let points = sweep.points.iter().filter(|point| is_selected(point));
     points
-        .map(|point| (point.clone(), sweep.trial(point, sweep.options())))
+        .map(|point| (point.clone(), sweep.judge(point)))
         .collect()
 }
 
@@ -65,10 +71,8 @@ fn a_lost_response_excuses_only_the_lines_that_depend_on_the_request() {
         let excused = lost.iter().flat_map(|trial| &trial.lost.unjudged);
         let excused: BTreeSet<&str> = excused.map(|span| &text[span.clone()]).collect();
         assert_eq!(excused, unjudged.into_iter().collect(), "{text}");
-        assert!(
-            lost.iter().all(|trial| !trial.recovery.is_empty()),
-            "{text}"
-        );
+        let has_recovery = |trial: &&SweepTrial| !trial.recovery.is_empty();
+        assert!(lost.iter().all(has_recovery), "{text}");
     }
 }
 
@@ -130,24 +134,19 @@ fn the_restart_does_not_undo_a_later_stop_of_the_scenario() {
 fn a_crash_that_ends_a_wait_does_not_make_a_roll_skip_the_node() {
     let text = "version 5\nenvironment ideal\nseed 25\nrandom delays\ncontrollers 1\nbrokers 11\nrelease 4.3.1\nformat all\nstart all\n\
                 run until quiet within 20s\nroll all\n";
-    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
-    let sweep = Sweep::of(&scenario, &files).unwrap();
+    let scenario = parse(text).unwrap();
+    let sweep = sweep_of(&scenario);
     let is_target = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { node, number: 37, .. } if node.0 == 11);
     let trial = sweep.judge(sweep.points.iter().find(is_target).unwrap());
     assert!(matches!(trial.fault[1], Command::Timing(Timing::After(..))));
-    let replay = run(
-        &trial.scenario,
-        &Options::default(),
-        &mut file_loader(&files),
-    );
-    assert_eq!(replay.unwrap().failures, []);
+    assert_eq!(run_text(&trial.scenario.to_string()).failures, []);
 }
 
 #[test]
 fn a_remove_command_is_not_a_crash_point() {
     let text = "release 4.3.1\ncontrollers 1\nstart-time 0s\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
-    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
-    let sweep = Sweep::of(&scenario, &files).unwrap();
+    let scenario = parse(text).unwrap();
+    let sweep = sweep_of(&scenario);
     let crashes_at = |file: &str| {
         sweep.points.iter().any(|point| match point {
             SweepPoint::Crash { operation, .. } => operation.ends_with(file),
@@ -161,22 +160,18 @@ fn a_remove_command_is_not_a_crash_point() {
 #[test]
 fn a_sweep_accepts_a_scenario_with_a_scheduled_start() {
     let text = "controllers 1\nformat all\nat 1s start 1\nrun until working within 20s\n";
-    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
-    assert!(Sweep::of(&scenario, &files).unwrap().points.len() > 30);
+    let scenario = parse(text).unwrap();
+    assert!(sweep_of(&scenario).points.len() > 30);
 }
 
 #[test]
 fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
     let text = "environment ideal\nrelease 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until ready within 20s\n";
-    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
-    let sweep = Sweep::of(&scenario, &files).unwrap();
-    let exits = |point: &&SweepPoint| matches!(sweep.run(point).outcome(), SweepOutcome::Violated(failure) if failure.id == "EXIT-1");
-    let fatal_points: Vec<String> = sweep
-        .points
-        .iter()
-        .filter(exits)
-        .map(ToString::to_string)
-        .collect();
+    let scenario = parse(text).unwrap();
+    let sweep = sweep_of(&scenario);
+    let exits = |point: &&SweepPoint| matches!(sweep.judge(point).run.outcome(), SweepOutcome::Violated(failure) if failure.id == "EXIT-1");
+    let fatal_points = sweep.points.iter().filter(exits);
+    let fatal_points: Vec<String> = fatal_points.map(ToString::to_string).collect();
     // A crash is fatal after the node has written its own vote to quorum-state, and before it has recorded its leadership.
     let last =
         "node 1 crashes at 0.000000s, before rename of /data/__cluster_metadata-0/quorum-state";
@@ -187,15 +182,14 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
 fn a_loss_hits_its_message_after_attempts_that_met_a_cut() {
     let text = "version 5\nenvironment lan\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n\
                 isolate leader\nrun 800ms\nheal\nrun 1s\nisolate leader\nrun 800ms\nmend 1 2\nmend 1 3\nmend 2 3\nrun 1s\n";
-    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
-    let sweep = Sweep::of(&scenario, &files).unwrap();
+    let scenario = parse(text).unwrap();
+    let sweep = sweep_of(&scenario);
     let is_loss = |point: &&SweepPoint| matches!(point, SweepPoint::Loss { .. });
     let point = sweep.points.iter().rfind(is_loss).unwrap();
     let mut options = Options::default();
     options.detail.messages = true;
-    let outcome = run(&sweep.scenario_with_fault(point), &options, &mut |_| {
-        Err(String::new())
-    });
+    let load = &mut file_loader(sweep.files());
+    let outcome = run(&sweep.scenario_with_fault(point), &options, load);
     let records_a_loss = |entry: &&engine::observer::JournalEntry| {
         matches!(entry.what.as_trace(), Some(world::TraceEvent::Lost { .. }))
     };

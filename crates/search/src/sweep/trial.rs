@@ -5,7 +5,7 @@ use engine::playback::{Options, ScenarioOutcome};
 use engine::run::CrashOverlaps;
 use engine::{Continuation, run_continued};
 use scenario::Scenario;
-use scenario::document::{ScenarioLine, Statement, statements};
+use scenario::document::{ScenarioLine, statements};
 
 use super::handling::Handling;
 use super::lost_requests::can_cost;
@@ -17,7 +17,7 @@ use crate::shrink::file_loader;
 impl Sweep<'_> {
     pub(super) fn trial(&self, point: &SweepPoint, options: &Options) -> SweepTrial {
         let mut handling = Handling::new(match point {
-            SweepPoint::Crash { at, .. } if !self.planner.interrupts_format(point) => {
+            SweepPoint::Crash { at, .. } if self.planner.interrupted_format(point).is_none() => {
                 Restart::At(*at + DOWNTIME)
             }
             _ => Restart::Never,
@@ -43,10 +43,8 @@ impl Sweep<'_> {
         let mut overlaps = CrashOverlaps::with_outages();
         let insertions = handling.insertions().into_iter().map(|(line, statement)| {
             let next = statements(&self.scenario.lines[line + 1..]).next();
-            (
-                next.map(|next| next.command.span.start),
-                statement.command.value,
-            )
+            let position = next.map(|next| next.command.span.start);
+            (position, statement.command.value)
         });
         let (before, after) = scenario
             .lines
@@ -78,8 +76,7 @@ impl Sweep<'_> {
         let recovery = result
             .as_ref()
             .map_or_default(|(_, recovery)| recovery.clone());
-        let added = recovery.iter().cloned().map(Statement::new);
-        let added: Vec<_> = added.map(ScenarioLine::Statement).collect();
+        let added: Vec<_> = recovery.iter().cloned().map(ScenarioLine::from).collect();
         let lines = [before, &added, after].concat();
         let whole = Scenario { lines };
         let (run, lost, outcome) = match result {

@@ -9,11 +9,11 @@ use records::{NodeId, ReplicaKey};
 use releases::{Release, Rules};
 use scenario::action::{ClientAction, UpgradeType};
 
-use crate::workload::{Faults, selector, update_feature};
+use crate::workload::{Faults, pick, random_execution, selector, update_feature};
 
 /// A simulated administrator that takes random actions at random intervals.
 #[derive(Clone, Debug)]
-pub struct Administration {
+pub(crate) struct Administration {
     rng: Rng,
     max_interval_ms: u64,
     /// The minimum number of voters, so that the nodes that can lose data remain a minority.
@@ -31,12 +31,11 @@ pub(crate) enum AdminAction {
 
 impl Administration {
     /// An administrator who rolls to the releases of `rules`, and keeps enough voters for `faults`.
-    pub fn random(mut rng: Rng, faults: &Faults, rules: &[Rules]) -> Self {
-        let max_interval_ms = *rng.pick(&[800, 3_000]).expect("the list is not empty");
+    pub(crate) fn random(mut rng: Rng, faults: &Faults, rules: &[Rules]) -> Self {
         Administration {
+            max_interval_ms: pick(&mut rng, &[800, 3_000]),
             rng,
-            max_interval_ms,
-            min_voters: if faults.can_lose_data() { 3 } else { 2 },
+            min_voters: if faults.lossy_nodes.is_empty() { 2 } else { 3 },
             releases: rules.iter().map(|rules| rules.release).collect(),
         }
     }
@@ -68,11 +67,7 @@ impl Administration {
         } else {
             UpgradeType::Upgrade
         };
-        let execution = if self.rng.chance(1, 4) {
-            Execution::ValidateOnly
-        } else {
-            Execution::Apply
-        };
+        let execution = random_execution(&mut self.rng, 4);
         let request = update_feature(name, &level.to_string(), change, execution);
         Some(AdminAction::Request(request))
     }
@@ -94,16 +89,12 @@ impl Administration {
             let request = upgrade_request(KRAFT_VERSION, "1", Execution::Apply);
             actions.push(AdminAction::Request(request));
         }
-        let leader = run.leading_process();
-        let compatible = self.releases.iter().copied();
-        let compatible: Vec<Release> = compatible
-            .filter(|release| leader.is_some_and(|leader| is_compatible(*release, leader, run)))
-            .collect();
+        let (leader, mut compatible) = (run.leading_process(), self.releases.clone());
+        compatible
+            .retain(|release| leader.is_some_and(|leader| is_compatible(*release, leader, run)));
         for id in ids {
-            let current = run
-                .world()
-                .machine(*id)
-                .map(|machine| machine.rules().release);
+            let machine = run.world().machine(*id);
+            let current = machine.map(|machine| machine.rules().release);
             let mut others = compatible.iter().copied();
             let other = others.find(|other| Some(*other) != current);
             actions.extend(other.map(|other| AdminAction::ChangeRelease(*id, other)));
@@ -114,10 +105,8 @@ impl Administration {
 
 /// Whether a process of this release can run with this level of a feature.
 pub fn supports(release: Release, name: &str, level: i16) -> bool {
-    let supported = release
-        .rules()
-        .features
-        .supported_features(UnstableFeatureVersions::Disabled);
+    let table = release.rules().features;
+    let supported = table.supported_features(UnstableFeatureVersions::Disabled);
     let mut ranges = supported.iter();
     (level == 0 && name != METADATA_VERSION)
         || ranges.any(|(feature, range)| *feature == name && range.contains(level))
@@ -129,15 +118,16 @@ fn is_compatible(release: Release, leader: NodeView<'_>, run: &Run) -> bool {
     let supports_version = match features.metadata_version() {
         Some(version) => supports(release, METADATA_VERSION, version.0),
         // No metadata.version is finalized yet. The oldest release formatted the storage, so no older one is safe.
-        None => run
-            .world()
-            .machines()
-            .any(|machine| machine.rules().release.base() <= release.base()),
+        None => releases_in(run).any(|other| other.base() <= release.base()),
     };
-    supports_version
-        && features
-            .levels()
-            .all(|(name, level)| supports(release, name, level))
+    let mut levels = features.levels();
+    supports_version && levels.all(|(name, level)| supports(release, name, level))
+}
+
+/// The release of each node's latest process.
+pub(crate) fn releases_in(run: &Run) -> impl Iterator<Item = Release> {
+    let machines = run.world().machines();
+    machines.map(|machine| machine.rules().release)
 }
 
 /// The request to raise a feature.

@@ -2,13 +2,12 @@
 
 use determinism::{Rng, Time};
 use engine::run::Run;
-use node::NodeView;
 use records::NodeId;
 use scenario::Spanned;
 use scenario::action::ClientAction;
 
 use crate::workload::requests::any_request;
-use crate::workload::selector;
+use crate::workload::{pick, selector};
 
 /// Brokers without a simulated process. They only register and send heartbeats.
 const BROKERS: [NodeId; 2] = [NodeId(101), NodeId(102)];
@@ -17,7 +16,7 @@ const CONFIGS: [&str; 3] = ["min.insync.replicas", "max.message.bytes", "retenti
 
 /// Simulated clients that create, configure and delete topics, and query the finalized features.
 #[derive(Clone, Debug)]
-pub struct Clients {
+pub(crate) struct Clients {
     rng: Rng,
     max_interval_ms: u64,
     /// Number of `CreateTopic` requests so far. It makes each topic name unique.
@@ -29,10 +28,9 @@ pub struct Clients {
 
 impl Clients {
     /// Clients whose pace `rng` decides.
-    pub fn random(mut rng: Rng) -> Self {
-        let max_interval_ms = *rng.pick(&[300, 2_000]).expect("the list is not empty");
+    pub(crate) fn random(mut rng: Rng) -> Self {
         Clients {
-            max_interval_ms,
+            max_interval_ms: pick(&mut rng, &[300, 2_000]),
             topic_count: 0,
             injects_exceptions: rng.chance(1, 4),
             is_unrestricted: false,
@@ -41,10 +39,9 @@ impl Clients {
     }
 
     /// Clients that also change voters and features, and send requests that must be refused.
-    pub fn unrestricted(mut rng: Rng) -> Self {
-        let max_interval_ms = *rng.pick(&[60, 400, 2_000]).expect("the list is not empty");
+    pub(crate) fn unrestricted(mut rng: Rng) -> Self {
         Clients {
-            max_interval_ms,
+            max_interval_ms: pick(&mut rng, &[60, 400, 2_000]),
             is_unrestricted: true,
             ..Clients::random(rng)
         }
@@ -68,10 +65,10 @@ impl Clients {
         }
         let fenced_broker = BROKERS.into_iter().find(|id| !is_unfenced(run, *id));
         let request = match self.rng.below(12) {
-            0..=3 => self.rng.pick(ids).map(|id| {
-                let node = selector(*id);
-                ClientAction::DescribeFeatures(node)
-            }),
+            0..=3 => Some(ClientAction::DescribeFeatures(selector(pick(
+                &mut self.rng,
+                ids,
+            )))),
             0..=7 if fenced_broker.is_some() => fenced_broker.map(ClientAction::BrokerHeartbeat),
             4..=6 => {
                 self.topic_count += 1;
@@ -86,7 +83,7 @@ impl Clients {
             }
             _ => self.pick_topic().map(|topic| ClientAction::SetTopicConfig {
                 topic,
-                key: Spanned::unspanned((*self.rng.pick(&CONFIGS).expect("not empty")).to_owned()),
+                key: pick(&mut self.rng, &CONFIGS).into(),
                 value: Spanned::unspanned(self.rng.range(1, 3).to_string()),
             }),
         };
@@ -102,9 +99,7 @@ impl Clients {
 }
 
 fn is_unfenced(run: &Run, broker: NodeId) -> bool {
-    let registration = run
-        .leading_process()
-        .map(NodeView::image)
-        .and_then(|image| image.cluster().broker(broker));
+    let leader = run.leading_process();
+    let registration = leader.and_then(|node| node.image().cluster().broker(broker));
     registration.is_some_and(|registration| !registration.fenced)
 }

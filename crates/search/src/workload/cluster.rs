@@ -6,6 +6,7 @@ use invariants::Skip;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Action, Declaration, Nodes, ProcessAction};
+use scenario::condition::Fact;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::{ElseInvariant, Timing};
 use scenario::{Command, Condition, Spanned};
@@ -14,13 +15,18 @@ use world::Machine;
 use crate::workload::custom_invariant::BoxedInvariant;
 use crate::workload::director::{Director, Supervision};
 
+/// The invariant that is violated if the cluster does not recover in time.
+pub const CLUSTER_RECOVERS: &str = "LIVE-1";
+/// The time limit for a recovery. Five nodes that time out together back off for up to a second in each election, and a process
+/// that exited is restarted after one second. Most recoveries take less than ten seconds.
+pub const LIVENESS_BOUND: Time = Time::from_secs(60);
+
 /// A simulated cluster with the `Director` that schedules its actions and faults. Every action is recorded, so [`Cluster::into_script`]
 /// returns a scenario with the same events and the same hash.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     pub run: Run,
     pub director: Director,
-    preamble: Vec<Command>,
     /// The time that the first [`Self::start_all`] lets pass.
     pub(crate) time_before_start: Option<Time>,
 }
@@ -35,9 +41,8 @@ impl Cluster {
     ) -> Self {
         let restart_rng = run.world().fork_rng("supervisor");
         Cluster {
-            director: Director::new(releases, supervision, restart_rng),
+            director: Director::new(releases, supervision, restart_rng, preamble),
             run,
-            preamble,
             time_before_start: None,
         }
     }
@@ -45,8 +50,8 @@ impl Cluster {
     /// Checks a copy of each of these invariants from now on.
     pub fn add_invariants(&mut self, invariants: &[&dyn invariants::CustomInvariant]) {
         for invariant in invariants {
-            self.run
-                .add_invariant(BoxedInvariant(invariant.clone_box()));
+            let boxed = BoxedInvariant(invariant.clone_box());
+            self.run.add_invariant(boxed);
         }
     }
 
@@ -92,25 +97,36 @@ impl Cluster {
         timeout: Time,
         invariant: Option<&str>,
     ) -> Option<Time> {
-        let (condition, start, timeout) =
-            (condition.into(), self.run.now(), self.after_starts(timeout));
-        let is_met = self.wait_unrecorded(&condition, timeout, invariant);
-        let command = Timing::RunUntil(condition, timeout, else_clause(invariant));
-        self.director.record(command.into());
-        is_met.then(|| self.run.now().since(start))
+        let (condition, start) = (condition.into(), self.run.now());
+        let timeout = self.after_starts(timeout);
+        let result = self
+            .run
+            .wait(&condition, timeout, invariant, &mut self.director);
+        self.record(Timing::RunUntil(condition, timeout, else_clause(invariant)));
+        matches!(result, Ok(Ok(()))).then(|| self.run.now().since(start))
+    }
+
+    /// [`Self::wait`] for at most [`LIVENESS_BOUND`].
+    pub fn eventually(&mut self, goal: impl Into<Condition>, invariant: &str) -> Option<Time> {
+        self.wait(goal, LIVENESS_BOUND, Some(invariant))
+    }
+
+    pub fn await_controller(&mut self) -> Option<Time> {
+        self.eventually(Fact::Ready, CLUSTER_RECOVERS)
     }
 
     /// Waits until a condition holds, and returns whether it does. A timeout is not a failure, neither here nor in the recorded script.
     pub fn try_wait(&mut self, condition: impl Into<Condition>, timeout: Time) -> bool {
-        let (condition, start, timeout) =
-            (condition.into(), self.run.now(), self.after_starts(timeout));
-        let is_met = self.wait_unrecorded(&condition, timeout, None);
+        let (condition, start) = (condition.into(), self.run.now());
+        let timeout = self.after_starts(timeout);
+        let result = self.run.wait(&condition, timeout, None, &mut self.director);
+        let is_met = matches!(result, Ok(Ok(())));
         let command = if is_met {
             Timing::RunUntil(condition, timeout, None)
         } else {
             Timing::RunFor(self.run.now().since(start))
         };
-        self.director.record(command.into());
+        self.record(command);
         is_met
     }
 
@@ -124,25 +140,16 @@ impl Cluster {
         }
     }
 
-    fn wait_unrecorded(
-        &mut self,
-        until: &Condition,
-        timeout: Time,
-        invariant: Option<&str>,
-    ) -> bool {
-        let result = self.run.wait(until, timeout, invariant, &mut self.director);
-        matches!(result, Ok(Ok(())))
-    }
-
     /// Advances time by `duration`. If the condition stops holding meanwhile, `invariant` is violated.
     pub fn run_while(&mut self, condition: impl Into<Condition>, duration: Time, invariant: &str) {
         let condition = condition.into();
         // The run records a failure as a violation.
+        let invariant = Some(invariant);
         let _ = self
             .run
-            .run_while(&condition, duration, Some(invariant), &mut self.director);
-        let command = Timing::RunWhile(condition, duration, else_clause(Some(invariant)));
-        self.director.record(command.into());
+            .run_while(&condition, duration, invariant, &mut self.director);
+        let command = Timing::RunWhile(condition, duration, else_clause(invariant));
+        self.record(command);
     }
 
     /// Checks that a condition holds now. If not, `invariant` is violated.
@@ -150,25 +157,33 @@ impl Cluster {
         let condition = condition.into();
         // The run records a failure as a violation.
         let _ = self.run.expect(&condition, Some(invariant));
-        let command = Assertion::Expect(condition, else_clause(Some(invariant)));
-        self.director.record(Command::from(command));
+        self.record(Assertion::Expect(condition, Some(invariant.into())));
     }
 
     /// Advances time, and records that in the script.
     pub fn run_for(&mut self, duration: Time) {
         self.advance(self.run.now() + duration, |_| false);
-        self.director.record(Timing::RunFor(duration).into());
+        self.record(Timing::RunFor(duration));
     }
 
     /// Advances time until `until` holds, at most by `timeout`, and returns whether it holds. The script records only the elapsed time.
     pub fn run_until(&mut self, timeout: Time, until: impl FnMut(&Run) -> bool) -> bool {
         let start = self.run.now();
         let is_met = self.advance(start + timeout, until);
-        // Process the remaining events of this instant, as the recorded `run` command will.
-        self.advance(self.run.now(), |_| false);
-        let duration = self.run.now().since(start);
-        self.director.record(Timing::RunFor(duration).into());
+        self.record_time_since(start);
         is_met
+    }
+
+    /// Records the time since `start` as a `run` command.
+    pub(crate) fn record_time_since(&mut self, start: Time) {
+        // Process the remaining events of this instant, as the recorded command will.
+        self.advance(self.run.now(), |_| false);
+        self.record(Timing::RunFor(self.run.now().since(start)));
+    }
+
+    /// Appends a command to the script, without executing it.
+    pub fn record(&mut self, command: impl Into<Command>) {
+        self.director.record(command.into());
     }
 
     // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -176,6 +191,12 @@ impl Cluster {
     /// Schedules an action for the current instant, after all of its events.
     pub fn act(&mut self, action: impl Into<Action>) {
         self.director.act_at(self.run.now(), action);
+    }
+
+    /// Like [`Self::act`], for an action that counts as a fault.
+    pub(crate) fn inject(&mut self, fault: impl Into<Action>) {
+        self.director.count_fault();
+        self.act(fault);
     }
 
     /// Schedules an action.
@@ -186,14 +207,14 @@ impl Cluster {
     /// Records a declaration (a scenario line that configures the cluster) without applying it. The caller must apply it.
     pub fn record_declaration(&mut self, declaration: Declaration) {
         self.run.record_declaration(&declaration);
-        self.director.record(Command::Declaration(declaration));
+        self.record(declaration);
     }
 
     /// Applies and records a declaration, such as a line of `server.properties`.
     pub fn declare(&mut self, declaration: Declaration) {
         let result = self.run.declare(&declaration, &(0..0));
         result.expect("a director declares only what every release accepts");
-        self.director.record(Command::Declaration(declaration));
+        self.record(declaration);
     }
 
     /// Starts all nodes, each after its own delay.
@@ -220,7 +241,7 @@ impl Cluster {
     /// Compares all metadata with the reference model, and records that in the script.
     pub fn audit(&mut self) {
         self.run.audit();
-        self.director.record(Command::from(Assertion::Audit));
+        self.record(Assertion::Audit);
     }
 
     /// Records that a check could not be made.
@@ -238,11 +259,8 @@ impl Cluster {
 
     /// Records that a check could not be made because of the nodes that match, and returns whether there are any.
     pub fn skip_if_any(&mut self, skip: Skip, is_match: impl Fn(&Machine) -> bool) -> bool {
-        let nodes: Vec<NodeId> = self
-            .machines()
-            .filter(|machine| is_match(machine))
-            .map(Machine::id)
-            .collect();
+        let mut nodes = self.ids();
+        nodes.retain(|id| is_match(self.machine(*id)));
         self.skip_nodes(skip, nodes.iter().copied());
         !nodes.is_empty()
     }
@@ -252,18 +270,13 @@ impl Cluster {
         self.run.observer().invariants().violations()
     }
 
-    pub fn command_count(&self) -> usize {
-        self.preamble.len() + self.director.command_count()
-    }
-
     /// Returns the recorded commands and the number of injected faults.
     pub fn into_script(self) -> (Vec<Command>, u64) {
-        let (mut script, faults) = self.director.into_script();
-        script.splice(..0, self.preamble);
-        (script, faults)
+        let faults = self.director.fault_count();
+        (self.director.script, faults)
     }
 }
 
 fn else_clause(id: Option<&str>) -> ElseInvariant {
-    id.map(|id| Spanned::unspanned(id.to_owned()))
+    id.map(Spanned::from)
 }

@@ -1,9 +1,21 @@
 //! Constructors for the scenario commands that generated runs use.
 
+use determinism::Rng;
 use quorum_controller::request::Execution;
 use records::NodeId;
-use scenario::action::{ClientAction, Declaration, NodeSelector, UpgradeType};
+use scenario::action::{ClientAction, Declaration, FileRef, NodeSelector, UpgradeType};
 use scenario::{Action, Command, Spanned, parse_command};
+
+/// A random one of `choices`, which must not be empty.
+pub fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
+    *rng.pick(choices).expect("no list of choices is empty")
+}
+
+/// A file below the metadata log directory of a node.
+pub(crate) fn file_on(id: NodeId, path: String) -> Spanned<FileRef> {
+    let node = NodeSelector::Number(id);
+    Spanned::unspanned(FileRef { node, path })
+}
 
 /// Selects one node by its id.
 pub fn selector(id: NodeId) -> Spanned<NodeSelector> {
@@ -14,7 +26,7 @@ pub fn selector(id: NodeId) -> Spanned<NodeSelector> {
 pub fn set_config(node: Option<NodeId>, key: &str, value: &str) -> Declaration {
     Declaration::Set {
         node: node.map(Spanned::unspanned),
-        key: Spanned::unspanned(key.to_owned()),
+        key: key.into(),
         value: value.to_owned(),
     }
 }
@@ -27,8 +39,8 @@ pub fn update_feature(
     execution: Execution,
 ) -> ClientAction {
     ClientAction::UpdateFeature {
-        feature: Spanned::unspanned(feature.to_owned()),
-        level: Spanned::unspanned(level.to_owned()),
+        feature: feature.into(),
+        level: level.into(),
         change,
         execution,
     }
@@ -39,5 +51,14 @@ pub fn parse_action(line: &str) -> Action {
     match parse_command(line) {
         Ok(Command::Action(action)) => action,
         other => unreachable!("`{line}` must be an action, but is {other:?}"),
+    }
+}
+
+/// Draws whether a request is only validated, which one in `one_in` is.
+pub(crate) fn random_execution(rng: &mut Rng, one_in: u64) -> Execution {
+    if rng.chance(1, one_in) {
+        Execution::ValidateOnly
+    } else {
+        Execution::Apply
     }
 }

@@ -7,7 +7,6 @@ use node::Termination;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{ClockChange, MachineAction, NetworkAction, Nodes, ProcessAction};
-use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Problem};
 use world::{DiskState, DownReason, Machine};
 
@@ -65,7 +64,8 @@ pub struct Director {
     restart_rng: Rng,
     /// How long a process stays down while fault injection is off.
     restart_delay: Time,
-    script: Vec<Command>,
+    /// The recorded commands, from the declarations on.
+    pub(crate) script: Vec<Command>,
     fault_count: u64,
     fault_effects: FaultEffects,
     /// Number of journal entries that were already read.
@@ -77,6 +77,7 @@ impl Director {
         nodes: BTreeMap<NodeId, Release>,
         supervision: Supervision,
         restart_rng: Rng,
+        preamble: Vec<Command>,
     ) -> Self {
         Director {
             nodes,
@@ -91,7 +92,7 @@ impl Director {
             leaderships: BTreeMap::new(),
             restart_rng,
             restart_delay: Time::from_secs(1),
-            script: Vec::new(),
+            script: preamble,
             fault_count: 0,
             fault_effects: FaultEffects::default(),
             journal_position: 0,
@@ -99,6 +100,10 @@ impl Director {
     }
 
     // ── Planning ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    fn ids(&self) -> Vec<NodeId> {
+        self.nodes.keys().copied().collect()
+    }
 
     fn schedule(&mut self, at: Time, task: Task) {
         self.task_sequence += 1;
@@ -183,13 +188,13 @@ impl Director {
     }
 
     /// Sends admin requests from `now` on.
-    pub fn begin_administration(&mut self, now: Time, administration: Administration) {
+    pub(crate) fn begin_administration(&mut self, now: Time, administration: Administration) {
         self.administration = Some(administration);
         self.schedule(now, Task::Administer);
     }
 
     /// Sends client requests from `now` on.
-    pub fn begin_clients(&mut self, now: Time, clients: Clients) {
+    pub(crate) fn begin_clients(&mut self, now: Time, clients: Clients) {
         self.clients = Some(clients);
         self.schedule(now, Task::ClientRequest);
     }
@@ -202,9 +207,9 @@ impl Director {
     /// Hashes the state that determines later actions. Omits the random generators of faults, admin actions and clients.
     pub fn fingerprint(&self, fingerprint: &mut Fingerprint) {
         fingerprint.add(&(&self.nodes, &self.restart_disabled, &self.pending_starts));
-        self.tasks
-            .iter()
-            .for_each(|((at, _), task)| fingerprint.add(&(at, task)));
+        for ((at, _), task) in &self.tasks {
+            fingerprint.add(&(at, task));
+        }
     }
 
     /// Ends all faults, admin actions and client requests. Afterwards, every process is running or has a scheduled start.
@@ -218,17 +223,15 @@ impl Director {
         self.act_at(now, NetworkAction::Heal);
         self.act_at(now, ProcessAction::Disarm(Nodes::all()));
         for machine in run.world().machines() {
+            let node = || Nodes::single(machine.id());
             if machine.is_paused() || machine.threads_paused_until() > now {
-                self.act_at(now, ProcessAction::Resume(Nodes::single(machine.id())));
+                self.act_at(now, ProcessAction::Resume(node()));
             }
             if !machine.wall_clock().is_drift_free() {
-                let no_drift =
-                    MachineAction::Clock(Nodes::single(machine.id()), ClockChange::Steady);
-                self.act_at(now, no_drift);
+                self.act_at(now, MachineAction::Clock(node(), ClockChange::Steady));
             }
             if machine.disk().disk_state() != DiskState::Healthy {
-                let repair = MachineAction::Disk(Nodes::single(machine.id()), DiskState::Healthy);
-                self.act_at(now, repair);
+                self.act_at(now, MachineAction::Disk(node(), DiskState::Healthy));
             }
             if machine.process().is_none() {
                 self.start_at(now + Time::from_millis(10), machine.id());
@@ -243,25 +246,6 @@ impl Director {
         self.script.push(command);
     }
 
-    pub fn command_count(&self) -> usize {
-        self.script.len()
-    }
-
-    pub fn actions(&self) -> impl Iterator<Item = &Action> {
-        self.script.iter().filter_map(|command| match command {
-            Command::Timing(Timing::At(_, command)) => match &**command {
-                Command::Action(action) => Some(action),
-                _ => None,
-            },
-            _ => None,
-        })
-    }
-
-    /// Returns the recorded commands and the number of injected faults.
-    pub fn into_script(self) -> (Vec<Command>, u64) {
-        (self.script, self.fault_count)
-    }
-
     // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
     /// Performs and records an action, unless it is a fault that cannot be injected into a node that runs real Kafka jars.
@@ -271,8 +255,7 @@ impl Director {
         }
         self.fault_effects.note(run, &action);
         self.apply(run, &action);
-        let command = Box::new(Command::Action(action));
-        self.script.push(Timing::At(run.now(), command).into());
+        self.script.push(Command::Action(action).at(run.now()));
     }
 
     /// Performs an action, which the caller records.
@@ -280,29 +263,29 @@ impl Director {
         let result = run.perform(action, &(0..0));
         result.expect("a director performs only valid actions");
         run.take_output();
-        for id in self.nodes.keys().copied().collect::<Vec<_>>() {
+        for id in self.ids() {
             self.check_node(run, id);
         }
     }
 
     fn inject_fault(&mut self, run: &Run, id: NodeId) {
-        let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        let ids = self.ids();
         let faults = self.faults.as_mut();
-        let Some(fault) = faults.and_then(|faults| faults.random_fault(run, &ids, id)) else {
+        let fault = faults.and_then(|faults| faults.random_fault(run, &ids, id));
+        let Some(((start_actions, end_actions), length)) = fault else {
             return;
         };
         self.fault_count += 1;
-        let now = run.now();
-        for action in fault.start_actions {
-            self.act_at(now, action);
+        for action in start_actions {
+            self.act_at(run.now(), action);
         }
-        for action in fault.end_actions {
-            self.act_at(now + fault.length, action);
+        for action in end_actions {
+            self.act_at(run.now() + length, action);
         }
     }
 
     fn administer(&mut self, run: &Run) {
-        let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        let ids = self.ids();
         let Some(administration) = &mut self.administration else {
             return;
         };
@@ -317,7 +300,7 @@ impl Director {
     }
 
     fn send_client_request(&mut self, run: &Run) {
-        let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        let ids = self.ids();
         let Some(clients) = &mut self.clients else {
             return;
         };
@@ -351,16 +334,13 @@ impl Director {
         }
         self.leaderships.insert(id, leadership);
         let now = run.now();
-        if (leadership.leader_epoch.is_some() && leadership.leader_epoch != before.leader_epoch)
-            || (leadership.active_epoch.is_some() && leadership.active_epoch != before.active_epoch)
+        let is_new = |epoch: Option<i32>, old| epoch.is_some() && epoch != old;
+        if (is_new(leadership.leader_epoch, before.leader_epoch)
+            || is_new(leadership.active_epoch, before.active_epoch))
+            && let Some(faults) = &mut self.faults
+            && let Some(after) = faults.fault_delay_after_election()
         {
-            let delay = self
-                .faults
-                .as_mut()
-                .and_then(Faults::fault_delay_after_election);
-            if let Some(after) = delay {
-                self.schedule(now + after, Task::FaultOn(id));
-            }
+            self.schedule(now + after, Task::FaultOn(id));
         }
         if is_down && !self.restart_disabled.contains(&id) && !self.pending_starts.contains(&id) {
             let delay = self.next_restart_delay();
@@ -413,7 +393,7 @@ impl Agent for Director {
                 }
             }
             Task::Fault => {
-                let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+                let ids = self.ids();
                 let Some(faults) = &mut self.faults else {
                     return Ok(());
                 };

@@ -55,28 +55,34 @@ pub fn random_zone_latency(seed: u64, environment: EnvironmentKind) -> Option<Ti
 }
 
 /// The declarations that spread the nodes over up to three zones.
-pub fn zone_declarations(ids: &[NodeId], latency: Option<Time>) -> Vec<Declaration> {
+fn zone_declarations(ids: &[NodeId], latency: Option<Time>) -> Vec<Declaration> {
     let Some(latency) = latency.filter(|_| ids.len() > 1) else {
         return Vec::new();
     };
     let names = ["a", "b", "c"].into_iter().filter_map(ZoneName::new);
     let zones = names.take(ids.len()).enumerate().map(|(first, name)| {
-        let members = ids[first..]
-            .iter()
-            .step_by(3)
-            .copied()
-            .map(Spanned::unspanned);
+        let members = ids[first..].iter().step_by(3);
+        let members = members.map(|id| Spanned::unspanned(*id));
         Declaration::Zone(Spanned::unspanned(name), members.collect())
     });
     zones.chain([Declaration::Latency(None, latency)]).collect()
 }
 
-/// The declaration that makes the timing of a generated run depend on its seed. `lan` needs no random delays for that.
-pub fn timing_declaration(environment: EnvironmentKind) -> Declaration {
-    match environment {
+/// The declarations of the environment, the time of a start, and the zones of the nodes `ids`.
+pub fn environment_declarations(
+    environment: EnvironmentKind,
+    start_time: Option<(Time, Time)>,
+    zone_latency: Option<Time>,
+    ids: &[NodeId],
+) -> Vec<Declaration> {
+    // The timing must depend on the seed. `lan` needs no random delays for that.
+    let mut declarations = vec![match environment {
         EnvironmentKind::Ideal => Declaration::RandomDelays,
         other => Declaration::Environment(other),
-    }
+    }];
+    declarations.extend(start_time.map(|(min, max)| Declaration::StartTime(min, max)));
+    declarations.extend(zone_declarations(ids, zone_latency));
+    declarations
 }
 
 #[cfg(test)]
@@ -85,14 +91,10 @@ mod tests {
 
     #[test]
     fn three_quarters_of_the_seeds_get_lan_and_half_of_those_other_times() {
-        let drawn = (0..1_000).map(random_environment);
-        let lan: Vec<_> = drawn
-            .filter(|kind| *kind != EnvironmentKind::Ideal)
-            .collect();
-        let default_count = lan
-            .iter()
-            .filter(|kind| **kind == EnvironmentKind::LAN)
-            .count();
+        let mut lan: Vec<_> = (0..1_000).map(random_environment).collect();
+        lan.retain(|kind| *kind != EnvironmentKind::Ideal);
+        let defaults = lan.iter().filter(|kind| **kind == EnvironmentKind::LAN);
+        let default_count = defaults.count();
         assert!((700..800).contains(&lan.len()), "{}", lan.len());
         assert!((280..390).contains(&default_count), "{default_count}");
     }

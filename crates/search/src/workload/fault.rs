@@ -1,12 +1,18 @@
 //! The catalogue of faults, from which random runs and upgrade paths draw.
 
+use itertools::Itertools;
+use strum::{IntoStaticStr, VariantArray};
+
 /// A kind of fault. It hits one node, or one of its links.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Fault {
     /// `kill -9`, between two events.
+    #[strum(serialize = "crash")]
     Kill,
     /// `kill -9`, just before one of the next disk operations.
+    #[strum(serialize = "crash-at-a-disk-operation")]
     Crash,
     /// A power loss, now or at one of the next disk operations, in which unsynced data is lost or torn.
     PowerLoss,
@@ -15,38 +21,51 @@ pub enum Fault {
     /// A network partition between two nodes, in one or both directions.
     Cut,
     /// The node is partitioned from all others.
+    #[strum(serialize = "isolation")]
     Partition,
     /// The process is suspended for seconds.
     Pause,
     /// Some messages on a link are lost.
+    #[strum(serialize = "lost-messages")]
     Drop,
     /// A link has more latency.
+    #[strum(serialize = "slow-links")]
     SlowLink,
     /// The file system returns an error for one of the next disk operations.
+    #[strum(serialize = "disk-errors")]
     DiskError,
     /// All connections to another node are closed.
     BrokenConnections,
     /// The process is paused for minutes. Afterwards, it may need a snapshot.
+    #[strum(serialize = "long-pauses")]
     LongPause,
     /// The file system returns an error for one of the next reads.
+    #[strum(serialize = "read-errors")]
     ReadError,
     /// The wall clock jumps, or drifts for a while.
     ClockSkew,
     /// A link has limited bandwidth.
+    #[strum(serialize = "narrow-links")]
     LowBandwidth,
     /// Some of the next messages of one kind are lost or delayed.
+    #[strum(serialize = "messages-of-one-kind")]
     TargetedMessages,
     /// The connections of some messages break, and their requests arrive after newer ones.
     OvertakenRequests,
     /// For a while, the host name of a node does not resolve, or resolves to another node.
+    #[strum(serialize = "dns-errors")]
     DnsError,
     /// A clean shutdown with a short time limit.
+    #[strum(serialize = "early-stops")]
     EarlyStop,
     /// The disk has no space left for a while, or is read-only.
+    #[strum(serialize = "full-disks")]
     FullDisk,
     /// The disk is slow for a while.
+    #[strum(serialize = "slow-disks")]
     SlowDisk,
     /// The controller or the metadata loader stalls, while the raft thread goes on.
+    #[strum(serialize = "thread-pauses")]
     ThreadPause,
     /// The links of a node lose a share of their packets.
     PacketLoss,
@@ -54,52 +73,16 @@ pub enum Fault {
     LeaderIsolation,
 }
 
-/// Each kind with its name, in the order of the variants.
-const NAMES: [(Fault, &str); 24] = [
-    (Fault::Kill, "crash"),
-    (Fault::Crash, "crash-at-a-disk-operation"),
-    (Fault::PowerLoss, "power-loss"),
-    (Fault::Stop, "stop"),
-    (Fault::Cut, "cut"),
-    (Fault::Partition, "isolation"),
-    (Fault::Pause, "pause"),
-    (Fault::Drop, "lost-messages"),
-    (Fault::SlowLink, "slow-links"),
-    (Fault::DiskError, "disk-errors"),
-    (Fault::BrokenConnections, "broken-connections"),
-    (Fault::LongPause, "long-pauses"),
-    (Fault::ReadError, "read-errors"),
-    (Fault::ClockSkew, "clock-skew"),
-    (Fault::LowBandwidth, "narrow-links"),
-    (Fault::TargetedMessages, "messages-of-one-kind"),
-    (Fault::OvertakenRequests, "overtaken-requests"),
-    (Fault::DnsError, "dns-errors"),
-    (Fault::EarlyStop, "early-stops"),
-    (Fault::FullDisk, "full-disks"),
-    (Fault::SlowDisk, "slow-disks"),
-    (Fault::ThreadPause, "thread-pauses"),
-    (Fault::PacketLoss, "packet-loss"),
-    (Fault::LeaderIsolation, "leader-isolation"),
-];
-
-/// The kinds that a profile can list. It gets the last one from its [timing](crate::workload::FaultTiming).
+/// The kinds that a profile can list. It gets the last one from its `FaultTiming`.
 pub(crate) const PROFILE_KINDS: &[Fault] = Fault::ALL.split_at(Fault::LeaderIsolation as usize).0;
 
 impl Fault {
     /// Every kind.
-    pub const ALL: &[Fault] = &{
-        let (mut all, mut index) = ([Fault::Kill; NAMES.len()], 0);
-        while index < all.len() {
-            all[index] = NAMES[index].0;
-            assert!(all[index] as usize == index, "`name` relies on this order");
-            index += 1;
-        }
-        all
-    };
+    pub const ALL: &[Fault] = Self::VARIANTS;
 
     /// The name in profiles, upgrade paths and summaries.
     pub fn name(self) -> &'static str {
-        NAMES[self as usize].1
+        self.into()
     }
 
     /// Whether the fault hits the network, and so needs a second node.
@@ -130,11 +113,11 @@ impl Fault {
 
 /// A profile lists a fault kind that does not exist.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("unknown fault `{0}`: there are {known}", known = names(PROFILE_KINDS).join(", "))]
+#[error("unknown fault `{0}`: there are {known}", known = names(PROFILE_KINDS))]
 pub struct UnknownFault(pub String);
 
-pub(crate) fn names(kinds: &[Fault]) -> Vec<&'static str> {
-    kinds.iter().map(|kind| kind.name()).collect()
+pub(crate) fn names(kinds: &[Fault]) -> String {
+    kinds.iter().dedup().map(|kind| kind.name()).join(", ")
 }
 
 pub(crate) fn parse_kind(name: &str) -> Result<Fault, UnknownFault> {

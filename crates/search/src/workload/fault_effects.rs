@@ -70,11 +70,9 @@ impl FaultEffects {
             }
             Fault::PacketLoss => traffic.map(|traffic| traffic.at_risk).sum(),
             Fault::DnsError => traffic.map(|traffic| traffic.misdirected).sum(),
-            Fault::Drop | Fault::TargetedMessages | Fault::OvertakenRequests => network
-                .rules_used()
-                .iter()
-                .map(|is_used| u64::from(*is_used))
-                .sum(),
+            Fault::Drop | Fault::TargetedMessages | Fault::OvertakenRequests => {
+                network.rules_used().iter().copied().map(u64::from).sum()
+            }
             Fault::LongPause => {
                 let entries = run.observer().journal().iter();
                 let fetches = entries.filter(|entry| {

@@ -15,21 +15,13 @@ use world::{DiskState, Machine};
 
 use crate::workload::fault::Fault;
 use crate::workload::faults::{FaultContract, Faults};
-use crate::workload::selector;
+use crate::workload::{pick, selector};
 
 /// A random crash happens within this number of disk operations. The first start of a node performs about forty.
 const MAX_DISK_OPS: u64 = 60;
 /// Backward jumps are short, because they postpone every pending Raft timeout by the size of the jump.
 const MAX_BACKWARD_JUMP_MS: u64 = 5_000;
 const MAX_FORWARD_JUMP_MS: u64 = 60_000;
-
-/// One fault: the actions that cause it, and the actions that end it later.
-#[derive(Clone, Debug)]
-pub(crate) struct InjectedFault {
-    pub(crate) start_actions: Vec<Action>,
-    pub(crate) end_actions: Vec<Action>,
-    pub(crate) length: Time,
-}
 
 /// Where a fault hits, for a caller that chooses this and the moment itself.
 #[derive(Clone, Copy, Debug)]
@@ -74,13 +66,13 @@ enum UnsyncedRisk {
 pub type FaultActions = (Vec<Action>, Vec<Action>);
 
 impl Faults {
-    /// Generates a random fault for node `id`; `None` if the chosen kind is not possible now.
+    /// Generates a random fault for node `id`, and its length; `None` if the chosen kind is not possible now.
     pub(crate) fn random_fault(
         &mut self,
         run: &Run,
         ids: &[NodeId],
         id: NodeId,
-    ) -> Option<InjectedFault> {
+    ) -> Option<(FaultActions, Time)> {
         let kind = self.rng.pick(&self.kinds).copied()?;
         let risk = match self.contract {
             FaultContract::Outside => UnsyncedRisk::Both,
@@ -88,12 +80,7 @@ impl Faults {
             FaultContract::Within => UnsyncedRisk::Crash,
         };
         let params = FaultParams::random(run, ids, id, risk, &mut self.rng);
-        let (start_actions, end_actions) = params.actions(kind, run, &mut self.rng)?;
-        Some(InjectedFault {
-            start_actions,
-            end_actions,
-            length: params.length,
-        })
+        Some((params.actions(kind, run, &mut self.rng)?, params.length))
     }
 }
 
@@ -102,11 +89,8 @@ impl Placement {
     pub fn actions(self, kind: Fault, run: &Run, rng: &mut Rng) -> Option<FaultActions> {
         if kind == Fault::ThreadPause {
             let (node, thread) = (Nodes::single(self.node), random_thread(run, self.node, rng));
-            return Some(one_shot(ProcessAction::PauseThread(
-                node,
-                thread,
-                self.length,
-            )));
+            let pause = ProcessAction::PauseThread(node, thread, self.length);
+            return Some(one_shot(pause));
         }
         let ids: Vec<NodeId> = run.world().machines().map(Machine::id).collect();
         let random = FaultParams::random(run, &ids, self.node, UnsyncedRisk::Both, rng);
@@ -148,8 +132,9 @@ impl FaultParams {
         let others: Vec<NodeId> = ids.iter().copied().filter(|other| *other != id).collect();
         let other = rng.pick(&others).copied();
         let length = Time::from_millis(rng.range(100, 6_000));
-        let (variant, magnitude, coin_flip) =
-            (rng.below(6), rng.below(MAX_DISK_OPS), rng.chance(1, 2));
+        let (variant, magnitude) = (rng.below(6), rng.below(MAX_DISK_OPS));
+        let has_voter_records =
+            |machine: &Machine| machine.rules().raft.voter_records != VoterRecords::Unsupported;
         FaultParams {
             id,
             others,
@@ -158,12 +143,9 @@ impl FaultParams {
             variant,
             magnitude,
             disk_operation: 1 + magnitude as u32,
-            coin_flip,
+            coin_flip: rng.chance(1, 2),
             is_up: run.is_up(id),
-            may_misroute: run
-                .world()
-                .machines()
-                .all(|machine| machine.rules().raft.voter_records != VoterRecords::Unsupported),
+            may_misroute: run.world().machines().all(has_voter_records),
             risk,
         }
     }
@@ -330,21 +312,16 @@ impl FaultParams {
     }
 
     /// Drops or delays the next few messages on a link. A stranded message arrives late, after its connection has closed.
-    fn message_fault(&self, kind: Fault, rng: &mut Rng) -> Option<NetworkAction> {
+    fn message_fault(&self, fault: Fault, rng: &mut Rng) -> Option<NetworkAction> {
         let (id, other) = (self.id, self.other?);
-        let (dropped, delayed) = (MessageFault::Dropped, MessageFault::Delayed(self.length));
-        let count = 1 + self.magnitude as u32 % 3;
-        let (fault, kind, count) = match kind {
-            Fault::Drop => (dropped, MessageKind::Any, 1 + self.magnitude as u32 % 8),
-            Fault::OvertakenRequests => {
-                let kind = rng.pick(&TARGETED_KINDS).copied()?;
-                (MessageFault::Stranded(self.length), kind, count)
-            }
-            _ => {
-                let kind = rng.pick(&TARGETED_KINDS).copied()?;
-                let fault = if rng.chance(1, 2) { dropped } else { delayed };
-                (fault, kind, count)
-            }
+        let (kind, count) = match fault {
+            Fault::Drop => (MessageKind::Any, 1 + self.magnitude as u32 % 8),
+            _ => (pick(rng, &TARGETED_KINDS), 1 + self.magnitude as u32 % 3),
+        };
+        let fate = match fault {
+            Fault::OvertakenRequests => MessageFault::Stranded(self.length),
+            Fault::TargetedMessages if !rng.chance(1, 2) => MessageFault::Delayed(self.length),
+            _ => MessageFault::Dropped,
         };
         let direction = if self.coin_flip {
             link(other, id)
@@ -352,7 +329,7 @@ impl FaultParams {
             link(id, other)
         };
         Some(NetworkAction::Single {
-            fate: fault,
+            fate,
             kind,
             link: Some(direction),
             which: MessageRange::Next {

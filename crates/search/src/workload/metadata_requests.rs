@@ -3,13 +3,16 @@
 use determinism::Rng;
 use image::MetadataImage;
 use quorum_controller::request::{
-    Acl, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution,
-    ReplicationFactorChange, RequestedBrokerState, ResourceKind,
+    Acl, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, RequestedBrokerState,
+    ResourceKind,
 };
 use records::NodeId;
 use records::metadata::PartitionRecord;
 use scenario::Spanned;
-use scenario::action::{ClientAction, Incarnation, MetadataRequest, WrongEpoch};
+use scenario::action::{ClientAction, MetadataRequest, WrongEpoch};
+use strum::VariantArray;
+
+use crate::workload::{pick, random_execution};
 
 /// A small set of topic names, so that requests interact. Two of the names collide in metrics, and two are illegal.
 pub(crate) const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
@@ -64,6 +67,10 @@ const QUOTAS: [&str; 5] = [
     "connection_creation_rate",
     "no_such_rate",
 ];
+
+const MAX_INT: f64 = i32::MAX as f64;
+const ABOVE_INT: f64 = 2_147_483_648.0;
+const QUOTA_VALUES: [f64; 9] = [1.0, 1.0, 1024.0, 0.5, 0.0, -1.0, MAX_INT, ABOVE_INT, 1e19];
 
 /// Generates random requests that fit the metadata in `image`.
 pub struct MetadataRequests<'a> {
@@ -131,19 +138,11 @@ impl<'a> MetadataRequests<'a> {
     }
 
     fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
-        *self.rng.pick(choices).expect("there is a choice")
+        pick(self.rng, choices)
     }
 
     fn one_of(&mut self, choices: &[&str]) -> String {
         self.pick(choices).to_owned()
-    }
-
-    fn execution(&mut self) -> Execution {
-        if self.rng.chance(1, 8) {
-            Execution::ValidateOnly
-        } else {
-            Execution::Apply
-        }
     }
 
     fn broker(&mut self) -> NodeId {
@@ -211,16 +210,12 @@ impl<'a> MetadataRequests<'a> {
     }
 
     fn registration(&mut self) -> MetadataRequest {
+        use scenario::action::Incarnation::{AfterCrash, AfterShutdown, Same};
         let broker = self.pick(&BROKERS);
         if self.rng.chance(1, 6) {
             return MetadataRequest::UnregisterBroker(broker);
         }
-        let incarnation = self.pick(&[
-            Incarnation::AfterCrash,
-            Incarnation::AfterCrash,
-            Incarnation::AfterShutdown,
-            Incarnation::Same,
-        ]);
+        let incarnation = self.pick(&[AfterCrash, AfterCrash, AfterShutdown, Same]);
         MetadataRequest::RegisterBroker {
             broker,
             directories: self.pick(&[0, 1, 1, 2, 2, 2]),
@@ -258,17 +253,14 @@ impl<'a> MetadataRequests<'a> {
             configs: (0..self.pick(&[0, 0, 1, 2]))
                 .map(|_| self.config(&TOPIC_CONFIGS))
                 .collect(),
-            execution: self.execution(),
+            execution: random_execution(self.rng, 8),
         }
     }
 
     fn create_partitions(&mut self) -> MetadataRequest {
         let (topic, _, record) = self.partition();
-        let current = self
-            .image
-            .topics()
-            .by_name(&topic)
-            .map_or(0, |topic| topic.partitions().count() as i32);
+        let image = self.image.topics().by_name(&topic);
+        let current = image.map_or(0, |topic| topic.partitions().count() as i32);
         let increase = if current > 8 {
             0
         } else {
@@ -282,18 +274,15 @@ impl<'a> MetadataRequests<'a> {
             topic,
             count: current + increase,
             assignments,
-            execution: self.execution(),
+            execution: random_execution(self.rng, 8),
         }
     }
 
     fn alter_partition(&mut self) -> MetadataRequest {
-        use WrongEpoch::{NewLeader, NewPartition, OldBroker, OldLeader, OldPartition, OldReplica};
         let (topic, partition, record) = self.partition();
         let is_in_service = |id: &i32| {
-            self.image
-                .cluster()
-                .broker(NodeId(*id))
-                .is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown)
+            let broker = self.image.cluster().broker(NodeId(*id));
+            broker.is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown)
         };
         let chance_in_4 = self.rng.range(1, 4);
         let mut isr = Vec::new();
@@ -319,30 +308,18 @@ impl<'a> MetadataRequests<'a> {
                 || (variant > 10
                     && record.is_some_and(|partition| partition.leader_recovery_state != 0)),
             sender: (variant == 3).then(|| self.replica(record)),
-            wrong_epoch: (variant == 4 || variant == 5).then(|| {
-                self.pick(&[
-                    OldLeader,
-                    NewLeader,
-                    OldPartition,
-                    NewPartition,
-                    OldBroker,
-                    OldReplica,
-                ])
-            }),
+            wrong_epoch: (variant == 4 || variant == 5).then(|| self.pick(WrongEpoch::VARIANTS)),
         }
     }
 
     fn reassignment(&mut self) -> MetadataRequest {
+        use quorum_controller::request::ReplicationFactorChange::{Allowed, Refused};
         let (topic, partition, record) = self.partition();
         let is_reassigning = record.is_some_and(|partition| {
             !partition.adding_replicas.is_empty() || !partition.removing_replicas.is_empty()
         });
         let count = self.pick(&[1, 2, 3, 3, 4]);
-        let factor_change = self.pick(&[
-            ReplicationFactorChange::Allowed,
-            ReplicationFactorChange::Allowed,
-            ReplicationFactorChange::Refused,
-        ]);
+        let factor_change = self.pick(&[Allowed, Allowed, Refused]);
         let target = (!self.rng.chance(if is_reassigning { 6 } else { 1 }, 10))
             .then(|| (self.brokers(count), factor_change));
         MetadataRequest::Reassign {
@@ -361,11 +338,10 @@ impl<'a> MetadataRequests<'a> {
         };
         let count = self.pick(&[1, 1, 2]);
         let change = |_| {
-            let (key, value) = self.config(if kind == ResourceKind::Topic {
-                &TOPIC_CONFIGS
-            } else {
-                &BROKER_CONFIGS
-            });
+            let (key, value) = match kind {
+                ResourceKind::Topic => self.config(&TOPIC_CONFIGS),
+                _ => self.config(&BROKER_CONFIGS),
+            };
             let is_list = key == "cleanup.policy" || key.ends_with("throttled.replicas");
             let operation = if is_list || self.rng.chance(1, 20) {
                 self.pick(&[Set, Delete, Append, Append, Subtract])
@@ -378,7 +354,7 @@ impl<'a> MetadataRequests<'a> {
         MetadataRequest::AlterConfig {
             resource: ConfigResource { kind, name },
             changes,
-            execution: self.execution(),
+            execution: random_execution(self.rng, 8),
         }
     }
 
@@ -419,31 +395,17 @@ impl<'a> MetadataRequests<'a> {
             } else {
                 &["app", "app", "app", "app", ""]
             };
-            (
-                (*kind).to_owned(),
-                self.rng.chance(2, 3).then(|| self.one_of(names)),
-            )
+            let name = self.rng.chance(2, 3).then(|| self.one_of(names));
+            ((*kind).to_owned(), name)
         };
         let entity = kinds.iter().map(entity_component).collect();
-        let value = self.rng.chance(3, 4).then(|| {
-            self.pick(&[
-                1.0,
-                1.0,
-                1024.0,
-                0.5,
-                0.0,
-                -1.0,
-                2_147_483_647.0,
-                2_147_483_648.0,
-                1e19,
-            ])
-            .into()
-        });
+        let has_value = self.rng.chance(3, 4);
+        let value = has_value.then(|| self.pick(&QUOTA_VALUES).into());
         MetadataRequest::AlterQuota {
             key,
             value,
             entity,
-            execution: self.execution(),
+            execution: random_execution(self.rng, 8),
         }
     }
 }

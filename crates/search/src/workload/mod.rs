@@ -1,7 +1,7 @@
 //! Drives a simulated cluster, and records its actions as a scenario. Random runs, upgrade paths and rehearsals build on this module.
 //!
-//! Reading order: [`ClusterShape`] (nodes and their configuration), [`Cluster`] (the running cluster), [`Director`] (schedules actions
-//! and restarts), [`Fault`] (the catalogue), [`Faults`] (random faults), [`Administration`] (random admin requests).
+//! Reading order: `ClusterShape` (nodes and their configuration), [`Cluster`] (the running cluster), [`Director`] (schedules actions
+//! and restarts), [`Fault`] (the catalogue), [`Faults`] (random faults), `Administration` (random admin requests).
 
 mod administration;
 mod clients;
@@ -14,7 +14,6 @@ mod fault;
 mod fault_effects;
 mod faults;
 mod injected_fault;
-mod liveness;
 pub mod maintenance;
 mod metadata_requests;
 mod preamble;
@@ -23,26 +22,27 @@ mod requests;
 mod sequential;
 mod shape;
 
+pub(crate) use administration::Administration;
 pub use administration::{
-    Administration, add_voter, leader_voters, non_voters, remove_voter, supports, upgrade_request,
+    add_voter, leader_voters, non_voters, remove_voter, supports, upgrade_request,
 };
-pub use clients::Clients;
-pub use cluster::Cluster;
-pub use commands::{parse_action, selector, set_config, update_feature};
-pub use director::Director;
-pub use director::Supervision;
+pub(crate) use clients::Clients;
+pub use cluster::{CLUSTER_RECOVERS, Cluster, LIVENESS_BOUND};
+pub(crate) use commands::{file_on, random_execution};
+pub use commands::{parse_action, pick, selector, set_config, update_feature};
+pub use director::{Director, Supervision};
 pub use environment::{
-    random_environment, random_start_time, random_zone_latency, timing_declaration,
-    zone_declarations,
+    environment_declarations, random_environment, random_start_time, random_zone_latency,
 };
+pub(crate) use fault::parse_kind;
 pub use fault::{Fault, UnknownFault};
 pub use fault_effects::FaultEffects;
-pub use faults::{FaultContract, FaultPlan, FaultTiming, Faults};
+pub(crate) use faults::FaultTiming;
+pub use faults::{FaultContract, Faults};
 pub use injected_fault::{FaultActions, Placement, random_thread_pause};
-pub use liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND};
 pub use metadata_requests::BROKERS as SCRIPTED_BROKERS;
 pub use metadata_requests::MetadataRequests;
 pub use preamble::time_after_format;
 pub use requests::any_request;
-pub use shape::{ClusterShape, FIRST_BROKER};
-pub use shape::{has_only_static_voters, has_segment_key};
+pub use shape::FIRST_BROKER;
+pub(crate) use shape::{ClusterShape, SMALL_SNAPSHOTS, has_only_static_voters, has_segment_key};

@@ -3,21 +3,21 @@
 use std::convert::Infallible;
 use std::rc::Rc;
 
-use config::AutoJoin;
 use determinism::{RecentResults, Rng, Time};
 use engine::run::setting::{DIRECTORY, address};
 use engine::run::{ClusterSpec, Run};
+use itertools::Itertools;
 use records::NodeId;
 use releases::{KnownBug, Release};
 use scenario::action::{
     Declaration, DiskAction, EnvironmentKind, Format, FormatVoters, QuorumKind,
 };
-use scenario::{Action, Command, Spanned};
+use scenario::{Command, Spanned};
 
 use crate::workload::cluster::Cluster;
 use crate::workload::commands::set_config;
 use crate::workload::director::Supervision;
-use crate::workload::environment::{timing_declaration, zone_declarations};
+use crate::workload::environment::environment_declarations;
 use crate::workload::shape::ClusterShape;
 
 /// After this time, the kernel has written back all that the storage tool left unsynced.
@@ -34,35 +34,35 @@ pub fn time_after_format(tool: Release, environment: EnvironmentKind, seed: u64)
 
 impl ClusterShape {
     /// Creates the cluster with formatted nodes, and starts none of them.
-    pub fn cluster(&self, supervision: Supervision) -> Cluster {
+    pub(crate) fn cluster(&self) -> Cluster {
         let preamble = self.preamble();
-        self.wrap_run(run_preamble(&preamble), preamble, supervision)
+        self.wrap_run(run_preamble(&preamble), preamble)
     }
 
     /// Like [`Self::cluster`], but copies a cached, already formatted run. All seeds with this shape then have the same directory ids.
-    pub fn forked_cluster(&self, supervision: Supervision) -> Cluster {
+    pub(crate) fn forked_cluster(&self) -> Cluster {
         thread_local!(static FORMATTED: RecentResults<Rc<Run>> = const { RecentResults::new() });
         let mut preamble = self.preamble();
         preamble.insert(1, Command::Declaration(Declaration::FormatSeed(1)));
         let without_seed = &preamble[1..];
-        let key: Vec<String> = without_seed.iter().map(ToString::to_string).collect();
+        let key = without_seed.iter().join("\n");
         // Runs with real jars bypass the cache: its key has only release names, and different jars can share a name.
         if self.releases().any(|(_, release)| release.runs_on_jars()) {
             let run = run_preamble(without_seed).fork(self.world_seed);
-            return self.wrap_run(run, preamble, supervision);
+            return self.wrap_run(run, preamble);
         }
         let format = || Ok::<_, Infallible>(Rc::new(run_preamble(without_seed)));
-        let Ok(run) =
-            FORMATTED.with(|recent| recent.get_or_try_compute(key.join("\n").as_bytes(), format));
-        self.wrap_run(run.fork(self.world_seed), preamble, supervision)
+        let Ok(run) = FORMATTED.with(|recent| recent.get_or_try_compute(key.as_bytes(), format));
+        self.wrap_run(run.fork(self.world_seed), preamble)
     }
 
-    fn wrap_run(&self, mut run: Run, preamble: Vec<Command>, supervision: Supervision) -> Cluster {
+    fn wrap_run(&self, mut run: Run, preamble: Vec<Command>) -> Cluster {
         if self.releases().any(|(_, release)| release.runs_on_jars()) {
             run.stop_at_endless_loop();
         }
         let releases = self.releases().chain(self.brokers.iter().copied());
-        let mut cluster = Cluster::from_run(run, preamble, releases.collect(), supervision);
+        let mut cluster =
+            Cluster::from_run(run, preamble, releases.collect(), Supervision::RestartAll);
         let tool = self.tool.or(self.initial_release());
         cluster.time_before_start =
             tool.and_then(|tool| time_after_format(tool, self.environment, self.seed));
@@ -86,39 +86,35 @@ impl ClusterShape {
             declarations.push(Declaration::Brokers(spanned(&brokers)));
         }
         declarations.push(Declaration::Quorum(self.quorum));
-        declarations.push(timing_declaration(self.environment));
-        declarations.extend(
-            self.start_time
-                .map(|(min, max)| Declaration::StartTime(min, max)),
-        );
-        let all: Vec<NodeId> = self
-            .ids()
-            .into_iter()
-            .chain(self.brokers.iter().map(|(id, _)| *id))
-            .collect();
-        declarations.extend(zone_declarations(&all, self.zone_latency));
+        let brokers: Vec<NodeId> = self.brokers.iter().map(|(id, _)| *id).collect();
+        let all = [&self.ids()[..], &brokers].concat();
+        let (start, latency) = (self.start_time, self.zone_latency);
+        declarations.extend(environment_declarations(
+            self.environment,
+            start,
+            latency,
+            &all,
+        ));
         declarations.extend(self.is_pedantic.then_some(Declaration::Pedantic));
         declarations.extend(self.bootstrap_batch_size.map(Declaration::SmallAppends));
         if self.first_release.is_none() {
             declarations.extend(self.bugs.declarations());
         }
         declarations.extend(self.properties());
-        let declarations = declarations.into_iter().map(Command::Declaration);
-        let format_voters = match self.quorum {
-            QuorumKind::Static => None,
-            QuorumKind::Dynamic => Some(FormatVoters::InitialControllers),
-        };
-        let mut formats = vec![self.format(voters, format_voters)];
+        let mut commands: Vec<Command> = declarations.into_iter().map(Command::from).collect();
+        commands.push(self.format(voters, self.format_voters()));
         if !observers.is_empty() {
-            formats.push(self.format(observers, Some(FormatVoters::NoInitialControllers)));
+            commands.push(self.format(observers, Some(FormatVoters::NoInitialControllers)));
         }
-        if !self.brokers.is_empty() {
-            formats.push(self.format(self.brokers.iter().map(|(id, _)| *id).collect(), None));
+        if !brokers.is_empty() {
+            commands.push(self.format(brokers, None));
         }
-        let formats = formats.into_iter().map(DiskAction::Format);
-        declarations
-            .chain(formats.map(|format| Command::Action(Action::Disk(format))))
-            .collect()
+        commands
+    }
+
+    /// The option of the storage tool that the initial voters need.
+    pub(crate) fn format_voters(&self) -> Option<FormatVoters> {
+        (self.quorum == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers)
     }
 
     pub(crate) fn voters_and_observers(&self) -> (Vec<NodeId>, Vec<NodeId>) {
@@ -140,21 +136,20 @@ impl ClusterShape {
         }
         let (_, observers) = self.voters_and_observers();
         // Up to 4.1, an observer that lost its leader contacts only its bootstrap servers, so they must include the next leader.
-        let servers: Vec<String> = self.ids().into_iter().map(address).collect();
-        let brokers = self
-            .brokers
-            .iter()
-            .map(|(id, _)| id)
-            .filter(|_| self.quorum == QuorumKind::Dynamic && !observers.is_empty());
-        for id in observers.iter().chain(brokers) {
+        let servers = self.ids().into_iter().map(address).join(",");
+        let mut clients = observers.clone();
+        if self.quorum == QuorumKind::Dynamic && !observers.is_empty() {
+            clients.extend(self.brokers.iter().map(|(id, _)| id));
+        }
+        for id in clients {
             let key = "controller.quorum.bootstrap.servers";
-            lines.push(set_config(Some(*id), key, &servers.join(",")));
+            lines.push(set_config(Some(id), key, &servers));
         }
         let joiners = match self.quorum {
             QuorumKind::Static => observers,
             QuorumKind::Dynamic => self.ids(),
         };
-        if self.auto_join == AutoJoin::Enabled {
+        if self.has_auto_join {
             for id in joiners.into_iter().filter(|id| self.can_auto_join(*id)) {
                 let key = "controller.quorum.auto.join.enable";
                 lines.push(set_config(Some(id), key, "true"));
@@ -175,11 +170,10 @@ impl ClusterShape {
         self.first_release.or(oldest)
     }
 
-    fn format(&self, ids: Vec<NodeId>, voters: Option<FormatVoters>) -> Format {
-        Format {
-            metadata_version: self.release_version.clone(),
-            ..Format::new(ids, self.tool.or(self.initial_release()), voters)
-        }
+    fn format(&self, ids: Vec<NodeId>, voters: Option<FormatVoters>) -> Command {
+        let mut format = Format::new(ids, self.tool.or(self.initial_release()), voters);
+        format.metadata_version.clone_from(&self.release_version);
+        DiskAction::Format(format).into()
     }
 }
 
@@ -193,18 +187,14 @@ impl Cluster {
 
 fn run_preamble(preamble: &[Command]) -> Run {
     let mut spec = ClusterSpec::default();
-    for command in preamble {
-        if let Command::Declaration(declaration) = command {
-            spec.apply(declaration, &(0..0));
-        }
+    for declaration in preamble.iter().filter_map(Command::as_declaration) {
+        spec.apply(declaration, &(0..0));
     }
     let mut run = Run::new(spec).expect("every release takes a plain configuration");
     run.ignore_outages();
-    for command in preamble {
-        if let Command::Action(format) = command {
-            run.perform(format, &(0..0))
-                .expect("every release formats a plain configuration");
-        }
+    for format in preamble.iter().filter_map(Command::action) {
+        run.perform(format, &(0..0))
+            .expect("every release formats a plain configuration");
     }
     run.take_output();
     run

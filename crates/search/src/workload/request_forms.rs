@@ -3,19 +3,17 @@
 use std::collections::BTreeSet;
 
 use determinism::Rng;
-use quorum_controller::request::ConfigOperation;
+use quorum_controller::request::{ConfigChange, ConfigOperation};
 use scenario::action::{ClientAction, CompoundRequest, MetadataRequest, RegistrationFlaw};
+use strum::VariantArray;
 
 use crate::workload::metadata_requests::MetadataRequests;
+use crate::workload::pick;
 
-const FLAWS: [RegistrationFlaw; 6] = [
-    RegistrationFlaw::ReservedDirectory,
-    RegistrationFlaw::RepeatedDirectory,
-    RegistrationFlaw::ForeignDirectory,
-    RegistrationFlaw::OldMetadataVersion,
-    RegistrationFlaw::MissingFeatures,
-    RegistrationFlaw::UnknownFeature,
-];
+/// The flaws that are drawn: all but another cluster id and a migration from `ZooKeeper`.
+const FLAWS: &[RegistrationFlaw] = RegistrationFlaw::VARIANTS
+    .split_at(RegistrationFlaw::OtherClusterId as usize)
+    .0;
 /// How many candidates are drawn for the further items of a request. Many belong to another API, or have other options.
 const CANDIDATES: usize = 12;
 
@@ -106,21 +104,19 @@ fn other_form(rng: &mut Rng, item: ClientAction) -> ClientAction {
             changes,
             execution,
         }) => {
-            let sets = changes
-                .into_iter()
-                .filter(|change| change.operation == ConfigOperation::Set);
+            let is_set = |change: &ConfigChange| change.operation == ConfigOperation::Set;
+            let sets = changes.into_iter().filter(is_set);
+            let configs = sets.filter_map(|change| Some((change.name, change.value?)));
             MetadataRequest::ReplaceConfig {
                 resource,
-                configs: sets
-                    .filter_map(|change| Some((change.name, change.value?)))
-                    .collect(),
+                configs: configs.collect(),
                 execution,
             }
         }
         ClientAction::Metadata(MetadataRequest::RegisterBroker { broker, .. }) => {
             MetadataRequest::RegisterFlawedBroker {
                 broker,
-                flaw: *rng.pick(&FLAWS).expect("the list is not empty"),
+                flaw: pick(rng, FLAWS),
             }
         }
         other => return other,

@@ -5,13 +5,13 @@ use engine::run::Run;
 use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
-use scenario::Spanned;
-use scenario::action::{ClientAction, CompoundRequest, RELEASE_VERSION, UpgradeType};
+use scenario::action::UpgradeType::{Downgrade, UnsafeDowngrade, Upgrade};
+use scenario::action::{ClientAction, CompoundRequest, RELEASE_VERSION};
 
-use crate::workload::administration::{add_voter, remove_voter, supports};
+use crate::workload::administration::{add_voter, releases_in, remove_voter, supports};
 use crate::workload::metadata_requests::{MetadataRequests, TOPICS};
 use crate::workload::request_forms::add_items;
-use crate::workload::selector;
+use crate::workload::{pick, random_execution, selector, update_feature};
 
 const CONFIGS: [&str; 5] = [
     "min.insync.replicas",
@@ -22,13 +22,6 @@ const CONFIGS: [&str; 5] = [
 ];
 const VALUES: [&str; 8] = ["1", "1", "2", "0", "-1", "-2", "true", "4294967296"];
 const UNKNOWN_DIRECTORY_ID: &str = "b3RoZXItZGlyZWN0b3J5MQ";
-
-fn one_of(rng: &mut Rng, choices: &[&str]) -> Spanned<String> {
-    Spanned::unspanned(
-        rng.pick(choices)
-            .map_or_else(String::new, |choice| (*choice).to_owned()),
-    )
-}
 
 /// Generates an arbitrary request with one item; `None` while there is no leader.
 fn single_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
@@ -42,21 +35,21 @@ fn single_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         4..7 if voters != 2 || (rng.chance(1, 4) && run.leader() != Some(id)) => remove_voter(id),
         7 => ClientAction::RemoveVoter {
             node,
-            directory: Some(one_of(rng, &[UNKNOWN_DIRECTORY_ID])),
+            directory: Some(pick(rng, &[UNKNOWN_DIRECTORY_ID]).into()),
         },
         8 => ClientAction::UnregisterController(node),
         9 => ClientAction::DescribeQuorum,
         10 => ClientAction::DescribeFeatures(node),
         11 | 12 => ClientAction::BrokerHeartbeat(NodeId(101 + rng.below(2) as i32)),
         13..16 => ClientAction::CreateTopic {
-            name: one_of(rng, &TOPICS),
+            name: pick(rng, &TOPICS).into(),
             partitions: *rng.pick(&[0, 1, 1, 2, 3, 3, 10_001])?,
         },
-        16 => ClientAction::DeleteTopic(one_of(rng, &TOPICS)),
+        16 => ClientAction::DeleteTopic(pick(rng, &TOPICS).into()),
         17..19 => ClientAction::SetTopicConfig {
-            topic: one_of(rng, &TOPICS),
-            key: one_of(rng, &CONFIGS),
-            value: one_of(rng, &VALUES),
+            topic: pick(rng, &TOPICS).into(),
+            key: pick(rng, &CONFIGS).into(),
+            value: pick(rng, &VALUES).into(),
         },
         _ => feature_update(rng, run)?,
     })
@@ -74,13 +67,10 @@ pub fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         return Some(first);
     };
     if rng.chance(1, 2) {
-        let is_update = matches!(first, ClientAction::UpdateFeature { .. });
-        let draw = if is_update {
-            feature_update
-        } else {
-            single_request
-        };
-        add_items(&mut request, rng, |rng| draw(rng, run));
+        add_items(&mut request, rng, |rng| match first {
+            ClientAction::UpdateFeature { .. } => feature_update(rng, run),
+            _ => single_request(rng, run),
+        });
     }
     Some(request.into())
 }
@@ -98,12 +88,8 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         "no.such.version",
     ]);
     let name = *rng.pick(&names)?;
-    let version = leader
-        .image()
-        .features()
-        .metadata_version()
-        .unwrap_or(table.minimum_bootstrap)
-        .0;
+    let version = leader.image().features().metadata_version();
+    let version = version.unwrap_or(table.minimum_bootstrap).0;
     let level = match name {
         METADATA_VERSION | RELEASE_VERSION => *rng.pick(&[
             version - 1,
@@ -123,25 +109,14 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         name
     };
     let is_supported = |release| supports(release, feature, level);
-    let mut releases = run
-        .world()
-        .machines()
-        .map(|machine| machine.rules().release);
-    let breaks_a_node = is_supported(leader.rules().release) && !releases.all(is_supported);
-    Some(ClientAction::UpdateFeature {
-        feature: Spanned::unspanned(name.to_owned()),
-        level: Spanned::unspanned(level.to_string()),
-        change: *rng.pick(&[
-            UpgradeType::Upgrade,
-            UpgradeType::Upgrade,
-            UpgradeType::Upgrade,
-            UpgradeType::Downgrade,
-            UpgradeType::UnsafeDowngrade,
-        ])?,
-        execution: if rng.chance(1, 5) || breaks_a_node {
-            Execution::ValidateOnly
-        } else {
-            Execution::Apply
-        },
-    })
+    let breaks_a_node = is_supported(leader.rules().release) && !releases_in(run).all(is_supported);
+    let change = pick(
+        rng,
+        &[Upgrade, Upgrade, Upgrade, Downgrade, UnsafeDowngrade],
+    );
+    let execution = match random_execution(rng, 5) {
+        _ if breaks_a_node => Execution::ValidateOnly,
+        drawn => drawn,
+    };
+    Some(update_feature(name, &level.to_string(), change, execution))
 }

@@ -7,7 +7,7 @@ use records::NodeId;
 use releases::Release;
 use scenario::action::{Nodes, ProcessAction};
 use scenario::verbs::time::Timing;
-use scenario::{Action, Command, Condition, Spanned};
+use scenario::{Action, Condition};
 use world::STOP_TIMEOUT;
 
 use crate::workload::cluster::Cluster;
@@ -26,7 +26,7 @@ impl Cluster {
     pub fn perform(&mut self, action: impl Into<Action>) {
         let action = action.into();
         self.director.apply(&mut self.run, &action);
-        self.director.record(Command::Action(action));
+        self.record(action);
     }
 
     /// Starts a node, which the director restarts on this release from now on.
@@ -37,12 +37,12 @@ impl Cluster {
 
     /// Shuts down these running nodes, and waits until they have exited. The caller keeps the director from restarting them.
     pub fn stop(&mut self, ids: &[NodeId]) {
-        let stop = ProcessAction::Stop(Nodes::from_ids(ids.to_vec()), None).into();
+        let stop = Action::from(ProcessAction::Stop(Nodes::from_ids(ids.to_vec()), None));
         self.director.apply(&mut self.run, &stop);
         self.advance(self.run.now() + STOP_TIMEOUT, |run| {
             ids.iter().all(|id| !run.is_up(*id))
         });
-        self.director.record(Command::Action(stop));
+        self.record(stop);
     }
 
     /// Waits until a condition holds, and returns whether it does. A timeout is reported as a violation of `invariant`. An unexpected
@@ -58,22 +58,14 @@ impl Cluster {
             has_unexpected_exit(run) || run.holds(&condition)
         });
         if has_unexpected_exit(&self.run) {
-            self.advance(self.run.now(), |_| false);
-            self.director
-                .record(Timing::RunFor(self.run.now().since(start)).into());
+            self.record_time_since(start);
             return false;
         }
-        self.run
-            .conclude_wait(&condition, timeout, Some(invariant), is_in_time)
-            .ok();
-        self.director.record(
-            Timing::RunUntil(
-                condition,
-                timeout,
-                Some(Spanned::unspanned(invariant.to_owned())),
-            )
-            .into(),
-        );
+        // The run records a failure as a violation.
+        let _ = self
+            .run
+            .conclude_wait(&condition, timeout, Some(invariant), is_in_time);
+        self.record(Timing::RunUntil(condition, timeout, Some(invariant.into())));
         is_in_time
     }
 }

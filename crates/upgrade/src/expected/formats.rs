@@ -1,45 +1,33 @@
 //! The `format` commands that Kafka's documentation supports, and the releases that can run on their directories.
 
 use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
-use releases::storage::BootstrapFile;
 use releases::{KnownBug, Release};
 
-use super::{ExpectedState, check_level, require};
-use crate::format::FormatOptions;
+use super::{ExpectedState, applies, check_level};
+use crate::format::{FormatOptions, writes_legacy_file};
 use crate::step::FeatureLevel;
 use crate::unsupported::Unsupported;
 
 /// The most users of `--add-scram`.
 const MAX_SCRAM_USERS: usize = 100;
 
-fn writes_legacy_file(tool: Release) -> bool {
-    tool.rules().storage.bootstrap_file == BootstrapFile::LegacyFile
-}
-
 impl ExpectedState {
     pub(super) fn record_first_format(&mut self) -> Result<(), Unsupported> {
-        let (tool, options, version) = (
-            self.setup.tool(),
-            self.setup.format,
-            self.setup.metadata_version,
-        );
-        require(
+        let (tool, options) = (self.setup.tool(), self.setup.format);
+        let version = self.setup.metadata_version;
+        applies(
             !options.has_default_version || version == tool.features().latest_production.0,
-            Unsupported::NotApplicable(
-                "without --release-version, the tool uses its newest metadata.version",
-            ),
+            "without --release-version, the tool uses its newest metadata.version",
         )?;
-        require(
+        applies(
             !options.is_standalone || self.has_bootstrap_servers && self.setup.voters == 1,
-            Unsupported::NotApplicable("--standalone is for a dynamic quorum with one voter"),
+            "--standalone is for a dynamic quorum with one voter",
         )?;
-        require(
+        applies(
             options
                 .leftover
                 .is_none_or(|older| writes_legacy_file(older) && !writes_legacy_file(tool)),
-            Unsupported::NotApplicable(
-                "a leftover needs an earlier tool that writes bootstrap.checkpoint, and a later one that does not",
-            ),
+            "a leftover needs an earlier tool that writes bootstrap.checkpoint, and a later one that does not",
         )?;
         if let Some(older) = options.leftover.filter(|_| self.has_bootstrap_servers) {
             check_level(older, KRAFT_VERSION, 1)?;
@@ -59,9 +47,9 @@ impl ExpectedState {
 
     pub(super) fn record_later_format(&mut self) -> Result<(), Unsupported> {
         let ((tool, version), options) = (self.later_format(), self.setup.later_format);
-        require(
+        applies(
             !options.is_standalone && options.leftover.is_none(),
-            Unsupported::NotApplicable("a later node joins a quorum, and has an empty disk"),
+            "a later node joins a quorum, and has an empty disk",
         )?;
         self.record_format(tool, version, options)?;
         self.check_can_run(self.release)
@@ -77,25 +65,20 @@ impl ExpectedState {
     ) -> Result<(), Unsupported> {
         let features = tool.features();
         let needs_version = |minimum: i16| {
-            require(
-                version >= minimum,
-                Unsupported::Dependency(FeatureLevel::new(METADATA_VERSION, minimum)),
-            )
+            let needed = FeatureLevel::new(METADATA_VERSION, minimum);
+            (version >= minimum).ok_or(Unsupported::Dependency(needed))
         };
-        require(
-            version >= features.minimum_bootstrap.0,
-            Unsupported::Level(tool, FeatureLevel::new(METADATA_VERSION, version)),
-        )?;
+        let too_old = Unsupported::Level(tool, FeatureLevel::new(METADATA_VERSION, version));
+        (version >= features.minimum_bootstrap.0).ok_or(too_old)?;
         check_level(tool, METADATA_VERSION, version)?;
-        require(
+        applies(
             !(self.setup.has_wildcard_listener && KnownBug::KAFKA_18281.is_in(tool)),
-            Unsupported::NotApplicable("this tool refuses a listener on 0.0.0.0 (KAFKA-18281)"),
+            "this tool refuses a listener on 0.0.0.0 (KAFKA-18281)",
         )?;
         if self.has_bootstrap_servers {
             check_level(tool, KRAFT_VERSION, 1)?;
-            let level = features
-                .feature(KRAFT_VERSION)
-                .and_then(|feature| feature.level(1));
+            let feature = features.feature(KRAFT_VERSION);
+            let level = feature.and_then(|feature| feature.level(1));
             needs_version(level.map_or(0, |level| level.bootstrap_metadata_version.0))?;
         }
         if let Some(FeatureLevel { feature, level }) = options.feature {
@@ -112,14 +95,14 @@ impl ExpectedState {
                 .filter(|(other, _)| *other == METADATA_VERSION)
                 .try_for_each(|(_, minimum)| needs_version(*minimum))?;
         }
-        require(
+        applies(
             options.scram_users <= MAX_SCRAM_USERS,
-            Unsupported::NotApplicable("a format has at most 100 SCRAM users"),
+            "a format has at most 100 SCRAM users",
         )?;
-        require(
+        applies(
             options.scram_users == 0
                 || features.supports(MetadataVersion(version), Capability::Scram),
-            Unsupported::NotApplicable("this metadata.version has no SCRAM users"),
+            "this metadata.version has no SCRAM users",
         )?;
         self.formats.push((tool, version));
         Ok(())
@@ -136,10 +119,7 @@ impl ExpectedState {
             .try_for_each(|(feature, level)| check_level(release, feature, *level))?;
         let newest = release.features().latest_production.0;
         let knows_formats = self.formats.iter().all(|(_, version)| *version <= newest);
-        require(
-            knows_formats && !self.is_older_than_a_tool(release),
-            Unsupported::NewerFormat,
-        )
+        (knows_formats && !self.is_older_than_a_tool(release)).ok_or(Unsupported::NewerFormat)
     }
 
     /// Whether a newer release has formatted a directory without the legacy file.

@@ -6,7 +6,7 @@ use records::NodeId;
 use releases::Release;
 use scenario::action::NodeSelector::{All, Brokers, Controllers, Followers, Leader, Number};
 
-use super::{ExpectedState, require};
+use super::{ExpectedState, applies};
 use crate::step::{NodeList, RollOrder, Step};
 use crate::unsupported::Unsupported;
 
@@ -21,20 +21,16 @@ impl ExpectedState {
         if ids == all {
             return whole_roll(release);
         }
-        let (target, moved) = if release == self.release {
-            (
-                self.partial_release.unwrap_or(release),
-                &self.moved_nodes - &ids,
-            )
-        } else {
-            (release, &self.moved_nodes | &ids)
-        };
+        let (mut target, mut moved) = (release, &self.moved_nodes | &ids);
+        if release == self.release {
+            target = self.partial_release.unwrap_or(release);
+            moved = &self.moved_nodes - &ids;
+        }
         // The result is unknown if the seed has chosen the nodes of an earlier part, and a path has no third release.
         let is_continued = |other| other == target && !self.moved_nodes.is_empty();
-        require(
-            self.partial_release.is_none_or(is_continued),
-            Unsupported::RollIncomplete,
-        )?;
+        self.partial_release
+            .is_none_or(is_continued)
+            .ok_or(Unsupported::RollIncomplete)?;
         if moved.is_empty() {
             return whole_roll(self.release);
         }
@@ -43,11 +39,8 @@ impl ExpectedState {
         }
         let mut state = self.clone();
         state.partial_release = None;
-        state = state.after(Step::PartialRoll(
-            target,
-            RollOrder::LeaderLast,
-            moved.len(),
-        ))?;
+        let roll = Step::PartialRoll(target, RollOrder::LeaderLast, moved.len());
+        state = state.after(roll)?;
         state.moved_nodes = moved;
         Ok(state)
     }
@@ -71,11 +64,9 @@ impl ExpectedState {
                 }
             }
         }
-        require(
+        applies(
             !ids.is_empty() && ids.iter().all(|id| self.nodes().contains(id)),
-            Unsupported::NotApplicable(
-                "the cluster does not have these nodes; the ids of controllers begin at 1, and those of separate brokers at 11",
-            ),
+            "the cluster does not have these nodes; the ids of controllers begin at 1, and those of separate brokers at 11",
         )?;
         Ok(ids)
     }

@@ -4,15 +4,11 @@ use records::feature::KRAFT_VERSION;
 use releases::Release;
 use search::workload::supports;
 
-use super::{ExpectedState, require};
+use super::{ExpectedState, applies};
 use crate::path::{Brokers, History, Setup};
 use crate::step::UnsupportedStep;
 use crate::unsupported::Unsupported;
 use crate::unsupported_step::UnsupportedOperation;
-
-fn applies(holds: bool, requirement: &'static str) -> Result<(), Unsupported> {
-    require(holds, Unsupported::NotApplicable(requirement))
-}
 
 impl ExpectedState {
     /// The state that [`UnsupportedStep::FirstStart`] asks for.
@@ -46,7 +42,7 @@ impl ExpectedState {
                 UnsupportedOperation::KRaftVersionTooEarly
             }
             UnsupportedStep::RemoveLastVoter => {
-                require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
+                self.require_dynamic_quorum()?;
                 applies(self.voters.len() == 1, "it needs a single voter")?;
                 self.observers.append(&mut self.voters);
                 UnsupportedOperation::LastVoterRemoved

@@ -5,15 +5,11 @@ use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
 use scenario::action::RELEASE_VERSION;
-use search::workload::{Fault, supports};
+use search::workload::{Fault, pick, supports};
 
 use crate::expected::{ExpectedState, finalization};
 use crate::path::{Brokers, UpgradePath};
 use crate::step::{FeatureLevel, Mistake, RollOrder, Step};
-
-pub(super) fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
-    *rng.pick(choices).expect("no list of choices is empty")
-}
 
 /// An upgrade path under construction. A method that returns `bool` reports whether it added its steps, unless noted.
 pub(super) struct Draft<'a> {
@@ -122,8 +118,8 @@ impl Draft<'_> {
         if self.rng.chance(1, 3) {
             self.add_refused(finalization(to));
         } else if self.rng.chance(2, 3) {
-            let update = (0..10).map(|_| self.random_level(to)).collect::<Vec<_>>();
-            let mut mistakes = update.into_iter().map(Mistake::UpgradeWhileOldNodeIsDown);
+            let updates: [_; 10] = std::array::from_fn(|_| self.random_level(to));
+            let mut mistakes = updates.into_iter().map(Mistake::UpgradeWhileOldNodeIsDown);
             mistakes.any(|mistake| self.add(Step::Mistake(mistake)));
         }
         is_added
@@ -132,9 +128,7 @@ impl Draft<'_> {
     fn finalize(&mut self) {
         // Some operators raise the levels one at a time, so the cluster also runs at those in between.
         for _ in 0..pick(self.rng, &[0, 0, 1, 3]) {
-            let levels = (0..10)
-                .map(|_| self.random_level(self.state.release))
-                .collect::<Vec<_>>();
+            let levels: [_; 10] = std::array::from_fn(|_| self.random_level(self.state.release));
             let mut higher = levels.into_iter();
             higher.any(|update| {
                 update.level > self.state.level(update.feature) && self.add(Step::Upgrade(update))
@@ -219,10 +213,8 @@ impl Draft<'_> {
         let (name, lowest, highest) = feature.map_or((METADATA_VERSION, near, newest), |feature| {
             (feature.name, 0, feature.latest_production)
         });
-        FeatureLevel::new(
-            name,
-            self.rng.range(lowest as u64, highest as u64 + 1) as i16,
-        )
+        let level = self.rng.range(lowest as u64, highest as u64 + 1);
+        FeatureLevel::new(name, level as i16)
     }
 
     fn make_dynamic(&mut self) -> bool {

@@ -3,18 +3,13 @@
 use determinism::Rng;
 use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
 use releases::Release;
-use releases::storage::BootstrapFile;
 use scenario::action::QuorumKind;
-use search::workload::supports;
+use search::workload::{pick, supports};
 
-use super::draft::pick;
-use crate::format::{EarlyUpgrade, FormatOptions};
+use crate::format::EarlyUpgrade::{BeforeStart, DuringActivation, OfSomeNodes};
+use crate::format::{FormatOptions, writes_legacy_file};
 use crate::path::{History, Setup};
 use crate::step::FeatureLevel;
-
-fn writes_legacy_file(release: Release) -> bool {
-    release.rules().storage.bootstrap_file == BootstrapFile::LegacyFile
-}
 
 fn random_options(tool: Release, rng: &mut Rng) -> FormatOptions {
     let mut features = Vec::from_iter(tool.features().features);
@@ -23,10 +18,8 @@ fn random_options(tool: Release, rng: &mut Rng) -> FormatOptions {
     FormatOptions {
         has_default_version: rng.chance(1, 3),
         feature: feature.map(|feature| {
-            FeatureLevel::new(
-                feature.name,
-                rng.range(0, feature.latest_production as u64 + 1) as i16,
-            )
+            let level = rng.range(0, feature.latest_production as u64 + 1);
+            FeatureLevel::new(feature.name, level as i16)
         }),
         scram_users: pick(rng, &[0, 0, 1, 2]),
         ..FormatOptions::default()
@@ -45,16 +38,11 @@ pub(super) fn vary(setup: &mut Setup, to: Release, rng: &mut Rng) {
     if rng.chance(2, 5) {
         let moment = pick(
             rng,
-            &[
-                EarlyUpgrade::BeforeStart,
-                EarlyUpgrade::BeforeStart,
-                EarlyUpgrade::OfSomeNodes,
-                EarlyUpgrade::DuringActivation,
-            ],
+            &[BeforeStart, BeforeStart, OfSomeNodes, DuringActivation],
         );
         setup.early_upgrade = Some((to, moment));
         // Only the new tool gives the states 3 and 4 of KIP-1170 if the old one writes the legacy file.
-        tool = (moment == EarlyUpgrade::BeforeStart && rng.chance(1, 2)).then_some(to);
+        tool = (moment == BeforeStart && rng.chance(1, 2)).then_some(to);
     } else if rng.chance(1, 6) {
         tool = rng.pick(&older).copied();
     }
@@ -64,16 +52,11 @@ pub(super) fn vary(setup: &mut Setup, to: Release, rng: &mut Rng) {
         ..random_options(release, rng)
     };
     if !writes_legacy_file(release) && rng.chance(1, 2) {
-        setup.format.leftover = older
-            .iter()
-            .copied()
-            .chain([from])
-            .rfind(|release| writes_legacy_file(*release));
+        let mut tools = older.iter().copied().chain([from]);
+        setup.format.leftover = tools.rfind(|release| writes_legacy_file(*release));
     }
-    let (oldest, latest) = (
-        release.features().minimum_bootstrap.0,
-        release.features().latest_production.0,
-    );
+    let features = release.features();
+    let (oldest, latest) = (features.minimum_bootstrap.0, features.latest_production.0);
     if setup.format.has_default_version {
         setup.metadata_version = latest;
     } else if tool.is_some() || rng.chance(1, 2) {

@@ -3,9 +3,8 @@
 use determinism::Rng;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
-use search::workload::{Fault, supports};
+use search::workload::{Fault, pick, supports};
 
-use super::draft::pick;
 use crate::expected::ExpectedState;
 use crate::format::FormatOptions;
 use crate::path::{Brokers, History, UpgradePath};

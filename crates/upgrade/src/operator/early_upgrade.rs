@@ -5,9 +5,9 @@ use engine::operator::Purpose;
 use quorum_controller::request::Execution;
 use records::feature::METADATA_VERSION;
 use releases::Release;
-use scenario::action::{Nodes, ProcessAction, UpgradeType};
+use scenario::action::{Nodes, ProcessAction};
 use scenario::condition::Fact;
-use search::workload::{parse_action, supports, update_feature};
+use search::workload::{parse_action, supports, upgrade_request};
 
 use super::Operator;
 use crate::format::EarlyUpgrade;
@@ -63,12 +63,7 @@ impl Operator<'_> {
         self.cluster.start(late, old);
         self.cluster.run_for(REGISTRATION_DELAY);
         let level = new.features().latest_production.0.to_string();
-        let request = update_feature(
-            METADATA_VERSION,
-            &level,
-            UpgradeType::Upgrade,
-            Execution::Apply,
-        );
+        let request = upgrade_request(METADATA_VERSION, &level, Execution::Apply);
         let leader = self.cluster.run.leader();
         if leader.is_some_and(|id| id != late) {
             self.send_alone(request)?;

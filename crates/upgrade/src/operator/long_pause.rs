@@ -6,9 +6,9 @@ use engine::run::Run;
 use quorum_controller::request::Execution;
 use records::NodeId;
 use releases::Release;
-use scenario::action::{Nodes, ProcessAction, UpgradeType};
+use scenario::action::{Nodes, ProcessAction};
 use scenario::condition::Fact;
-use search::workload::{Fault, update_feature};
+use search::workload::{Fault, upgrade_request};
 
 use super::{Operator, TIMEOUT};
 use crate::step::FeatureLevel;
@@ -45,7 +45,7 @@ impl Operator<'_> {
         if !self.is_long_pause_due() {
             return Some(());
         }
-        self.wait_for([Fact::Writable], Purpose::Quorum)?;
+        self.await_writable()?;
         let Some(id) = self.draw_lagging_node() else {
             return Some(());
         };
@@ -55,8 +55,7 @@ impl Operator<'_> {
         self.cluster.run_for(LAST_FETCH_TIME);
         if let Some(update) = upgrade {
             self.await_healthy_partitions()?;
-            let (level, change) = (update.level_name(), UpgradeType::Upgrade);
-            let request = update_feature(update.feature, &level, change, Execution::Apply);
+            let request = upgrade_request(update.feature, &update.level_name(), Execution::Apply);
             self.cluster.perform(request);
             self.wait_for([Fact::RequestsCompleted], Purpose::Response)?;
         }
@@ -81,9 +80,8 @@ impl Operator<'_> {
 
     /// A node that the quorum can spare, if possible on another release than the leader.
     fn draw_lagging_node(&mut self) -> Option<NodeId> {
-        let (leader, voters) = (self.cluster.run.leader()?, &self.goal.voters);
-        let mut nodes = self.goal.nodes();
-        nodes.retain(|id| *id != leader && (voters.len() >= 3 || !voters.contains(id)));
+        let (leader, mut nodes) = (self.cluster.run.leader()?, self.goal.spare_nodes());
+        nodes.retain(|id| *id != leader);
         let release_of = |id| self.cluster.director.release_of(id);
         let is_other = |id: &NodeId| release_of(*id) != release_of(leader);
         if nodes.iter().any(is_other) {

@@ -2,13 +2,13 @@
 
 use config::ProcessRole;
 use determinism::Time;
-use engine::operator::{Purpose, VoterChange};
+use engine::operator::VoterChange;
+use itertools::Itertools;
 use records::NodeId;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
 use scenario::Action;
 use scenario::action::{Nodes, UpgradeType};
-use scenario::condition::Fact;
 use search::workload::{maintenance, parse_action};
 
 use super::Operator;
@@ -23,7 +23,7 @@ impl Operator<'_> {
         if !self.goal.setup.has_maintenance {
             return Some(());
         }
-        self.wait_for([Fact::Writable], Purpose::Quorum)?;
+        self.await_writable()?;
         for action in maintenance::changes_of_bootstrap_entities(&self.cluster, &mut self.rng) {
             if let Action::Client(request) = action {
                 self.send_alone(request)?;
@@ -44,12 +44,8 @@ impl Operator<'_> {
             let adds_disk = self.is_without_fault
                 && !run.has_role(id, ProcessRole::Broker)
                 && self.rng.chance(1, 3);
-            maintenance::run_start_script(
-                &mut self.cluster,
-                (id, release),
-                adds_disk,
-                &mut self.rng,
-            );
+            let (cluster, rng) = (&mut self.cluster, &mut self.rng);
+            maintenance::run_start_script(cluster, (id, release), adds_disk, rng);
         }
         self.cluster.start(id, release);
     }
@@ -58,8 +54,7 @@ impl Operator<'_> {
     pub(super) fn draw_leader(&mut self, step: Step) -> Option<()> {
         let release_of = |id: &NodeId| self.cluster.director.release_of(*id);
         let voters: Vec<_> = self.goal.voters.iter().copied().collect();
-        let releases: Vec<_> = voters.iter().filter_map(release_of).collect();
-        let is_mixed = releases.iter().any(|release| *release != releases[0]);
+        let is_mixed = !voters.iter().filter_map(release_of).all_equal();
         let is_roll_continued = matches!(
             step,
             Step::Roll(..) | Step::Mistake(Mistake::Upgrade(_) | Mistake::Downgrade(_))
@@ -77,17 +72,13 @@ impl Operator<'_> {
         is_wanted: impl Fn(NodeId, Release) -> bool,
     ) -> Option<()> {
         for _ in 0..MAX_LEADER_RESTARTS {
-            let leader = self
-                .cluster
-                .run
-                .leader()
-                .filter(|_| self.goal.voters.len() >= 3);
-            let leader = leader.and_then(|id| Some((id, self.cluster.director.release_of(id)?)));
-            let Some((id, release)) = leader.filter(|(id, release)| !is_wanted(*id, *release))
-            else {
-                break;
-            };
-            self.operator().roll(vec![id], Some(release), None).ok()?;
+            if self.goal.voters.len() >= 3
+                && let Some(id) = self.cluster.run.leader()
+                && let Some(release) = self.cluster.director.release_of(id)
+                && !is_wanted(id, release)
+            {
+                self.operator().roll(vec![id], Some(release), None).ok()?;
+            }
         }
         Some(())
     }
@@ -124,18 +115,11 @@ impl Operator<'_> {
 
     fn draw_absent_node(&mut self) -> Option<NodeId> {
         // An upgrade of kraft.version needs every voter, and a fault must not take a second one.
-        let level = Fact::Feature(
-            KRAFT_VERSION.to_owned(),
-            self.goal.level(KRAFT_VERSION),
-            None,
-        );
-        let is_possible = self.goal.setup.has_maintenance
-            && self.is_without_fault
-            && self.cluster.run.holds(&level.into());
-        let mut nodes = self.goal.nodes();
-        nodes.retain(|id| {
-            is_possible && (self.goal.voters.len() >= 3 || !self.goal.voters.contains(id))
-        });
+        if !self.goal.setup.has_maintenance || !self.is_without_fault || self.changes(KRAFT_VERSION)
+        {
+            return None;
+        }
+        let nodes = self.goal.spare_nodes();
         let choices = nodes.len() as u64 + 1;
         let index = (choices > 1).then(|| self.rng.below(choices))?;
         nodes.get(index as usize).copied()

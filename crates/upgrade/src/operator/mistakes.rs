@@ -28,10 +28,8 @@ impl Operator<'_> {
     }
 
     fn expect_error(&mut self, request: &ClientAction, error: &str) -> Option<()> {
-        self.operator()
-            .update_feature(request, error, Vec::new())
-            .ok()
-            .map(drop)
+        let result = self.operator().update_feature(request, error, Vec::new());
+        result.ok().map(drop)
     }
 
     /// Restarts leaders until one supports the level, so that the refusal has to come from the registrations of the others.
@@ -52,12 +50,8 @@ impl Operator<'_> {
             (is_spare && !supports(release, update.deciding_feature(), update.level))
                 .then_some((id, release))
         };
-        let old_nodes: Vec<_> = self
-            .goal
-            .nodes()
-            .into_iter()
-            .filter_map(stoppable)
-            .collect();
+        let nodes = self.goal.nodes().into_iter();
+        let old_nodes: Vec<_> = nodes.filter_map(stoppable).collect();
         let Some(&(id, release)) = self.rng.pick(&old_nodes) else {
             return self.update(update, UpgradeType::Upgrade, INVALID_UPDATE);
         };

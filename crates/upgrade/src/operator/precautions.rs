@@ -3,6 +3,7 @@
 use determinism::Time;
 use engine::operator::Purpose;
 use engine::run::Run;
+use image::parts::topics::TopicImage;
 use records::NodeId;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use scenario::action::Nodes;
@@ -35,10 +36,8 @@ impl Operator<'_> {
             self.cluster.run_for(Time::from_secs(60));
         }
         if self.takes(Precaution::RenewRetiredControllers) && self.has_registered_controllers() {
-            let (members, all) = (
-                self.goal.nodes(),
-                (1..).take(self.goal.highest_controller_id),
-            );
+            let members = self.goal.nodes();
+            let all = (1..).take(self.goal.highest_controller_id);
             for id in all.map(NodeId).filter(|id| !members.contains(id)) {
                 // The node's own files may keep it from starting, so it gets new ones.
                 let format = crate::preamble::observer_format(self.goal, id);
@@ -58,7 +57,7 @@ impl Operator<'_> {
     }
 
     /// Whether the step gives this feature another level.
-    fn changes(&self, feature: &str) -> bool {
+    pub(super) fn changes(&self, feature: &str) -> bool {
         let level = Fact::Feature(feature.to_owned(), self.goal.level(feature), None);
         !self.cluster.run.holds(&level.into())
     }
@@ -76,23 +75,17 @@ impl Operator<'_> {
 
     /// Whether the operator holds back an upgrade, because a voter runs a release without its level.
     pub(super) fn holds_back(&self, update: FeatureLevel) -> bool {
-        let mut releases = self
-            .goal
-            .voters
-            .iter()
-            .filter_map(|id| self.cluster.director.release_of(*id));
+        let voters = self.goal.voters.iter();
+        let mut releases = voters.filter_map(|id| self.cluster.director.release_of(*id));
         self.takes(Precaution::CheckVoters)
             && releases.any(|release| !supports(release, update.deciding_feature(), update.level))
     }
 
-    /// Whether the step enables or disables ELR, and the operator checks the partitions for that.
-    fn checks_partitions(&self) -> bool {
-        self.takes(Precaution::CheckPartitions) && self.changes(ELIGIBLE_LEADER_REPLICAS_VERSION)
-    }
-
-    /// Waits until ELR may be enabled or disabled. `None` if that moment does not come.
+    /// If the step enables or disables ELR, waits until that is safe. `None` if that moment does not come.
     pub(super) fn await_healthy_partitions(&mut self) -> Option<()> {
-        if !self.checks_partitions() {
+        if !self.takes(Precaution::CheckPartitions)
+            || !self.changes(ELIGIBLE_LEADER_REPLICAS_VERSION)
+        {
             return Some(());
         }
         self.wait_for([Fact::RequestsCompleted, Fact::Writable], Purpose::CatchUp)?;
@@ -103,17 +96,10 @@ impl Operator<'_> {
 
 fn has_healthy_partitions(run: &Run) -> bool {
     run.leading_process().is_some_and(|node| {
-        let mut partitions = node
-            .image()
-            .topics()
-            .iter()
-            .flat_map(image::parts::topics::TopicImage::partitions);
-        partitions.all(|partition| {
-            partition.leader >= 0
-                && partition
-                    .eligible_leader_replicas
-                    .as_ref()
-                    .is_none_or(Vec::is_empty)
+        let topics = node.image().topics().iter();
+        topics.flat_map(TopicImage::partitions).all(|partition| {
+            let eligible = partition.eligible_leader_replicas.as_ref();
+            partition.leader >= 0 && eligible.is_none_or(Vec::is_empty)
         })
     })
 }

@@ -2,14 +2,12 @@
 //!
 //! A request may be refused. Each one is sent alone, so that the reference model checks its response and its effect.
 
-use engine::operator::Purpose;
 use quorum_controller::request::{
     ConfigChange, ConfigOperation, ConfigResource, Execution, ResourceKind,
 };
 use records::feature::{Capability, METADATA_VERSION, MetadataVersion};
 use records::metadata::{RecordKind, record_version_for};
 use scenario::action::{ClientAction, MetadataRequest};
-use scenario::condition::Fact;
 
 use super::Operator;
 use crate::expected::ExpectedState;
@@ -51,15 +49,14 @@ impl Operator<'_> {
         }
         // Where this request is allowed, only a retirement may send it.
         let is_too_early = !goal.has(Capability::ControllerUnregistration);
-        if let Some(voter) = goal
-            .voters
-            .last()
-            .filter(|_| is_too_early && !requests.is_empty())
+        if is_too_early
+            && !requests.is_empty()
+            && let Some(voter) = goal.voters.last()
         {
             self.send_alone(ClientAction::UnregisterController(selector(*voter)))?;
         }
         for kind in requests {
-            self.wait_for([Fact::Writable], Purpose::Quorum)?;
+            self.await_writable()?;
             if let Some(request) = requests::request_of_kind(&self.cluster.run, &mut self.rng, kind)
             {
                 self.send_alone(request)?;
@@ -68,20 +65,13 @@ impl Operator<'_> {
         Some(())
     }
 
-    pub(crate) fn store_configs(&mut self, configs: &[StoredConfig]) -> Option<()> {
-        configs
-            .iter()
-            .try_for_each(|config| self.alter(config, &config.key, Some(&config.value)))
-    }
-
     /// Changes a neighbour of each config, sets the config again, or deletes it.
-    pub(crate) fn touch_configs(&mut self, configs: &[StoredConfig]) -> Option<()> {
+    pub(crate) fn touch_configs(&mut self) -> Option<()> {
         let path = self.path;
-        for config in configs.iter().filter(|config| !path.gives_up(config)) {
-            let neighbour = if config.scope == Scope::Cluster {
-                "log.retention.ms"
-            } else {
-                "retention.ms"
+        for config in path.configs.iter().filter(|config| !path.gives_up(config)) {
+            let neighbour = match config.scope {
+                Scope::Cluster => "log.retention.ms",
+                _ => "retention.ms",
             };
             let retention = (3_600_000 + self.rng.below(1_000)).to_string();
             match self.rng.below(6) {
@@ -100,33 +90,24 @@ impl Operator<'_> {
         key: &str,
         value: Option<&str>,
     ) -> Option<()> {
-        if config.scope == Scope::Server {
-            return Some(());
-        }
-        let (kind, name) = if config.scope == Scope::Cluster {
-            (ResourceKind::Broker, "")
-        } else {
-            (ResourceKind::Topic, TOPIC)
+        let (kind, name) = match config.scope {
+            Scope::Server => return Some(()),
+            Scope::Cluster => (ResourceKind::Broker, String::new()),
+            Scope::Topic => (ResourceKind::Topic, TOPIC.to_owned()),
         };
         let operation = value.map_or(ConfigOperation::Delete, |_| ConfigOperation::Set);
-        self.wait_for([Fact::Writable], Purpose::Quorum)?;
+        let change = ConfigChange::new(key.to_owned(), operation, value.map(str::to_owned));
+        self.await_writable()?;
         self.send_alone(ClientAction::Metadata(MetadataRequest::AlterConfig {
-            resource: ConfigResource {
-                kind,
-                name: name.to_owned(),
-            },
-            changes: vec![ConfigChange::new(
-                key.to_owned(),
-                operation,
-                value.map(str::to_owned),
-            )],
+            resource: ConfigResource { kind, name },
+            changes: vec![change],
             execution: Execution::Apply,
         }))
     }
 
     pub(super) fn send_alone(&mut self, request: ClientAction) -> Option<()> {
-        self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)?;
+        self.await_responses()?;
         self.cluster.perform(request);
-        self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)
+        self.await_responses()
     }
 }

@@ -7,12 +7,10 @@ use invariants::{ExitJustification, ProcessExit};
 use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::KRAFT_VERSION;
-use scenario::action::{
-    ClientAction, DiskAction, Format, Nodes, ProcessAction, ReformatPolicy, UpgradeType,
-};
+use scenario::action::{ClientAction, DiskAction, Format, Nodes, ProcessAction, ReformatPolicy};
 use scenario::condition::Fact;
 use scenario::verbs::assertion::Assertion;
-use search::workload::{remove_voter, update_feature};
+use search::workload::{remove_voter, upgrade_request};
 
 use super::Operator;
 use crate::expected::ExpectedState;
@@ -31,20 +29,14 @@ fn violation_count(run: &Run) -> usize {
 
 impl Operator<'_> {
     pub(super) fn take_unsupported(&mut self, step: UnsupportedStep) -> Option<()> {
-        self.aftermath = Some(Aftermath {
-            state: None,
-            exits: Vec::new(),
-            was_refused: false,
-        });
+        self.aftermath = Some(Aftermath::default());
         match step {
             UnsupportedStep::FirstStart => self.start_all(),
             UnsupportedStep::Roll(release, order) => self.roll(release, order, usize::MAX),
             UnsupportedStep::Restart(release) => self.execute(Step::Restart(release)),
             UnsupportedStep::UpgradeKRaftVersion => {
                 self.reregister_brokers()?;
-                let request =
-                    update_feature(KRAFT_VERSION, "1", UpgradeType::Upgrade, Execution::Apply);
-                self.try_request(request)
+                self.try_request(upgrade_request(KRAFT_VERSION, "1", Execution::Apply))
             }
             UnsupportedStep::RemoveLastVoter => {
                 self.try_request(remove_voter(self.cluster.run.leader()?))
@@ -178,7 +170,7 @@ impl Operator<'_> {
             aftermath.exits.push(reason);
             if !self.cluster.run.is_up(node) {
                 let has_exited = Fact::Exited(Nodes::single(node), None).into();
-                (self.cluster.director).record(Assertion::Expect(has_exited, None).into());
+                self.cluster.record(Assertion::Expect(has_exited, None));
             }
         }
         Some(())
