@@ -17,12 +17,9 @@ pub fn parse_java_integer<T: FromStr>(text: &str) -> Option<T> {
 }
 
 fn to_ascii_digit(character: char) -> char {
-    let offset_from = |zero: &u16| u32::from(character).checked_sub(u32::from(*zero));
-    let mut values = ZERO_DIGIT_CODE_POINTS.iter().filter_map(offset_from);
-    let value = values.find(|value| *value < 10);
-    value
-        .and_then(|value| char::from_digit(value, 10))
-        .unwrap_or(character)
+    let digit = |zero: u16| char::from_digit(u32::from(character).checked_sub(zero.into())?, 10);
+    let mut zeros = ZERO_DIGIT_CODE_POINTS.into_iter();
+    zeros.find_map(digit).unwrap_or(character)
 }
 
 /// Parses a floating-point number like `Double.parseDouble`.

@@ -21,9 +21,13 @@ pub enum MetaPropertiesVersion {
 
 impl MetaPropertiesVersion {
     pub fn number(self) -> i16 {
+        self as i16
+    }
+
+    fn id_key(self) -> &'static str {
         match self {
-            MetaPropertiesVersion::V0 => 0,
-            MetaPropertiesVersion::V1 => 1,
+            MetaPropertiesVersion::V0 => "broker.id",
+            MetaPropertiesVersion::V1 => "node.id",
         }
     }
 }
@@ -72,7 +76,7 @@ impl MetaProperties {
             Some(1) => MetaPropertiesVersion::V1,
             _ => return Err(invalid_value("version", "version 0 or 1")),
         };
-        let id_key = id_key(version);
+        let id_key = version.id_key();
         let invalid_id = || invalid_value(id_key, &format!("{id_key} as a number"));
         let parse_id = |text| parse_java_integer(text).map(NodeId).ok_or_else(invalid_id);
         let node_id = properties.get(id_key).map(parse_id).transpose()?;
@@ -98,29 +102,22 @@ impl MetaProperties {
         })
     }
 
+    /// The keys and values, in the order in which Kafka inserts them into its hash map.
+    pub fn entries(&self) -> impl Iterator<Item = (&'static str, String)> {
+        let entries = [
+            ("version", Some(self.version.number().to_string())),
+            ("cluster.id", self.cluster_id.clone()),
+            (self.version.id_key(), self.node_id.map(|id| id.to_string())),
+            ("directory.id", self.directory_id.map(|id| id.to_string())),
+        ];
+        entries
+            .into_iter()
+            .filter_map(|(key, value)| Some((key, value?)))
+    }
+
     /// Serializes the file. `date` is the timestamp for the header comment.
     pub fn to_bytes(&self, date: &str) -> Bytes {
-        let version = self.version.number().to_string();
-        let node_id = self.node_id.map(|id| id.to_string());
-        let directory_id = self.directory_id.map(|id| id.to_string());
-        let mut properties = vec![("version", version.as_str())];
-        // Kafka inserts the keys into its hash map in this order.
-        let optional = [
-            ("cluster.id", self.cluster_id.as_deref()),
-            (id_key(self.version), node_id.as_deref()),
-            ("directory.id", directory_id.as_deref()),
-        ];
-        for (key, value) in optional {
-            properties.extend(value.map(|value| (key, value)));
-        }
-        store(&properties, date)
-    }
-}
-
-fn id_key(version: MetaPropertiesVersion) -> &'static str {
-    match version {
-        MetaPropertiesVersion::V0 => "broker.id",
-        MetaPropertiesVersion::V1 => "node.id",
+        store(self.entries(), date)
     }
 }
 
@@ -171,11 +168,8 @@ mod tests {
             ("directory.id=short", 0, "directory.id as a base64 uuid"),
         ] {
             let error = parse(text).unwrap_err();
-            assert_eq!(
-                (error.position, error.expected.as_str()),
-                (position, expected),
-                "{text:?}"
-            );
+            let actual = (error.position, error.expected.as_str());
+            assert_eq!(actual, (position, expected), "{text:?}");
         }
     }
 }

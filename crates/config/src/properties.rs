@@ -13,8 +13,6 @@ pub struct Properties {
 /// A property, a comment or a blank line, with its bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct LogicalLine {
-    /// Byte offset in the file.
-    position: usize,
     raw: Bytes,
     property: Option<(String, String)>,
 }
@@ -30,11 +28,8 @@ impl Properties {
             let property = characters
                 .map(|line| split_key_value(file, &line))
                 .transpose()?;
-            lines.push(LogicalLine {
-                position,
-                raw: bytes.slice(position..end),
-                property,
-            });
+            let raw = bytes.slice(position..end);
+            lines.push(LogicalLine { raw, property });
             position = end;
         }
         Ok(Properties { lines })
@@ -42,22 +37,14 @@ impl Properties {
 
     /// The value of `key`. If the key appears several times, it is the last value.
     pub fn get(&self, key: &str) -> Option<&str> {
-        self.line_of(key)
-            .and_then(|line| line.property.as_ref())
-            .map(|(_, value)| value.as_str())
+        let (_, value) = self.lines[self.index_of(key)?].property.as_ref()?;
+        Some(value)
     }
 
     /// The byte position of the line that sets `key`.
     pub fn position(&self, key: &str) -> Option<u64> {
-        self.line_of(key).map(|line| line.position as u64)
-    }
-
-    /// The 1-based number of the last line that sets `key`.
-    pub fn line_number(&self, key: &str) -> Option<usize> {
-        let lines = self
-            .iter_with_line_numbers()
-            .filter(|(_, name, _)| *name == key);
-        lines.last().map(|(number, ..)| number)
+        let earlier = &self.lines[..self.index_of(key)?];
+        Some(earlier.iter().map(|line| line.raw.len() as u64).sum())
     }
 
     /// Like [`Properties::iter`], with the number of each line.
@@ -89,24 +76,12 @@ impl Properties {
             .filter(|text| !text.trim().is_empty())
     }
 
-    /// Maps each key and value through `rewrite`. A line for which it returns `None` is treated as a comment.
-    #[must_use]
-    pub fn filter_map(mut self, rewrite: impl Fn(&str, &str) -> Option<(String, String)>) -> Self {
-        for line in &mut self.lines {
-            let property = line.property.take();
-            line.property = property.and_then(|(key, value)| rewrite(&key, &value));
-        }
-        self
-    }
-
     /// Sets a value, by replacing the key's line or appending a new one.
     pub fn set(&mut self, key: &str, value: &str) {
         let raw = Bytes::from(escape_non_ascii(&format_line(key, value)));
         let property = Some((key.to_owned(), value.to_owned()));
-        let is_key =
-            |line: &&mut LogicalLine| line.property.as_ref().is_some_and(|(k, _)| k == key);
-        if let Some(line) = self.lines.iter_mut().rev().find(is_key) {
-            (line.raw, line.property) = (raw, property);
+        if let Some(index) = self.index_of(key) {
+            self.lines[index] = LogicalLine { raw, property };
             return;
         }
         if let Some(last) = self.lines.last_mut()
@@ -114,12 +89,7 @@ impl Properties {
         {
             last.raw = [&last.raw[..], b"\n"].concat().into();
         }
-        let position = self.lines.iter().map(|line| line.raw.len()).sum();
-        self.lines.push(LogicalLine {
-            position,
-            raw,
-            property,
-        });
+        self.lines.push(LogicalLine { raw, property });
     }
 
     pub fn to_bytes(&self) -> Bytes {
@@ -127,25 +97,28 @@ impl Properties {
         Bytes::from(raw.concat())
     }
 
-    fn line_of(&self, key: &str) -> Option<&LogicalLine> {
-        let is_key = |line: &&LogicalLine| line.property.as_ref().is_some_and(|(k, _)| k == key);
-        self.lines.iter().rev().find(is_key)
+    /// The index of the last line that sets `key`.
+    fn index_of(&self, key: &str) -> Option<usize> {
+        let sets_key =
+            |line: &LogicalLine| matches!(&line.property, Some((name, _)) if name == key);
+        self.lines.iter().rposition(sets_key)
     }
 }
 
 /// Serializes properties to the same bytes as Kafka's `PropertiesUtils.writePropertiesFile`: an empty comment, a comment with the date, and
 /// then the properties in the order of Java 17's hash map. `date` is the text after `#`, such as `Sat Jan 04 12:00:00 UTC 2026`.
-pub fn store(properties: &[(&str, &str)], date: &str) -> Bytes {
+/// The keys must be distinct.
+pub(crate) fn store<'a>(
+    properties: impl IntoIterator<Item = (&'a str, String)>,
+    date: &str,
+) -> Bytes {
     let mut text = format!("#\n#{date}\n");
     let mut table = ConcurrentTable::new();
-    for &(key, value) in properties {
-        match table.find_mut(|(name, _)| *name == key) {
-            Some((_, old_value)) => *old_value = value,
-            None => table.insert(hash_string(key), (key, value)),
-        }
+    for (key, value) in properties {
+        table.insert(hash_string(key), format_line(key, &value));
     }
-    for (key, value) in table.iter() {
-        text.push_str(&format_line(key, value));
+    for line in table.iter() {
+        text.push_str(line);
     }
     Bytes::from(text)
 }
@@ -165,114 +138,79 @@ fn is_space(byte: u8) -> bool {
 /// spaces and continuations; `None` for a comment or a blank line.
 fn logical_line(bytes: &[u8], start: usize) -> (usize, Option<Vec<PositionedByte>>) {
     let mut characters: Vec<PositionedByte> = Vec::with_capacity(64);
-    let mut cursor = start;
-    let mut at_line_start = true;
-    let mut is_comment = false;
-    let mut backslashes = 0;
-    while cursor < bytes.len() {
-        let byte = bytes[cursor];
+    let mut input = bytes.iter().copied().enumerate().skip(start).peekable();
+    let (mut at_line_start, mut is_comment, mut is_escaped) = (true, false, false);
+    while let Some((position, byte)) = input.next() {
         if byte == b'\n' || byte == b'\r' {
-            cursor += if bytes[cursor..].starts_with(b"\r\n") {
-                2
-            } else {
-                1
-            };
-            if backslashes % 2 == 1 {
-                characters.pop();
-                (at_line_start, backslashes) = (true, 0);
-                continue;
+            input.next_if(|(_, next)| (byte, *next) == (b'\r', b'\n'));
+            if !is_escaped {
+                break;
             }
-            break;
+            characters.pop();
+            (at_line_start, is_escaped) = (true, false);
+        } else if !(is_comment || at_line_start && is_space(byte)) {
+            is_comment = at_line_start && characters.is_empty() && matches!(byte, b'#' | b'!');
+            (at_line_start, is_escaped) = (false, byte == b'\\' && !is_escaped);
+            characters.push((position, byte));
         }
-        let byte_position = cursor;
-        cursor += 1;
-        if at_line_start && is_space(byte) {
-            continue;
-        }
-        if at_line_start && characters.is_empty() && matches!(byte, b'#' | b'!') {
-            is_comment = true;
-        }
-        at_line_start = false;
-        if is_comment {
-            continue;
-        }
-        backslashes = if byte == b'\\' { backslashes + 1 } else { 0 };
-        characters.push((byte_position, byte));
     }
     // A single backslash at the end of the file has no effect.
-    if cursor == bytes.len() && backslashes % 2 == 1 {
+    if is_escaped {
         characters.pop();
     }
-    (
-        cursor,
-        (!is_comment && !characters.is_empty()).then_some(characters),
-    )
+    let end = input.peek().map_or(bytes.len(), |(position, _)| *position);
+    let is_property = !is_comment && !characters.is_empty();
+    (end, is_property.then_some(characters))
 }
 
 /// The key ends at the first unescaped `=`, `:` or space.
 fn split_key_value(file: &str, characters: &[PositionedByte]) -> Result<(String, String), Corrupt> {
-    let mut end = 0;
-    while end < characters.len() {
-        match characters[end].1 {
-            b'\\' => end += 1,
-            b'=' | b':' => break,
-            byte if is_space(byte) => break,
-            _ => {}
-        }
-        end += 1;
-    }
-    let end = end.min(characters.len());
-    let mut value_start = end;
+    let mut is_escaped = false;
+    let ends_key = |(_, byte): &PositionedByte| {
+        let is_end = !is_escaped && (matches!(byte, b'=' | b':') || is_space(*byte));
+        is_escaped = *byte == b'\\' && !is_escaped;
+        is_end
+    };
+    let end = characters.iter().position(ends_key);
+    let (key, mut value) = characters.split_at(end.unwrap_or(characters.len()));
     let mut has_separator = false;
-    while let Some((_, byte)) = characters.get(value_start) {
+    while let [(_, byte), rest @ ..] = value {
         match byte {
             b'=' | b':' if !has_separator => has_separator = true,
             byte if is_space(*byte) => {}
             _ => break,
         }
-        value_start += 1;
+        value = rest;
     }
-    Ok((
-        unescape(file, &characters[..end])?,
-        unescape(file, &characters[value_start..])?,
-    ))
+    Ok((unescape(file, key)?, unescape(file, value)?))
 }
 
 fn unescape(file: &str, characters: &[PositionedByte]) -> Result<String, Corrupt> {
     let mut units: Vec<u16> = Vec::with_capacity(characters.len());
-    let mut cursor = 0;
-    while cursor < characters.len() {
-        let byte = characters[cursor].1;
-        cursor += 1;
+    let mut input = characters.iter().copied();
+    while let Some((_, byte)) = input.next() {
         if byte != b'\\' {
             units.push(u16::from(byte));
             continue;
         }
-        let Some((position, escaped)) = characters.get(cursor).copied() else {
+        let Some((position, escaped)) = input.next() else {
             break;
         };
-        cursor += 1;
         units.push(match escaped {
             b't' => u16::from(b'\t'),
             b'n' => u16::from(b'\n'),
             b'r' => u16::from(b'\r'),
             b'f' => 0x0c,
             b'u' => {
-                let digits: String = characters[cursor..]
-                    .iter()
-                    .take(4)
-                    .map(|(_, digit)| char::from(*digit))
-                    .collect();
-                let unit = (digits.len() == 4 && digits.bytes().all(|b| b.is_ascii_hexdigit()))
-                    .then(|| u16::from_str_radix(&digits, 16).ok())
-                    .flatten();
+                let unit = (0..4).try_fold(0, |unit, _| {
+                    Some(unit << 4 | char::from(input.next()?.1).to_digit(16)? as u16)
+                });
                 let Some(unit) = unit else {
                     let expected = "four hex digits after \\u";
                     // Do not print the characters, which may be part of a password.
                     let found = "other characters";
                     return Err(Corrupt::invalid(file, position as u64 + 1, expected, found));
                 };
-                cursor += 4;
                 unit
             }
             other => u16::from(other),
@@ -288,11 +226,8 @@ enum Part {
 }
 
 fn format_line(key: &str, value: &str) -> String {
-    format!(
-        "{}={}\n",
-        escape(key, Part::Key),
-        escape(value, Part::Value)
-    )
+    let (key, value) = (escape(key, Part::Key), escape(value, Part::Value));
+    format!("{key}={value}\n")
 }
 
 /// Escapes non-ASCII characters as `\uXXXX`, because Kafka reads properties files as ISO 8859-1.
@@ -363,8 +298,12 @@ mod tests {
         assert!(parse("# c\n\n ! d\\\na=1\n").iter().eq([("a", "1")]));
         assert_eq!(parse("a=1\na=2\n").get("a"), Some("2"));
         assert_eq!(parse("a=1\nb=2\n").position("b"), Some(4));
-        assert_eq!(parse("a=1\\\n 2\n\nb=2\n").line_number("b"), Some(4));
-        assert_eq!(parse("a=1\n").line_number("b"), None);
+        let continued = parse("a=1\\\n 2\n\nb=2\n");
+        assert!(
+            continued
+                .iter_with_line_numbers()
+                .eq([(1, "a", "12"), (4, "b", "2")])
+        );
         assert_eq!(
             parse("#\n#date\na=1\n").comments().collect::<Vec<_>>(),
             ["#", "#date"]
@@ -402,7 +341,8 @@ mod tests {
             ("node.id", "1"),
             ("directory.id", "d"),
         ];
-        let stored = store(&properties, "Sat Jan 04 12:00:00 UTC 2026");
+        let properties = properties.map(|(key, value)| (key, value.to_owned()));
+        let stored = store(properties, "Sat Jan 04 12:00:00 UTC 2026");
         let expected = "#\n#Sat Jan 04 12:00:00 UTC 2026\n\
             node.id=1\ndirectory.id=d\nversion=1\ncluster.id=x\n";
         assert_eq!(stored, expected);
@@ -419,7 +359,7 @@ mod tests {
 
         #[test]
         fn stored_properties_round_trip(key in "[ -~\t\n]{1,12}", value in "[ -~\t\n\r]{0,12}") {
-            let stored = store(&[(&key, &value)], "date");
+            let stored = store([(key.as_str(), value.clone())], "date");
             let properties = Properties::parse("p", &stored).unwrap();
             prop_assert_eq!(properties.get(&key), Some(value.as_str()));
         }

@@ -17,22 +17,9 @@ pub trait Sources {
     fn variable(&self, name: &str) -> Option<String>;
 }
 
-/// A [`Sources`] implementation that has no files and no variables.
-pub struct NoSources;
-
-impl Sources for NoSources {
-    fn file(&mut self, _path: &str) -> Option<Vec<u8>> {
-        None
-    }
-
-    fn variable(&self, _name: &str) -> Option<String> {
-        None
-    }
-}
-
 /// Maximum number of bytes that all providers of a configuration can return together: 16 MiB. A file counts once for
 /// each reference to it.
-pub const MAX_PROVIDED_BYTES: usize = 16 << 20;
+const MAX_PROVIDED_BYTES: usize = 16 << 20;
 
 /// Wraps [`Sources`] and enforces [`MAX_PROVIDED_BYTES`].
 struct LimitedSources<'a> {
@@ -84,8 +71,8 @@ enum UnavailablePolicy {
 struct Provider {
     kind: Kind,
     policy: UnavailablePolicy,
-    /// The provider can read only files below these paths; `None` means any file.
-    allowed_paths: Option<Vec<String>>,
+    /// The provider can read only files below these paths, unless there are none.
+    allowed_paths: Vec<String>,
     /// The provider can read only variables whose names match; `None` means any variable.
     allowed_variables: Option<Regex>,
 }
@@ -163,14 +150,11 @@ fn parse_providers(
             }
         };
         let allowed = lines.get(&format!("{PROVIDERS}.{name}.param.allowed.paths"));
-        let allowed_paths = allowed
-            .filter(|paths| !paths.is_empty())
-            .map(|paths| paths.split(',').map(str::to_owned).collect::<Vec<_>>());
-        let relative = allowed_paths
-            .iter()
-            .flatten()
-            .find(|path| !path.starts_with('/'));
-        if let Some(path) = relative {
+        let allowed_paths = match allowed {
+            Some(paths) if !paths.is_empty() => paths.split(',').map(str::to_owned).collect(),
+            _ => Vec::new(),
+        };
+        if let Some(path) = allowed_paths.iter().find(|path| !path.starts_with('/')) {
             let problem = format!("{path} of config provider {name} is not an absolute path");
             return Err(ConfigError::Provider { problem });
         }
@@ -208,29 +192,24 @@ fn resolve_value(
 ) -> Result<(String, bool), ConfigError> {
     let (mut result, mut is_available) = (String::new(), true);
     let mut rest = value;
-    while let Some(start) = rest.find("${") {
-        let (before, tail) = rest.split_at(start);
+    while let Some((before, tail)) = rest.split_once("${")
+        && let Some((reference, after)) = tail.split_once('}')
+    {
         result.push_str(before);
-        let Some((reference, after)) = tail[2..].split_once('}') else {
-            rest = tail;
-            break;
-        };
-        let placeholder = &tail[..reference.len() + 3];
-        rest = after;
-        let Some((name, path_and_key)) = reference.split_once(':') else {
-            result.push_str(placeholder);
-            continue;
-        };
-        let (path, key) = path_and_key.split_once(':').unwrap_or(("", path_and_key));
-        let lookup = match providers.get(name) {
-            Some(provider) => provider.get(path, key, sources)?,
-            None => Lookup::NotFound,
+        let lookup = if let Some((name, path_and_key)) = reference.split_once(':')
+            && let Some(provider) = providers.get(name)
+        {
+            let (path, key) = path_and_key.split_once(':').unwrap_or(("", path_and_key));
+            provider.get(path, key, sources)?
+        } else {
+            Lookup::NotFound
         };
         is_available &= !matches!(lookup, Lookup::Unavailable);
-        result.push_str(match &lookup {
-            Lookup::Value(value) => value,
-            Lookup::NotFound | Lookup::Unavailable => placeholder,
-        });
+        match lookup {
+            Lookup::Value(value) => result.push_str(&value),
+            Lookup::NotFound | Lookup::Unavailable => result.extend(["${", reference, "}"]),
+        }
+        rest = after;
     }
     result.push_str(rest);
     Ok((result, is_available))
@@ -243,30 +222,32 @@ impl Provider {
         key: &str,
         sources: &mut LimitedSources,
     ) -> Result<Lookup, ConfigError> {
-        if self.kind == Kind::Environment {
-            if path.is_empty() {
-                let allowed = self.allowed_variables.as_ref();
-                if allowed.is_some_and(|pattern| !pattern.is_match(key)) {
-                    return Ok(Lookup::NotFound);
-                }
-                return Ok(sources
-                    .variable(key)?
-                    .map_or(Lookup::Unavailable, Lookup::Value));
+        let allowed = self.allowed_variables.as_ref();
+        let value = match self.kind {
+            Kind::Plugin => None,
+            Kind::Environment if !path.is_empty() => {
+                let problem = format!("a config provider of variables has no path: {path}");
+                return Err(ConfigError::Provider { problem });
             }
-            let problem = format!("a config provider of variables has no path: {path}");
-            return Err(ConfigError::Provider { problem });
-        }
-        if self.kind == Kind::Plugin {
-            return Ok(Lookup::Unavailable);
-        }
-        if path.is_empty() || !self.allows(path) {
-            return Ok(Lookup::NotFound);
-        }
-        if self.kind == Kind::Directory {
-            let content = sources.file(&format!("{path}/{key}"))?;
-            let text = content.map(|content| String::from_utf8_lossy(&content).into_owned());
-            return Ok(text.map_or(Lookup::Unavailable, Lookup::Value));
-        }
+            Kind::Environment if allowed.is_none_or(|pattern| pattern.is_match(key)) => {
+                sources.variable(key)?
+            }
+            Kind::Directory if self.allows(path) => {
+                let content = sources.file(&format!("{path}/{key}"))?;
+                content.map(|content| String::from_utf8_lossy(&content).into_owned())
+            }
+            Kind::File if self.allows(path) => return self.get_from_file(path, key, sources),
+            _ => return Ok(Lookup::NotFound),
+        };
+        Ok(value.map_or(Lookup::Unavailable, Lookup::Value))
+    }
+
+    fn get_from_file(
+        &self,
+        path: &str,
+        key: &str,
+        sources: &mut LimitedSources,
+    ) -> Result<Lookup, ConfigError> {
         let unreadable = || ConfigError::Provider {
             problem: format!("a config provider cannot read {path}"),
         };
@@ -283,15 +264,16 @@ impl Provider {
     }
 
     fn allows(&self, path: &str) -> bool {
-        let Some(allowed) = &self.allowed_paths else {
-            return true;
-        };
+        if path.is_empty() {
+            return false;
+        }
         let path = path::normalize(path);
-        path.starts_with('/')
-            && allowed.iter().any(|allowed| {
-                let rest = path.strip_prefix(path::normalize(allowed).trim_end_matches('/'));
-                rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-            })
+        let is_below = |allowed: &String| {
+            let rest = path.strip_prefix(path::normalize(allowed).trim_end_matches('/'));
+            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
+        self.allowed_paths.is_empty()
+            || path.starts_with('/') && self.allowed_paths.iter().any(is_below)
     }
 }
 
@@ -307,6 +289,7 @@ mod tests {
                 "/s" => Some("id=5\nname=\u{e4}\n".as_bytes().to_vec()),
                 "/escaped" => Some(r"name=\ä\\ä\\\ä".as_bytes().to_vec()),
                 "/d/id" => Some(b"7".to_vec()),
+                "/large" => Some(vec![b'#'; 1 << 20]),
                 _ => None,
             }
         }
@@ -367,18 +350,14 @@ mod tests {
             let (lines, unresolved) = resolve_available(lines, &mut FixedSources).ok()?;
             Some((lines["x"].clone(), unresolved.len()))
         };
-        assert_eq!(
-            resolve_with_allowlist("A|I.", "${env:ID}"),
-            Some(("9".into(), 0))
-        );
-        assert_eq!(
-            resolve_with_allowlist("I|D", "${env:ID}"),
-            Some(("${env:ID}".into(), 0))
-        );
-        assert_eq!(
-            resolve_with_allowlist("I.", "${env:IP}"),
-            Some(("${env:IP}".into(), 1))
-        );
+        for (pattern, reference, value, unresolved) in [
+            ("A|I.", "${env:ID}", "9", 0),
+            ("I|D", "${env:ID}", "${env:ID}", 0),
+            ("I.", "${env:IP}", "${env:IP}", 1),
+        ] {
+            let expected = Some((value.to_owned(), unresolved));
+            assert_eq!(resolve_with_allowlist(pattern, reference), expected);
+        }
         for pattern in ["*", "a)(b", "(?!A).*"] {
             assert_eq!(resolve_with_allowlist(pattern, ""), None, "{pattern}");
         }
@@ -386,31 +365,9 @@ mod tests {
 
     #[test]
     fn provider_output_is_limited() {
-        struct LargeFileSource;
-        impl Sources for LargeFileSource {
-            fn file(&mut self, _path: &str) -> Option<Vec<u8>> {
-                Some(vec![b'#'; 1 << 20])
-            }
-
-            fn variable(&self, _name: &str) -> Option<String> {
-                None
-            }
-        }
-        let resolve_repeated = |times: usize| {
-            let class = "org.apache.kafka.common.config.provider.FileConfigProvider";
-            let value = "${p:/f:k}".repeat(times);
-            let lines = [
-                ("config.providers", "p"),
-                ("config.providers.p.class", class),
-                ("x", &value),
-            ];
-            resolve(lines, &mut LargeFileSource)
-        };
-        assert!(resolve_repeated(16).is_ok());
-        assert!(matches!(
-            resolve_repeated(17),
-            Err(ConfigError::TooMuch { .. })
-        ));
+        let repeated = |times| resolved(&"${file:/large:k}".repeat(times));
+        assert!(repeated(16).is_ok());
+        assert!(matches!(repeated(17), Err(ConfigError::TooMuch { .. })));
     }
 
     #[test]

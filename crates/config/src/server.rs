@@ -5,7 +5,6 @@ mod limits;
 mod listeners;
 mod parsed;
 mod quorum;
-mod role;
 mod settings;
 mod validate;
 mod values;
@@ -13,13 +12,12 @@ mod values;
 pub use error::ConfigError;
 pub use listeners::Listener;
 use listeners::{Ports, controller_names};
-pub use parsed::{ServerConfig, ZookeeperMigration};
+pub use parsed::{ProcessRole, ServerConfig, ZookeeperMigration};
 pub use quorum::HostAndPort;
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
-use releases::config::{DuplicateRoles, QuorumAddresses, ZooKeeperServer};
+use releases::config::{DuplicateRoles, QuorumAddresses};
 use releases::{Definitions, Rules};
-pub use role::ProcessRole;
 pub use settings::{AutoJoin, LeaderRebalance, MetadataLogSettings, QuorumSettings, TopicSettings};
 use values::{Entries, Values};
 pub use values::{MAX_ITEMS, is_metadata_version, trim as java_trim};
@@ -147,13 +145,11 @@ fn process_roles(values: &Values) -> Result<Vec<ProcessRole>, ConfigError> {
             "broker" => ProcessRole::Broker,
             _ => ProcessRole::Controller,
         };
-        if roles.contains(&role) {
-            match values.rules.duplicate_roles {
-                DuplicateRoles::Refused => return Err(ConfigError::DuplicateRole { found: name }),
-                DuplicateRoles::Merged => continue,
-            }
+        if !roles.contains(&role) {
+            roles.push(role);
+        } else if values.rules.duplicate_roles == DuplicateRoles::Refused {
+            return Err(ConfigError::DuplicateRole { found: name });
         }
-        roles.push(role);
     }
     roles.sort_unstable();
     Ok(roles)
@@ -168,12 +164,8 @@ fn node_id(
     if node != broker {
         return Err(ConfigError::TwoNodeIds { node, broker });
     }
-    match values.rules.zookeeper_server {
-        // `Known`: the release still supports `ZooKeeper` mode.
-        ZooKeeperServer::Known => {
-            validate::check_zookeeper_settings(values, rules.features, process_roles, node)?;
-        }
-        ZooKeeperServer::Gone => {}
+    if values.supports_zookeeper() {
+        validate::check_zookeeper_settings(values, rules.features, process_roles, node)?;
     }
     Ok(NodeId(node))
 }

@@ -6,6 +6,7 @@ use config::ServerConfig;
 use config::meta_properties::{self, MetaProperties};
 use disk::{Disk, DiskError};
 use records::{NodeId, Uuid};
+use releases::storage::UnreadableDirectory;
 
 use crate::ValidationError;
 
@@ -31,69 +32,64 @@ impl DirectoryScan {
         Ok(scan)
     }
 
-    pub(crate) fn first_formatted(&self) -> Option<&str> {
-        self.formatted
-            .first()
-            .map(|(directory, _)| directory.as_str())
-    }
-
     /// Checks that every readable file belongs to this cluster and node, and has a unique, non-reserved directory id.
     pub(crate) fn check(&self, cluster_id: &str, node_id: NodeId) -> Result<(), ValidationError> {
         let mut directories_by_id: BTreeMap<Uuid, &str> = BTreeMap::new();
         for (directory, meta) in &self.formatted {
             let file = meta_properties_path(directory);
-            if let Some(found) = meta
-                .cluster_id
-                .as_deref()
-                .filter(|found| *found != cluster_id)
-            {
-                let (expected, found) = (cluster_id.to_owned(), found.to_owned());
-                return Err(ValidationError::IdMismatch {
-                    file,
-                    key: "cluster.id",
-                    expected,
-                    found,
-                    owner: "cluster",
-                });
-            }
-            if let Some(found) = meta.node_id.filter(|found| *found != node_id) {
-                let (expected, found) = (node_id.to_string(), found.to_string());
-                return Err(ValidationError::IdMismatch {
-                    file,
-                    key: "node.id",
-                    expected,
-                    found,
-                    owner: "node",
-                });
+            let ids = [
+                (
+                    "cluster",
+                    "cluster.id",
+                    cluster_id.to_owned(),
+                    meta.cluster_id.clone(),
+                ),
+                (
+                    "node",
+                    "node.id",
+                    node_id.to_string(),
+                    meta.node_id.map(|id| id.to_string()),
+                ),
+            ];
+            for (owner, key, expected, found) in ids {
+                if let Some(found) = found.filter(|found| *found != expected) {
+                    return Err(ValidationError::IdMismatch {
+                        file,
+                        key,
+                        expected,
+                        found,
+                        owner,
+                    });
+                }
             }
             let Some(id) = meta.directory_id else {
                 continue;
             };
             let problem = if id.is_reserved() {
-                Some("is one of the first hundred, which mean something else".to_owned())
+                "is one of the first hundred, which mean something else".to_owned()
+            } else if let Some(other) = directories_by_id.insert(id, directory) {
+                format!("is that of {other} too: one of them is a copy")
             } else {
-                directories_by_id
-                    .insert(id, directory)
-                    .map(|other| format!("is that of {other} too: one of them is a copy"))
+                continue;
             };
-            if let Some(problem) = problem {
-                return Err(ValidationError::DirectoryId {
-                    file,
-                    found: id.to_string(),
-                    problem,
-                });
-            }
+            let found = id.to_string();
+            return Err(ValidationError::DirectoryId {
+                file,
+                found,
+                problem,
+            });
         }
         Ok(())
     }
 
-    /// Fails if every directory has an unreadable `meta.properties`.
-    pub(crate) fn check_usable(&self) -> Result<(), ValidationError> {
-        match self.unreadable.first() {
-            Some((_, reason)) if self.unformatted.is_empty() && self.formatted.is_empty() => {
-                Err(ValidationError::NoUsableDirectory {
-                    first: reason.clone(),
-                })
+    /// Fails if every directory has an unreadable `meta.properties`, or one has and the release does not skip it.
+    pub(crate) fn check_readable(&self, rule: UnreadableDirectory) -> Result<(), ValidationError> {
+        match self.unreadable.first().cloned() {
+            Some((_, problem)) if rule == UnreadableDirectory::Refused => {
+                Err(ValidationError::UnreadableDirectory { problem })
+            }
+            Some((_, first)) if self.unformatted.is_empty() && self.formatted.is_empty() => {
+                Err(ValidationError::NoUsableDirectory { first })
             }
             _ => Ok(()),
         }

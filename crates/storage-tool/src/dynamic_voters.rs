@@ -1,40 +1,25 @@
 //! Parses the voters in `--initial-controllers`: `ID@HOST:PORT:DIRECTORY-ID`, separated by commas.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::net::{Ipv4Addr, Ipv6Addr};
-use std::str::FromStr;
 
 use config::parse_java_integer;
 use records::{NodeId, Uuid};
 
 /// A voter of a new quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DynamicVoter {
-    pub id: NodeId,
-    /// The advertised host. An IPv6 address has no brackets.
-    pub host: String,
+pub(crate) struct DynamicVoter {
+    pub(crate) id: NodeId,
+    /// The advertised host, as Java prints it. An IPv6 address has no brackets.
+    pub(crate) host: String,
     /// Port of the first controller listener.
-    pub port: u16,
+    pub(crate) port: u16,
     /// Id of the voter's metadata directory.
-    pub directory_id: Uuid,
-}
-
-impl DynamicVoter {
-    /// Creates a voter. A numeric `host` is converted to the form in which Java prints it.
-    pub fn new(id: NodeId, host: &str, port: u16, directory_id: Uuid) -> Self {
-        DynamicVoter {
-            id,
-            host: normalize_host(host),
-            port,
-            directory_id,
-        }
-    }
+    pub(crate) directory_id: Uuid,
 }
 
 /// The initial voters of a dynamic quorum, sorted by node id. There is at least one.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DynamicVoters(BTreeMap<NodeId, DynamicVoter>);
+pub(crate) type DynamicVoters = BTreeMap<NodeId, DynamicVoter>;
 
 /// Why a list of voters cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -54,36 +39,19 @@ pub enum DynamicVotersError {
     Malformed { input: String, problem: String },
 }
 
-impl DynamicVoters {
-    /// Looks up a voter by its node id.
-    pub fn get(&self, id: NodeId) -> Option<&DynamicVoter> {
-        self.0.get(&id)
-    }
-
-    /// The voters in ascending order of their ids.
-    pub fn iter(&self) -> impl Iterator<Item = &DynamicVoter> {
-        self.0.values()
-    }
-}
-
-impl FromStr for DynamicVoters {
-    type Err = DynamicVotersError;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let mut voters = BTreeMap::new();
-        for item in text.trim().split(',').filter(|item| !item.is_empty()) {
-            let voter = parse_voter(item.trim())?;
-            let id = voter.id;
-            if voters.insert(id, voter).is_some() {
-                return Err(DynamicVotersError::DuplicateId { id });
-            }
-        }
-        if voters.is_empty() {
-            Err(DynamicVotersError::Empty)
-        } else {
-            Ok(DynamicVoters(voters))
+pub(crate) fn parse(text: &str) -> Result<DynamicVoters, DynamicVotersError> {
+    let mut voters = BTreeMap::new();
+    for item in text.trim().split(',').filter(|item| !item.is_empty()) {
+        let voter = parse_voter(item.trim())?;
+        let id = voter.id;
+        if voters.insert(id, voter).is_some() {
+            return Err(DynamicVotersError::DuplicateId { id });
         }
     }
+    if voters.is_empty() {
+        return Err(DynamicVotersError::Empty);
+    }
+    Ok(voters)
 }
 
 fn parse_voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
@@ -107,10 +75,7 @@ fn parse_voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
         Some(rest) => rest
             .split_once(']')
             .ok_or_else(|| malformed("its host begins with `[` but no `]` follows"))?,
-        None => rest.split_at(
-            rest.find(':')
-                .ok_or_else(|| malformed("it has no `:` after the host"))?,
-        ),
+        None => rest.split_at(rest.find(':').unwrap_or(rest.len())),
     };
     let rest = rest
         .strip_prefix(':')
@@ -124,7 +89,12 @@ fn parse_voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
     let directory_id = directory_id
         .parse()
         .map_err(|error| malformed(&format!("its directory id cannot be read: {error}")))?;
-    Ok(DynamicVoter::new(NodeId(id), host, port, directory_id))
+    Ok(DynamicVoter {
+        id: NodeId(id),
+        host: normalize_host(host),
+        port,
+        directory_id,
+    })
 }
 
 /// Normalizes a host like Java. A host name is unchanged, and an empty host becomes `localhost`. A numeric address is
@@ -170,17 +140,6 @@ fn parse_java_ipv4(text: &str) -> Option<Ipv4Addr> {
         .map(Ipv4Addr::from)
 }
 
-impl fmt::Display for DynamicVoter {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (id, host, port, directory_id) = (self.id, &self.host, self.port, self.directory_id);
-        if host.contains(':') {
-            write!(f, "{id}@[{host}]:{port}:{directory_id}")
-        } else {
-            write!(f, "{id}@{host}:{port}:{directory_id}")
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -190,10 +149,13 @@ mod tests {
     #[test]
     fn a_list_is_read_and_ordered_by_id() {
         let text = format!("3@c.example.com:8084:{DIRECTORY},1@[::1]:8082:{DIRECTORY}");
-        let voters: DynamicVoters = text.parse().unwrap();
-        let actual: Vec<String> = voters.iter().map(ToString::to_string).collect();
-        assert_eq!(actual[0], format!("1@[0:0:0:0:0:0:0:1]:8082:{DIRECTORY}"));
-        assert_eq!(actual[1], format!("3@c.example.com:8084:{DIRECTORY}"));
+        let voters = parse(&text).unwrap();
+        let actual = voters
+            .values()
+            .map(|voter| (voter.id.0, &*voter.host, voter.port));
+        assert!(actual.eq([(1, "0:0:0:0:0:0:0:1", 8082), (3, "c.example.com", 8084)]));
+        assert_eq!(voters[&NodeId(3)].directory_id.to_string(), DIRECTORY);
+        assert_eq!(voters[&NodeId(1)].directory_id.to_string(), DIRECTORY);
     }
 
     #[test]
@@ -205,7 +167,7 @@ mod tests {
 
     #[test]
     fn errors_describe_the_problem() {
-        let problem = |text: &str| text.parse::<DynamicVoters>().unwrap_err().to_string();
+        let problem = |text: &str| parse(text).unwrap_err().to_string();
         assert!(problem("").contains("no voter given"));
         assert!(problem("1:host:9093:x").contains("no `@`"));
         assert!(problem("-1@host:9093:x").contains("negative"));

@@ -1,5 +1,6 @@
 //! The `kafka-storage` commands `version-mapping` and `feature-dependencies`, which query the feature table of a Kafka release.
 
+use itertools::Itertools as _;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::Rules;
 use releases::storage::ToolCommands;
@@ -56,11 +57,7 @@ pub fn version_mapping(
     let newest = version::name_of(table, table.latest_production);
     let requested = release_version.unwrap_or(newest);
     let Some(info) = table.metadata_version_named(requested) else {
-        let names: Vec<&str> = table
-            .metadata_versions
-            .iter()
-            .map(|info| info.name)
-            .collect();
+        let mut names = table.metadata_versions.iter().map(|info| info.name);
         return Err(FeatureQueryError::UnknownVersion {
             found: requested.to_owned(),
             expected: names.join(", "),
@@ -94,44 +91,37 @@ pub fn feature_dependencies(
         found: feature.to_owned(),
     };
     let (name, level) = feature.split_once('=').ok_or_else(syntax_error)?;
-    let (name, level) = (
-        name.trim(),
-        level.trim().parse().map_err(|_| syntax_error())?,
-    );
+    let name = name.trim();
+    let level = level.trim().parse().map_err(|_| syntax_error())?;
     let table = rules.features;
     if name == METADATA_VERSION {
         let Some(info) = table.metadata_version(MetadataVersion(level)) else {
-            let (lowest, highest) = (table.minimum_supported, table.latest_testing);
             return Err(FeatureQueryError::UnknownLevel {
                 found: level,
-                lowest,
-                highest,
+                lowest: table.minimum_supported,
+                highest: table.latest_testing,
             });
         };
-        let metadata_version = Some(info.name);
         return Ok(FeatureDependencies {
             name: name.to_owned(),
             level,
-            metadata_version,
+            metadata_version: Some(info.name),
             dependencies: Vec::new(),
         });
     }
     let Some(definition) = table.feature(name) else {
-        let mut names: Vec<&str> = table.features.iter().map(|feature| feature.name).collect();
-        names.push(METADATA_VERSION);
-        names.sort_unstable();
+        let names = table.features.iter().map(|feature| feature.name);
         return Err(FeatureQueryError::UnknownFeature {
             found: name.to_owned(),
-            expected: names.join(", "),
+            expected: names.chain([METADATA_VERSION]).sorted().join(", "),
         });
     };
     let Some(level_info) = definition.level(level) else {
-        let (lowest, highest) = (definition.minimum(), definition.latest_testing());
         return Err(FeatureQueryError::UnknownFeatureLevel {
             name: definition.name,
             found: level,
-            lowest,
-            highest,
+            lowest: definition.minimum(),
+            highest: definition.latest_testing(),
         });
     };
     let dependencies = levels::dependencies(rules, definition, level_info)
@@ -188,22 +178,15 @@ mod tests {
 
     #[test]
     fn kraft_version_1_depends_on_metadata_version_before_4_0_2() {
-        let dependencies = |release: Release| {
-            feature_dependencies(&release.rules(), "kraft.version=1")
-                .unwrap()
-                .dependencies
+        let dependencies = |release: Release, feature| {
+            let result = feature_dependencies(&release.rules(), feature);
+            result.unwrap().dependencies
         };
-        assert_eq!(
-            dependencies(Release::V4_0_1),
-            [(METADATA_VERSION, 21, Some("3.9-IV0"))]
-        );
-        assert_eq!(dependencies(Release::V4_0_2), []);
-        let elr = feature_dependencies(
-            &Release::V4_4_0.rules(),
-            "eligible.leader.replicas.version=1",
-        )
-        .unwrap();
-        assert_eq!(elr.dependencies, [(METADATA_VERSION, 23, Some("4.0-IV1"))]);
+        let kraft = dependencies(Release::V4_0_1, "kraft.version=1");
+        assert_eq!(kraft, [(METADATA_VERSION, 21, Some("3.9-IV0"))]);
+        assert_eq!(dependencies(Release::V4_0_2, "kraft.version=1"), []);
+        let elr = dependencies(Release::V4_4_0, "eligible.leader.replicas.version=1");
+        assert_eq!(elr, [(METADATA_VERSION, 23, Some("4.0-IV1"))]);
     }
 
     #[test]
@@ -218,17 +201,8 @@ mod tests {
         assert!(error("foo").contains("NAME=LEVEL"));
         assert!(error("group.version=9").contains("0 to 1"));
         assert!(error("metadata.version=99").contains("7 to 29"));
-        assert!(
-            version_mapping(&rules, Some("nonsense"))
-                .unwrap_err()
-                .to_string()
-                .contains("3.3-IV3")
-        );
-        let unsupported = version_mapping(&Release::V3_9_2.rules(), None).unwrap_err();
-        assert!(
-            unsupported
-                .to_string()
-                .contains("3.9.2 has no version-mapping")
-        );
+        let error = |rules: &Rules, name| version_mapping(rules, name).unwrap_err().to_string();
+        assert!(error(&rules, Some("nonsense")).contains("3.3-IV3"));
+        assert!(error(&Release::V3_9_2.rules(), None).contains("3.9.2 has no version-mapping"));
     }
 }

@@ -9,7 +9,7 @@ use disk::{Disk, DiskError};
 use crate::directory_scan::{MetaFile, read_meta};
 
 /// The output of `kafka-storage info`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DirectoryInfo {
     /// The existing directories, sorted.
     pub directories: Vec<String>,
@@ -21,11 +21,7 @@ pub struct DirectoryInfo {
 
 /// Inspects the configured directories, and writes nothing.
 pub fn info(config: &ServerConfig, disk: &mut impl Disk) -> Result<DirectoryInfo, DiskError> {
-    let mut info = DirectoryInfo {
-        directories: Vec::new(),
-        metadata: None,
-        problems: Vec::new(),
-    };
+    let mut info = DirectoryInfo::default();
     let mut first: Option<MetaProperties> = None;
     for directory in config.all_directories() {
         match disk.list(&directory) {
@@ -63,7 +59,7 @@ pub fn info(config: &ServerConfig, disk: &mut impl Disk) -> Result<DirectoryInfo
     if let Some(meta) = first {
         info.problems
             .extend(kraft_zookeeper_mismatch(config, &meta).map(str::to_owned));
-        info.metadata = Some(to_property_map(&meta));
+        info.metadata = Some(meta.entries().collect());
     }
     Ok(info)
 }
@@ -88,16 +84,4 @@ fn kraft_zookeeper_mismatch(config: &ServerConfig, meta: &MetaProperties) -> Opt
         }
         (true, MetaPropertiesVersion::V0) | (false, MetaPropertiesVersion::V1) => None,
     }
-}
-
-fn to_property_map(meta: &MetaProperties) -> BTreeMap<&'static str, String> {
-    let id_key = match meta.version {
-        MetaPropertiesVersion::V0 => "broker.id",
-        MetaPropertiesVersion::V1 => "node.id",
-    };
-    let mut properties = BTreeMap::from([("version", meta.version.number().to_string())]);
-    properties.extend(meta.cluster_id.clone().map(|id| ("cluster.id", id)));
-    properties.extend(meta.node_id.map(|id| (id_key, id.to_string())));
-    properties.extend(meta.directory_id.map(|id| ("directory.id", id.to_string())));
-    properties
 }

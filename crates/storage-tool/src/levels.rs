@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use config::{ServerConfig, parse_java_integer};
+use itertools::Itertools as _;
 use records::feature::{
     Feature, FeatureLevel, KRAFT_VERSION, METADATA_VERSION, MetadataVersionInfo,
     UnstableFeatureVersions,
@@ -41,35 +42,26 @@ pub(crate) fn effective_levels(
     requested: &Levels,
 ) -> Result<Levels, ValidationError> {
     let table = rules.features;
+    let version_level = (METADATA_VERSION.to_owned(), version.version.0);
     if rules.storage.format_options != FormatOptions::FeaturesAndQuorum {
-        return Ok(Levels::from([(
-            METADATA_VERSION.to_owned(),
-            version.version.0,
-        )]));
+        return Ok(Levels::from([version_level]));
     }
-    if let Some(name) = requested
-        .keys()
-        .find(|name| *name != METADATA_VERSION && table.feature(name).is_none())
-    {
-        let mut known: Vec<&str> = table.features.iter().map(|feature| feature.name).collect();
-        known.sort_unstable();
-        return Err(ValidationError::UnknownFeature {
-            name: name.clone(),
-            known: known.join(", "),
-        });
+    let is_unknown = |name: &&String| *name != METADATA_VERSION && table.feature(name).is_none();
+    if let Some(name) = requested.keys().find(is_unknown).cloned() {
+        let names = table.features.iter().map(|feature| feature.name);
+        let known = names.sorted().join(", ");
+        return Err(ValidationError::UnknownFeature { name, known });
     }
     let mut levels = requested.clone();
-    levels.insert(METADATA_VERSION.to_owned(), version.version.0);
+    levels.extend([version_level]);
     for feature in table.features {
-        if feature.name == KRAFT_VERSION {
-            let level =
-                kraft_version(rules, config, quorum, requested.get(KRAFT_VERSION).copied())?;
-            levels.insert(KRAFT_VERSION.to_owned(), level);
+        let level = requested.get(feature.name).copied();
+        let level = if feature.name == KRAFT_VERSION {
+            kraft_version(rules, config, quorum, level)?
         } else {
-            levels
-                .entry(feature.name.to_owned())
-                .or_insert_with(|| feature.default_level(version.version));
-        }
+            level.unwrap_or_else(|| feature.default_level(version.version))
+        };
+        levels.insert(feature.name.to_owned(), level);
     }
     for feature in table.features {
         check_level(rules, feature, config.unstable_feature_versions, &levels)?;
@@ -116,12 +108,9 @@ fn check_level(
         let numbers = feature
             .levels
             .iter()
-            .filter(|level| is_usable(level))
-            .map(|level| level.level.to_string());
-        let mut expected = format!(
-            "one of the levels {}",
-            numbers.collect::<Vec<_>>().join(", ")
-        );
+            .filter(is_usable)
+            .map(|level| level.level);
+        let mut expected = format!("one of the levels {}", numbers.format(", "));
         if feature.level(chosen_level).is_some() {
             expected += ", or unstable.feature.versions.enable=true";
         }

@@ -14,7 +14,7 @@
 //! This crate does not parse the command line or model how a server later uses the files.
 //!
 //! Reading order: [`FormatRequest`] (the request), [`ValueSource`] (random values and times), `version` and `levels` (the
-//! features), `bootstrap_records` and [`scram`] (the records), [`dynamic_voters`] and `voters_record`, `directory_scan`
+//! features), `bootstrap_records` and `scram` (the records), `dynamic_voters` and `voters_record`, `directory_scan`
 //! (the current state of the directories), `plan`, `write`, [`ValidationError`]; separate commands are in [`info`](fn@info)
 //! and `feature_queries`.
 //!
@@ -45,19 +45,20 @@
 
 mod bootstrap_records;
 mod directory_scan;
-pub mod dynamic_voters;
+mod dynamic_voters;
 mod error;
 mod feature_queries;
 mod info;
 mod levels;
 mod plan;
 mod request;
-pub mod scram;
+mod scram;
 mod value_source;
 mod version;
 mod voters_record;
 mod write;
 
+pub use dynamic_voters::DynamicVotersError;
 pub use error::{FormatError, ValidationError};
 pub use feature_queries::{
     FeatureDependencies, FeatureQueryError, VersionMapping, feature_dependencies, version_mapping,
@@ -65,4 +66,5 @@ pub use feature_queries::{
 pub use info::{DirectoryInfo, info};
 pub use plan::{DirectoryKind, FormatPlan, PlannedDirectory, plan};
 pub use request::{AlreadyFormatted, FormatRequest, QuorumFlag};
+pub use scram::ScramError;
 pub use value_source::{PresetValues, SeededValues, ValueSource, salt_text};

@@ -11,17 +11,16 @@ use records::control::VotersRecord;
 use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVersionInfo};
 use records::metadata::VersionedRecord;
 use releases::storage::{
-    BootstrapFile, FormatOptions, SeveralLogDirs, StaticVotersWithDynamicFlag, UnreadableDirectory,
+    BootstrapFile, FormatOptions, SeveralLogDirs, StaticVotersWithDynamicFlag,
 };
 use releases::{Mutants, Rules, Safeguard, mutant};
 
 use crate::directory_scan::DirectoryScan;
-use crate::dynamic_voters::DynamicVoters;
-use crate::scram::ScramArgument;
+use crate::dynamic_voters::{self, DynamicVoters};
 use crate::voters_record::voters_record;
 use crate::{
     AlreadyFormatted, FormatError, FormatRequest, QuorumFlag, ValidationError, ValueSource,
-    bootstrap_records, levels, version,
+    bootstrap_records, levels, scram, version,
 };
 
 /// The purpose of a directory.
@@ -73,7 +72,6 @@ pub struct FormatPlan {
     pub(crate) bootstrap_file: BootstrapFile,
     pub(crate) legacy_file_sync: Safeguard,
     pub(crate) is_controller: bool,
-    pub(crate) writes_meta_first: bool,
     pub(crate) mutants: Mutants,
 }
 
@@ -96,21 +94,17 @@ impl FormatPlan {
 
     /// Whether the bootstrap records are written to the legacy file, `bootstrap.checkpoint`.
     pub(crate) fn writes_legacy_file(&self) -> bool {
-        match self.bootstrap_file {
-            BootstrapFile::LegacyFile => true,
-            BootstrapFile::ZeroCheckpoint | BootstrapFile::ZeroCheckpointAndLegacyDeleted => false,
-        }
+        self.bootstrap_file == BootstrapFile::LegacyFile
     }
 
     /// Whether a directory gets a zero checkpoint, the snapshot at offset 0 and epoch 0.
     pub(crate) fn writes_zero_checkpoint(&self, directory: &PlannedDirectory) -> bool {
-        let is_metadata = directory.kind != DirectoryKind::Data;
-        match self.bootstrap_file {
-            BootstrapFile::LegacyFile => is_metadata && self.voters.is_some(),
-            BootstrapFile::ZeroCheckpoint | BootstrapFile::ZeroCheckpointAndLegacyDeleted => {
-                is_metadata && self.is_controller
-            }
-        }
+        let is_needed = if self.writes_legacy_file() {
+            self.voters.is_some()
+        } else {
+            self.is_controller
+        };
+        is_needed && directory.kind != DirectoryKind::Data
     }
 }
 
@@ -167,21 +161,12 @@ pub fn plan(
     check_batch_size(rules, is_controller, &bootstrap_records)?;
     let scan = DirectoryScan::read(config, disk)?;
     scan.check(&request.cluster_id, config.node_id)?;
-    if let (AlreadyFormatted::Refused, Some(directory)) =
-        (request.already_formatted, scan.first_formatted())
+    if request.already_formatted == AlreadyFormatted::Refused
+        && let Some((directory, _)) = scan.formatted.first().cloned()
     {
-        return Err(ValidationError::AlreadyFormatted {
-            directory: directory.to_owned(),
-        }
-        .into());
+        return Err(ValidationError::AlreadyFormatted { directory }.into());
     }
-    if rules.storage.unreadable_directory == UnreadableDirectory::Refused
-        && let Some((_, problem)) = scan.unreadable.first()
-    {
-        let problem = problem.clone();
-        return Err(ValidationError::UnreadableDirectory { problem }.into());
-    }
-    scan.check_usable()?;
+    scan.check_readable(rules.storage.unreadable_directory)?;
     let directories = plan_directories(config, request, &scan, voters.as_ref(), values);
     let listener_name = &config.controller_listener_names[0];
     Ok(FormatPlan {
@@ -194,7 +179,6 @@ pub fn plan(
         bootstrap_file: rules.storage.bootstrap_file,
         legacy_file_sync: rules.safeguards.legacy_file_synced,
         is_controller,
-        writes_meta_first: mutant!(rules, FormatWritesMetaFirst),
         mutants: rules.mutants,
     })
 }
@@ -249,12 +233,8 @@ fn check_batch_size(
     }
     let records_bytes: usize = match rules.storage.bootstrap_file {
         BootstrapFile::LegacyFile => sizes.into_iter().max().unwrap_or(0),
-        BootstrapFile::ZeroCheckpoint | BootstrapFile::ZeroCheckpointAndLegacyDeleted
-            if is_controller =>
-        {
-            sizes.into_iter().sum()
-        }
-        BootstrapFile::ZeroCheckpoint | BootstrapFile::ZeroCheckpointAndLegacyDeleted => 0,
+        _ if is_controller => sizes.into_iter().sum(),
+        _ => 0,
     };
     let batch_bytes = BATCH_OVERHEAD + records_bytes;
     if batch_bytes > MAX_BATCH_SIZE_BYTES {
@@ -278,18 +258,16 @@ fn initial_voters(
         QuorumFlag::None | QuorumFlag::NoInitialControllers => None,
     };
     let is_static = !config.quorum_voters.is_empty();
-    if let (true, Some(flag)) = (is_static, flag) {
-        match rules.storage.static_voters_with_dynamic_flag {
-            StaticVotersWithDynamicFlag::Refused => {
-                return Err(ValidationError::StaticVoters { flag });
-            }
-            StaticVotersWithDynamicFlag::Accepted => {}
-        }
+    if is_static
+        && rules.storage.static_voters_with_dynamic_flag == StaticVotersWithDynamicFlag::Refused
+        && let Some(flag) = flag
+    {
+        return Err(ValidationError::StaticVoters { flag });
     }
     let is_controller = config.has_role(ProcessRole::Controller);
     let flag_is_required = rules.safeguards.quorum_flag_is_required.is_present();
     match quorum {
-        QuorumFlag::InitialControllers(list) => Ok(Some(list.parse()?)),
+        QuorumFlag::InitialControllers(list) => Ok(Some(dynamic_voters::parse(list)?)),
         QuorumFlag::Standalone if is_controller => {
             Ok(Some(standalone_voter(rules, config, values)?))
         }
@@ -316,11 +294,10 @@ fn standalone_voter(
     let id = values.directory_id(&config.metadata_log_dir);
     // Kafka converts the voter to text, without brackets around an address, and then parses this text.
     let text = format!("{}@{host}:{}:{id}", config.node_id, listener.port);
-    text.parse()
-        .map_err(|_| ValidationError::StandaloneAddress {
-            host: host.to_owned(),
-            port: listener.port,
-        })
+    dynamic_voters::parse(&text).map_err(|_| ValidationError::StandaloneAddress {
+        host: host.to_owned(),
+        port: listener.port,
+    })
 }
 
 fn scram_records(
@@ -336,7 +313,7 @@ fn scram_records(
     }
     let mut records = Vec::new();
     for argument in arguments {
-        records.push(ScramArgument::parse(argument)?.to_record(|| values.salt()));
+        records.push(scram::credential(argument, || values.salt())?);
     }
     Ok(records)
 }
@@ -352,17 +329,13 @@ fn plan_directories(
 ) -> Vec<PlannedDirectory> {
     let mut planned = Vec::new();
     for path in &scan.unformatted {
-        let local_voter = voters.and_then(|voters| voters.get(config.node_id));
-        let kind = match (*path == config.metadata_log_dir, voters, local_voter) {
-            (false, _, _) => DirectoryKind::Data,
-            (true, None, _) => DirectoryKind::Metadata,
-            (true, Some(_), Some(_)) => DirectoryKind::DynamicVoter,
-            (true, Some(_), None) => DirectoryKind::DynamicNonVoter,
+        let (kind, id) = match voters.map(|voters| voters.get(&config.node_id)) {
+            _ if *path != config.metadata_log_dir => (DirectoryKind::Data, None),
+            None => (DirectoryKind::Metadata, None),
+            Some(Some(voter)) => (DirectoryKind::DynamicVoter, Some(voter.directory_id)),
+            Some(None) => (DirectoryKind::DynamicNonVoter, None),
         };
-        let id = match (kind, local_voter) {
-            (DirectoryKind::DynamicVoter, Some(voter)) => voter.directory_id,
-            _ => values.directory_id(path),
-        };
+        let id = id.unwrap_or_else(|| values.directory_id(path));
         planned.push(PlannedDirectory {
             path: path.clone(),
             kind,

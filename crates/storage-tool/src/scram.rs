@@ -21,53 +21,13 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 const DEFAULT_ITERATIONS: i32 = 4096;
 const ITERATION_RANGE: std::ops::RangeInclusive<i32> = 4096..=16_384;
 
-/// The hash function for the password.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ScramMechanism {
-    Sha256,
-    Sha512,
-}
-
-impl ScramMechanism {
-    fn from_name(name: &str) -> Option<Self> {
-        match name {
-            "SCRAM-SHA-256" => Some(ScramMechanism::Sha256),
-            "SCRAM-SHA-512" => Some(ScramMechanism::Sha512),
-            _ => None,
-        }
-    }
-
-    fn record_code(self) -> i8 {
-        match self {
-            ScramMechanism::Sha256 => 1,
-            ScramMechanism::Sha512 => 2,
-        }
-    }
-}
-
 const CLIENT_KEY: &[u8] = b"Client Key";
 const SERVER_KEY: &[u8] = b"Server Key";
 
-#[derive(Clone, PartialEq, Eq)]
+/// It does not implement `Debug`, so that it cannot be printed.
 enum Secret {
     Password(String),
     SaltedPassword(Vec<u8>),
-}
-
-/// One `--add-scram` argument. Its `Debug` output does not contain the secret.
-#[derive(Clone, PartialEq, Eq)]
-pub struct ScramArgument {
-    mechanism: ScramMechanism,
-    name: String,
-    salt: Option<Vec<u8>>,
-    iterations: i32,
-    secret: Secret,
-}
-
-impl std::fmt::Debug for ScramArgument {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "ScramArgument({:?} of {})", self.mechanism, self.name)
-    }
 }
 
 /// Why an `--add-scram` argument is refused. A *part* is one `key=value` pair in its brackets. No error contains a secret.
@@ -100,96 +60,85 @@ pub enum ScramError {
     },
 }
 
-impl ScramArgument {
-    /// Reads `SCRAM-SHA-256=[name=alice,password=…]`, with the optional parts `salt="…"` (base64) and `iterations=N`.
-    /// `saltedpassword="…"` (base64) can replace the password.
-    pub fn parse(text: &str) -> Result<Self, ScramError> {
-        let syntax_error = |problem| ScramError::Syntax { problem };
-        let (mechanism, parts) = text
-            .trim()
-            .split_once('=')
-            .ok_or(syntax_error("there is no `=`"))?;
-        let mechanism =
-            ScramMechanism::from_name(mechanism).ok_or_else(|| ScramError::Mechanism {
-                found: mechanism.to_owned(),
-            })?;
-        let parts = parts
-            .strip_prefix('[')
-            .ok_or(syntax_error("no `[` follows the `=`"))?;
-        let parts = parts
-            .strip_suffix(']')
-            .ok_or(syntax_error("it does not end with `]`"))?;
-        let mut parts = split_parts(parts)?;
-        let name = parts
-            .remove("name")
-            .ok_or(missing_part("name", "a credential is someone's"))?;
-        let salt = parts
-            .remove("salt")
-            .map(|salt| decode_base64("salt", &salt))
-            .transpose()?;
-        let iterations = match parts.remove("iterations") {
-            Some(text) => text.parse().map_err(|_| ScramError::Unreadable {
-                part: "iterations",
-                expected: "a whole number",
-            })?,
-            None => DEFAULT_ITERATIONS,
-        };
-        let secret = take_secret(&mut parts, salt.is_some())?;
-        if !parts.is_empty() {
-            return Err(ScramError::UnknownPart);
-        }
-        if !ITERATION_RANGE.contains(&iterations) {
-            return Err(ScramError::Iterations {
-                name,
-                found: iterations,
+/// The record for `SCRAM-SHA-256=[name=alice,password=…]`, with the optional parts `salt="…"` (base64) and `iterations=N`.
+/// `saltedpassword="…"` (base64) can replace the password. `random_salt` is called if the argument has no salt.
+pub(crate) fn credential(
+    text: &str,
+    random_salt: impl FnOnce() -> Vec<u8>,
+) -> Result<VersionedRecord, ScramError> {
+    let syntax_error = |problem| ScramError::Syntax { problem };
+    let (mechanism, parts) = text
+        .trim()
+        .split_once('=')
+        .ok_or(syntax_error("there is no `=`"))?;
+    let (mechanism, derive_keys): (i8, fn(_, &[u8], _) -> _) = match mechanism {
+        "SCRAM-SHA-256" => (1, derive_keys::<Sha256>),
+        "SCRAM-SHA-512" => (2, derive_keys::<Sha512>),
+        found => {
+            return Err(ScramError::Mechanism {
+                found: found.to_owned(),
             });
         }
-        Ok(ScramArgument {
-            mechanism,
+    };
+    let parts = parts
+        .strip_prefix('[')
+        .ok_or(syntax_error("no `[` follows the `=`"))?;
+    let parts = parts
+        .strip_suffix(']')
+        .ok_or(syntax_error("it does not end with `]`"))?;
+    let mut parts = split_parts(parts)?;
+    let name = parts
+        .remove("name")
+        .ok_or(missing_part("name", "a credential is someone's"))?;
+    let salt = parts
+        .remove("salt")
+        .map(|salt| decode_base64("salt", &salt))
+        .transpose()?;
+    let iterations = match parts.remove("iterations") {
+        Some(text) => text.parse().map_err(|_| ScramError::Unreadable {
+            part: "iterations",
+            expected: "a whole number",
+        })?,
+        None => DEFAULT_ITERATIONS,
+    };
+    let secret = take_secret(&mut parts, salt.is_some())?;
+    if !parts.is_empty() {
+        return Err(ScramError::UnknownPart);
+    }
+    if !ITERATION_RANGE.contains(&iterations) {
+        return Err(ScramError::Iterations {
             name,
-            salt,
-            iterations,
-            secret,
-        })
+            found: iterations,
+        });
     }
+    let salt = salt.unwrap_or_else(random_salt);
+    let (stored_key, server_key) = derive_keys(secret, &salt, iterations.unsigned_abs());
+    let record = UserScramCredentialRecord {
+        name,
+        mechanism,
+        salt: Bytes::from(salt),
+        stored_key: Bytes::from(stored_key),
+        server_key: Bytes::from(server_key),
+        iterations,
+        ..UserScramCredentialRecord::default()
+    };
+    Ok(VersionedRecord::new(0, record))
+}
 
-    /// The record for the credential. `random_salt` is called if the argument has no salt.
-    pub fn to_record(&self, random_salt: impl FnOnce() -> Vec<u8>) -> VersionedRecord {
-        let salt = self.salt.clone().unwrap_or_else(random_salt);
-        let (stored_key, server_key) = match self.mechanism {
-            ScramMechanism::Sha256 => self.derive_keys::<Sha256>(&salt),
-            ScramMechanism::Sha512 => self.derive_keys::<Sha512>(&salt),
-        };
-        VersionedRecord::new(
-            0,
-            UserScramCredentialRecord {
-                name: self.name.clone(),
-                mechanism: self.mechanism.record_code(),
-                salt: Bytes::from(salt),
-                stored_key: Bytes::from(stored_key),
-                server_key: Bytes::from(server_key),
-                iterations: self.iterations,
-                ..UserScramCredentialRecord::default()
-            },
-        )
-    }
-
-    /// Returns the `(StoredKey, ServerKey)` of RFC 5802 for the hash function `H`.
-    fn derive_keys<H: EagerHash>(&self, salt: &[u8]) -> (Vec<u8>, Vec<u8>) {
-        let salted_password = match &self.secret {
-            Secret::SaltedPassword(bytes) => bytes.clone(),
-            Secret::Password(password) => {
-                let mut bytes = vec![0; <H as Digest>::output_size()];
-                let rounds = self.iterations.unsigned_abs();
-                pbkdf2::pbkdf2_hmac::<H>(password.as_bytes(), salt, rounds, &mut bytes);
-                bytes
-            }
-        };
-        let mac = Hmac::<H>::new_from_slice(&salted_password).expect("HMAC accepts any key length");
-        let hmac = |text: &[u8]| mac.clone().chain_update(text).finalize().into_bytes();
-        let stored_key = H::digest(hmac(CLIENT_KEY));
-        (stored_key.to_vec(), hmac(SERVER_KEY).to_vec())
-    }
+/// Returns the `(StoredKey, ServerKey)` of RFC 5802 for the hash function `H`.
+fn derive_keys<H: EagerHash>(secret: Secret, salt: &[u8], rounds: u32) -> (Vec<u8>, Vec<u8>) {
+    let salted_password = match secret {
+        Secret::SaltedPassword(bytes) => bytes,
+        Secret::Password(password) => {
+            let mut bytes = vec![0; <H as Digest>::output_size()];
+            pbkdf2::pbkdf2_hmac::<H>(password.as_bytes(), salt, rounds, &mut bytes);
+            bytes
+        }
+    };
+    let mac = Hmac::<H>::new_from_slice(&salted_password).expect("HMAC accepts any key length");
+    let hmac = |text: &[u8]| mac.clone().chain_update(text).finalize().into_bytes();
+    let stored_key = H::digest(hmac(CLIENT_KEY));
+    (stored_key.to_vec(), hmac(SERVER_KEY).to_vec())
 }
 
 /// Splits comma-separated `name=value` parts into a map. If a name appears several times, the last one applies. Quotation marks around a
@@ -245,8 +194,7 @@ mod tests {
     use super::*;
 
     fn record(argument: &str) -> UserScramCredentialRecord {
-        let argument = ScramArgument::parse(argument).unwrap();
-        match argument.to_record(|| b"random".to_vec()).record {
+        match credential(argument, || b"random".to_vec()).unwrap().record {
             MetadataRecord::UserScramCredential(record) => record,
             other => panic!("not a credential: {other:?}"),
         }
@@ -284,7 +232,7 @@ mod tests {
 
     #[test]
     fn errors_identify_the_invalid_part() {
-        let error = |text: &str| ScramArgument::parse(text).unwrap_err().to_string();
+        let error = |text: &str| credential(text, Vec::new).unwrap_err().to_string();
         for (text, expected) in [
             ("SCRAM-SHA-256", "there is no `=`"),
             ("SCRAM-SHA-1=[name=a,password=b]", "SCRAM-SHA-1"),
@@ -321,11 +269,5 @@ mod tests {
         ] {
             assert!(error(text).contains(expected), "{text}: {}", error(text));
         }
-    }
-
-    #[test]
-    fn secrets_are_not_shown() {
-        let argument = ScramArgument::parse("SCRAM-SHA-256=[name=a,password=hidden]").unwrap();
-        assert!(!format!("{argument:?}").contains("hidden"));
     }
 }

@@ -155,33 +155,18 @@ mod tests {
     #[test]
     fn preset_values_take_precedence() {
         let id = |byte: u8| Uuid::from_bytes([byte; 16]);
-        let mut value_source = PresetValues::with_fallback(SeededValues::new(Rng::from_seed(1), 7));
-        assert_eq!(value_source.now_ms(), 7);
-        value_source.set_directory_id("/b", id(2));
-        value_source.push_directory_id(id(1));
-        value_source.push_timestamp(10);
-        value_source.push_timestamp(20);
-        assert_eq!(
-            (
-                value_source.directory_id("/a"),
-                value_source.directory_id("/b")
-            ),
-            (id(1), id(2))
-        );
-        assert!(![id(1), id(2)].contains(&value_source.directory_id("/c")));
-        assert_eq!(
-            [
-                value_source.now_ms(),
-                value_source.now_ms(),
-                value_source.now_ms()
-            ],
-            [10, 20, 20]
-        );
-        value_source.set_directory_id("/z", id(3));
-        assert_eq!(
-            value_source.unused_ids().collect::<Vec<_>>(),
-            [(Some("/z"), id(3))]
-        );
+        let mut values = PresetValues::with_fallback(SeededValues::new(Rng::from_seed(1), 7));
+        assert_eq!(values.now_ms(), 7);
+        values.set_directory_id("/b", id(2));
+        values.push_directory_id(id(1));
+        values.push_timestamp(10);
+        values.push_timestamp(20);
+        let [a, b, c] = ["/a", "/b", "/c"].map(|path| values.directory_id(path));
+        assert_eq!([a, b], [id(1), id(2)]);
+        assert!(![a, b].contains(&c));
+        assert_eq!([(); 3].map(|()| values.now_ms()), [10, 20, 20]);
+        values.set_directory_id("/z", id(3));
+        assert!(values.unused_ids().eq([(Some("/z"), id(3))]));
     }
 
     #[test]

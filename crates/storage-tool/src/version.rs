@@ -1,6 +1,7 @@
 //! Chooses the initial metadata.version of a cluster.
 
 use config::ServerConfig;
+use itertools::Itertools as _;
 use records::feature::{
     FeatureTable, MetadataVersion, MetadataVersionInfo, UnstableFeatureVersions,
 };
@@ -112,18 +113,14 @@ fn parse(
             version.ok_or_else(|| unknown_version(describe_supported(table, unstable)))
         }
         UnknownReleaseVersion::RefusedWithList => {
-            let is_usable = |info: &MetadataVersionInfo| {
+            let is_usable = |info: &&MetadataVersionInfo| {
                 unstable == UnstableFeatureVersions::Enabled || table.is_production(info.version)
             };
-            let names = table
-                .metadata_versions
-                .iter()
-                .filter(|info| is_usable(info))
-                .map(|info| info.name);
-            let list = || format!("one of {}", names.collect::<Vec<_>>().join(", "));
+            let usable = table.metadata_versions.iter().filter(is_usable);
+            let mut names = usable.map(|info| info.name);
             version
-                .filter(|info| is_usable(info))
-                .ok_or_else(|| unknown_version(list()))
+                .filter(is_usable)
+                .ok_or_else(|| unknown_version(format!("one of {}", names.join(", "))))
         }
     }
 }
@@ -143,10 +140,6 @@ fn newest(
 
 fn describe_supported(table: &'static FeatureTable, unstable: UnstableFeatureVersions) -> String {
     let (first, last) = (table.minimum_supported, newest(table, unstable).version);
-    let name = |version| name_of(table, version);
-    format!(
-        "{} to {}, or a level from {first} to {last}",
-        name(first),
-        name(last)
-    )
+    let [first_name, last_name] = [first, last].map(|version| name_of(table, version));
+    format!("{first_name} to {last_name}, or a level from {first} to {last}")
 }

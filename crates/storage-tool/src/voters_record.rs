@@ -7,7 +7,7 @@ use crate::dynamic_voters::DynamicVoters;
 
 /// Builds the record, with the voters in the order of Kafka's hash maps. Each has one endpoint, for the first controller listener.
 pub(crate) fn voters_record(voters: &DynamicVoters, listener_name: &str) -> VotersRecord {
-    let mut ordered: Vec<_> = voters.iter().collect();
+    let mut ordered: Vec<_> = voters.values().collect();
     // Kafka collects the voters into a `HashMap` and then copies it. Each sort reproduces the iteration order of one map.
     HashTable::new().sort(&mut ordered, |voter| voter.id.0);
     HashTable::copy_of_map(ordered.len()).sort(&mut ordered, |voter| voter.id.0);
@@ -39,9 +39,8 @@ mod tests {
 
     #[test]
     fn each_voter_has_the_endpoint_of_the_first_controller_listener() {
-        let voters: DynamicVoters = "8@b:2:JEXY6aqzQY-32P5TStzaFg,1@a:1:MvDxzVmcRsaTz33bUuRU6A"
-            .parse()
-            .unwrap();
+        let text = "8@b:2:JEXY6aqzQY-32P5TStzaFg,1@a:1:MvDxzVmcRsaTz33bUuRU6A";
+        let voters = crate::dynamic_voters::parse(text).unwrap();
         let record = voters_record(&voters, "controller");
         let actual: Vec<_> = record
             .voters

@@ -42,7 +42,7 @@ impl FormatPlan {
         values: &mut impl ValueSource,
     ) -> Result<(), DiskError> {
         disk.create_dir_all(&path::normalize(&directory.path))?;
-        if self.writes_meta_first {
+        if mutant!(self.mutants, FormatWritesMetaFirst) {
             write_meta_properties(directory, disk, values)?;
             return self.write_bootstrap_files(directory, disk, values);
         }
@@ -77,11 +77,8 @@ impl FormatPlan {
         if self.writes_zero_checkpoint(directory) && !seems_written {
             self.write_zero_checkpoint(dir, disk, values)?;
         }
-        match self.bootstrap_file {
-            BootstrapFile::ZeroCheckpointAndLegacyDeleted => {
-                file::remove_if_exists(disk, &path::join(dir, legacy::FILE_NAME))?;
-            }
-            BootstrapFile::LegacyFile | BootstrapFile::ZeroCheckpoint => {}
+        if self.bootstrap_file == BootstrapFile::ZeroCheckpointAndLegacyDeleted {
+            file::remove_if_exists(disk, &path::join(dir, legacy::FILE_NAME))?;
         }
         Ok(())
     }
@@ -106,14 +103,11 @@ impl FormatPlan {
         };
         let last_contained_log_timestamp = values.now_ms();
         let partition_dir = path::join(dir, METADATA_LOG_DIR_NAME);
-        let mut snapshot = RawSnapshotWriter::create(
-            disk,
-            &partition_dir,
-            BOOTSTRAP_SNAPSHOT_ID,
-            values.file_number(),
-        )?;
+        let id = BOOTSTRAP_SNAPSHOT_ID;
+        let mut snapshot =
+            RawSnapshotWriter::create(disk, &partition_dir, id, values.file_number())?;
         let mut writer = CheckpointWriter::new(
-            BOOTSTRAP_SNAPSHOT_ID,
+            id,
             last_contained_log_timestamp,
             kraft_records,
             values.now_ms(),
@@ -121,11 +115,8 @@ impl FormatPlan {
         .expect(PLAN_INVARIANT);
         let mut batches = Vec::new();
         if !self.writes_legacy_file() {
-            batches.extend(
-                writer
-                    .append(&self.bootstrap_records, values.now_ms())
-                    .expect(PLAN_INVARIANT),
-            );
+            let appended = writer.append(&self.bootstrap_records, values.now_ms());
+            batches.extend(appended.expect(PLAN_INVARIANT));
         }
         batches.extend(writer.finish(values.now_ms()).expect(PLAN_INVARIANT));
         for batch in batches {

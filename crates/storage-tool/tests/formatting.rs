@@ -125,9 +125,10 @@ impl Disk for CrashingDisk<'_> {
     }
 }
 
-/// The path and size of every file except temporary ones.
-fn finished_files(disk: &mut MemDisk) -> Vec<(String, u64)> {
+/// The path and size of every file in `dir`, except temporary ones.
+fn finished_files(disk: &mut MemDisk, dir: &str) -> Vec<(String, u64)> {
     disk.files()
+        .filter(|(path, _)| path.starts_with(dir))
         .filter(|(path, _)| !matches!(path.rsplit_once('.'), Some((_, "tmp" | "part"))))
         .map(|(path, content)| (path.to_owned(), content.len() as u64))
         .collect()
@@ -143,29 +144,18 @@ fn formatting_a_directory_is_crash_atomic() {
         }
         let mut reference = MemDisk::new();
         format(&rules, &mut reference, &standalone()).unwrap();
-        let expected = finished_files(&mut reference);
+        let expected = finished_files(&mut reference, "");
         let mut crash_count = 0;
         for ops_left in 0.. {
             let mut disk = MemDisk::new();
             let inner = &mut disk;
             let result = format(&rules, &mut CrashingDisk { inner, ops_left }, &standalone());
             for dir in ["/k/a", "/k/b"] {
-                let formatted = disk
-                    .size(&format!("{dir}/meta.properties"))
-                    .unwrap()
-                    .is_some();
-                let files_in_dir = |all: &[(String, u64)]| -> Vec<(String, u64)> {
-                    all.iter()
-                        .filter(|(path, _)| path.starts_with(dir))
-                        .cloned()
-                        .collect()
-                };
-                if formatted {
-                    assert_eq!(
-                        files_in_dir(&finished_files(&mut disk)),
-                        files_in_dir(&expected),
-                        "{release} after {ops_left}"
-                    );
+                let meta = disk.size(&format!("{dir}/meta.properties")).unwrap();
+                if meta.is_some() {
+                    let [actual, expected] =
+                        [&mut disk, &mut reference].map(|disk| finished_files(disk, dir));
+                    assert_eq!(actual, expected, "{release} after {ops_left}");
                 }
             }
             if result.is_ok() {
@@ -175,7 +165,7 @@ fn formatting_a_directory_is_crash_atomic() {
             crash_count += 1;
             format(&rules, &mut disk, &ignore_formatted()).unwrap();
             assert_eq!(
-                finished_files(&mut disk),
+                finished_files(&mut disk, ""),
                 expected,
                 "{release}, formatted again after {ops_left}"
             );
@@ -225,7 +215,7 @@ fn each_directory_has_its_own_kind_and_id() {
     let id = |index: usize| plan.directories[index].meta.directory_id.unwrap();
     assert_ne!(id(0), id(1));
     assert!(
-        finished_files(&mut disk).is_empty(),
+        finished_files(&mut disk, "").is_empty(),
         "a plan writes nothing"
     );
 }
@@ -235,13 +225,12 @@ fn formatting_twice_is_refused_and_writes_nothing() {
     let rules = Release::V4_1_2.rules();
     let mut disk = MemDisk::new();
     format(&rules, &mut disk, &standalone()).unwrap();
-    let before = finished_files(&mut disk);
+    let before = finished_files(&mut disk, "");
     let error = format(&rules, &mut disk, &standalone()).unwrap_err();
+    let directory = "/k/a".to_owned();
     assert_eq!(
         error,
-        FormatError::Refused(ValidationError::AlreadyFormatted {
-            directory: "/k/a".to_owned()
-        })
+        ValidationError::AlreadyFormatted { directory }.into()
     );
     let mut other = ignore_formatted();
     other.cluster_id = "other".to_owned();
@@ -251,7 +240,7 @@ fn formatting_twice_is_refused_and_writes_nothing() {
         "{message}"
     );
     format(&rules, &mut disk, &ignore_formatted()).unwrap();
-    assert_eq!(finished_files(&mut disk), before);
+    assert_eq!(finished_files(&mut disk, ""), before);
 }
 
 #[test]
@@ -260,12 +249,9 @@ fn an_unreadable_directory_is_left_alone_unless_it_is_the_only_one() {
     let mut disk = MemDisk::new();
     let corrupt = |disk: &mut MemDisk, dir: &str| {
         disk.create_dir_all(dir).unwrap();
-        disk.create(&format!("{dir}/meta.properties")).unwrap();
-        disk.append(
-            &format!("{dir}/meta.properties"),
-            &Bytes::from_static(b"version=9\n"),
-        )
-        .unwrap();
+        let file = format!("{dir}/meta.properties");
+        disk.create(&file).unwrap();
+        disk.append(&file, &"version=9\n".into()).unwrap();
     };
     corrupt(&mut disk, "/k/b");
     let plan = plan_standalone(&rules, CONFIG, &mut disk).unwrap();
@@ -313,11 +299,7 @@ fn info_describes_the_directories() {
 fn standalone_rejects_an_ipv6_listener() {
     let lines = CONFIG.replace("CONTROLLER://localhost:9093", "CONTROLLER://[::1]:9093");
     let error = plan_standalone(&Release::V4_4_0.rules(), &lines, &mut MemDisk::new()).unwrap_err();
-    assert_eq!(
-        error,
-        FormatError::Refused(ValidationError::StandaloneAddress {
-            host: "::1".to_owned(),
-            port: 9093,
-        })
-    );
+    let (host, port) = ("::1".to_owned(), 9093);
+    let expected = ValidationError::StandaloneAddress { host, port };
+    assert_eq!(error, expected.into());
 }

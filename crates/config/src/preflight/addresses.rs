@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools as _;
 use records::NodeId;
 use releases::config::UnadvertisedController;
 
@@ -64,10 +65,8 @@ pub(super) fn collisions(config: &ServerConfig, nodes: &[ServerConfig]) -> Vec<C
 
 /// The collision that makes `sender` connect to itself instead of `voter`.
 pub(super) fn self_connection_cause(sender: &ServerConfig, voter: NodeId) -> Option<Cause> {
-    let (sender_address, address) = (
-        sender.quorum_voter(sender.node_id)?,
-        sender.quorum_voter(voter)?,
-    );
+    let sender_address = sender.quorum_voter(sender.node_id)?;
+    let address = sender.quorum_voter(voter)?;
     let reaches_itself = voter != sender.node_id
         && is_same_address(sender_address, address)
         && is_localhost(&sender_address.host)
@@ -91,11 +90,8 @@ pub(super) fn corrected_voters(config: &ServerConfig, nodes: &[ServerConfig]) ->
     let is_distinct = voters
         .iter()
         .all(|(_, address)| collision(&voters, address).is_none());
-    let entries: Vec<_> = voters
-        .iter()
-        .map(|(id, address)| format!("{id}@{address}"))
-        .collect();
-    (is_distinct && !entries.is_empty()).then(|| entries.join(","))
+    let mut entries = voters.iter().map(|(id, address)| format!("{id}@{address}"));
+    (is_distinct && !voters.is_empty()).then(|| entries.join(","))
 }
 
 /// The union of all nodes' static voters. If addresses differ, the one in `config` wins.

@@ -17,7 +17,10 @@ pub enum Effect {
 }
 
 /// Why a process exits or a request fails. No variant holds a password.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(
+    Clone, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantNames, thiserror::Error,
+)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Cause {
     /// A property refers to a Kafka class that this release does not contain.
@@ -32,6 +35,7 @@ pub enum Cause {
         "authorizer.class.name is {}, which needs zookeeper.connect",
         classes::ZOOKEEPER_AUTHORIZER
     )]
+    #[strum(serialize = "authorizer-needs-zookeeper")]
     AuthorizerNeedsZooKeeper,
     /// An entry of `super.users` is not `TYPE:NAME`.
     #[error("an entry of super.users has no principal type, as in User:NAME")]
@@ -43,6 +47,7 @@ pub enum Cause {
     #[error(
         "the listener {listener} validates OAuth tokens without sasl.oauthbearer.expected.{claim}, which this release requires"
     )]
+    #[strum(serialize = "oauth-claim-not-verified")]
     OAuthClaimNotVerified {
         listener: String,
         claim: &'static str,
@@ -60,6 +65,12 @@ pub enum Cause {
         key: &'static str,
         expected: &'static str,
     },
+    /// A list of static voters lacks ids that another node lists.
+    #[error(
+        "controller.quorum.voters does not list all of the voters {} that the configurations name, so the nodes count different majorities and may elect two leaders",
+        join(voters, ", ")
+    )]
+    VoterSetsDiffer { voters: Vec<NodeId> },
     /// A static voter has the wildcard address.
     #[error(
         "controller.quorum.voters contains the host 0.0.0.0, which Kafka refuses as not routable"
@@ -74,12 +85,6 @@ pub enum Cause {
         voters: Vec<NodeId>,
         address: HostAndPort,
     },
-    /// A list of static voters lacks ids that another node lists.
-    #[error(
-        "controller.quorum.voters does not list all of the voters {} that the configurations name, so the nodes count different majorities and may elect two leaders",
-        join(voters, ", ")
-    )]
-    VoterSetsDiffer { voters: Vec<NodeId> },
     /// The connecting controller and the listener use different security protocols.
     #[error("the listener {listener} expects {expected}, but a controller connects with {used}")]
     SecurityProtocolMismatch {
@@ -132,53 +137,28 @@ pub enum Cause {
     MalformedJaasConfig { key: String },
 }
 
-/// Defines the name and the effect of each variant, and the list of all names.
-macro_rules! causes {
-    ($($variant:ident $name:literal $effect:ident,)+) => {
-        impl Cause {
-            /// Every result of [`Self::name`].
-            pub const NAMES: &[&str] = &[$($name),+];
-
-            fn name_and_effect(&self) -> (&'static str, Effect) {
-                match self {
-                    $(Cause::$variant { .. } => ($name, Effect::$effect),)+
-                }
-            }
-        }
-    };
-}
-
-causes! {
-    MissingClass "missing-class" Exits,
-    AuthorizerNeedsZooKeeper "authorizer-needs-zookeeper" Exits,
-    MalformedSuperUser "malformed-super-user" Exits,
-    UnterminatedJaasConfig "unterminated-jaas-config" Exits,
-    OAuthClaimNotVerified "oauth-claim-not-verified" Exits,
-    RemoteStorageWithoutPlugin "remote-storage-without-plugin" Exits,
-    InvalidAtStart "invalid-at-start" Exits,
-    VoterSetsDiffer "voter-sets-differ" RequestsFail,
-    UnroutableVoter "unroutable-voter" Exits,
-    VotersShareAnAddress "voters-share-an-address" RequestsFail,
-    SecurityProtocolMismatch "security-protocol-mismatch" RequestsFail,
-    SaslMechanismNotEnabled "sasl-mechanism-not-enabled" RequestsFail,
-    PlainCredentialsRejected "plain-credentials-rejected" RequestsFail,
-    ScramBetweenControllers "scram-between-controllers" RequestsFail,
-    UnknownScramUser "unknown-scram-user" RequestsFail,
-    ListenerStartsLate "listener-starts-late" RequestsFail,
-    AuthorizerBlocksVotes "authorizer-blocks-votes" RequestsFail,
-    ClusterActionDenied "cluster-action-denied" RequestsFail,
-    ReplicationDenied "replication-denied" RequestsFail,
-    MalformedJaasConfig "malformed-jaas-config" Exits,
-}
-
 impl Cause {
+    /// Every result of [`Self::name`].
+    pub const NAMES: &[&str] = <Self as strum::VariantNames>::VARIANTS;
+
     /// A stable, machine-readable name.
     pub fn name(&self) -> &'static str {
-        self.name_and_effect().0
+        self.into()
     }
 
     pub fn effect(&self) -> Effect {
-        self.name_and_effect().1
+        match self {
+            Cause::MissingClass { .. }
+            | Cause::AuthorizerNeedsZooKeeper
+            | Cause::MalformedSuperUser
+            | Cause::UnterminatedJaasConfig { .. }
+            | Cause::MalformedJaasConfig { .. }
+            | Cause::OAuthClaimNotVerified { .. }
+            | Cause::RemoteStorageWithoutPlugin
+            | Cause::InvalidAtStart { .. }
+            | Cause::UnroutableVoter => Effect::Exits,
+            _ => Effect::RequestsFail,
+        }
     }
 
     /// Whether the rejections stop once the receiver has loaded the metadata. A quorum with such a problem can survive a rolling restart,

@@ -81,10 +81,7 @@ fn automatic_change<'a>(
                     format!("User:{user}")
                 }
             };
-            let users: Vec<_> = super_users(config)?
-                .into_iter()
-                .map(with_principal_type)
-                .collect();
+            let mut users = super_users(config)?.into_iter().map(with_principal_type);
             (SUPER_USERS, users.join(";"))
         }
         Cause::UnroutableVoter | Cause::VotersShareAnAddress { .. } => (
@@ -93,18 +90,15 @@ fn automatic_change<'a>(
         ),
         Cause::VoterSetsDiffer { .. } => {
             // Propose no change if a listed voter has no configuration, because its id may be a typo.
-            let entries = addresses::all_voters(config, nodes)
-                .into_iter()
-                .map(|(id, address)| {
-                    nodes
-                        .iter()
-                        .any(|node| node.node_id == id)
-                        .then(|| format!("{id}@{address}"))
-                });
-            (
-                "controller.quorum.voters",
-                entries.collect::<Option<Vec<_>>>()?.join(","),
-            )
+            let voters = addresses::all_voters(config, nodes);
+            if !voters
+                .keys()
+                .all(|id| nodes.iter().any(|node| node.node_id == *id))
+            {
+                return None;
+            }
+            let mut entries = voters.iter().map(|(id, address)| format!("{id}@{address}"));
+            ("controller.quorum.voters", entries.join(","))
         }
         Cause::ListenerStartsLate { listener } => {
             let mut listeners =
@@ -221,8 +215,7 @@ impl fmt::Display for Fix {
         match self {
             Fix::Advice(advice) => f.write_str(advice),
             Fix::Change(changes) => {
-                let texts: Vec<_> = changes.iter().map(ToString::to_string).collect();
-                f.write_str(&texts.join(", "))?;
+                f.write_str(&changes.iter().join(", "))?;
                 let caution = changes.iter().find_map(PropertyChange::caution);
                 caution.map_or(Ok(()), |caution| write!(f, " ({caution})"))
             }

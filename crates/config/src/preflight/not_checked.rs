@@ -1,7 +1,6 @@
 //! Lists the external dependencies of a configuration, such as key stores and plug-ins, that preflight cannot verify.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use records::NodeId;
 use releases::classes::{STANDARD_AUTHORIZER, releases_with};
@@ -13,24 +12,37 @@ use super::{classes, has_unknown_principal};
 use crate::{ProcessRole, ServerConfig};
 
 /// Something that can make a real node fail, and that the simulation assumes to work.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, thiserror::Error)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum NotChecked {
-    /// The broker role of a combined broker and controller node.
+    #[error("the broker half of a combined node")]
     BrokerHalf,
     /// Key stores, certificates and host name verification.
+    #[error("TLS keys and certificates of the listener {listener}")]
     Tls { listener: String },
     /// JAAS files, passwords and identity providers.
+    #[error("SASL credentials and JAAS files of the listener {listener}")]
     SaslCredentials { listener: String },
-    /// Whether the node is a super user, if its principal or `super.users` cannot be derived from the properties.
+    /// The node's principal or `super.users` cannot be derived from the properties.
+    #[error("whether the principals of the nodes are in super.users")]
     ControllerPrincipal,
     /// Port forwarding, which is needed if a controller is addressed at a port on which it does not listen.
+    #[error(
+        "whether port {port} is forwarded to node {node}, which has no controller listener on it"
+    )]
     PortMapping { node: NodeId, port: i32 },
     /// A class that the simulation does not run.
+    #[error("the plug-in class {class}")]
     PluginClass { class: String },
     /// The JVM's list of allowed OAuth endpoints (`4.4:docs/getting-started/upgrade.md`).
+    #[error(
+        "whether the system property org.apache.kafka.sasl.oauthbearer.allowed.urls lists the OAuth endpoints, as Kafka 4.0 and later require"
+    )]
+    #[strum(serialize = "oauth-allowed-urls")]
     OAuthAllowedUrls,
     /// A value that refers to a variable or a config provider.
+    #[error("the unresolved value of {key}")]
     UnresolvedValue { key: String },
 }
 
@@ -48,10 +60,8 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
         .filter(|listener| config.controller_listener_names.contains(&listener.name));
     let voter_port = config.quorum_voter(node).map(|voter| i32::from(voter.port));
     for port in advertised.map(|listener| listener.port).chain(voter_port) {
-        if config
-            .controller_listeners()
-            .all(|listener| listener.port != port)
-        {
+        let mut listeners = config.controller_listeners();
+        if listeners.all(|listener| listener.port != port) {
             assumptions.insert(NotChecked::PortMapping { node, port });
         }
     }
@@ -61,9 +71,8 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
     for channel in Channel::all(config) {
         let listener = channel.listener.name.clone();
         if channel.listener.security_protocol.ends_with("SSL") {
-            assumptions.insert(NotChecked::Tls {
-                listener: listener.clone(),
-            });
+            let listener = listener.clone();
+            assumptions.insert(NotChecked::Tls { listener });
         }
         if channel.uses_sasl() {
             assumptions.insert(NotChecked::SaslCredentials { listener });
@@ -103,45 +112,6 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
 impl NotChecked {
     /// A stable, machine-readable name.
     pub fn name(&self) -> &'static str {
-        match self {
-            NotChecked::BrokerHalf => "broker-half",
-            NotChecked::PortMapping { .. } => "port-mapping",
-            NotChecked::Tls { .. } => "tls",
-            NotChecked::SaslCredentials { .. } => "sasl-credentials",
-            NotChecked::ControllerPrincipal => "controller-principal",
-            NotChecked::PluginClass { .. } => "plugin-class",
-            NotChecked::OAuthAllowedUrls => "oauth-allowed-urls",
-            NotChecked::UnresolvedValue { .. } => "unresolved-value",
-        }
-    }
-}
-
-impl fmt::Display for NotChecked {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            NotChecked::BrokerHalf => f.write_str("the broker half of a combined node"),
-            NotChecked::Tls { listener } => {
-                write!(f, "TLS keys and certificates of the listener {listener}")
-            }
-            NotChecked::SaslCredentials { listener } => write!(
-                f,
-                "SASL credentials and JAAS files of the listener {listener}"
-            ),
-            NotChecked::ControllerPrincipal => {
-                f.write_str("whether the principals of the nodes are in super.users")
-            }
-            NotChecked::PortMapping { node, port } => write!(
-                f,
-                "whether port {port} is forwarded to node {node}, \
-                 which has no controller listener on it"
-            ),
-            NotChecked::PluginClass { class } => write!(f, "the plug-in class {class}"),
-            NotChecked::OAuthAllowedUrls => f.write_str(
-                "whether the system property \
-                 org.apache.kafka.sasl.oauthbearer.allowed.urls lists the OAuth endpoints, \
-                 as Kafka 4.0 and later require",
-            ),
-            NotChecked::UnresolvedValue { key } => write!(f, "the unresolved value of {key}"),
-        }
+        self.into()
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use itertools::join;
+use itertools::{iproduct, join};
 use records::NodeId;
 use releases::Rules;
 
@@ -48,16 +48,12 @@ pub fn problems_with(
     nodes: &[(&ServerConfig, &Rules)],
     metadata: Option<&dyn LoadedMetadata>,
 ) -> Vec<Misconfiguration> {
-    let parsed_configs = nodes
+    let configs = nodes
         .iter()
-        .filter_map(|(config, rules)| config.reparse_with(rules).ok());
-    // `brokers` starts with all nodes, and is narrowed once the controllers have been copied out.
-    let mut brokers: Vec<_> = parsed_configs.collect();
-    let controllers: Vec<_> = brokers
-        .iter()
-        .filter(|config| config.has_role(ProcessRole::Controller))
-        .cloned()
-        .collect();
+        .flat_map(|(config, rules)| config.reparse_with(rules));
+    let mut controllers: Vec<_> = configs.collect();
+    let mut brokers = controllers.clone();
+    controllers.retain(|config| config.has_role(ProcessRole::Controller));
     brokers.retain(|config| config.has_role(ProcessRole::Broker));
     let mut nodes_by_cause: Vec<(Cause, Vec<&ServerConfig>)> = Vec::new();
     let mut add =
@@ -86,11 +82,8 @@ pub fn problems_with(
             add(cause, config);
         }
     }
-    for leader in &brokers {
-        for cause in brokers
-            .iter()
-            .filter_map(|follower| requests::replication_rejection(follower, leader, metadata))
-        {
+    for (leader, follower) in iproduct!(&brokers, &brokers) {
+        if let Some(cause) = requests::replication_rejection(follower, leader, metadata) {
             add(cause, leader);
         }
     }

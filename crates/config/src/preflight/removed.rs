@@ -30,15 +30,10 @@ pub fn removed_properties(config: &ServerConfig) -> Vec<RemovedProperty> {
     removed.collect()
 }
 
-impl RemovedProperty {}
-
 impl fmt::Display for RemovedProperty {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{} was removed: Kafka {} and later ignore it",
-            self.key, self.since
-        )?;
+        let (key, since) = (&self.key, self.since);
+        write!(f, "{key} was removed: Kafka {since} and later ignore it")?;
         self.replacement
             .map_or(Ok(()), |replacement| write!(f, "; use {replacement}"))
     }

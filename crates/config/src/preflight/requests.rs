@@ -69,10 +69,7 @@ pub(super) fn security_rejection(
         listener,
     };
     let server = client.server_side(receiver, port)?;
-    let (used, expected) = (
-        client.listener.security_protocol,
-        server.listener.security_protocol,
-    );
+    let [used, expected] = [client, server].map(|channel| channel.listener.security_protocol);
     if used != expected {
         let listener = server.listener.name.clone();
         return Some(Cause::SecurityProtocolMismatch {
@@ -109,10 +106,8 @@ fn authentication_failure(
     if !server.uses_sasl() || is_unresolved(client.client_mechanism()) {
         return None;
     }
-    let (listener, mechanism) = (
-        server.listener.name.clone(),
-        client.client_mechanism().to_owned(),
-    );
+    let listener = server.listener.name.clone();
+    let mechanism = client.client_mechanism().to_owned();
     if !items(server.enabled_mechanisms(), ',')
         .any(|enabled| enabled == mechanism || is_unresolved(enabled))
     {
@@ -122,10 +117,8 @@ fn authentication_failure(
         });
     }
     // A custom callback handler has its own source of credentials, so assume that it accepts the client.
-    if server
-        .mechanism_property(&mechanism, SERVER_HANDLER)
-        .is_some()
-    {
+    let handler = server.mechanism_property(&mechanism, SERVER_HANDLER);
+    if handler.is_some() {
         return None;
     }
     let scram_id = match mechanism.as_str() {
@@ -133,10 +126,8 @@ fn authentication_failure(
         "SCRAM-SHA-512" => 2,
         "PLAIN" => {
             let jaas = server.password_entry(&mechanism)?;
-            let is_accepted = jaas.accepts(
-                client.credential("username")?,
-                client.credential("password"),
-            )?;
+            let user = client.credential("username")?;
+            let is_accepted = jaas.accepts(user, client.credential("password"))?;
             return (!is_accepted).then_some(Cause::PlainCredentialsRejected { listener });
         }
         _ => return None,
@@ -165,11 +156,8 @@ fn authorization_failure(
     server: Channel<'_>,
     metadata: Option<&dyn LoadedMetadata>,
 ) -> Option<Cause> {
-    let super_users = super_users(server.config)?;
-    if super_users
-        .iter()
-        .any(|user| server.may_assign(client, user))
-    {
+    let mut super_users = super_users(server.config)?.into_iter();
+    if super_users.any(|user| server.may_assign(client, user)) {
         return None;
     }
     let principal = server.principal_of(client);

@@ -87,11 +87,7 @@ impl<'a> Channel<'a> {
 
     /// The SASL mechanism for outgoing controller or inter-broker connections, depending on the listener.
     pub(super) fn client_mechanism(self) -> &'a str {
-        let is_controller_listener = self
-            .config
-            .controller_listener_names
-            .contains(&self.listener.name);
-        let key = if is_controller_listener {
+        let key = if self.config.is_controller_listener(self.listener) {
             CONTROLLER_MECHANISM
         } else {
             "sasl.mechanism.inter.broker.protocol"

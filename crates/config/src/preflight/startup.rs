@@ -40,11 +40,7 @@ pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
         causes.push(Cause::RemoteStorageWithoutPlugin);
     }
     // Kafka rejects a voter at the wildcard address (`4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`).
-    if config
-        .quorum_voters
-        .iter()
-        .any(|(_, address)| address.host == "0.0.0.0")
-    {
+    if config.has_wildcard_voter() {
         causes.push(Cause::UnroutableVoter);
     }
     if super_users(config).is_some_and(|users| users.iter().any(|user| !user.contains(':'))) {

@@ -15,12 +15,7 @@ pub enum ConfigError {
     DuplicateRole { found: String },
     /// `node.id` and `broker.id` are both set, and differ.
     #[error("node.id={node} but broker.id={broker}: set node.id alone, or both to the same value")]
-    TwoNodeIds {
-        /// The value of `node.id`.
-        node: i32,
-        /// The value of `broker.id`.
-        broker: i32,
-    },
+    TwoNodeIds { node: i32, broker: i32 },
     #[error("log.dirs is empty: name at least one directory in log.dirs or log.dir")]
     NoLogDirectory,
     #[error("{key} contains `{found}`: {expected}")]

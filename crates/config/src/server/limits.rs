@@ -66,13 +66,9 @@ pub(super) fn check_sasl(values: &Values) -> Result<(), ConfigError> {
         Some(list) => items(trim(list)).map(str::to_owned).collect(),
         None => values.list("sasl.enabled.mechanisms").unwrap_or_default(),
     };
-    let inter_broker_mechanism = values
-        .text("sasl.mechanism.inter.broker.protocol")
-        .unwrap_or("");
-    if mechanisms
-        .iter()
-        .any(|mechanism| mechanism == inter_broker_mechanism)
-    {
+    let mechanism = values.text("sasl.mechanism.inter.broker.protocol");
+    let inter_broker_mechanism = mechanism.unwrap_or("").to_owned();
+    if mechanisms.contains(&inter_broker_mechanism) {
         return Ok(());
     }
     reject(

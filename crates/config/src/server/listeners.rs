@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use releases::config::{ControllerListenerNames, ListenerMapDuplicates, ZooKeeperServer};
+use releases::config::{ControllerListenerNames, ListenerMapDuplicates};
 
 use super::error::{abbreviate, invalid_value, reject};
 use super::quorum::unbracketed_host;
@@ -12,6 +12,9 @@ use super::{ConfigError, ProcessRole};
 
 const SECURITY_PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 pub(super) const PROTOCOL_MAP: &str = "listener.security.protocol.map";
+
+const ONLY_ONCE: &str = "a listener must stand once in it";
+const LISTENER_SYNTAX: &str = "expected NAME://HOST:PORT";
 
 /// One item of `listeners` or `advertised.listeners`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,11 +54,8 @@ pub(super) fn security_protocol(
         .into_iter()
         .find(|protocol| protocol.eq_ignore_ascii_case(name));
     protocol.ok_or_else(|| {
-        invalid_value(
-            key,
-            &abbreviate(name),
-            &format!("a protocol: {}", SECURITY_PROTOCOLS.join(", ")),
-        )
+        let expected = format!("a protocol: {}", SECURITY_PROTOCOLS.join(", "));
+        invalid_value(key, &abbreviate(name), &expected)
     })
 }
 
@@ -75,17 +75,10 @@ pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protoc
         let protocol = security_protocol(PROTOCOL_MAP, &protocol)?;
         let previous = protocols.insert(normalize_name(PROTOCOL_MAP, &name)?, protocol);
         if previous.is_some() && duplicates == ListenerMapDuplicates::Refused {
-            return Err(listener_error(
-                PROTOCOL_MAP,
-                &name,
-                "a listener must stand once in it",
-            ));
+            return Err(listener_error(PROTOCOL_MAP, &name, ONLY_ONCE));
         }
     }
-    // `Known`: the release still supports `ZooKeeper` mode.
-    let is_zookeeper_mode =
-        values.rules.zookeeper_server == ZooKeeperServer::Known && roles.is_empty();
-    if values.is_set(PROTOCOL_MAP) || is_zookeeper_mode {
+    if values.is_set(PROTOCOL_MAP) || values.supports_zookeeper() && roles.is_empty() {
         return Ok(protocols);
     }
     let is_secure_protocol = |name: &str| name != "PLAINTEXT" && SECURITY_PROTOCOLS.contains(&name);
@@ -95,11 +88,7 @@ pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protoc
     }
     for item in values.list("listeners").unwrap_or_default() {
         let Some((name, _)) = item.split_once(':') else {
-            return Err(listener_error(
-                "listeners",
-                &item,
-                "expected NAME://HOST:PORT",
-            ));
+            return Err(listener_error("listeners", &item, LISTENER_SYNTAX));
         };
         if is_secure_protocol(&name.to_uppercase()) {
             return Ok(protocols);
@@ -108,8 +97,11 @@ pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protoc
     let mut defaulted_names = BTreeSet::new();
     for name in names.into_iter().filter(|name| name != "PLAINTEXT") {
         if !defaulted_names.insert(name.clone()) && duplicates == ListenerMapDuplicates::Refused {
-            let expected = "a listener must stand once in it";
-            return Err(listener_error("controller.listener.names", &name, expected));
+            return Err(listener_error(
+                "controller.listener.names",
+                &name,
+                ONLY_ONCE,
+            ));
         }
         protocols.insert(name, "PLAINTEXT");
     }
@@ -129,7 +121,7 @@ pub(super) fn parse(
     let mut listeners: Vec<Listener> = Vec::new();
     for item in items {
         let Some((name, host, port)) = split_listener(&item) else {
-            return Err(listener_error(key, &item, "expected NAME://HOST:PORT"));
+            return Err(listener_error(key, &item, LISTENER_SYNTAX));
         };
         let name = normalize_name(key, name)?;
         let Some(security_protocol) = protocols.get(&name) else {
@@ -154,36 +146,29 @@ pub(super) fn parse(
             port,
         });
     }
-    let mut names = BTreeSet::new();
-    let mut by_port: BTreeMap<i32, Vec<&Listener>> = BTreeMap::new();
-    for listener in &listeners {
-        let label = format!("{}://…:{}", abbreviate(&listener.name), listener.port);
-        let on_same_port = by_port.entry(listener.port).or_default();
-        if !names.insert(&listener.name) {
-            return Err(listener_error(
-                key,
-                &label,
-                "each listener must have a name of its own",
-            ));
-        }
-        if ports == Ports::Distinct
-            && !on_same_port
-                .iter()
-                .all(|other| can_coexist(other, listener))
+    for (index, listener) in listeners.iter().enumerate() {
+        let earlier = &listeners[..index];
+        let expected = if earlier.iter().any(|other| other.name == listener.name) {
+            "each listener must have a name of its own"
+        } else if ports == Ports::Distinct
+            && !earlier.iter().all(|other| can_coexist(other, listener))
         {
-            let expected =
-                "each listener must have a port of its own, but for one IPv4 and one IPv6 address";
-            return Err(listener_error(key, &label, expected));
-        }
-        on_same_port.push(listener);
+            "each listener must have a port of its own, but for one IPv4 and one IPv6 address"
+        } else {
+            continue;
+        };
+        let label = format!("{}://…:{}", abbreviate(&listener.name), listener.port);
+        return Err(listener_error(key, &label, expected));
     }
     Ok(Some(listeners))
 }
 
-/// Whether two listeners with the same port can both bind: the port is 0, or one is IPv4 and the other IPv6.
+/// Whether two listeners can both bind: their ports differ or are 0, or one is IPv4 and the other IPv6.
 fn can_coexist(left: &Listener, right: &Listener) -> bool {
-    let versions = (ip_version(left), ip_version(right));
-    left.port == 0 || matches!(versions, (Some(4), Some(6)) | (Some(6), Some(4)))
+    let versions = || (ip_version(left), ip_version(right));
+    left.port != right.port
+        || left.port == 0
+        || matches!(versions(), (Some(4), Some(6)) | (Some(6), Some(4)))
 }
 
 fn ip_version(listener: &Listener) -> Option<u8> {

@@ -9,7 +9,6 @@ use releases::config::UnadvertisedController;
 
 use super::listeners::{Listener, PROTOCOL_MAP, security_protocol};
 use super::quorum::HostAndPort;
-use super::role::ProcessRole;
 use super::settings::{MetadataLogSettings, QuorumSettings, TopicSettings};
 
 /// The part of a `server.properties` that concerns a controller quorum, as one release reads it.
@@ -50,6 +49,15 @@ pub struct ServerConfig {
     pub lines: BTreeMap<String, String>,
 }
 
+/// A value of `process.roles`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ProcessRole {
+    /// The process stores partitions.
+    Broker,
+    /// The process can be a voter of the quorum.
+    Controller,
+}
+
 /// Whether the migration of a `ZooKeeper` cluster to KRaft (KIP-866) is enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ZookeeperMigration {
@@ -62,6 +70,16 @@ impl ServerConfig {
     pub fn quorum_voter(&self, id: NodeId) -> Option<&HostAndPort> {
         let mut voters = self.quorum_voters.iter();
         voters.find_map(|(voter, address)| (*voter == id).then_some(address))
+    }
+
+    pub(crate) fn has_wildcard_voter(&self) -> bool {
+        let mut voters = self.quorum_voters.iter();
+        voters.any(|(_, address)| address.host == "0.0.0.0")
+    }
+
+    /// The listener that the process binds under this name.
+    pub(crate) fn listener(&self, name: &str) -> Option<&Listener> {
+        self.listeners.iter().find(|listener| listener.name == name)
     }
 
     /// An error that Kafka reports at startup, but not in `kafka-storage format`; `None` if there is none.
@@ -106,46 +124,28 @@ impl ServerConfig {
         unadvertised: UnadvertisedController,
     ) -> Vec<Listener> {
         let mut effective = Vec::new();
-        let advertised = self.advertised_listeners.iter().flatten();
-        let advertised: Vec<&Listener> = advertised
-            .filter(|listener| self.is_controller_listener(listener))
-            .collect();
         for (index, name) in self.controller_listener_names.iter().enumerate() {
-            let has_name = |listener: &&Listener| listener.name.eq_ignore_ascii_case(name);
-            if let Some(listener) = advertised.iter().copied().find(has_name) {
+            let has_name = |listener: &&Listener| {
+                self.is_controller_listener(listener) && listener.name.eq_ignore_ascii_case(name)
+            };
+            if let Some(listener) = self.advertised_listeners.iter().flatten().find(has_name) {
                 effective.push(listener.clone());
-                continue;
-            }
-            let Some(listener) = self.controller_listeners().find(has_name) else {
-                continue;
-            };
-            let voter_address = match unadvertised {
-                UnadvertisedController::AtItsVoterAddress
-                    if index == 0 && listener.binds_all_interfaces() =>
-                {
-                    self.quorum_voter(self.node_id)
-                }
-                UnadvertisedController::AtItsVoterAddress
-                | UnadvertisedController::AtMachineName
-                | UnadvertisedController::AsBound => None,
-            };
-            effective.push(match voter_address {
-                Some(address) => Listener {
-                    host: Some(address.host.clone()),
-                    port: i32::from(address.port),
-                    ..listener.clone()
-                },
+            } else if let Some(mut listener) = self.listeners.iter().find(has_name).cloned() {
                 // Under `AsBound`, the release advertises the bind address unchanged, even 0.0.0.0.
-                None if listener.binds_all_interfaces()
-                    && unadvertised != UnadvertisedController::AsBound =>
+                if listener.binds_all_interfaces()
+                    && unadvertised != UnadvertisedController::AsBound
                 {
-                    Listener {
-                        host: None,
-                        ..listener.clone()
+                    listener.host = None;
+                    if index == 0
+                        && unadvertised == UnadvertisedController::AtItsVoterAddress
+                        && let Some(address) = self.quorum_voter(self.node_id)
+                    {
+                        listener.host = Some(address.host.clone());
+                        listener.port = address.port.into();
                     }
                 }
-                None => listener.clone(),
-            });
+                effective.push(listener);
+            }
         }
         effective
     }
@@ -156,7 +156,7 @@ impl ServerConfig {
             .filter(|listener| self.is_controller_listener(listener))
     }
 
-    fn is_controller_listener(&self, listener: &Listener) -> bool {
+    pub(crate) fn is_controller_listener(&self, listener: &Listener) -> bool {
         self.controller_listener_names.contains(&listener.name)
     }
 
@@ -174,28 +174,22 @@ impl ServerConfig {
 
     /// The listener with this name, as the broker registers it; `None` if the node has no such broker listener.
     pub fn advertised_broker_listener(&self, name: &str) -> Option<&Listener> {
-        let mut listeners = self
-            .advertised_listeners
-            .as_ref()
-            .unwrap_or(&self.listeners)
-            .iter();
-        let is_broker_listener = self.has_role(ProcessRole::Broker)
-            && self
-                .controller_listener_names
-                .iter()
-                .all(|other| other != name);
-        listeners.find(|listener| is_broker_listener && listener.name == name)
+        let mut listeners = self.advertised_broker_listeners();
+        listeners.find(|listener| self.has_role(ProcessRole::Broker) && listener.name == name)
+    }
+
+    /// The advertised listeners, or else the bound ones, without those of the controller.
+    pub(super) fn advertised_broker_listeners(&self) -> impl Iterator<Item = &Listener> {
+        let advertised = self.advertised_listeners.as_ref();
+        let listeners = advertised.unwrap_or(&self.listeners).iter();
+        listeners.filter(|listener| !self.is_controller_listener(listener))
     }
 
     /// The listener settings for outgoing connections to controllers. If the node does not bind that listener (a broker), the
     /// protocol comes from the protocol map (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
     pub(crate) fn controller_channel(&self) -> Option<Listener> {
         let name = self.controller_listener_names.first()?;
-        if let Some(listener) = self
-            .listeners
-            .iter()
-            .find(|listener| listener.name == *name)
-        {
+        if let Some(listener) = self.listener(name) {
             return Some(listener.clone());
         }
         let map = self.lines.get(PROTOCOL_MAP).map_or("", String::as_str);

@@ -1,9 +1,9 @@
 //! The addresses of the quorum: static voters and bootstrap servers.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use determinism::java::HashTable;
+use itertools::Itertools as _;
 use records::NodeId;
 use releases::config::HostPrefix;
 
@@ -79,25 +79,16 @@ pub(super) fn voters(
     prefix: HostPrefix,
 ) -> Result<Vec<(NodeId, HostAndPort)>, String> {
     let mut voters: Vec<(NodeId, HostAndPort)> = Vec::new();
-    let mut index_by_id = BTreeMap::new();
     for item in entries {
         // Java's `split` removes empty parts at the end.
-        let mut parts = item.trim_end_matches('@').split('@');
-        let voter = match (parts.next(), parts.next(), parts.next()) {
-            (Some(id), Some(address), None) => {
-                parse_java_integer(id).zip(HostAndPort::parse(address, prefix))
-            }
-            _ => None,
-        };
-        let Some((id, address)) = voter else {
-            return Err(format!(
-                "ID@HOST:PORT and more after commas, not `{}`",
-                abbreviate(&item)
-            ));
-        };
-        let id = NodeId(id);
-        let index = *index_by_id.entry(id).or_insert(voters.len());
-        match voters.get_mut(index) {
+        let parts = item.trim_end_matches('@').split('@').collect_tuple();
+        let voter = parts.and_then(|(id, address)| {
+            parse_java_integer(id)
+                .map(NodeId)
+                .zip(HostAndPort::parse(address, prefix))
+        });
+        let (id, address) = voter.ok_or_else(|| expected_list_of("ID@HOST:PORT", &item))?;
+        match voters.iter_mut().find(|(known, _)| *known == id) {
             Some((_, old_address)) => *old_address = address,
             None => voters.push((id, address)),
         }
@@ -113,12 +104,14 @@ pub(super) fn bootstrap_servers(
 ) -> Result<Vec<HostAndPort>, String> {
     let servers = list.iter().map(|item| {
         let server = HostAndPort::parse(item, prefix);
-        server.ok_or_else(|| {
-            format!(
-                "HOST:PORT and more after commas, not `{}`",
-                abbreviate(item)
-            )
-        })
+        server.ok_or_else(|| expected_list_of("HOST:PORT", item))
     });
     servers.collect()
+}
+
+fn expected_list_of(syntax: &str, found: &str) -> String {
+    format!(
+        "{syntax} and more after commas, not `{}`",
+        abbreviate(found)
+    )
 }

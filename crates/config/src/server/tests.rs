@@ -10,23 +10,23 @@ listeners=CONTROLLER://127.0.0.1:19093
 log.dirs=/k/data
 controller.quorum.voters=1@127.0.0.1:19093,2@h2:9093";
 
-fn parse(text: &str) -> Result<ServerConfig, ConfigError> {
-    parse_for(Release::V4_4_0, text)
-}
-
-fn parse_for(release: Release, text: &str) -> Result<ServerConfig, ConfigError> {
+fn parse(release: Release, text: &str) -> Result<ServerConfig, ConfigError> {
     let lines = text.lines().filter_map(|line| line.split_once('='));
     ServerConfig::parse(&release.rules(), lines)
 }
 
 /// [`STATIC_CONFIG`] with additional lines. A later line replaces an earlier one with the same key.
+fn parse_on(release: Release, lines: &str) -> Result<ServerConfig, ConfigError> {
+    parse(release, &format!("{STATIC_CONFIG}\n{lines}"))
+}
+
 fn parse_with(lines: &str) -> Result<ServerConfig, ConfigError> {
-    parse(&format!("{STATIC_CONFIG}\n{lines}"))
+    parse_on(Release::V4_4_0, lines)
 }
 
 #[test]
 fn parses_a_static_controller() {
-    let config = parse(STATIC_CONFIG).unwrap();
+    let config = parse_with("").unwrap();
     assert_eq!(config.process_roles, [ProcessRole::Controller]);
     assert_eq!(config.node_id, NodeId(1));
     assert_eq!(config.metadata_log_dir, "/k/data");
@@ -47,38 +47,32 @@ fn directories_are_listed_once_and_sorted() {
 }
 
 #[test]
-fn a_wildcard_listener_is_advertised_at_its_voter_address() {
-    let address = |lines: &str| {
-        let listener = parse_with(lines)
-            .unwrap()
-            .effective_advertised_controller_listeners(UnadvertisedController::AtItsVoterAddress)
-            .remove(0);
-        (listener.host, listener.port)
-    };
-    assert_eq!(
-        address("listeners=CONTROLLER://:9"),
-        (Some("127.0.0.1".to_owned()), 19093)
-    );
-    assert_eq!(
-        address("listeners=CONTROLLER://h:9"),
-        (Some("h".to_owned()), 9)
-    );
-    assert_eq!(
-        address(
-            "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=h:1\nlisteners=CONTROLLER://0.0.0.0:9"
+fn a_wildcard_listener_is_advertised_at_its_voter_address_in_some_releases() {
+    use UnadvertisedController::{AtItsVoterAddress, AtMachineName};
+    let no_host = "listeners=CONTROLLER://:9";
+    let dynamic = "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=h:1\nlisteners=CONTROLLER://0.0.0.0:9";
+    let advertised = "listeners=CONTROLLER://:9\nadvertised.listeners=CONTROLLER://x:5";
+    for (rule, lines, expected) in [
+        (AtItsVoterAddress, no_host, (Some("127.0.0.1"), 19093)),
+        (
+            AtItsVoterAddress,
+            "listeners=CONTROLLER://h:9",
+            (Some("h"), 9),
         ),
-        (None, 9)
-    );
-    assert_eq!(
-        address("listeners=CONTROLLER://:9\nadvertised.listeners=CONTROLLER://x:5"),
-        (Some("x".to_owned()), 5)
-    );
+        (AtItsVoterAddress, dynamic, (None, 9)),
+        (AtItsVoterAddress, advertised, (Some("x"), 5)),
+        (AtMachineName, no_host, (None, 9)),
+    ] {
+        let config = parse_with(lines).unwrap();
+        let listener = &config.effective_advertised_controller_listeners(rule)[0];
+        assert_eq!((listener.host.as_deref(), listener.port), expected);
+    }
 }
 
 #[test]
 fn broker_id_is_a_synonym_of_node_id() {
     let lines = STATIC_CONFIG.replace("node.id", "broker.id");
-    assert_eq!(parse(&lines).unwrap().node_id, NodeId(1));
+    assert_eq!(parse(Release::V4_4_0, &lines).unwrap().node_id, NodeId(1));
     assert_eq!(
         parse_with("broker.id=2").unwrap_err(),
         ConfigError::TwoNodeIds { node: 1, broker: 2 }
@@ -88,16 +82,11 @@ fn broker_id_is_a_synonym_of_node_id() {
 #[test]
 fn a_configuration_for_zookeeper_has_no_roles() {
     let lines = "zookeeper.connect=localhost:2181\nbroker.id=1";
-    assert!(
-        parse_for(Release::V3_9_2, lines)
-            .unwrap()
-            .process_roles
-            .is_empty()
-    );
+    assert_eq!(parse(Release::V3_9_2, lines).unwrap().process_roles, []);
     let missing = ConfigError::Missing {
         key: "process.roles",
     };
-    assert_eq!(parse_for(Release::V4_0_0, lines), Err(missing));
+    assert_eq!(parse(Release::V4_0_0, lines), Err(missing));
 }
 
 #[test]
@@ -189,71 +178,47 @@ fn errors_describe_the_invalid_setting() {
 
 #[test]
 fn validation_differs_between_releases() {
-    let lines = |extra_lines: &str| format!("{STATIC_CONFIG}\n{extra_lines}");
-    for (extra_lines, first_rejecting, last_rejecting) in [
-        (
-            "process.roles=controller,controller",
-            Release::V3_7_2,
-            Release::V4_1_2,
-        ),
-        ("log.dirs=/a,", Release::V4_2_0, Release::V4_4_0),
+    let (up_to_4_1, up_to_3_9) = (
+        Release::V3_7_2..=Release::V4_1_2,
+        Release::V3_7_2..=Release::V3_9_2,
+    );
+    let since = |first| first..=Release::V4_4_0;
+    for (extra_lines, rejecting) in [
+        ("process.roles=controller,controller", up_to_4_1),
+        ("log.dirs=/a,", since(Release::V4_2_0)),
         (
             "controller.listener.names=CONTROLLER,",
-            Release::V4_2_0,
-            Release::V4_4_0,
+            since(Release::V4_2_0),
         ),
         (
             "controller.quorum.fetch.timeout.ms=-1",
-            Release::V4_1_0,
-            Release::V4_4_0,
+            since(Release::V4_1_0),
         ),
-        (
-            "zookeeper.metadata.migration.enable=true",
-            Release::V3_7_2,
-            Release::V3_9_2,
-        ),
+        ("zookeeper.metadata.migration.enable=true", up_to_3_9),
         (
             "inter.broker.listener.name=CONTROLLER",
-            Release::V4_0_0,
-            Release::V4_4_0,
+            since(Release::V4_0_0),
         ),
     ] {
         for release in Release::ALL {
-            let is_rejected = parse_for(release, &lines(extra_lines)).is_err();
-            let published = release.published();
-            assert_eq!(
-                is_rejected,
-                first_rejecting <= published && published <= last_rejecting,
-                "{release}: {extra_lines}"
-            );
+            let is_rejected = parse_on(release, extra_lines).is_err();
+            let expected = rejecting.contains(&release.published());
+            assert_eq!(is_rejected, expected, "{release}: {extra_lines}");
         }
     }
 }
 
 #[test]
 fn startup_rejects_values_that_storage_format_accepts() {
-    let parse_4_0 = |extra_lines: &str| {
-        parse_for(Release::V4_0_2, &format!("{STATIC_CONFIG}\n{extra_lines}")).unwrap()
-    };
-    assert_eq!(parse_4_0("").startup_error(), None);
+    let startup_error = |lines| parse_on(Release::V4_0_2, lines).unwrap().startup_error();
+    assert_eq!(startup_error(""), None);
     for extra_lines in [
         "metadata.log.segment.bytes=100",
         "controller.quorum.fetch.timeout.ms=-1",
         "listeners=CONTROLLER://:70000",
     ] {
-        assert!(
-            parse_4_0(extra_lines).startup_error().is_some(),
-            "{extra_lines}"
-        );
+        assert!(startup_error(extra_lines).is_some(), "{extra_lines}");
     }
     let small = "metadata.log.segment.bytes=100\nmetadata.log.segment.min.bytes=100";
-    assert_eq!(parse_4_0(small).startup_error(), None);
-}
-
-#[test]
-fn some_releases_do_not_fall_back_to_the_voter_address() {
-    let config = parse_with("listeners=CONTROLLER://:9").unwrap();
-    let listeners =
-        config.effective_advertised_controller_listeners(UnadvertisedController::AtMachineName);
-    assert_eq!((listeners[0].host.as_deref(), listeners[0].port), (None, 9));
+    assert_eq!(startup_error(small), None);
 }

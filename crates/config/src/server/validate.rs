@@ -2,11 +2,12 @@
 //! (4.4:core/src/main/scala/kafka/server/KafkaConfig.scala, `validateValues`, and the earlier checks of its
 //! constructor).
 
+use itertools::{Itertools as _, chain};
 use records::feature::FeatureTable;
 use releases::ConfigRules;
 use releases::config::{
     InterBrokerListenerOfController, QuorumAddresses, TieredLogDirs, UnadvertisedController,
-    WildcardControllerListener, ZooKeeperServer,
+    WildcardControllerListener,
 };
 
 use super::error::{invalid_value, reject, reject_entry};
@@ -22,16 +23,11 @@ pub(super) fn check_early_start_listeners(
     listeners: &[Listener],
 ) -> Result<(), ConfigError> {
     const KEY: &str = "early.start.listeners";
-    let Some(text) = values.text(KEY) else {
-        return Ok(());
-    };
-    let names = text.split(',').map(trim).filter(|name| !name.is_empty());
-    for name in names {
-        if !listeners.iter().any(|listener| listener.name == name) {
-            return Err(invalid_value(KEY, name, "names of listeners"));
-        }
+    let mut names = values.text(KEY).unwrap_or("").split(',').map(trim);
+    match names.find(|name| !name.is_empty() && listeners.iter().all(|known| known.name != *name)) {
+        Some(name) => Err(invalid_value(KEY, name, "names of listeners")),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// Checks the group rebalance protocols: `classic` cannot be disabled, and `consumer` (KIP-848) does not work in `ZooKeeper` mode.
@@ -48,14 +44,10 @@ pub(super) fn check_rebalance_protocols(
             .iter()
             .any(|protocol| protocol.eq_ignore_ascii_case(name))
     };
-    let supports_zookeeper = values.rules.zookeeper_server == ZooKeeperServer::Known;
-    let is_zookeeper = roles.is_empty() && supports_zookeeper;
+    let is_zookeeper = roles.is_empty() && values.supports_zookeeper();
     if !has_protocol("classic") || (is_zookeeper && has_protocol("consumer")) {
-        return Err(invalid_value(
-            KEY,
-            &protocols.join(","),
-            "classic among them, and consumer only where process.roles is set",
-        ));
+        let expected = "classic among them, and consumer only where process.roles is set";
+        return Err(invalid_value(KEY, &protocols.join(","), expected));
     }
     Ok(())
 }
@@ -76,11 +68,8 @@ pub(super) fn check_zookeeper_settings(
         if let Some(version) = values.entries.get(PROTOCOL_VERSION)
             && features.metadata_version_named(trim(version)).is_none()
         {
-            return Err(invalid_value(
-                PROTOCOL_VERSION,
-                version,
-                "a version of KRaft, 3.0-IV1 or later",
-            ));
+            let expected = "a version of KRaft, 3.0-IV1 or later";
+            return Err(invalid_value(PROTOCOL_VERSION, version, expected));
         }
     }
     if (roles.is_empty() || is_migrating) && !has_zookeeper {
@@ -142,17 +131,8 @@ pub(super) fn validate(config: &ServerConfig, values: &Values) -> Result<(), Con
         }
         (true, true) => check_controller(config, rules)?,
     }
-    let advertised = config
-        .advertised_listeners
-        .as_ref()
-        .unwrap_or(&config.listeners);
-    let advertised: Vec<&Listener> = advertised
-        .iter()
-        .filter(|listener| !config.controller_listener_names.contains(&listener.name))
-        .collect();
-    let supports_zookeeper = rules.zookeeper_server == ZooKeeperServer::Known;
-    let is_zookeeper = config.process_roles.is_empty() && supports_zookeeper;
-    if is_broker || is_zookeeper {
+    let advertised: Vec<&Listener> = config.advertised_broker_listeners().collect();
+    if is_broker || config.process_roles.is_empty() && values.supports_zookeeper() {
         check_broker_listeners(config, values, &advertised)?;
     }
     check_routable_listeners(config, rules, &advertised)?;
@@ -197,11 +177,8 @@ fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
             "leave it out before Kafka 3.9",
         );
     }
-    let names = &config.controller_listener_names;
-    match advertised
-        .iter()
-        .find(|listener| names.contains(&listener.name))
-    {
+    let mut listeners = advertised.iter();
+    match listeners.find(|listener| config.is_controller_listener(listener)) {
         Some(Listener { name, .. }) => reject_entry(
             "advertised.listeners",
             &format!("the controller listener {name}, which Kafka {release} refuses"),
@@ -219,12 +196,7 @@ fn check_routable_listeners(
     let is_wildcard = |listener: &Listener| listener.host.as_deref() == Some("0.0.0.0");
     let controller_listeners = |rule| config.effective_advertised_controller_listeners(rule);
     let advertised = controller_listeners(UnadvertisedController::AtMachineName);
-    if broker_listeners
-        .iter()
-        .copied()
-        .chain(&advertised)
-        .any(is_wildcard)
-    {
+    if chain(broker_listeners.iter().copied(), &advertised).any(is_wildcard) {
         return reject(
             "a listener would be advertised at 0.0.0.0, which no one can connect to",
             "set advertised.listeners to an address that others reach",
@@ -250,22 +222,24 @@ fn check_routable_listeners(
 /// A broker in `ZooKeeper` mode must not set `controller.listener.names`, unless it is migrating to KRaft, which requires it.
 fn check_zookeeper_listeners(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
     if values.is_enabled("zookeeper.metadata.migration.enable") {
-        return match (
-            config.quorum_voters.is_empty(),
-            config.quorum_bootstrap_servers.is_empty(),
-        ) {
-            (true, true) => Err(ConfigError::NoQuorum),
-            _ if config.controller_listener_names.is_empty() => Err(ConfigError::Missing {
-                key: "controller.listener.names",
-            }),
-            _ => Ok(()),
-        };
+        if config.quorum_voters.is_empty() && config.quorum_bootstrap_servers.is_empty() {
+            return Err(ConfigError::NoQuorum);
+        }
+        return require_controller_names(config);
     }
     if !config.controller_listener_names.is_empty() && values.is_set("zookeeper.connect") {
         return reject(
             "controller.listener.names is set without process.roles",
             "leave it out, or set process.roles",
         );
+    }
+    Ok(())
+}
+
+fn require_controller_names(config: &ServerConfig) -> Result<(), ConfigError> {
+    if config.controller_listener_names.is_empty() {
+        let key = "controller.listener.names";
+        return Err(ConfigError::Missing { key });
     }
     Ok(())
 }
@@ -292,9 +266,8 @@ fn check_controller(config: &ServerConfig, rules: &ConfigRules) -> Result<(), Co
             "name at least one of listeners",
         );
     }
-    let is_bound = |name: &str| config.listeners.iter().any(|bound| bound.name == name);
     let mut names = config.controller_listener_names.iter();
-    if let Some(name) = names.find(|name| !is_bound(name)) {
+    if let Some(name) = names.find(|name| config.listener(name).is_none()) {
         return reject_entry(
             "controller.listener.names",
             &format!("{name}, which is not among listeners"),
@@ -306,20 +279,15 @@ fn check_controller(config: &ServerConfig, rules: &ConfigRules) -> Result<(), Co
 
 /// Rejects voters at 0.0.0.0 if this node would take its advertised address from `controller.quorum.voters`.
 fn check_routable_voters(config: &ServerConfig, rules: &ConfigRules) -> Result<(), ConfigError> {
-    let address_rule = rules.unadvertised_controller;
-    let is_default_listener =
-        |listener: &&Listener| Some(&listener.name) == config.controller_listener_names.first();
-    let is_advertised = config
-        .advertised_listeners
-        .iter()
-        .flatten()
-        .any(|listener| is_default_listener(&listener));
-    let listener = config.listeners.iter().find(is_default_listener);
-    let uses_voter_address = address_rule == UnadvertisedController::AtItsVoterAddress
-        && !is_advertised
-        && listener.is_some_and(Listener::binds_all_interfaces);
-    let mut voters = config.quorum_voters.iter();
-    if uses_voter_address && voters.any(|(_, address)| address.host == "0.0.0.0") {
+    let mut advertised = config.advertised_listeners.iter().flatten();
+    if rules.unadvertised_controller == UnadvertisedController::AtItsVoterAddress
+        && let Some(name) = config.controller_listener_names.first()
+        && advertised.all(|listener| listener.name != *name)
+        && config
+            .listener(name)
+            .is_some_and(Listener::binds_all_interfaces)
+        && config.has_wildcard_voter()
+    {
         return reject_entry(
             "controller.quorum.voters",
             "0.0.0.0",
@@ -339,22 +307,18 @@ fn check_controller_only(config: &ServerConfig, values: &Values) -> Result<(), C
             "a controller has no listeners but those",
         );
     }
-    match values.rules.inter_broker_listener_of_controller {
-        InterBrokerListenerOfController::Any => Ok(()),
-        InterBrokerListenerOfController::NoControllerListener => {
-            if values.text("inter.broker.listener.name").is_none() {
-                return Ok(());
-            }
-            let (name, _) = inter_broker_listener(values)?;
-            if !config.controller_listener_names.contains(&name) {
-                return Ok(());
-            }
-            reject(
-                format!("inter.broker.listener.name={name} is in controller.listener.names"),
-                "leave it out where process.roles=controller",
-            )
-        }
+    if values.rules.inter_broker_listener_of_controller
+        == InterBrokerListenerOfController::NoControllerListener
+        && values.text("inter.broker.listener.name").is_some()
+        && let (name, _) = inter_broker_listener(values)?
+        && config.controller_listener_names.contains(&name)
+    {
+        return reject(
+            format!("inter.broker.listener.name={name} is in controller.listener.names"),
+            "leave it out where process.roles=controller",
+        );
     }
+    Ok(())
 }
 
 fn check_broker_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
@@ -369,11 +333,7 @@ fn check_broker_only(config: &ServerConfig, values: &Values) -> Result<(), Confi
             "give the broker an id of its own, or add the controller role",
         );
     }
-    if config.controller_listener_names.is_empty() {
-        return Err(ConfigError::Missing {
-            key: "controller.listener.names",
-        });
-    }
+    require_controller_names(config)?;
     if config.controller_listeners().next().is_some() {
         return reject_entry(
             "process.roles=broker, but listeners",
@@ -421,8 +381,8 @@ fn check_broker_listeners(
             "set inter.broker.listener.name to a listener that is",
         );
     }
-    let is_bound = |name: &str| config.listeners.iter().any(|bound| bound.name == name);
-    if let Some(listener) = advertised.iter().find(|listener| !is_bound(&listener.name)) {
+    let is_unbound = |listener: &&&Listener| config.listener(&listener.name).is_none();
+    if let Some(listener) = advertised.iter().find(is_unbound) {
         return reject_entry(
             "advertised.listeners",
             &format!("{}, which is not among listeners", listener.name),
@@ -442,10 +402,6 @@ fn check_broker_listeners(
 }
 
 fn format_voter_ids(config: &ServerConfig) -> String {
-    let voter_ids: Vec<String> = config
-        .quorum_voters
-        .iter()
-        .map(|(id, _)| id.to_string())
-        .collect();
-    format!("{{{}}}", voter_ids.join(", "))
+    let mut ids = config.quorum_voters.iter().map(|(id, _)| id);
+    format!("{{{}}}", ids.join(", "))
 }

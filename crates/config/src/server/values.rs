@@ -1,9 +1,9 @@
 //! Typed access to `server.properties` values, checked against a release's key definitions (Kafka's `ConfigDef`).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::str::FromStr;
 
 use records::feature::{FeatureTable, ReleaseLine};
+use releases::config::ZooKeeperServer;
 use releases::definitions::{Comparison, Default, Definition, Relation, Validator, ValueKind};
 use releases::{ConfigRules, Definitions};
 
@@ -40,11 +40,12 @@ pub(super) fn items(text: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Values<'_> {
+    pub(super) fn supports_zookeeper(&self) -> bool {
+        self.rules.zookeeper_server == ZooKeeperServer::Known
+    }
     pub(super) fn voters(&self) -> Result<Vec<(records::NodeId, quorum::HostAndPort)>, String> {
-        quorum::voters(
-            self.list(quorum::VOTERS).unwrap_or_default(),
-            self.rules.host_prefix,
-        )
+        let list = self.list(quorum::VOTERS).unwrap_or_default();
+        quorum::voters(list, self.rules.host_prefix)
     }
 
     pub(super) fn bootstrap_servers(&self) -> Result<Vec<quorum::HostAndPort>, String> {
@@ -101,27 +102,19 @@ impl Values<'_> {
     }
 
     fn relation_holds(&self, relation: &Relation) -> bool {
-        if relation.is == Comparison::Counts {
-            // The list property `left` must have exactly `right` items.
-            let count = self.list(relation.left).map_or(0, |items| items.len());
-            return relation.right.parse() == Ok(count);
-        }
-        if relation.is == Comparison::Names {
-            // Each item of the list property `left` must be a qualified class name, or one of the names in `right`.
-            let items = self.list(relation.left).unwrap_or_default();
-            let builtin_names: Vec<&str> = relation.right.split(',').collect();
-            return items
-                .iter()
-                .all(|item| item.contains('.') || builtin_names.contains(&item.as_str()));
-        }
+        let items = || self.list(relation.left).unwrap_or_default();
         let operand = |operand: &str| operand.parse().ok().or_else(|| self.number(operand));
-        let (Some(left), Some(right)) = (operand(relation.left), operand(relation.right)) else {
-            return true;
-        };
+        let operands = || operand(relation.left).zip(operand(relation.right));
         match relation.is {
-            Comparison::AtLeast => left >= right,
-            Comparison::AtMost => left <= right,
-            Comparison::Below | Comparison::Counts | Comparison::Names => left < right,
+            // The list property `left` must have exactly `right` items.
+            Comparison::Counts => relation.right.parse() == Ok(items().len()),
+            // Each item of the list property `left` must be a qualified class name, or one of the names in `right`.
+            Comparison::Names => items().iter().all(|item| {
+                item.contains('.') || relation.right.split(',').any(|name| name == item)
+            }),
+            Comparison::AtLeast => operands().is_none_or(|(left, right)| left >= right),
+            Comparison::AtMost => operands().is_none_or(|(left, right)| left <= right),
+            Comparison::Below => operands().is_none_or(|(left, right)| left < right),
         }
     }
 
@@ -189,23 +182,15 @@ impl Values<'_> {
         let mut pairs: Vec<(String, String)> = Vec::new();
         // Java's `split` removes empty items only at the end.
         let mut entries: Vec<&str> = items(text).collect();
-        while entries.last().is_some_and(|item| item.is_empty()) {
-            entries.pop();
-        }
+        while entries.pop_if(|item| item.is_empty()).is_some() {}
         for item in entries {
             let Some((name, value)) = item.rsplit_once(':') else {
-                return Err(invalid_value(
-                    key,
-                    &abbreviate(item),
-                    "NAME:VALUE, and more after commas",
-                ));
+                let expected = "NAME:VALUE, and more after commas";
+                return Err(invalid_value(key, &abbreviate(item), expected));
             };
+            pairs.retain(|(earlier, _)| earlier != trim(name));
             pairs.push((trim(name).to_owned(), trim(value).to_owned()));
         }
-        let mut seen = BTreeSet::new();
-        pairs.reverse();
-        pairs.retain(|(name, _)| seen.insert(name.clone()));
-        pairs.reverse();
         Ok(pairs)
     }
 }
@@ -220,51 +205,33 @@ fn display_value(definition: &Definition, value: &str) -> String {
 /// Describes what the key expects; `None` if `value` is valid.
 fn value_error(definition: &Definition, value: &str, values: &Values) -> Option<String> {
     let text = trim(value);
-    let type_error = match definition.kind {
-        ValueKind::Boolean => {
-            let is_boolean = ["true", "false"]
-                .iter()
-                .any(|flag| text.eq_ignore_ascii_case(flag));
-            (!is_boolean).then(|| "true or false".to_owned())
+    let is_boolean = || text.eq_ignore_ascii_case("true") || text.eq_ignore_ascii_case("false");
+    let expected = match definition.kind {
+        ValueKind::Boolean if !is_boolean() => "true or false",
+        ValueKind::Short if parse_java_integer::<i16>(text).is_none() => {
+            "a whole number of 16 bits"
         }
-        ValueKind::Short => is_unparsable::<i16>(text).then(|| describe_integer(16)),
-        ValueKind::Int => is_unparsable::<i32>(text).then(|| describe_integer(32)),
-        ValueKind::Long => is_unparsable::<i64>(text).then(|| describe_integer(64)),
-        ValueKind::Double => parse_java_double(text)
-            .is_none()
-            .then(|| "a decimal number".to_owned()),
-        ValueKind::Class => text.is_empty().then(|| "the name of a class".to_owned()),
-        ValueKind::String | ValueKind::Password | ValueKind::List => None,
+        ValueKind::Int if parse_java_integer::<i32>(text).is_none() => "a whole number of 32 bits",
+        ValueKind::Long if parse_java_integer::<i64>(text).is_none() => "a whole number of 64 bits",
+        ValueKind::Double if parse_java_double(text).is_none() => "a decimal number",
+        ValueKind::Class if text.is_empty() => "the name of a class",
+        _ => return validator_error(definition, text, values),
     };
-    type_error.or_else(|| validator_error(definition, text, values))
-}
-
-fn is_unparsable<T: FromStr>(text: &str) -> bool {
-    parse_java_integer::<T>(text).is_none()
-}
-
-fn describe_integer(bits: u8) -> String {
-    format!("a whole number of {bits} bits")
+    Some(expected.to_owned())
 }
 
 fn validator_error(definition: &Definition, text: &str, values: &Values) -> Option<String> {
     let one_of = |allowed: &[&str]| format!("one of {}", allowed.join(", "));
     match &definition.valid {
         Validator::Any => None,
-        Validator::Whole {
-            min,
-            max,
-            also: exception,
-        } => {
+        Validator::Whole { min, max, also } => {
             let number: i64 = parse_java_integer(text)?;
-            let is_valid = (*min..=*max).contains(&number) || *exception == Some(number);
-            let alternative = exception.map_or_else(String::new, |value| format!(", or {value}"));
-            let upper_bound = if *max == i64::MAX {
-                String::new()
-            } else {
-                format!(", at most {max}")
-            };
-            (!is_valid).then(|| format!("at least {min}{upper_bound}{alternative}"))
+            let is_valid = (*min..=*max).contains(&number) || *also == Some(number);
+            let alternative = also.map_or_default(|value| format!(", or {value}"));
+            (!is_valid).then(|| match max {
+                &i64::MAX => format!("at least {min}{alternative}"),
+                _ => format!("at least {min}, at most {max}{alternative}"),
+            })
         }
         Validator::Decimal { min, max } => {
             let number = parse_java_double(text)?;
@@ -287,23 +254,14 @@ fn validator_error(definition: &Definition, text: &str, values: &Values) -> Opti
             let is_valid = text.is_empty() || items(text).all(is_known);
             (!is_valid).then(|| format!("a list of {}", allowed.join(", ")))
         }
-        Validator::Distinct {
-            words: allowed,
-            needs_item,
-        } => {
+        Validator::Distinct { words, needs_item } => {
             let is_known =
-                |item: &str| !item.is_empty() && (allowed.is_empty() || allowed.contains(&item));
-            let is_valid = if text.is_empty() {
-                !needs_item
-            } else {
-                items(text).all(is_known)
-            };
-            let choices = if allowed.is_empty() {
-                String::new()
-            } else {
-                format!(" of {}", allowed.join(", "))
-            };
-            (!is_valid).then(|| format!("a list{choices} without empty items"))
+                |item: &str| !item.is_empty() && (words.is_empty() || words.contains(&item));
+            let is_valid = text.is_empty() && !needs_item || items(text).all(is_known);
+            (!is_valid).then(|| match words[..] {
+                [] => "a list without empty items".to_owned(),
+                _ => format!("a list of {} without empty items", words.join(", ")),
+            })
         }
         Validator::Voters => values.voters().err(),
         Validator::Servers => values.bootstrap_servers().err(),
