@@ -23,8 +23,8 @@ use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, TreeContents};
 use lzma_rust2::XzReader;
 
 use self::gzip::Gzip;
-use self::members::{Pass, run_pass};
-use self::unpacked::Input;
+use self::members::run_pass;
+use self::unpacked::{ByteLimit, Input, LimitedReader};
 use crate::limits::{
     MAX_COMPRESSION_RATIO, MAX_UNPACKED_BYTES, MAX_XZ_MEMORY_KIB, MIN_UNPACK_LIMIT_BYTES,
 };
@@ -36,15 +36,18 @@ const HEAD_BYTES: u64 = 512;
 const FIRST_PASS_BYTES: u64 = 128 << 20;
 
 /// The compression of an archive.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 pub enum Compression {
+    #[strum(serialize = "tar")]
     Plain,
+    #[strum(serialize = "tar.gz")]
     Gzip,
+    #[strum(serialize = "tar.xz")]
     Xz,
 }
 
 /// Detects the compression from the first bytes of a file. Returns `None` if they do not start a supported archive.
-pub fn detect_compression(head: &[u8]) -> Option<Compression> {
+fn detect_compression(head: &[u8]) -> Option<Compression> {
     if head.starts_with(&[0x1f, 0x8b]) {
         Some(Compression::Gzip)
     } else if head.starts_with(b"\xfd7zXZ\0") {
@@ -61,19 +64,15 @@ pub fn detect_compression(head: &[u8]) -> Option<Compression> {
 /// Splits a path such as `a.tar/dir` into the path of an existing file and the path inside that file.
 pub fn split(path: &Path) -> Result<(PathBuf, String), String> {
     let not_found = || format!("{}: no such directory or archive", path.display());
-    let mut existing = None;
-    for ancestor in path.ancestors() {
-        match ancestor.symlink_metadata() {
-            Ok(_) => {
-                existing = Some(ancestor);
-                break;
-            }
+    let existing = path
+        .ancestors()
+        .find_map(|ancestor| match ancestor.symlink_metadata() {
             // Nothing exists at this path, or a parent of it is a file.
-            Err(error) if matches!(error.kind(), NotFound | NotADirectory) => {}
-            Err(error) => return Err(format!("{}: {error}", path.display())),
-        }
-    }
-    let file = existing.ok_or_else(not_found)?;
+            Err(error) if matches!(error.kind(), NotFound | NotADirectory) => None,
+            result => Some(result.map(|_| ancestor)),
+        });
+    let existing = existing.ok_or_else(not_found)?;
+    let file = existing.map_err(|error| format!("{}: {error}", path.display()))?;
     let rest = path
         .strip_prefix(file)
         .expect("an ancestor is the beginning of a path");
@@ -104,15 +103,11 @@ pub fn open(
     budget: &mut Budget,
     select: &mut dyn FnMut(&Candidate) -> ReadPolicy,
 ) -> io::Result<Option<(Compression, TreeContents)>> {
-    let RegularFile { file, metadata } = regular::open(path)?;
-    let head = read_head(&file)?;
-    let Some(compression) = detect_compression(&head) else {
+    let Some(archive) = ArchiveFile::open(path)? else {
         return Ok(None);
     };
-    let size = metadata.len();
-    let open_input = || input_from_start(compression, &file, size);
-    let limit = unpacked_limit(size);
-    let mut first = run_pass(open_input()?, limit, FIRST_PASS_BYTES, budget, select);
+    let limit = unpacked_limit(archive.size);
+    let mut first = run_pass(archive.input()?, limit, FIRST_PASS_BYTES, budget, select);
     let mut reason = "reading stopped before this member".to_owned();
     if !first.deferred.is_empty() && !first.is_over_budget {
         let mut select = |entry: &Candidate| {
@@ -122,39 +117,30 @@ pub fn open(
                 ReadPolicy::Ignore
             }
         };
-        let second = run_pass(
-            open_input()?,
-            limit,
-            u64::MAX,
-            &mut Budget::default(),
-            &mut select,
-        );
+        let budget = &mut Budget::default();
+        let second = run_pass(archive.input()?, limit, u64::MAX, budget, &mut select);
         let (stored, not_read) = second.tree.into_parts();
         for ReadFile { path, content, .. } in stored {
-            for file in first.deferred.remove(&path).unwrap_or_default() {
-                first.tree.add(ReadFile {
-                    content: content.clone(),
-                    ..file
-                });
+            for mut file in first.deferred.remove(&path).unwrap_or_default() {
+                file.content.clone_from(&content);
+                first.tree.add(file);
             }
         }
         if let Some(cause) = not_read.first() {
             reason = cause.to_string();
         }
     }
-    Ok(Some((
-        compression,
-        report_deferred_as_skipped(first, &reason),
-    )))
+    for file in first.deferred.into_values().flatten() {
+        first.tree.add_skipped(file.path, &reason);
+    }
+    Ok(Some((archive.compression, first.tree)))
 }
 
 /// Whether the name of the first member begins with `prefix`. `None` if the file is not an archive.
 pub fn first_member_starts_with(path: &Path, prefix: &str) -> Option<bool> {
-    let file = regular::open(path).ok()?.file;
-    let head = read_head(&file).ok()?;
-    let input = decompress(detect_compression(&head)?, head.as_slice().chain(file));
-    let (byte_limit, mut start) = (unpacked::ByteLimit::new(u64::MAX), vec![0; prefix.len()]);
-    let read = unpacked::LimitedReader::new(input, &byte_limit).read_exact(&mut start);
+    let (archive, mut start) = (ArchiveFile::open(path).ok()??, vec![0; prefix.len()]);
+    let no_limit = &ByteLimit::new(u64::MAX);
+    let read = LimitedReader::new(archive.input().ok()?, no_limit).read_exact(&mut start);
     Some(read.is_ok() && start == prefix.as_bytes())
 }
 
@@ -164,12 +150,10 @@ pub fn stream_members(
     is_wanted: impl Fn(&str) -> bool,
     mut read: impl FnMut(&str, u64, &mut dyn Read),
 ) -> Option<()> {
-    let RegularFile { file, metadata } = regular::open(path).ok()?;
-    let head = read_head(&file).ok()?;
-    let input = input_from_start(detect_compression(&head)?, &file, metadata.len()).ok()?;
+    let file = ArchiveFile::open(path).ok()??;
     // The limits were already enforced when the archive was first read.
-    let byte_limit = unpacked::ByteLimit::new(u64::MAX);
-    let mut archive = tar::Archive::new(unpacked::LimitedReader::new(input, &byte_limit));
+    let no_limit = &ByteLimit::new(u64::MAX);
+    let mut archive = tar::Archive::new(LimitedReader::new(file.input().ok()?, no_limit));
     for entry in archive.entries_with_seek().ok()? {
         let mut entry = entry.ok()?;
         if let (name, header::Kind::File { size, sparse: None }) =
@@ -183,31 +167,33 @@ pub fn stream_members(
     Some(())
 }
 
-/// Like [`open`], but reads a stream of `size` compressed bytes in a single pass.
-pub fn read(
-    compression: Compression,
-    compressed: impl Read,
+struct ArchiveFile {
+    file: File,
     size: u64,
-    budget: &mut Budget,
-    select: &mut dyn FnMut(&Candidate) -> ReadPolicy,
-) -> TreeContents {
-    let input = decompress(compression, compressed);
-    let single_pass = run_pass(input, unpacked_limit(size), u64::MAX, budget, select);
-    report_deferred_as_skipped(single_pass, "a hard link to a member that was not read")
+    compression: Compression,
 }
 
-fn read_head(file: &File) -> io::Result<Vec<u8>> {
-    let mut head = Vec::new();
-    file.take(HEAD_BYTES).read_to_end(&mut head)?;
-    Ok(head)
-}
+impl ArchiveFile {
+    /// `None` if the file is not an archive.
+    fn open(path: &Path) -> io::Result<Option<Self>> {
+        let RegularFile { file, metadata } = regular::open(path)?;
+        let (mut head, size) = (Vec::new(), metadata.len());
+        (&file).take(HEAD_BYTES).read_to_end(&mut head)?;
+        Ok(detect_compression(&head).map(|compression| ArchiveFile {
+            file,
+            size,
+            compression,
+        }))
+    }
 
-fn input_from_start(compression: Compression, mut file: &File, size: u64) -> io::Result<Input<'_>> {
-    file.rewind()?;
-    Ok(match compression {
-        Compression::Plain => Input::File(file, size),
-        Compression::Gzip | Compression::Xz => decompress(compression, file),
-    })
+    /// The unpacked bytes, from the start.
+    fn input(&self) -> io::Result<Input<'_>> {
+        (&self.file).rewind()?;
+        Ok(match self.compression {
+            Compression::Plain => Input::File(&self.file, self.size),
+            compression => decompress(compression, &self.file),
+        })
+    }
 }
 
 fn decompress<'a>(compression: Compression, compressed: impl Read + 'a) -> Input<'a> {
@@ -226,13 +212,6 @@ fn decompress<'a>(compression: Compression, compressed: impl Read + 'a) -> Input
 fn unpacked_limit(size: u64) -> u64 {
     size.saturating_mul(MAX_COMPRESSION_RATIO)
         .clamp(MIN_UNPACK_LIMIT_BYTES, MAX_UNPACKED_BYTES)
-}
-
-fn report_deferred_as_skipped(mut pass: Pass, reason: &str) -> TreeContents {
-    for file in pass.deferred.into_values().flatten() {
-        pass.tree.add_skipped(file.path, reason);
-    }
-    pass.tree
 }
 
 #[cfg(test)]

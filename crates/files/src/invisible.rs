@@ -43,6 +43,11 @@ impl Invisible {
     }
 }
 
+/// Describes the first invisible character in `text`, which is the content of `file`.
+pub fn describe_invisible(text: &str, file: &str) -> Option<String> {
+    Some(Invisible::first_in(text)?.describe_in(file))
+}
+
 impl fmt::Display for Invisible {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = match self.character {

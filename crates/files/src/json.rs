@@ -6,7 +6,6 @@
 
 mod fields;
 
-use bytes::Bytes;
 pub use fields::{ByteStrings, Fields, Secrets};
 use invariants::Violation;
 use raft_log::batch::{Batch, RecordView};
@@ -14,7 +13,7 @@ use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use scenario::is_secret;
 use serde::{Serialize, Serializer};
-use serde_json::Value;
+use serde_json::{Value, json};
 use terminal::{CommandError, Console};
 
 use crate::to_json::to_json;
@@ -37,28 +36,6 @@ pub fn print(console: &mut Console, document: &impl Serialize) -> Result<(), Com
 }
 
 #[derive(Serialize)]
-struct BatchJson {
-    #[serde(flatten)]
-    header: BatchHeader,
-    records: Vec<Value>,
-}
-
-#[derive(Serialize)]
-pub(crate) struct BatchHeader {
-    offset: i64,
-    epoch: i32,
-    control: bool,
-    size: usize,
-}
-
-#[derive(Serialize)]
-struct RecordJson {
-    r#type: &'static str,
-    version: i16,
-    data: Value,
-}
-
-#[derive(Serialize)]
 struct ViolationJson<'a> {
     id: &'a str,
     node: Option<i32>,
@@ -75,26 +52,21 @@ struct ViolationJson<'a> {
     permitted_because: Option<&'a str>,
 }
 
-pub(crate) fn header(batch: &Batch) -> BatchHeader {
-    BatchHeader {
-        offset: batch.base_offset(),
-        epoch: batch.leader_epoch(),
-        control: batch.is_control(),
-        size: batch.size(),
-    }
-}
-
 /// A batch with its records.
 pub fn batch(batch: &Batch, secrets: Secrets) -> Value {
-    to_json(BatchJson {
-        header: header(batch),
-        records: records(batch, secrets),
+    json!({
+        "offset": batch.base_offset(),
+        "epoch": batch.leader_epoch(),
+        "control": batch.is_control(),
+        "size": batch.size(),
+        "records": records(batch, secrets),
     })
 }
 
 pub(crate) fn records(batch: &Batch, secrets: Secrets) -> Vec<Value> {
     let to_value = |view: RecordView| {
-        let (key, value) = (bytes_of(view.key.as_ref()), bytes_of(view.value.as_ref()));
+        let [key, value] =
+            [&view.key, &view.value].map(|bytes| bytes.as_deref().unwrap_or_default());
         if batch.is_control() {
             ControlRecord::decode(key, value)
                 .map_or_else(unreadable, |decoded| control_record(&decoded, secrets))
@@ -109,16 +81,8 @@ pub(crate) fn records(batch: &Batch, secrets: Secrets) -> Vec<Value> {
         .collect()
 }
 
-fn bytes_of(field: Option<&Bytes>) -> &[u8] {
-    field.map_or(&[], |bytes| bytes.as_ref())
-}
-
 fn unreadable(error: impl std::fmt::Display) -> Value {
-    to_json(RecordJson {
-        r#type: "UNREADABLE",
-        version: 0,
-        data: Value::from_iter([("reason", error.to_string())]),
-    })
+    json!({ "type": "UNREADABLE", "version": 0, "data": { "reason": error.to_string() } })
 }
 
 /// A metadata record.
@@ -133,11 +97,7 @@ pub fn record(record: &VersionedRecord, secrets: Secrets) -> Value {
     };
     let mut fields = Fields::new(secrets);
     record.accept(&mut fields);
-    to_json(RecordJson {
-        r#type: record.record.type_name(),
-        version: record.version,
-        data: fields.finish(),
-    })
+    json!({ "type": record.record.type_name(), "version": record.version, "data": fields.finish() })
 }
 
 /// Converts a control record to JSON. As in a metadata record, `version` is a sibling of `data`.
@@ -148,11 +108,7 @@ pub fn control_record(record: &ControlRecord, secrets: Secrets) -> Value {
     if let (Some(_), Some(data)) = (record.kind(), data.as_object_mut()) {
         data.shift_remove("version");
     }
-    to_json(RecordJson {
-        r#type: record.type_name(),
-        version: record.version().unwrap_or(0),
-        data,
-    })
+    json!({ "type": record.type_name(), "version": record.version().unwrap_or(0), "data": data })
 }
 
 /// A violated invariant.
@@ -185,7 +141,6 @@ fn violation_json(violation: &Violation, known_bugs: Option<&[&str]>) -> Value {
 mod tests {
     use records::control::LeaderChangeMessage;
     use records::metadata::{UserScramCredentialRecord, feature_record};
-    use serde_json::json;
 
     use super::*;
 
@@ -204,7 +159,7 @@ mod tests {
     fn scram_keys_are_redacted_unless_secrets_are_requested() {
         let credential = UserScramCredentialRecord {
             name: "alice".to_owned(),
-            stored_key: Bytes::from_static(b"key"),
+            stored_key: "key".into(),
             ..Default::default()
         };
         let credential = VersionedRecord::new(0, credential);

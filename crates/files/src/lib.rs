@@ -11,6 +11,7 @@ pub mod invisible;
 pub mod json;
 pub mod limits;
 pub mod loader;
+mod local_tree;
 pub mod misplaced_secret;
 pub mod new_folder;
 pub mod parsed;
@@ -25,5 +26,6 @@ pub mod text_file;
 mod to_json;
 pub mod topic_data;
 
+pub use local_tree::read_local_tree;
 pub use replace::{check_replaceable, replace_with};
 pub use to_json::to_json;

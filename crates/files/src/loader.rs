@@ -1,11 +1,12 @@
 //! Loads the data for a scenario's `load` and `write` commands from a directory, an archive or a recording of real Kafka.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, TreeContents, read_tree};
-use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path, regular};
+use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, TreeContents};
+use disk::{EntryKind, Via, path, regular};
 use engine::playback::Files;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -13,7 +14,7 @@ use terminal::diagnosis::list_unreadable;
 
 use super::replace::folder_of;
 use crate::limits::MAX_RECORDING_BYTES;
-use crate::{archive, recorded};
+use crate::{archive, read_local_tree, recorded};
 
 /// Reads paths relative to the scenario file. Each path is read only once, and all reads count against one size budget.
 pub struct Loader {
@@ -69,31 +70,23 @@ impl Loader {
             let root = path
                 .to_str()
                 .ok_or_else(|| format!("{}: a name that is not UTF-8", path.display()))?;
-            let mut disk = ReadOnlyDisk::new(StdDisk::new());
-            let tree = read_tree(&mut disk, root, &mut self.budget, &mut read_policy);
+            let tree = read_local_tree(root, &mut self.budget, &mut read_policy);
             return require_complete(&path, tree.map_err(|error| error.to_string())?);
         }
         let (file, subdir) = archive::split(&path)?;
-        let io_error = |error: io::Error| format!("{}: {error}", file.display());
-        if file
-            .extension()
-            .is_some_and(|extension| extension == "json")
-        {
-            let bytes = regular::read(&file, MAX_RECORDING_BYTES).map_err(io_error)?;
-            let document = serde_json::from_slice(&bytes)
-                .map_err(|error| format!("{}: {error}", file.display()))?;
-            return recorded::batches(&document, &subdir)
-                .map_err(|why| format!("{}: {why}", file.display()));
+        let error = |reason: &dyn Display| format!("{}: {reason}", file.display());
+        if file.extension() == Some("json".as_ref()) {
+            let bytes = regular::read(&file, MAX_RECORDING_BYTES).map_err(|why| error(&why))?;
+            let document = serde_json::from_slice(&bytes).map_err(|why| error(&why))?;
+            return recorded::batches(&document, &subdir).map_err(|why| error(&why));
         }
         let tree = self.read_archive(&file, &subdir);
-        let files = require_complete(&file, tree.map_err(io_error)?)?;
-        if files.is_empty() {
-            return Err(match subdir.as_str() {
-                "" => format!("{}: there is no file in it", file.display()),
-                subdir => format!("{}: nothing in it is under `{subdir}`", file.display()),
-            });
+        let files = require_complete(&file, tree.map_err(|why| error(&why))?)?;
+        match subdir.as_str() {
+            _ if !files.is_empty() => Ok(files),
+            "" => Err(error(&"there is no file in it")),
+            subdir => Err(error(&format!("nothing in it is under `{subdir}`"))),
         }
-        Ok(files)
     }
 
     fn read_archive(&mut self, file: &Path, subdir: &str) -> io::Result<TreeContents> {
@@ -142,10 +135,8 @@ fn read_policy(entry: &Candidate) -> ReadPolicy {
 fn require_complete(path: &Path, tree: TreeContents) -> Result<Files, String> {
     let files = tree.into_complete_files().map_err(|not_read| {
         let reasons = list_unreadable(&not_read).join("; ");
-        format!(
-            "{} is not loaded, because it could not be read completely: {reasons}",
-            path.display()
-        )
+        let path = path.display();
+        format!("{path} is not loaded, because it could not be read completely: {reasons}")
     })?;
     let content = |file: ReadFile| (file.path, file.content.unwrap_or_default());
     Ok(files.into_iter().map(content).collect())

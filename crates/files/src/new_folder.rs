@@ -109,11 +109,8 @@ pub fn check_different(targets: &[(&str, &Option<PathBuf>)]) -> Result<(), Diagn
         // Rebuilding the path from its components removes any trailing slash.
         let path: PathBuf = path.components().collect();
         if let Some(other) = options_by_path.insert(path.clone(), option) {
-            return Err(
-                Diagnosis::new(format!("{other} and {option} have the same name"))
-                    .at(path.display().to_string())
-                    .advice("use two names"),
-            );
+            let error = Diagnosis::new(format!("{other} and {option} have the same name"));
+            return Err(error.at(path.display().to_string()).advice("use two names"));
         }
     }
     Ok(())
@@ -175,13 +172,10 @@ pub fn write_advice(error: &io::Error) -> &'static str {
 
 /// Checks that [`NewFolder::for_option`] could create this folder, so that a long run fails early.
 pub fn check_new_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
-    match path.symlink_metadata() {
-        Ok(_) => {
-            let path = path.to_path_buf();
-            Err(WriteError::Exists { path }.to_diagnosis(option))
-        }
-        Err(_) => check_folder(path, option),
+    if path.symlink_metadata().is_ok() {
+        return Err(WriteError::Exists { path: path.into() }.to_diagnosis(option));
     }
+    check_folder(path, option)
 }
 
 fn creation_error(path: &Path, option: &str, error: &io::Error) -> Diagnosis {
@@ -269,11 +263,6 @@ impl NewFolder {
     }
 
     /// Creates the folder `name` in `parent`. If `parent` does not exist, it is created too.
-    pub fn create(parent: &Path, name: &str) -> Result<Self, WriteError> {
-        NewFolder::create_with(parent, name, Access::Umask)
-    }
-
-    /// Like [`Self::create`], with the permissions `access`.
     pub fn create_with(parent: &Path, name: &str, access: Access) -> Result<Self, WriteError> {
         let name = validate_name(name)?;
         fs::create_dir_all(parent).map_err(io_error_at(parent))?;
@@ -366,30 +355,24 @@ mod tests {
         let temp = tempfile::tempdir().unwrap();
         let root = temp.path();
         fs::write(root.join("outside"), "kept").unwrap();
-        let folder = NewFolder::create(&root.join("a/b"), "new").unwrap();
+        let create = |parent: &Path, name| NewFolder::create_with(parent, name, Access::Umask);
+        let folder = create(&root.join("a/b"), "new").unwrap();
         folder.file("d/f", b"x").unwrap();
         assert_eq!(fs::read(root.join("a/b/new/d/f")).unwrap(), b"x");
         for name in ["../up", "d/../../../outside", "/etc/x", "", "n\0"] {
-            assert!(
-                matches!(folder.file(name, b"y"), Err(WriteError::Name { .. })),
-                "{name:?}"
-            );
+            let result = folder.file(name, b"y");
+            assert!(matches!(result, Err(WriteError::Name { .. })), "{name:?}");
             assert!(folder.folder(name).is_err(), "{name:?}");
         }
-        assert!(matches!(
-            folder.file("d/f", b"y"),
-            Err(WriteError::Exists { .. })
-        ));
-        assert!(matches!(
-            NewFolder::create(&root.join("a/b"), "new"),
-            Err(WriteError::Exists { .. })
-        ));
+        let exists = |error| matches!(error, WriteError::Exists { .. });
+        assert!(folder.file("d/f", b"y").is_err_and(exists));
+        assert!(create(&root.join("a/b"), "new").is_err_and(exists));
         symlink(root, folder.path().join("link")).unwrap();
         assert!(folder.file("link/outside", b"y").is_err());
         assert!(folder.file("link/fresh", b"y").is_err());
         symlink("nowhere", root.join("dangling")).unwrap();
-        assert!(NewFolder::create(root, "dangling").is_err());
-        assert!(NewFolder::create(root, "..").is_err());
+        assert!(create(root, "dangling").is_err());
+        assert!(create(root, "..").is_err());
         assert!(NewFolder::create_filled(root, "all", |folder| folder.file("..", b"y")).is_err());
         let names = |dir| fs::read_dir(dir).unwrap().count();
         assert_eq!(names(root), 3, "a failed fill leaves no folder");

@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
+use itertools::{Itertools as _, chain};
 use releases::Release;
 use scenario::rule_file::{is_rule_file, parse_rule_set, release_words};
 use scenario::{LineColumn, Spanned};
 use terminal::Diagnosis;
 
-use crate::invisible::Invisible;
+use crate::invisible::describe_invisible;
 use crate::limits::{MAX_CONFIG_BYTES, MAX_SCENARIO_BYTES};
 use crate::replace::folder_of;
 use crate::text_file;
@@ -39,16 +40,10 @@ fn read(path: &Path) -> Result<Release, String> {
     let text = text_file::read(path, MAX_CONFIG_BYTES)
         .map_err(|reason| format!("the rule set {name} cannot be read: {reason}"))?;
     parse_rule_set(&text).map_err(|problem| {
-        let invisible = Invisible::first_in(&text)
-            .map(|found| format!("; {}", found.describe_in(&name.to_string())));
-        let hint = problem.suggestion.as_ref().map(|hint| format!("; {hint}"));
-        format!(
-            "{name}:{}: {}{}{}",
-            problem.position(&text).line,
-            problem.message,
-            hint.unwrap_or_default(),
-            invisible.unwrap_or_default()
-        )
+        let line = problem.position(&text).line;
+        let invisible = describe_invisible(&text, &name.to_string());
+        let mut parts = chain!([problem.message], problem.suggestion, invisible);
+        format!("{name}:{line}: {}", parts.join("; "))
     })
 }
 
@@ -59,11 +54,10 @@ fn rule_files_in(text: &str, path: &Path) -> Result<Vec<(Spanned<String>, Releas
         .filter(|token| is_rule_file(&token.value));
     let rule_sets = tokens.map(|token| match read(&folder_of(path).join(&token.value)) {
         Ok(release) => Ok((token, release)),
-        Err(reason) => Err(Diagnosis::new(reason).at(format!(
-            "{}:{}",
-            path.display(),
-            LineColumn::from_offset(text, token.span.start).line
-        ))),
+        Err(reason) => {
+            let line = LineColumn::from_offset(text, token.span.start).line;
+            Err(Diagnosis::new(reason).at(format!("{}:{line}", path.display())))
+        }
     });
     rule_sets.collect()
 }
@@ -79,15 +73,10 @@ pub(crate) fn inline_rule_files(mut text: String, path: &Path) -> Result<String,
 /// Reverses `inline_rule_files`: replaces the inline rule sets in the text `new` with the file names from the scenario at `path`.
 pub fn with_file_names(new: &str, path: &Path) -> String {
     let old = text_file::read(path, MAX_SCENARIO_BYTES).unwrap_or_default();
-    let (files, mut new) = (
-        rule_files_in(&old, path).unwrap_or_default(),
-        new.to_owned(),
-    );
+    let files = rule_files_in(&old, path).unwrap_or_default();
+    let mut new = new.to_owned();
     for token in release_words(&new).into_iter().rev() {
-        if let Some((file, _)) = files
-            .iter()
-            .find(|(_, release)| release.name() == token.value)
-        {
+        if let Some((file, _)) = files.iter().find(|file| file.1.name() == token.value) {
             new.replace_range(token.span, &old[file.span.clone()]);
         }
     }

@@ -4,8 +4,9 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use disk::tree::{Budget, Candidate, ReadPolicy, read_tree};
-use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via};
+use disk::tree::{Budget, Candidate, ReadPolicy};
+use disk::{EntryKind, Via};
+use itertools::Itertools as _;
 use scenario::{parse, without_secrets};
 use terminal::Diagnosis;
 
@@ -40,11 +41,8 @@ pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
             scenario_paths.push(path.clone());
         }
     }
-    let mut sources: Vec<ScenarioText> = Vec::new();
-    for path in scenario_paths {
-        if sources.iter().any(|known| known.path == path) {
-            continue;
-        }
+    let mut sources = Vec::new();
+    for path in scenario_paths.into_iter().unique() {
         let text = crate::text_file::read(&path, MAX_SCENARIO_BYTES)
             .map_err(|error| cannot_read(&path).found(error))?;
         let text = crate::rule_files::inline_rule_files(text, &path)?;
@@ -96,12 +94,11 @@ pub fn rebase_paths(text: &str, from: &Path, to: &Path) -> Result<String, Diagno
     let scenario = parse(text).expect("this text has just been run");
     let prefix = relative_prefix(folder_of(from), folder_of(to))?;
     Ok(scenario.with_paths(text, |path| {
-        let prefix = if Path::new(path).is_absolute() {
-            ""
+        if Path::new(path).is_absolute() {
+            path.to_owned()
         } else {
-            &prefix
-        };
-        format!("{prefix}{path}")
+            format!("{prefix}{path}")
+        }
     }))
 }
 
@@ -128,8 +125,7 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     let root = dir
         .to_str()
         .ok_or_else(|| cannot_read(dir).found("its name is not UTF-8"))?;
-    let mut disk = ReadOnlyDisk::new(StdDisk::new());
-    let tree = read_tree(&mut disk, root, &mut Budget::default(), &mut read_policy)
+    let tree = crate::read_local_tree(root, &mut Budget::default(), &mut read_policy)
         .map_err(|error| cannot_read(dir).found(error.to_string()))?;
     let files = tree
         .into_complete_files()
@@ -156,14 +152,13 @@ fn is_scenario(path: &str) -> bool {
 }
 
 fn read_policy(entry: &Candidate) -> ReadPolicy {
-    let is_scenario = is_scenario(entry.path);
     match (entry.kind, entry.via) {
         (EntryKind::Directory, Via::Direct) => ReadPolicy::Whole,
         (EntryKind::Directory, Via::Link) => {
             ReadPolicy::Refused("a symbolic link to a directory, which is not followed")
         }
-        (EntryKind::File { .. } | EntryKind::Special(_), _) if is_scenario => ReadPolicy::NameOnly,
-        (EntryKind::File { .. } | EntryKind::Special(_), _) => ReadPolicy::Ignore,
+        _ if is_scenario(entry.path) => ReadPolicy::NameOnly,
+        _ => ReadPolicy::Ignore,
     }
 }
 

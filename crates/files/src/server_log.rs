@@ -67,11 +67,8 @@ pub fn reject_if_server_log(path: &Path) -> Result<(), Diagnosis> {
     let is_below_warn = |line: &str| LEVELS[..3].iter().any(|level| line.contains(level));
     let problems = text.lines().filter(|line| !is_below_warn(line)).join("\n");
     let symptoms = Symptom::all().iter().filter_map(|symptom| {
-        Some(format!(
-            "{}: {}",
-            symptom.name_in(&problems)?,
-            symptom.meaning
-        ))
+        let name = symptom.name_in(&problems)?;
+        Some(format!("{name}: {}", symptom.meaning))
     });
     let error = Diagnosis::new("this is the log of a server, not its configuration or its data")
         .at(path.display().to_string())

@@ -145,30 +145,26 @@ impl MemberReader<'_> {
             Kind::HardLink(target) if *target == path && self.seen_entries.contains_key(target) => {
                 return Ok(true);
             }
-            Kind::HardLink(target) => {
-                let file = self
-                    .seen_entries
-                    .get(target)
-                    .filter(|kind| **kind != EntryKind::Directory);
-                file.copied().ok_or_else(|| {
-                    format!("a hard link to {target}, which is not an earlier file of the archive")
-                })
-            }
+            Kind::HardLink(target) => match self.seen_entries.get(target) {
+                Some(kind) if *kind != EntryKind::Directory => Ok(*kind),
+                _ => Err(format!(
+                    "a hard link to {target}, which is not an earlier file of the archive"
+                )),
+            },
             Kind::Other(reason) => Err(reason.clone()),
             Kind::Directory | Kind::Header | Kind::IncrementalDirectory => Ok(EntryKind::Directory),
         };
         let is_topic_data = is_topic_file(&path);
-        let candidate_kind = entry_kind
-            .clone()
-            .ok()
-            .or(is_topic_data.then_some(EntryKind::File { size: 0 }));
-        let policy = candidate_kind.map_or(ReadPolicy::Ignore, |kind| {
-            (self.select)(&Candidate {
-                path: &path,
-                kind,
-                via: Via::Direct,
-            })
-        });
+        let candidate = |kind| Candidate {
+            path: &path,
+            kind,
+            via: Via::Direct,
+        };
+        let policy = match entry_kind {
+            Ok(kind) => (self.select)(&candidate(kind)),
+            Err(_) if is_topic_data => (self.select)(&candidate(EntryKind::File { size: 0 })),
+            Err(_) => ReadPolicy::Ignore,
+        };
         if is_topic_data && policy == ReadPolicy::Ignore {
             return Ok(std::mem::replace(&mut self.last_partition, folder.to_owned()) != folder);
         }
@@ -266,17 +262,14 @@ impl MemberReader<'_> {
     }
 
     fn report_file_directory_conflicts(&mut self) {
-        for (path, _) in self
-            .seen_entries
-            .iter()
-            .filter(|(_, kind)| **kind != EntryKind::Directory)
-        {
+        for (path, kind) in &self.seen_entries {
             let prefix = format!("{path}/");
-            let next = self.seen_entries.range(prefix.clone()..).next();
-            if next.is_some_and(|(other, _)| other.starts_with(&prefix)) {
-                self.pass
-                    .tree
-                    .add_skipped(path, "it is a file and a directory in the archive");
+            if *kind != EntryKind::Directory
+                && let Some((next, _)) = self.seen_entries.range(prefix.clone()..).next()
+                && next.starts_with(&prefix)
+            {
+                let reason = "it is a file and a directory in the archive";
+                self.pass.tree.add_skipped(path, reason);
             }
         }
     }

@@ -32,16 +32,22 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 
 fn read_all(bytes: &[u8]) -> TreeContents {
     let compression = detect_compression(bytes).unwrap_or(Compression::Plain);
-    let (size, mut budget) = (bytes.len() as u64, Budget::default());
-    read(compression, bytes, size, &mut budget, &mut |_| {
-        ReadPolicy::Whole
-    })
+    let (input, limit) = (
+        decompress(compression, bytes),
+        unpacked_limit(bytes.len() as u64),
+    );
+    let select = &mut |_: &Candidate| ReadPolicy::Whole;
+    run_pass(input, limit, u64::MAX, &mut Budget::default(), select).tree
 }
 
 fn files_and_errors(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
     let (files, errors) = read_all(bytes).into_parts();
     let names = files.into_iter().map(|file| file.path).collect();
     (names, errors.iter().map(SkippedEntry::to_string).collect())
+}
+
+fn is_complete(bytes: &[u8]) -> bool {
+    files_and_errors(bytes).1.is_empty()
 }
 
 #[track_caller]
@@ -70,7 +76,11 @@ fn an_archive_truncated_anywhere_is_incomplete() {
     let compressed = gzip(&plain);
     // Zeros at the end of a tar are only padding.
     for length in 0..2048 + 512 {
-        assert!(!files_and_errors(&plain[..length]).1.is_empty(), "{length}");
+        assert!(!is_complete(&plain[..length]), "{length}");
+    }
+    assert!(is_complete(&plain[..2048 + 512]));
+    for length in 2..compressed.len() {
+        assert!(!is_complete(&compressed[..length]), "{length}");
     }
     assert!(files_and_errors(&plain[..2048 + 512]).1.is_empty());
     for length in 2..compressed.len() {
@@ -81,10 +91,7 @@ fn an_archive_truncated_anywhere_is_incomplete() {
     }
     let (files, errors) = files_and_errors(&plain[..512 + 512 + 512 + 3]);
     assert_eq!(files, ["a"]);
-    assert!(
-        errors.contains(&"d/b: the archive ends after 3 of its 6 bytes".to_owned()),
-        "{errors:?}"
-    );
+    assert_reported(&errors, "d/b: the archive ends after 3 of its 6 bytes");
 }
 
 #[test]
@@ -95,19 +102,14 @@ fn data_after_the_end_marker_is_reported() {
     assert_eq!(files, ["a"]);
     assert_eq!(errors, ["data follows the end-of-archive marker"]);
     let padded = [archive, vec![0; 20_000]].concat();
-    assert!(read_all(&padded).into_complete_files().is_ok());
+    assert!(is_complete(&padded));
 }
 
 #[test]
 fn only_zeros_may_follow_the_last_gzip_member() {
     let compressed = gzip(&tar_of(&[("a", b"first")]));
-    for (tail, is_complete) in [(&[0; 9000][..], true), (&[0, 0, 1], false), (&[1], false)] {
-        assert_eq!(
-            read_all(&[&compressed, tail].concat())
-                .into_complete_files()
-                .is_ok(),
-            is_complete
-        );
+    for (tail, expected) in [(&[0; 9000][..], true), (&[0, 0, 1], false), (&[1], false)] {
+        assert_eq!(is_complete(&[&compressed, tail].concat()), expected);
     }
 }
 
@@ -225,11 +227,8 @@ fn a_sparse_map_must_fit_its_data() {
         ];
         builder.append_pax_extensions(records).unwrap();
         append(&mut builder, "s", Regular, b"ab");
-        read_all(&builder.into_inner().unwrap())
-            .into_complete_files()
-            .ok()?
-            .remove(0)
-            .content
+        let files = read_all(&builder.into_inner().unwrap()).into_complete_files();
+        files.ok()?.remove(0).content
     };
     assert_eq!(content("1,1,3,1").unwrap(), "\0a\0b\0");
     for map in [
@@ -250,12 +249,9 @@ fn partitions_do_not_count_against_the_unpacked_size() {
     let is_within_limit = |name: &str| {
         let archive = tar_of(&[(name, &vec![0; 100_000])]);
         let input = decompress(Compression::Plain, archive.as_slice());
-        run_pass(input, 10_000, 0, &mut Budget::default(), &mut |_| {
-            ReadPolicy::Ignore
-        })
-        .tree
-        .into_complete_files()
-        .is_ok()
+        let select = &mut |_: &Candidate| ReadPolicy::Ignore;
+        let pass = run_pass(input, 10_000, 0, &mut Budget::default(), select);
+        pass.tree.into_complete_files().is_ok()
     };
     assert!(
         is_within_limit("d/orders-0/0.log")

@@ -6,7 +6,6 @@ use raft_log::batch::{Batch, Checksum, RecordError, read_batches, read_batches_w
 use raft_log::checkpoint::{Checkpoint, SnapshotState, parse_name, snapshot_file_name};
 use raft_log::log::{check_offsets, offset_in_name};
 use raft_log::{Corrupt, Damage};
-use records::OffsetAndEpoch;
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
@@ -52,24 +51,13 @@ fn check_records(batch: &Batch) -> Result<(), RecordError> {
     }
 }
 
-/// Records that cannot be read, although the checksum of their batch is correct.
-fn unreadable_records(path: &str, batches: &[PositionedBatch]) -> Vec<Corrupt> {
-    batches
-        .iter()
-        .filter(|entry| entry.checksum_holds)
-        .filter_map(|entry| {
-            let error = check_records(&entry.batch).err()?;
-            Some(error.in_file(path, entry.position))
-        })
-        .collect()
-}
-
 /// Inspects a segment: finds the part that the next start would remove, and offsets and epochs that are out of sequence.
-pub fn segment(report: &mut FileReport, content: &Bytes) {
+pub(super) fn segment(report: &mut FileReport, content: &Bytes) {
     let path = report.path.clone();
     let (batches, damage) = scan(&path, content);
     if let Some(first) = damage.first() {
-        let valid_len = valid_prefix_len(&batches);
+        let valid = batches.iter().take_while(|batch| batch.checksum_holds);
+        let valid_len = valid.last().map_or(0, PositionedBatch::end);
         let truncated_bytes = content.len() as u64 - valid_len;
         let problem = match first.damage {
             Damage::Torn => "ends inside a batch",
@@ -80,7 +68,11 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         ));
     }
     report.damage.extend(damage);
-    report.damage.extend(unreadable_records(&path, &batches));
+    for entry in batches.iter().filter(|entry| entry.checksum_holds) {
+        if let Err(error) = check_records(&entry.batch) {
+            report.damage.push(error.in_file(&path, entry.position));
+        }
+    }
     let base = offset_in_name(file_name(&path));
     if base.is_none() {
         report.note("its name does not begin with an offset");
@@ -88,15 +80,13 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     let mut next_offset = base.unwrap_or(0);
     let mut epoch = -1;
     let mut has_offset_error = false;
-    for PositionedBatch {
-        position, batch, ..
-    } in &batches
-    {
-        if base.is_none() && *position == 0 {
+    for entry in &batches {
+        let (position, batch) = (entry.position, &entry.batch);
+        if base.is_none() && position == 0 {
             next_offset = batch.base_offset();
         }
         let offsets = (base.unwrap_or(next_offset), next_offset);
-        if let Err(error) = check_offsets(&path, *position, offsets, batch) {
+        if let Err(error) = check_offsets(&path, position, offsets, batch) {
             has_offset_error = true;
             report.damage.push(error);
         } else if i64::from(batch.last_offset_delta()) != i64::from(batch.count()) - 1 {
@@ -106,7 +96,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         } else if batch.base_offset() != next_offset {
             let found = format!("offset {}", batch.base_offset());
             let expected = format!("a batch that starts at offset {next_offset}");
-            report.add_invalid_field(*position, expected, found);
+            report.add_invalid_field(position, expected, found);
         }
         if batch.leader_epoch() < epoch {
             let expected = format!("epoch {epoch} or later");
@@ -119,51 +109,43 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         let note = "its offsets are out of order: a server does not start with this file";
         report.note(note);
     }
-    report.damage.sort_by_key(|damage| damage.position);
     report.content = Content::Batches(batches);
 }
 
-fn valid_prefix_len(batches: &[PositionedBatch]) -> u64 {
-    let valid = batches.iter().take_while(|batch| batch.checksum_holds);
-    valid
-        .last()
-        .map_or(0, |last| last.position + last.batch.size() as u64)
+/// Notes that a server exits with `error`, and adds the error to the damage unless the scan has `found` it too.
+fn report_exit(report: &mut FileReport, verb: &str, error: Corrupt, found: &[Corrupt]) {
+    report.note(format!("a server that {verb} it exits: {error}"));
+    if found.iter().all(|known| known.position != error.position) {
+        report.damage.push(error);
+    }
 }
 
 /// Inspects a snapshot: checks whether a server can load it, and whether it ends with a footer.
-pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
+pub(super) fn checkpoint(report: &mut FileReport, content: &Bytes) {
     let path = report.path.clone();
     let (batches, damage) = scan(&path, content);
-    let name = parse_name(file_name(&path));
-    if let Err(error) = &name {
+    let name = parse_name(file_name(&path)).unwrap_or_else(|error| {
         report.note(format!(
             "a server does not start if a file has this name: {error}"
         ));
-    }
-    let is_partial = matches!(&name, Ok(Some(name)) if name.state == SnapshotState::Partial);
-    let id = match &name {
-        Ok(Some(name)) => name.id,
-        _ => OffsetAndEpoch::default(),
-    };
+        None
+    });
+    let (id, state) = name.map(|name| (name.id, name.state)).unzip();
+    let (id, is_partial) = (
+        id.unwrap_or_default(),
+        state == Some(SnapshotState::Partial),
+    );
     let canonical_name = snapshot_file_name(id);
-    if matches!(&name, Ok(Some(name)) if name.state == SnapshotState::Frozen)
-        && file_name(&path) != canonical_name
-    {
+    if state == Some(SnapshotState::Frozen) && file_name(&path) != canonical_name {
         report.note(format!(
             "a server parses this name as {canonical_name} and opens that file, so it may not start: remove this file"
         ));
     }
     match simulate_load(&Checkpoint::new(&path, id, content.clone())) {
-        Err(error) if !is_partial => {
-            report.note(format!("a server that loads it exits: {error}"));
-            if !damage.iter().any(|known| known.position == error.position) {
-                report.damage.push(error);
-            }
-        }
-        Ok(Some(end)) if !is_partial => {
-            report.note(format!("a server treats byte {end} as the end of the file"));
-        }
-        _ => {}
+        _ if is_partial => {}
+        Err(error) => report_exit(report, "loads", error, &damage),
+        Ok(Some(end)) => report.note(format!("a server treats byte {end} as the end of the file")),
+        Ok(None) => {}
     }
     report.damage.extend(damage);
     let has_footer = batches.last().is_some_and(|last| {
@@ -176,7 +158,6 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
     if !has_footer && !is_partial {
         report.note("it has no footer, which no server requires");
     }
-    report.damage.sort_by_key(|damage| damage.position);
     report.content = Content::Batches(batches);
 }
 
@@ -191,21 +172,14 @@ fn simulate_load(checkpoint: &Checkpoint) -> Result<Option<u64>, Corrupt> {
 }
 
 /// Inspects `bootstrap.checkpoint`, whose checksums Kafka does not verify.
-pub fn legacy(report: &mut FileReport, content: &Bytes) {
+pub(super) fn legacy(report: &mut FileReport, content: &Bytes) {
     let path = report.path.clone();
     let (batches, damage) = scan(&path, content);
     match raft_log::legacy::LegacyFile::parse(&path, content) {
-        Err(error) => {
-            report.note(format!("a server that reads it exits: {error}"));
-            if !damage.iter().any(|known| known.position == error.position) {
-                report.damage.push(error);
-            }
-        }
+        Err(error) => report_exit(report, "reads", error, &damage),
         Ok(file) => {
             if file.torn.is_some() {
-                let end = batches
-                    .last()
-                    .map_or(0, |b| b.position + b.batch.size() as u64);
+                let end = batches.last().map_or(0, PositionedBatch::end);
                 report.note(format!("a server treats byte {end} as the end of the file"));
             }
             if batches.iter().any(|batch| !batch.checksum_holds) {
@@ -219,6 +193,5 @@ pub fn legacy(report: &mut FileReport, content: &Bytes) {
         }
     }
     report.damage.extend(damage);
-    report.damage.sort_by_key(|damage| damage.position);
     report.content = Content::Batches(batches);
 }

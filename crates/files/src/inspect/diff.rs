@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use engine::describe::counted;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use terminal::{CommandError, Console, Detail};
 use viewer::summary::{Block, Summary, Tone, whole};
 
@@ -92,24 +92,23 @@ pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) ->
     if let (true, [a], [b]) = (are_single_files, &left.files[..], &right.files[..]) {
         return vec![compare_files(a, b, secrets)];
     }
-    let mut pairs: BTreeMap<&str, (Option<&FileReport>, Option<&FileReport>)> = BTreeMap::new();
-    for file in &left.files {
-        pairs.entry(&file.path).or_default().0 = Some(file);
-    }
-    for file in &right.files {
-        pairs.entry(&file.path).or_default().1 = Some(file);
-    }
-    for skipped in left.source.not_read.iter().chain(&right.source.not_read) {
-        pairs.entry(&skipped.path).or_default();
+    let mut pairs: BTreeMap<&str, [Option<&FileReport>; 2]> = BTreeMap::new();
+    for (side, report) in [left, right].into_iter().enumerate() {
+        for file in &report.files {
+            pairs.entry(&file.path).or_default()[side] = Some(file);
+        }
+        for skipped in &report.source.not_read {
+            pairs.entry(&skipped.path).or_default();
+        }
     }
     // The empty path marks an incomplete archive, not a file.
     pairs.remove("");
     let diffs = pairs.into_iter().map(|(path, pair)| {
         let status = match pair {
             _ if may_be_skipped(left, path) || may_be_skipped(right, path) => Status::NotRead,
-            (Some(a), Some(b)) => return compare_files(a, b, secrets),
-            (Some(_), None) => Status::OnlyLeft,
-            (None, _) => Status::OnlyRight,
+            [Some(a), Some(b)] => return compare_files(a, b, secrets),
+            [Some(_), None] => Status::OnlyLeft,
+            [None, _] => Status::OnlyRight,
         };
         FileDiff::without_differences(path, status)
     });
@@ -128,23 +127,17 @@ fn may_be_skipped(report: &InspectReport, path: &str) -> bool {
 }
 
 fn compare_files(left: &FileReport, right: &FileReport, secrets: Secrets) -> FileDiff {
-    let mut file = FileDiff::without_differences(&left.path, Status::Same);
-    let (Some(left_bytes), Some(right_bytes)) = (&left.bytes, &right.bytes) else {
-        file.status = if left.size == right.size {
-            Status::NotCompared
-        } else {
-            Status::Differs
-        };
-        return file;
+    let with_status = |status| FileDiff::without_differences(&left.path, status);
+    let (left_bytes, right_bytes) = match (&left.bytes, &right.bytes) {
+        (Some(a), Some(b)) if a == b => return with_status(Status::Same),
+        (Some(_), Some(_)) if have_same_records(left, right) => {
+            return with_status(Status::SameRecords);
+        }
+        (Some(a), Some(b)) => (a, b),
+        _ if left.size == right.size => return with_status(Status::NotCompared),
+        _ => return with_status(Status::Differs),
     };
-    if left_bytes == right_bytes {
-        return file;
-    }
-    if have_same_records(left, right) {
-        file.status = Status::SameRecords;
-        return file;
-    }
-    file.status = Status::Differs;
+    let mut file = with_status(Status::Differs);
     compare_content(left, right, secrets, &mut file);
     if file.differences.is_empty() {
         let byte_pairs = left_bytes.iter().zip(right_bytes);
@@ -173,8 +166,8 @@ fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, diff
         }
     } else {
         let value = |file: &FileReport, secrets| match content(&file.content, secrets) {
-            Some((name, value)) => Value::from_iter([(name, value)]),
-            None => Value::from_iter([("size", file.size)]),
+            Some((name, value)) => json!({ name: value }),
+            None => json!({ "size": file.size }),
         };
         let as_json = |secrets| [left, right].map(|file| Some(value(file, secrets)));
         diff_json("", as_json, secrets, diff);
@@ -232,31 +225,18 @@ fn diff_values(at: &str, pair: Pair, printable: Pair, diff: &mut FileDiff) {
 }
 
 /// Whether both sides were read completely.
-pub fn are_complete(left: &InspectReport, right: &InspectReport) -> bool {
+fn are_complete(left: &InspectReport, right: &InspectReport) -> bool {
     left.is_complete() && right.is_complete()
 }
 
 /// The comparison as JSON.
 pub fn document(left: &InspectReport, right: &InspectReport, files: &[FileDiff]) -> Value {
-    #[derive(Serialize)]
-    struct Document<'a> {
-        left: &'a str,
-        right: &'a str,
-        /// Whether both sides were read completely.
-        whole: bool,
-        not_read: BTreeMap<&'a str, Value>,
-        files: &'a [FileDiff],
-    }
-    to_json(Document {
-        left: &left.source.path,
-        right: &right.source.path,
-        whole: are_complete(left, right),
-        not_read: [
-            ("left", skipped_entries_json(left)),
-            ("right", skipped_entries_json(right)),
-        ]
-        .into(),
-        files,
+    json!({
+        "left": left.source.path,
+        "right": right.source.path,
+        "whole": are_complete(left, right),
+        "not_read": { "left": skipped_entries_json(left), "right": skipped_entries_json(right) },
+        "files": files,
     })
 }
 

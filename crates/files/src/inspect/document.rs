@@ -2,82 +2,20 @@
 
 use config::meta_properties::MetaProperties;
 use config::properties::Properties;
+use raft_log::leader_epochs::EpochEntry;
 use raft_log::quorum_state::{QuorumStateFile, QuorumStateVersion};
 use raft_log::{Corrupt, Damage};
 use releases::may_print_key;
 use scenario::is_secret;
 use serde::Serialize;
 use serde::ser::{SerializeMap as _, Serializer};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::InspectReport;
 use super::file_report::{Content, FileReport, PositionedBatch};
 use super::source::SourceKind;
-use crate::archive::Compression;
 use crate::json::{self, MappedSeq, Secrets};
 use crate::misplaced_secret::{has_joined_line, has_secret_key};
-use crate::to_json::to_json;
-
-#[derive(Serialize)]
-struct SkippedEntryJson<'a> {
-    path: &'a str,
-    why: &'a str,
-}
-
-#[derive(Serialize)]
-struct DamageJson<'a> {
-    position: u64,
-    expected: &'a str,
-    found: &'a str,
-    kind: &'a str,
-}
-
-#[derive(Serialize)]
-struct BatchJson {
-    position: u64,
-    #[serde(flatten)]
-    header: json::BatchHeader,
-    timestamp_ms: i64,
-    crc: u32,
-    checksum_valid: bool,
-    records: Vec<Value>,
-}
-
-/// The content of a small metadata file such as `quorum-state`. `Epoch` is one entry of `leader-epoch-checkpoint`.
-#[derive(Serialize)]
-#[serde(untagged)]
-enum ContentJson<'a> {
-    Epoch {
-        epoch: i32,
-        start_offset: i64,
-    },
-    PartitionMetadata {
-        version: i32,
-        topic_id: String,
-    },
-    QuorumState {
-        data_version: i16,
-        leader_epoch: i32,
-        leader_id: Option<i32>,
-        voted_id: Option<i32>,
-        #[serde(flatten)]
-        versioned: QuorumStateField,
-    },
-    MetaProperties {
-        version: i16,
-        cluster_id: Option<&'a str>,
-        node_id: Option<i32>,
-        directory_id: Option<String>,
-    },
-}
-
-/// The field in which the two versions of `quorum-state` differ.
-#[derive(Serialize)]
-#[serde(rename_all = "snake_case")]
-enum QuorumStateField {
-    CurrentVoters(Vec<i32>),
-    VotedDirectoryId(Option<String>),
-}
 
 /// A serializable report. Batches are converted one at a time to limit memory use.
 pub struct Document<'a> {
@@ -93,9 +31,7 @@ impl Serialize for Document<'_> {
         let kind = match source.kind {
             SourceKind::Directory => "directory",
             SourceKind::File => "file",
-            SourceKind::Archive(Compression::Plain) => "tar",
-            SourceKind::Archive(Compression::Gzip) => "tar.gz",
-            SourceKind::Archive(Compression::Xz) => "tar.xz",
+            SourceKind::Archive(compression) => compression.into(),
         };
         map.serialize_entry("kind", kind)?;
         map.serialize_entry("whole", &self.report.is_complete())?;
@@ -117,11 +53,9 @@ impl Serialize for Document<'_> {
 /// The skipped entries with their reasons. An empty path refers to the whole source, such as a truncated archive.
 pub fn skipped_entries_json(report: &InspectReport) -> Value {
     let entries = report.source.not_read.iter();
-    let entries = entries.map(|entry| SkippedEntryJson {
-        path: &entry.path,
-        why: &entry.why,
-    });
-    entries.map(to_json).collect()
+    entries
+        .map(|entry| json!({ "path": entry.path, "why": entry.why }))
+        .collect()
 }
 
 struct FileDocument<'a> {
@@ -136,16 +70,11 @@ impl Serialize for FileDocument<'_> {
         map.serialize_entry("path", &file.path)?;
         map.serialize_entry("kind", file.kind.name())?;
         map.serialize_entry("size", &file.size)?;
-        match &file.content {
-            Content::Batches(batches) => {
-                let batches = MappedSeq(batches.as_slice(), |entry| batch_json(entry, *secrets));
-                map.serialize_entry("batches", &batches)?;
-            }
-            other => {
-                if let Some((name, value)) = content(other, *secrets) {
-                    map.serialize_entry(name, &value)?;
-                }
-            }
+        if let Content::Batches(batches) = &file.content {
+            let batches = MappedSeq(batches.as_slice(), |entry| batch_json(entry, *secrets));
+            map.serialize_entry("batches", &batches)?;
+        } else if let Some((name, value)) = content(&file.content, *secrets) {
+            map.serialize_entry(name, &value)?;
         }
         map.serialize_entry("damage", &damage_json(file))?;
         map.serialize_entry("notes", &file.notes)?;
@@ -159,14 +88,11 @@ pub fn damage_json(file: &FileReport) -> Value {
 }
 
 fn corruption_json(damage: &Corrupt) -> Value {
-    to_json(DamageJson {
-        position: damage.position,
-        expected: &damage.expected,
-        found: &damage.found,
-        kind: match damage.damage {
-            Damage::Torn => "torn",
-            Damage::Invalid => "invalid",
-        },
+    json!({
+        "position": damage.position,
+        "expected": damage.expected,
+        "found": damage.found,
+        "kind": if damage.damage == Damage::Torn { "torn" } else { "invalid" },
     })
 }
 
@@ -175,23 +101,10 @@ pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Val
     Some(match content {
         Content::None | Content::Batches(_) => return None,
         Content::QuorumState(state) => ("quorum_state", quorum_state_json(state)),
-        Content::Epochs(entries) => (
-            "epochs",
-            entries
-                .iter()
-                .map(|entry| ContentJson::Epoch {
-                    epoch: entry.epoch,
-                    start_offset: entry.start_offset,
-                })
-                .map(to_json)
-                .collect(),
-        ),
+        Content::Epochs(entries) => ("epochs", entries.iter().map(epoch_json).collect()),
         Content::PartitionMetadata(metadata) => (
             "partition_metadata",
-            to_json(ContentJson::PartitionMetadata {
-                version: metadata.version,
-                topic_id: metadata.topic_id.to_string(),
-            }),
+            json!({ "version": metadata.version, "topic_id": metadata.topic_id.to_string() }),
         ),
         Content::MetaProperties(meta) => ("meta_properties", meta_properties_json(meta)),
         Content::Properties(file) => ("properties", properties_json(file, secrets)),
@@ -201,41 +114,49 @@ pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Val
 
 /// A batch as JSON, with its position, its records and whether its checksum is valid (`checksum_valid`).
 pub fn batch_json(entry: &PositionedBatch, secrets: Secrets) -> Value {
-    to_json(BatchJson {
-        position: entry.position,
-        header: json::header(&entry.batch),
-        timestamp_ms: entry.batch.base_timestamp(),
-        crc: entry.batch.stored_checksum(),
-        checksum_valid: entry.checksum_holds,
-        records: json::records(&entry.batch, secrets),
+    let batch = &entry.batch;
+    json!({
+        "position": entry.position,
+        "offset": batch.base_offset(),
+        "epoch": batch.leader_epoch(),
+        "control": batch.is_control(),
+        "size": batch.size(),
+        "timestamp_ms": batch.base_timestamp(),
+        "crc": batch.stored_checksum(),
+        "checksum_valid": entry.checksum_holds,
+        "records": json::records(batch, secrets),
     })
+}
+
+fn epoch_json(entry: &EpochEntry) -> Value {
+    json!({ "epoch": entry.epoch, "start_offset": entry.start_offset })
 }
 
 fn quorum_state_json(state: &QuorumStateFile) -> Value {
-    let versioned = match &state.version {
+    let mut fields = json!({
+        "data_version": state.data_version(),
+        "leader_epoch": state.leader_epoch,
+        "leader_id": state.leader_id.map(|id| id.0),
+        "voted_id": state.voted_id.map(|id| id.0),
+    });
+    match &state.version {
         QuorumStateVersion::V0 { current_voters, .. } => {
-            QuorumStateField::CurrentVoters(current_voters.iter().map(|id| id.0).collect())
+            fields["current_voters"] = current_voters.iter().map(|id| id.0).collect();
         }
         QuorumStateVersion::V1 { .. } => {
             let directory = state.voted_key().and_then(|key| key.directory_id);
-            QuorumStateField::VotedDirectoryId(directory.map(|id| id.to_string()))
+            fields["voted_directory_id"] = directory.map(|id| id.to_string()).into();
         }
-    };
-    to_json(ContentJson::QuorumState {
-        data_version: state.data_version(),
-        leader_epoch: state.leader_epoch,
-        leader_id: state.leader_id.map(|id| id.0),
-        voted_id: state.voted_id.map(|id| id.0),
-        versioned,
-    })
+    }
+    fields
 }
 
 fn meta_properties_json(meta: &MetaProperties) -> Value {
-    to_json(ContentJson::MetaProperties {
-        version: meta.version.number(),
-        cluster_id: meta.cluster_id.as_deref(),
-        node_id: meta.node_id.map(|id| id.0),
-        directory_id: meta.directory_id.map(|id| id.to_string()),
+    json!({
+        "version": meta.version.number(),
+        "cluster_id": meta.cluster_id,
+        "node_id": meta.node_id.map(|id| id.0),
+        "directory_id": meta.directory_id.map(|id| id.to_string()),
     })
 }
 

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use config::meta_properties::MetaProperties;
 use config::properties::Properties;
+use disk::tree::ReadFile;
 use raft_log::batch::Batch;
 use raft_log::leader_epochs::EpochEntry;
 use raft_log::partition_metadata::PartitionMetadata;
@@ -35,6 +36,12 @@ pub struct PositionedBatch {
     pub checksum_holds: bool,
 }
 
+impl PositionedBatch {
+    pub(super) fn end(&self) -> u64 {
+        self.position + self.batch.size() as u64
+    }
+}
+
 /// The kind, the parsed content and the corruption of a file.
 #[derive(Clone, Debug)]
 pub struct FileReport {
@@ -51,6 +58,23 @@ pub struct FileReport {
 }
 
 impl FileReport {
+    /// The report of a file that has not been parsed yet.
+    pub(super) fn new(file: ReadFile, kind: FileKind) -> Self {
+        let growth = format!(
+            "grew by {} bytes while it was read, which are not shown",
+            file.grew_by
+        );
+        let read_size = file.content.as_ref().map(|content| content.len() as u64);
+        FileReport {
+            path: file.path,
+            kind,
+            size: read_size.unwrap_or(file.size),
+            bytes: file.content,
+            content: Content::None,
+            damage: Vec::new(),
+            notes: Vec::from_iter((file.grew_by > 0).then_some(growth)),
+        }
+    }
     pub(super) fn add_invalid_field(&mut self, position: u64, expected: String, found: String) {
         let damage = Corrupt::invalid(&self.path, position, expected, found);
         self.damage.push(damage);

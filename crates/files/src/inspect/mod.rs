@@ -1,15 +1,15 @@
 //! Shows the content and the damage of a controller's files.
 //!
 //! In reading order: [`source`] (a directory, an archive or a single file), [`file_report`] (the result for one
-//! file), [`mod@read`] (reads a file), [`batches`] (reads files of record batches), [`text`] and [`mod@document`]
+//! file), `read` (parses a file), `batches` (reads files of record batches), [`text`] and [`mod@document`]
 //! (printing), [`diff`] (comparing two sources).
 
-pub mod batches;
+mod batches;
 pub mod diff;
 pub mod document;
 pub mod file_report;
 pub mod in_use;
-pub mod read;
+mod read;
 mod same_records;
 pub mod source;
 pub mod text;
@@ -45,9 +45,13 @@ impl InspectReport {
 
 /// Reads a directory, an archive or a file. It writes nothing.
 pub fn inspect(path: &str, budget: &mut Budget) -> Result<InspectReport, Diagnosis> {
-    let source = source::open(path, budget)?;
-    let read = |file| topic_segment::read(&source, file).unwrap_or_else(|| read::read(file));
-    let files: Vec<FileReport> = source.files.iter().map(read).collect();
+    let InspectReport { source, mut files } = source::open(path, budget)?;
+    for file in &mut files {
+        if topic_segment::check(&source, file).is_none() {
+            read::parse(file);
+        }
+        file.damage.sort_by_key(|damage| damage.position);
+    }
     let are_all_unknown = files.iter().all(|file| file.kind == FileKind::Unknown);
     if are_all_unknown && !source.not_read.is_empty() {
         return Err(Diagnosis::new("none of it could be read")

@@ -10,36 +10,17 @@ use raft_log::{Corrupt, FileKind, leader_epochs};
 
 use super::batches;
 use super::file_report::{Content, FileReport};
-use super::source::SourceFile;
 
 /// Parses a file, and reports its content and any corruption.
-pub fn read(file: &SourceFile) -> FileReport {
-    let mut report = FileReport {
-        path: file.path.clone(),
-        kind: file.kind,
-        size: file
-            .content
-            .as_ref()
-            .map_or(file.size, |content| content.len() as u64),
-        bytes: file.content.clone(),
-        content: Content::None,
-        damage: Vec::new(),
-        notes: file.change.iter().cloned().collect(),
-    };
-    if let Some(content) = &file.content {
-        parse_content(&mut report, content);
+pub(super) fn parse(report: &mut FileReport) {
+    if let Some(content) = report.bytes.clone() {
+        parse_content(report, &content);
     }
     match file_name(&report.path).rsplit('.').next() {
-        Some("deleted") => {
-            let note = "marked for deletion; the next start removes it";
-            report.note(note);
-        }
-        Some("part" | "tmp") => {
-            report.note("left by a write that was not finished");
-        }
+        Some("deleted") => report.note("marked for deletion; the next start removes it"),
+        Some("part" | "tmp") => report.note("left by a write that was not finished"),
         _ => {}
     }
-    report
 }
 
 fn parse_content(report: &mut FileReport, content: &Bytes) {
@@ -89,12 +70,8 @@ fn inspect_producer_snapshot(report: &mut FileReport, content: &Bytes) {
     let u32_at = |at: usize| u32::from_be_bytes([0, 1, 2, 3].map(|byte| content[at + byte]));
     let damage = if content.len() < HEADER_BYTES {
         let found = format!("the end of the file after {} bytes", content.len());
-        Corrupt::torn(
-            path,
-            content.len() as u64,
-            "version, checksum and number of producers",
-            found,
-        )
+        let expected = "version, checksum and number of producers";
+        Corrupt::torn(path, content.len() as u64, expected, found)
     } else if content[..2] != [0, 1] {
         Corrupt::invalid(path, 0, "version 1", format!("{:02x?}", &content[..2]))
     } else if u32_at(2) != crc32c::crc32c(&content[6..]) {

@@ -2,6 +2,7 @@
 
 use config::java_date;
 use engine::describe::{batch_lines, counted, escape_unprintable};
+use itertools::Itertools as _;
 use raft_log::FileKind;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
@@ -86,15 +87,11 @@ pub(super) fn incomplete<const N: usize>(evidence: &str, reports: [&InspectRepor
 fn remarks(file: &FileReport) -> impl Iterator<Item = Block> {
     let damage = file.damage.iter().map(|damage| {
         let (at, expected, found) = (damage.position, &damage.expected, &damage.found);
-        (
-            Tone::Bad,
-            format!("damage at byte {at}: expected {expected}, found {found}"),
-        )
+        let text = format!("damage at byte {at}: expected {expected}, found {found}");
+        Block::Text(Some(Tone::Bad), text)
     });
-    let notes = file.notes.iter().map(|note| (Tone::Warning, note.clone()));
-    damage
-        .chain(notes)
-        .map(|(tone, text)| Block::Text(Some(tone), text))
+    let note = |text: &String| Block::Text(Some(Tone::Warning), text.clone());
+    damage.chain(file.notes.iter().map(note))
 }
 
 fn print_file(
@@ -103,12 +100,12 @@ fn print_file(
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    let description = format!(
-        "{}, {} bytes{}",
-        kind_label(file.kind),
-        file.size,
-        summary(file)
-    );
+    // JSON keeps the stable name.
+    let kind = match file.kind {
+        FileKind::Checkpoint => "snapshot",
+        other => other.name(),
+    };
+    let description = format!("{kind}, {} bytes{}", file.size, summary(file));
     let heading = Summary::new(Tone::Strong, &file.path, description);
     // The answer has the notes of a damaged file.
     let notes = remarks(file).filter(|_| file.damage.is_empty());
@@ -117,14 +114,6 @@ fn print_file(
         _ if verbosity == Verbosity::Brief => Ok(()),
         Content::Batches(batches) => print_batches(batches, secrets, console),
         other => print_fields(other, secrets, console),
-    }
-}
-
-/// The kind of a file in text output. JSON keeps the stable value of [`FileKind::name`].
-fn kind_label(kind: FileKind) -> &'static str {
-    match kind {
-        FileKind::Checkpoint => "snapshot",
-        other => other.name(),
     }
 }
 
@@ -137,21 +126,15 @@ fn summary(file: &FileReport) -> String {
         let records = i64::from(entry.batch.count()).max(1);
         entry.batch.base_offset().saturating_add(records - 1)
     });
-    match (batches.first(), batches.last(), last_offsets.max()) {
-        (Some(first), Some(last), Some(end)) => format!(
-            ", {} {}, offsets {} to {end}, epochs {} to {}",
-            batches.len(),
-            if batches.len() == 1 {
-                "batch"
-            } else {
-                "batches"
-            },
-            first.batch.base_offset(),
-            first.batch.leader_epoch(),
-            last.batch.leader_epoch()
-        ),
-        _ => ", no batch".to_owned(),
-    }
+    let (Some(first), Some(last), Some(end)) =
+        (batches.first(), batches.last(), last_offsets.max())
+    else {
+        return ", no batch".to_owned();
+    };
+    let (count, start) = (batches.len(), first.batch.base_offset());
+    let noun = if count == 1 { "batch" } else { "batches" };
+    let [first_epoch, last_epoch] = [first, last].map(|entry| entry.batch.leader_epoch());
+    format!(", {count} {noun}, offsets {start} to {end}, epochs {first_epoch} to {last_epoch}")
 }
 
 /// Prints the batches, collapsing consecutive no-op batches into one line. An idle leader appends two per second.
@@ -256,34 +239,24 @@ fn print_fields(
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    match content(file_content, secrets) {
-        None => {}
-        Some((_, Value::Object(fields))) => {
-            for (name, value) in fields {
-                writeln!(
-                    console.out,
-                    "  {} = {}",
-                    escape_unprintable(&name),
-                    unquoted(&value)
-                )?;
-            }
-        }
-        Some((_, Value::Array(entries))) => {
-            for entry in entries {
-                let fields = entry.as_object().into_iter().flatten();
-                let pairs: Vec<String> = fields
-                    .map(|(name, value)| {
-                        format!("{} {}", escape_unprintable(name), unquoted(value))
-                    })
-                    .collect();
-                writeln!(console.out, "  {}", pairs.join(", "))?;
-            }
-        }
-        Some((_, value)) => {
-            for line in value.as_str().unwrap_or_default().lines() {
-                writeln!(console.out, "  {}", escape_unprintable(line))?;
-            }
-        }
+    let field = |(name, value): (&String, &Value), separator| {
+        format!("{}{separator}{}", escape_unprintable(name), unquoted(value))
+    };
+    let lines = match content(file_content, secrets).map(|(_, value)| value) {
+        Some(Value::Object(fields)) => fields.iter().map(|pair| field(pair, " = ")).collect(),
+        Some(Value::Array(entries)) => entries
+            .iter()
+            .filter_map(Value::as_object)
+            .map(|fields| fields.iter().map(|pair| field(pair, " ")).join(", "))
+            .collect(),
+        Some(Value::String(text)) => text
+            .lines()
+            .map(|line| escape_unprintable(line).into_owned())
+            .collect(),
+        _ => Vec::new(),
+    };
+    for line in lines {
+        writeln!(console.out, "  {line}")?;
     }
     Ok(())
 }

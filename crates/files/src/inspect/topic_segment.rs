@@ -5,27 +5,25 @@ use std::path::Path;
 use raft_log::FileKind;
 
 use super::batches::{LEADER_EPOCH_POSITION, scan};
-use super::file_report::{Content, FileReport};
-use super::source::{Source, SourceFile, SourceKind};
+use super::file_report::FileReport;
+use super::source::{Source, SourceKind};
 use crate::topic_data::is_topic_file;
 
 /// A compacted segment can have a gap after every batch.
 const MAX_NOTES: usize = 3;
 
-/// `None` unless the file is a segment in a folder that is named like a partition, and has batches but no metadata. The name alone
-/// does not do, because a copy of the metadata log can be called `node-1`.
-pub(super) fn read(source: &Source, file: &SourceFile) -> Option<FileReport> {
-    let content = file.content.as_ref();
-    let content = content.filter(|_| file.kind == FileKind::Segment)?;
+/// Returns `None`, and changes nothing, unless the file is a segment in a folder that is named like a partition, and has batches but no
+/// metadata. The name alone does not do, because a copy of the metadata log can be called `node-1`.
+pub(super) fn check(source: &Source, report: &mut FileReport) -> Option<()> {
     let root = Path::new(&source.path).canonicalize().ok()?;
     let path = match source.kind {
         SourceKind::File => root,
-        _ => root.join(&file.path),
+        _ => root.join(&report.path),
     };
-    if !is_topic_file(&path.to_string_lossy()) {
+    if report.kind != FileKind::Segment || !is_topic_file(&path.to_string_lossy()) {
         return None;
     }
-    let (batches, damage) = scan(&file.path, content);
+    let (batches, damage) = scan(&report.path, report.bytes.as_ref()?);
     let batches_with_records = || batches.iter().filter(|entry| entry.batch.count() > 0);
     let has_metadata = batches_with_records().any(|entry| {
         if entry.batch.is_control() {
@@ -36,20 +34,12 @@ pub(super) fn read(source: &Source, file: &SourceFile) -> Option<FileReport> {
             entry.batch.data_records().is_ok()
         }
     });
-    let (first, last) = batches
-        .first()
-        .zip(batches.last())
-        .filter(|_| !has_metadata)?;
-    let mut report = FileReport {
-        path: file.path.clone(),
-        kind: file.kind,
-        size: content.len() as u64,
-        // Messages stay out of every output.
-        bytes: None,
-        content: Content::None,
-        damage,
-        notes: file.change.iter().cloned().collect(),
-    };
+    if has_metadata {
+        return None;
+    }
+    let (first, last) = (batches.first()?, batches.last()?);
+    // Messages stay out of every output.
+    (report.bytes, report.damage) = (None, damage);
     report.note(format!(
         "a segment of a topic, with offsets {} to {}: its checksums and the order of its batches are checked, but not its messages",
         first.batch.base_offset(),
@@ -73,6 +63,5 @@ pub(super) fn read(source: &Source, file: &SourceFile) -> Option<FileReport> {
             report.add_invalid_field(position, expected, format!("epoch {epoch}"));
         }
     }
-    report.damage.sort_by_key(|damage| damage.position);
-    Some(report)
+    Some(())
 }

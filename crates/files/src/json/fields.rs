@@ -43,16 +43,12 @@ pub struct Fields {
     root: Value,
 }
 
-enum Frame {
-    Struct {
-        fields: Map<String, Value>,
-        name: &'static str,
-        secrecy: Secrecy,
-    },
-    Array {
-        items: Vec<Value>,
-        secrecy: Secrecy,
-    },
+struct Frame {
+    /// An object or an array.
+    value: Value,
+    /// The name of the current field of an object.
+    name: &'static str,
+    secrecy: Secrecy,
 }
 
 impl Fields {
@@ -77,72 +73,64 @@ impl Fields {
     }
 
     fn secrecy(&self) -> Secrecy {
-        match self.stack.last() {
-            Some(Frame::Struct { secrecy, .. } | Frame::Array { secrecy, .. }) => *secrecy,
-            None => Secrecy::Public,
-        }
+        let frame = self.stack.last();
+        frame.map_or(Secrecy::Public, |frame| frame.secrecy)
     }
 
     fn put_scalar(&mut self, value: Value) {
-        let is_redacted = self.secrets == Secrets::Redacted && self.secrecy() == Secrecy::Secret;
-        self.put(if is_redacted {
-            Value::from("(redacted)")
-        } else {
-            value
-        });
+        match (self.secrets, self.secrecy()) {
+            (Secrets::Redacted, Secrecy::Secret) => self.put("(redacted)".into()),
+            _ => self.put(value),
+        }
     }
 
     fn put(&mut self, value: Value) {
         match self.stack.last_mut() {
-            Some(Frame::Struct { fields, name, .. }) => {
-                fields.insert((*name).to_owned(), value);
-            }
-            Some(Frame::Array { items, .. }) => items.push(value),
+            Some(frame) => match &mut frame.value {
+                Value::Array(items) => items.push(value),
+                object => object[frame.name] = value,
+            },
             None => self.root = value,
+        }
+    }
+
+    fn open(&mut self, value: Value) {
+        let (name, secrecy) = ("", self.secrecy());
+        self.stack.push(Frame {
+            value,
+            name,
+            secrecy,
+        });
+    }
+
+    fn close(&mut self) {
+        if let Some(frame) = self.stack.pop() {
+            self.put(frame.value);
         }
     }
 }
 
 impl Visitor for Fields {
     fn begin_struct(&mut self) {
-        let secrecy = self.secrecy();
-        self.stack.push(Frame::Struct {
-            fields: Map::new(),
-            name: "",
-            secrecy,
-        });
+        self.open(Map::new().into());
     }
 
     fn end_struct(&mut self) {
-        if let Some(Frame::Struct { fields, .. }) = self.stack.pop() {
-            self.put(Value::Object(fields));
-        }
+        self.close();
     }
 
     fn field(&mut self, name: &'static str, secrecy: Secrecy) {
-        if let Some(Frame::Struct {
-            name: current,
-            secrecy: current_secrecy,
-            ..
-        }) = self.stack.last_mut()
-        {
-            *current = name;
-            *current_secrecy = secrecy;
+        if let Some(frame) = self.stack.last_mut() {
+            (frame.name, frame.secrecy) = (name, secrecy);
         }
     }
 
     fn begin_array(&mut self, _len: usize) {
-        let secrecy = self.secrecy();
-        self.stack.push(Frame::Array {
-            items: Vec::new(),
-            secrecy,
-        });
+        self.open(Value::Array(Vec::new()));
     }
 
     fn end_array(&mut self) {
-        if let Some(Frame::Array { items, .. }) = self.stack.pop() {
-            self.put(Value::Array(items));
-        }
+        self.close();
     }
 
     fn null(&mut self) {
@@ -169,8 +157,8 @@ impl Visitor for Fields {
 
     fn bytes(&mut self, value: &[u8]) {
         match (self.bytes, self.stack.last_mut()) {
-            (ByteStrings::Counted, Some(Frame::Struct { fields, name, .. })) => {
-                fields.insert(format!("{name}SizeInBytes"), value.len().into());
+            (ByteStrings::Counted, Some(frame)) if frame.value.is_object() => {
+                frame.value[format!("{}SizeInBytes", frame.name)] = value.len().into();
             }
             _ => self.put_scalar(Value::from(STANDARD.encode(value))),
         }

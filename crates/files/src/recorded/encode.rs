@@ -1,7 +1,5 @@
 //! Encodes records and messages from Kafka's JSON representation into the binary wire format.
 
-use std::fmt;
-
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use records::metadata::RecordKind;
@@ -31,35 +29,26 @@ pub enum EncodeError {
 }
 
 /// The kind of JSON value that a field requires.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 pub enum ExpectedType {
-    /// Any integer.
+    #[strum(to_string = "integer")]
     WholeNumber,
     /// An integer within the range of the field's type.
+    #[strum(to_string = "integer of this width")]
     SmallerNumber,
+    #[strum(to_string = "floating point number")]
     FloatingPointNumber,
-    /// A boolean.
+    #[strum(to_string = "boolean")]
     TruthValue,
+    #[strum(to_string = "string")]
     Text,
+    #[strum(to_string = "base64 string")]
     Base64,
     /// A UUID string.
+    #[strum(to_string = "id")]
     Id,
+    #[strum(to_string = "list")]
     List,
-}
-
-impl fmt::Display for ExpectedType {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            ExpectedType::WholeNumber => "integer",
-            ExpectedType::SmallerNumber => "integer of this width",
-            ExpectedType::FloatingPointNumber => "floating point number",
-            ExpectedType::TruthValue => "boolean",
-            ExpectedType::Text => "string",
-            ExpectedType::Base64 => "base64 string",
-            ExpectedType::Id => "id",
-            ExpectedType::List => "list",
-        })
-    }
 }
 
 /// The frame version that every release writes before a record.
@@ -127,6 +116,11 @@ fn write_struct(
     Ok(())
 }
 
+fn write_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
+    write_uvarint(out, bytes.len() as u32 + 1);
+    out.extend(bytes);
+}
+
 fn write_value(
     field: &'static FieldSchema,
     kind: &FieldKind,
@@ -139,21 +133,17 @@ fn write_value(
         found: value.to_string(),
         expected,
     };
-    let number = |min: i64, max: i64| {
-        let number = value
-            .as_i64()
-            .ok_or_else(|| mismatch(ExpectedType::WholeNumber))?;
-        let fits = (min..=max).contains(&number);
-        fits.then_some(number)
-            .ok_or_else(|| mismatch(ExpectedType::SmallerNumber))
+    let number = |min: i64, max: i64| match value.as_i64() {
+        Some(number) if (min..=max).contains(&number) => Ok(number),
+        Some(_) => Err(mismatch(ExpectedType::SmallerNumber)),
+        None => Err(mismatch(ExpectedType::WholeNumber)),
     };
+    let text = || value.as_str().ok_or_else(|| mismatch(ExpectedType::Text));
     match kind {
-        FieldKind::Bool => {
-            let value = value
-                .as_bool()
-                .ok_or_else(|| mismatch(ExpectedType::TruthValue))?;
-            out.push(u8::from(value));
-        }
+        FieldKind::Bool => match value {
+            Value::Bool(flag) => out.push(u8::from(*flag)),
+            _ => return Err(mismatch(ExpectedType::TruthValue)),
+        },
         FieldKind::Int8 => {
             // Kafka's reader accepts numbers up to 256 for unsigned bytes, and subtracts 128.
             let number = number(i8::MIN.into(), 256)?;
@@ -173,21 +163,13 @@ fn write_value(
             let number = number.ok_or_else(|| mismatch(ExpectedType::FloatingPointNumber))?;
             out.extend(number.to_bits().to_be_bytes());
         }
-        FieldKind::String => {
-            let text = value.as_str().ok_or_else(|| mismatch(ExpectedType::Text))?;
-            write_uvarint(out, text.len() as u32 + 1);
-            out.extend(text.as_bytes());
-        }
+        FieldKind::String => write_bytes(out, text()?.as_bytes()),
         FieldKind::Bytes => {
-            let text = value.as_str().ok_or_else(|| mismatch(ExpectedType::Text))?;
-            let bytes = BASE64_STANDARD.decode(text);
-            let bytes = bytes.map_err(|_| mismatch(ExpectedType::Base64))?;
-            write_uvarint(out, bytes.len() as u32 + 1);
-            out.extend(bytes);
+            let bytes = BASE64_STANDARD.decode(text()?);
+            write_bytes(out, &bytes.map_err(|_| mismatch(ExpectedType::Base64))?);
         }
         FieldKind::Uuid => {
-            let text = value.as_str().ok_or_else(|| mismatch(ExpectedType::Text))?;
-            let id: Uuid = text.parse().map_err(|_| mismatch(ExpectedType::Id))?;
+            let id: Uuid = text()?.parse().map_err(|_| mismatch(ExpectedType::Id))?;
             out.extend(id.as_bytes());
         }
         FieldKind::Array(element) => {

@@ -17,19 +17,21 @@ const CONTROLLER_REGISTRATION_TYPE: &str = "REGISTER_CONTROLLER_RECORD";
 /// The batches for a path in a `result.json`. Each batch is returned as a file that is named after its offset and contains the
 /// encoded records, each prefixed with its length as a big-endian `u32`.
 pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
-    let selection = Selection::parse(path).ok_or_else(|| format!("`{path}` names no batches"))?;
+    let (number, list_key, range) =
+        parse_path(path).ok_or_else(|| format!("`{path}` names no batches"))?;
     let mut actions = document["actions"].as_array().into_iter().flatten();
     let action = actions
-        .find(|action| action["n"] == selection.action)
-        .ok_or_else(|| format!("there is no action {}", selection.action))?;
+        .find(|action| action["n"] == number)
+        .ok_or_else(|| format!("there is no action {number}"))?;
     let mut files = Files::new();
-    for batch in action[selection.list_key].as_array().into_iter().flatten() {
+    for batch in action[list_key].as_array().into_iter().flatten() {
         let offset = batch["offset"].as_i64().unwrap_or(-1);
-        if batch["control"] == true || !selection.range.contains(&offset) {
+        if batch["control"] == true || !range.contains(&offset) {
             continue;
         }
         let mut bytes = Vec::new();
-        for template in replayable_records(batch) {
+        let records = batch["records"].as_array().into_iter().flatten();
+        for template in records.filter(|record| record["type"] != CONTROLLER_REGISTRATION_TYPE) {
             let resolved_json = resolve_placeholders(template, &document["volatile"]);
             let frame =
                 record(&resolved_json).map_err(|error| format!("offset {offset}: {error}"))?;
@@ -47,37 +49,19 @@ pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
     Ok(files)
 }
 
-/// The records of a batch, except controller registrations, which every controller writes itself.
-pub fn replayable_records(batch: &Value) -> impl Iterator<Item = &Value> {
-    let records = batch["records"].as_array().into_iter().flatten();
-    records.filter(|record| record["type"] != CONTROLLER_REGISTRATION_TYPE)
-}
-
-struct Selection<'a> {
-    action: u64,
-    /// The key of the action's batch list: `records` or `truncated`.
-    list_key: &'a str,
-    range: RangeInclusive<i64>,
-}
-
-impl<'a> Selection<'a> {
-    fn parse(path: &'a str) -> Option<Self> {
-        let mut parts = path.split('/').peekable();
-        let action = parts.next()?.parse().ok()?;
-        let list_key = parts.next_if_eq(&"truncated").unwrap_or("records");
-        let range = match parts.next() {
-            None => i64::MIN..=i64::MAX,
-            Some(range) => {
-                let (from, to) = range.split_once('-').unwrap_or((range, range));
-                from.parse().ok()?..=to.parse().ok()?
-            }
-        };
-        parts.next().is_none().then_some(Selection {
-            action,
-            list_key,
-            range,
-        })
-    }
+/// Returns the number of the action, the key of its list of batches, and the range of offsets.
+fn parse_path(path: &str) -> Option<(u64, &str, RangeInclusive<i64>)> {
+    let mut parts = path.split('/').peekable();
+    let action = parts.next()?.parse().ok()?;
+    let list_key = parts.next_if_eq(&"truncated").unwrap_or("records");
+    let range = match parts.next() {
+        None => i64::MIN..=i64::MAX,
+        Some(range) => {
+            let (from, to) = range.split_once('-').unwrap_or((range, range));
+            from.parse().ok()?..=to.parse().ok()?
+        }
+    };
+    parts.next().is_none().then_some((action, list_key, range))
 }
 
 /// The value of the `<time>` placeholder: 2100-01-01 in Unix milliseconds, so that nothing expires during a run.
