@@ -1,6 +1,5 @@
 //! Reads a `server.properties` from the local file system.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use config::properties::Properties;
@@ -10,18 +9,24 @@ use disk::regular;
 use releases::Rules;
 use terminal::Diagnosis;
 
-use files::invisible::Invisible;
+use bytes::Bytes;
+use files::invisible::describe_invisible;
 use files::limits::MAX_CONFIG_BYTES;
 use files::misplaced_secret::check_joined_lines;
 use files::{server_log, text_file};
 
-/// Reads and parses a properties file.
-pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
+/// Reads a configuration file of any format.
+pub(crate) fn read_bytes(path: &Path) -> Result<Bytes, Diagnosis> {
     server_log::reject_if_server_log(path)?;
-    let file_name = path.display().to_string();
-    let bytes = regular::read(path, MAX_CONFIG_BYTES).map_err(|error| {
-        Diagnosis::new(format!("cannot read the configuration: {error}")).at(file_name.clone())
-    })?;
+    regular::read(path, MAX_CONFIG_BYTES).map_err(|error| {
+        Diagnosis::new(format!("cannot read the configuration: {error}"))
+            .at(path.display().to_string())
+    })
+}
+
+/// Reads and parses a properties file.
+pub(crate) fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
+    let (bytes, file_name) = (read_bytes(path)?, path.display().to_string());
     if text_file::is_utf_16(&bytes) {
         return Err(
             Diagnosis::new("the configuration is UTF-16 text, which Kafka cannot read")
@@ -56,44 +61,23 @@ pub fn read_config(
     rules: &Rules,
     path: &Path,
 ) -> Result<Result<ServerConfig, ConfigError>, Diagnosis> {
-    let properties = read_properties(path)?;
-    check_joined_lines(properties.iter()).map_err(|error| error.at(path.display().to_string()))?;
+    let (properties, file) = (read_properties(path)?, path.display().to_string());
+    check_joined_lines(properties.iter()).map_err(|error| error.at(&file))?;
     let values = resolve(properties.iter(), &mut RealSources);
-    let invisible = || {
-        let bytes = regular::read(path, MAX_CONFIG_BYTES).ok()?;
-        let found = Invisible::first_in(&text_file::decode_lossy(&bytes))?;
-        Some(found.describe_in(&path.display().to_string()))
+    let error = match values.and_then(|values| ServerConfig::parse(rules, values)) {
+        Ok(config) => return Ok(Ok(config)),
+        Err(error) => error,
     };
-    match values.and_then(|values| ServerConfig::parse(rules, values)) {
-        Err(error @ ConfigError::TooMuch { .. }) => {
-            Err(Diagnosis::new(error.to_string()).at(path.display().to_string()))
-        }
-        result => Ok(result.map_err(|error| {
-            match byte_order_mark_problem(&properties).or_else(invisible) {
-                Some(remedy) => ConfigError::Inconsistent {
-                    problem: error.to_string(),
-                    remedy,
-                },
-                None => error,
-            }
-        })),
+    let problem = error.to_string();
+    if let ConfigError::TooMuch { .. } = error {
+        return Err(Diagnosis::new(problem).at(file));
     }
-}
-
-/// Parses `values`, whose config provider references are resolved, with the first of `releases` that accepts them.
-/// If none does, returns the first release's error.
-pub(crate) fn parse_with_first_accepting_release(
-    releases: &[Rules],
-    values: &BTreeMap<String, String>,
-) -> Result<ServerConfig, ConfigError> {
-    let mut first_error = None;
-    for rules in releases {
-        match ServerConfig::parse(rules, values.clone()) {
-            Ok(config) => return Ok(config),
-            Err(error) => first_error = first_error.or(Some(error)),
-        }
-    }
-    Err(first_error.expect("at least one release is named"))
+    let text = text_file::decode_lossy(&properties.to_bytes());
+    let remedy = byte_order_mark_problem(&properties).or_else(|| describe_invisible(&text, &file));
+    Ok(Err(match remedy {
+        Some(remedy) => ConfigError::Inconsistent { problem, remedy },
+        None => error,
+    }))
 }
 
 /// Reads a file that a configuration or an argument refers to. `None` if the file is unreadable, too large or not regular.

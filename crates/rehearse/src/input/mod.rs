@@ -27,7 +27,5 @@ pub use load::{EntryFilter, LoadedNode, ScannedDirectory, load};
 #[cfg(feature = "files")]
 pub mod collect {
     pub use crate::input::given::collect::{Checksums, Collector, Report};
-    pub use crate::input::given::collect_format::Collection;
     pub use crate::input::given::masking::Masking;
-    pub use crate::input::segment_end::UnreadableReason;
 }

@@ -5,11 +5,11 @@ use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
+use crate::UnreadFolder;
 use bytes::Buf as _;
 use crc32c::{Crc32cWriter, crc32c, crc32c_append};
 use disk::regular::{self, RegularFile};
 use raft_log::batch::{BATCH_OVERHEAD, LOG_OVERHEAD};
-use serde::{Deserialize, Serialize};
 
 /// The size of the batch header up to and including the last offset delta (`4.4:clients/…/record/internal/DefaultRecordBatch.java`).
 const HEADER_BYTES: usize = 27;
@@ -21,26 +21,20 @@ const INDEX_ENTRY_BYTES: u64 = 8;
 /// How far to search for the end of a batch whose length cannot be right. By default, Kafka accepts batches of about 1 MiB.
 const MAX_SEARCH_BYTES: u64 = 16 << 20;
 
-/// Why the offsets of a partition folder are unknown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum UnreadableReason {
-    #[error("a compaction has left a .swap file")]
-    SwapFile,
-    #[error("a segment has a message format before version 2")]
-    OldFormat,
-    #[error("an offset index does not match its segment")]
-    WrongIndex,
-    #[error("a file could not be read, or kept changing")]
-    Unreadable,
-    #[error("a batch has a wrong checksum")]
-    WrongChecksum,
+/// Why `collect` could not summarize a partition folder.
+pub(crate) fn describe(reason: UnreadFolder) -> &'static str {
+    match reason {
+        UnreadFolder::SwapFile => "a compaction has left a .swap file",
+        UnreadFolder::OldFormat => "a segment has a message format before version 2",
+        UnreadFolder::WrongIndex => "an offset index does not match its segment",
+        UnreadFolder::WrongChecksum => "a batch has a wrong checksum",
+        _ => "a file could not be read, or kept changing",
+    }
 }
 
-impl From<io::Error> for UnreadableReason {
+impl From<io::Error> for UnreadFolder {
     fn from(_: io::Error) -> Self {
-        UnreadableReason::Unreadable
+        UnreadFolder::Unreadable
     }
 }
 
@@ -102,7 +96,7 @@ fn read_frame(
     input: &mut dyn Read,
     remaining: u64,
     end: i64,
-) -> Result<Frame, UnreadableReason> {
+) -> Result<Frame, UnreadFolder> {
     let mut fields = header.as_slice();
     let (base, length) = (fields.get_i64(), fields.get_i32());
     let size = u64::try_from(length).unwrap_or(0) + LOG_OVERHEAD as u64;
@@ -122,9 +116,9 @@ fn read_frame(
         }
     }
     match header[MAGIC_AT] {
-        ..2 if length > 0 && base >= end && size <= remaining => Err(UnreadableReason::OldFormat),
+        ..2 if length > 0 && base >= end && size <= remaining => Err(UnreadFolder::OldFormat),
         // Kafka truncates a batch with a bad CRC after a crash, but not after a clean shutdown, so the end offset is ambiguous.
-        2 if is_framed && base >= end => Err(UnreadableReason::WrongChecksum),
+        2 if is_framed && base >= end => Err(UnreadFolder::WrongChecksum),
         2 if !is_framed && is_complete(header, input, remaining)? => Ok(Frame::Unframed),
         _ => Ok(Frame::Torn),
     }
@@ -150,7 +144,7 @@ pub(crate) fn scan_stream(
     input: &mut dyn Read,
     size: u64,
     base: i64,
-) -> Result<SegmentEnd, UnreadableReason> {
+) -> Result<SegmentEnd, UnreadFolder> {
     scan(input, 0..size, base, &mut |_| ())
 }
 
@@ -161,7 +155,7 @@ fn scan(
     mut positions: Range<u64>,
     segment_base: i64,
     on_batch: &mut dyn FnMut(i64),
-) -> Result<SegmentEnd, UnreadableReason> {
+) -> Result<SegmentEnd, UnreadFolder> {
     let mut summary = SegmentEnd {
         offset: segment_base,
         size: positions.end,
@@ -212,7 +206,7 @@ pub(crate) fn scan_file(
     path: &Path,
     base: i64,
     batches: Batches,
-) -> Result<SegmentEnd, UnreadableReason> {
+) -> Result<SegmentEnd, UnreadFolder> {
     // Read the index first. A broker writes the segment before the index, so the entry then points inside the segment.
     let entry = last_index_entry(&path.with_extension("index"));
     let RegularFile { file, metadata } = regular::open(path)?;
@@ -228,7 +222,7 @@ pub(crate) fn scan_file(
     let (indexed, position) = (base.saturating_add(delta.into()), u64::from(position));
     let mut ends_a_batch = false;
     let tail = match scan_from(position, &mut |end| ends_a_batch |= end - 1 == indexed) {
-        Err(UnreadableReason::WrongChecksum) => return Err(UnreadableReason::WrongChecksum),
+        Err(UnreadFolder::WrongChecksum) => return Err(UnreadFolder::WrongChecksum),
         tail => tail.ok().filter(|tail| tail.offset > indexed),
     };
     let tail_base = tail.and_then(|tail| Some(tail.first_batch?.0.0));
@@ -305,17 +299,34 @@ mod tests {
         bytes
     }
 
-    #[test]
-    fn zeroed_bytes_never_count_as_records() {
+    /// An index entry for the last of [`three_batches`].
+    const LAST_BATCH_INDEX: &[u32] = &[14, 200];
+
+    fn three_batches() -> Vec<u8> {
+        [batch(20), batch(25), batch(30)].concat()
+    }
+
+    /// Scans a segment file with the base offset 20 and this offset index.
+    fn scan_with(
+        content: &[u8],
+        index: &[u32],
+        batches: Batches,
+    ) -> Result<SegmentEnd, UnreadFolder> {
         let folder = tempfile::tempdir().unwrap();
         let segment = folder.path().join("0.log");
-        for index in [&[][..], &[0, 0, 0, 14, 0, 0, 0, 200]] {
-            std::fs::write(segment.with_extension("index"), index).unwrap();
+        let entries: Vec<u8> = index.iter().flat_map(|part| part.to_be_bytes()).collect();
+        std::fs::write(segment.with_extension("index"), entries).unwrap();
+        std::fs::write(&segment, content).unwrap();
+        scan_file(&segment, 20, batches)
+    }
+
+    #[test]
+    fn zeroed_bytes_never_count_as_records() {
+        for index in [&[], LAST_BATCH_INDEX] {
             for intact in 0..=300 {
-                let mut bytes = [batch(20), batch(25), batch(30)].concat();
+                let mut bytes = three_batches();
                 bytes[intact..].fill(0);
-                std::fs::write(&segment, &bytes).unwrap();
-                match scan_file(&segment, 20, Batches::FromLastIndexEntry) {
+                match scan_with(&bytes, index, Batches::FromLastIndexEntry) {
                     Ok(end) => assert_eq!(end.offset, 20 + 5 * (intact as i64 / 100)),
                     Err(_) => assert_ne!(intact % 100, 0),
                 }
@@ -326,32 +337,19 @@ mod tests {
     /// The checksum starts after these bytes. A raised epoch at the end and a lowered one at the start need the checkpoint to be seen.
     #[test]
     fn every_bit_flip_before_the_checksum_is_seen() {
-        let folder = tempfile::tempdir().unwrap();
-        let segment = folder.path().join("0.log");
         // Only the first batch and those from the index entry on are read.
-        for (index, batches) in [
-            (&[][..], &[0, 100, 200][..]),
-            (&[0, 0, 0, 14, 0, 0, 0, 200], &[200]),
-        ] {
-            std::fs::write(segment.with_extension("index"), index).unwrap();
-            for (at, bit) in batches
-                .iter()
-                .flat_map(|at| (0..CRC_AT * 8).map(move |bit| (at, bit)))
-            {
-                let mut bytes = [batch(20), batch(25), batch(30)].concat();
+        for (index, batches) in [(&[][..], &[0, 100, 200][..]), (LAST_BATCH_INDEX, &[200])] {
+            for (at, bit) in itertools::iproduct!(batches, 0..CRC_AT * 8) {
+                let mut bytes = three_batches();
                 bytes[at + bit / 8] ^= 1 << (bit % 8);
-                std::fs::write(&segment, &bytes).unwrap();
-                let is_seen = scan_file(&segment, 20, Batches::FromLastIndexEntry).map_or_else(
-                    |reason| reason == UnreadableReason::WrongChecksum,
-                    |end| {
+                let is_seen = match scan_with(&bytes, index, Batches::FromLastIndexEntry) {
+                    Err(reason) => reason == UnreadFolder::WrongChecksum,
+                    Ok(end) => {
+                        let damage = end.unframed_at.or(end.misordered_at).or(end.after_gap_at);
                         let mut ends = end.first_batch.iter().chain(&end.last_batch);
-                        end.unframed_at
-                            .or(end.misordered_at)
-                            .or(end.after_gap_at)
-                            .is_some()
-                            || ends.any(|((_, epoch), _)| *epoch != 0)
-                    },
-                );
+                        damage.is_some() || ends.any(|((_, epoch), _)| *epoch != 0)
+                    }
+                };
                 assert!(is_seen, "bit {bit} of the batch at {at}, index {index:?}");
             }
         }
@@ -359,15 +357,12 @@ mod tests {
 
     #[test]
     fn damage_before_the_last_index_entry_is_seen_only_if_all_batches_are_read() {
-        let folder = tempfile::tempdir().unwrap();
-        let segment = folder.path().join("0.log");
-        std::fs::write(segment.with_extension("index"), [0, 0, 0, 14, 0, 0, 0, 200]).unwrap();
-        let (mut flipped, wrong) = (batch(25), Err(UnreadableReason::WrongChecksum));
+        let (mut flipped, wrong) = (batch(25), Err(UnreadFolder::WrongChecksum));
         flipped[70] ^= 1;
         for (middle, expected) in [(flipped, wrong), (vec![0; 100], Ok((25, Some(35))))] {
-            std::fs::write(&segment, [batch(20), middle, batch(30)].concat()).unwrap();
+            let bytes = [batch(20), middle, batch(30)].concat();
             let ends = [Batches::FromLastIndexEntry, Batches::All].map(|batches| {
-                scan_file(&segment, 20, batches).map(|end| (end.offset, end.torn_end))
+                scan_with(&bytes, LAST_BATCH_INDEX, batches).map(|end| (end.offset, end.torn_end))
             });
             assert_eq!(ends, [Ok((35, None)), expected]);
         }
@@ -383,17 +378,10 @@ mod tests {
 
     #[test]
     fn a_truncated_segment_ends_after_its_last_complete_batch_with_any_index() {
-        let folder = tempfile::tempdir().unwrap();
-        let (segment, content) = (
-            folder.path().join("0.log"),
-            [batch(20), batch(25), batch(30)].concat(),
-        );
+        let content = three_batches();
         let indexes: [&[u32]; 4] = [&[], &[9, 100, 0, 0, 0, 0], &[9, 100, 14, 200], &[9, 57]];
         for index in indexes {
-            let entries: Vec<u8> = index.iter().flat_map(|part| part.to_be_bytes()).collect();
-            std::fs::write(segment.with_extension("index"), entries).unwrap();
             for size in 0..=content.len() {
-                std::fs::write(&segment, &content[..size]).unwrap();
                 let offset = 20 + 5 * (size as i64 / 100);
                 let torn_end = match size % 100 {
                     ..8 => None,
@@ -420,11 +408,8 @@ mod tests {
                     has_wrong_index,
                     ..end
                 });
-                assert_eq!(
-                    scan_file(&segment, 20, Batches::FromLastIndexEntry),
-                    expected,
-                    "{size} {index:?}"
-                );
+                let actual = scan_with(&content[..size], index, Batches::FromLastIndexEntry);
+                assert_eq!(actual, expected, "{size} {index:?}");
                 assert_eq!(scan_stream(&mut &content[..size], size as u64, 20), Ok(end));
             }
         }

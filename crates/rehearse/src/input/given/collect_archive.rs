@@ -5,18 +5,18 @@ use std::path::Path;
 
 use crate::input::{EntryFilter, ScannedDirectory};
 use bytes::Bytes;
-use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents};
+use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, TreeContents};
 use disk::{EntryKind, Via, path};
 use serde::de::DeserializeOwned;
 use terminal::Diagnosis;
 use world::unloaded_copies::is_in_nested_log_dir;
 
-use super::collect_format::{self as format, Collection, Directory, Folder, Log, Manifest};
+use super::collect_format::{self as format, Directory, Folder, Log, Manifest};
 use super::host_copy::missing_directory;
-use super::masking::Masking;
 use super::node_properties::NodeProperties;
 use super::setting::Setting;
 use files::archive;
+use itertools::chain;
 
 /// The end of the year 9999.
 const MAX_TIME_MS: i64 = 253_402_300_799_999;
@@ -24,7 +24,7 @@ const MAX_TIME_MS: i64 = 253_402_300_799_999;
 /// A complete archive of a supported version.
 #[derive(Debug)]
 pub(super) struct CollectArchive {
-    manifest: Manifest,
+    pub(super) manifest: Manifest,
     /// The content of each directory, in manifest order.
     contents: Vec<Content>,
 }
@@ -52,14 +52,12 @@ impl Members {
     fn take_content(&mut self, index: usize, directory: &Directory) -> Result<Content, String> {
         let mut content = Content::default();
         for path in &directory.copied {
-            content
-                .files
-                .push((path.clone(), self.take(&format::file_member(index, path))?));
+            let file = self.take(&format::file_member(index, path))?;
+            content.files.push((path.clone(), file));
         }
         for chunk in 0..directory.chunk_count {
-            content
-                .folders
-                .extend(self.parse::<Vec<Folder>>(&format::chunk_member(index, chunk))?);
+            let folders: Vec<Folder> = self.parse(&format::chunk_member(index, chunk))?;
+            content.folders.extend(folders);
         }
         let folder_paths = content.folders.iter().flat_map(|folder| {
             let misnamed = match &folder.log {
@@ -68,15 +66,12 @@ impl Members {
             };
             folder.files.keys().chain(misnamed).chain([&folder.name])
         });
-        let mut names = folder_paths
-            .chain(directory.listed.keys())
-            .chain(&directory.metadata_logs);
-        if let Some(name) =
-            names.find(|name| name.split('/').any(|part| matches!(part, "" | "." | "..")))
-        {
+        let is_invalid =
+            |name: &&String| name.split('/').any(|part| matches!(part, "" | "." | ".."));
+        let (listed, logs) = (directory.listed.keys(), &directory.metadata_logs);
+        if let Some(name) = chain!(folder_paths, listed, logs).find(is_invalid) {
             return Err(format!("`{name}` is not a path in a log directory"));
         }
-        drop(names);
         Ok(content)
     }
 }
@@ -96,14 +91,12 @@ impl CollectArchive {
         if !is_collect_archive {
             files::server_log::reject_if_server_log(Path::new(file))?;
         }
-        let mut select = |_: &Candidate| {
-            if is_collect_archive {
-                ReadPolicy::Whole
-            } else {
-                ReadPolicy::Ignore
-            }
+        let policy = if is_collect_archive {
+            ReadPolicy::Whole
+        } else {
+            ReadPolicy::Ignore
         };
-        let result = archive::open(Path::new(file), &mut Budget::default(), &mut select);
+        let result = archive::open(Path::new(file), &mut Budget::default(), &mut |_| policy);
         let result = result.map_err(|error| {
             Diagnosis::new(format!("cannot read the archive: {error}")).at(file).advice("give an archive of `kraftsim collect`, or each node's server.properties with -c")
         })?;
@@ -146,23 +139,6 @@ impl CollectArchive {
         let contents = directories.map(|(index, directory)| members.take_content(index, directory));
         let contents = contents.collect::<Result<_, _>>().map_err(corrupt)?;
         Ok(CollectArchive { manifest, contents })
-    }
-
-    pub(super) fn collection(&self) -> Collection {
-        self.manifest.collection
-    }
-
-    pub(super) fn masking(&self) -> Masking {
-        self.manifest.masking
-    }
-
-    pub(super) fn has_continuations(&self) -> bool {
-        self.manifest.configuration.has_continuations
-    }
-
-    /// The files that a server needs, but that `kraftsim collect` could not read.
-    pub(super) fn unreadable(&self) -> Vec<SkippedEntry> {
-        self.manifest.unreadable()
     }
 
     pub(super) fn unloaded_copies(&self) -> Vec<String> {
@@ -249,12 +225,11 @@ impl CollectArchive {
 
     /// Reads the entries of `dir` that `select` selects. Files for which the archive stores only a size appear empty.
     pub(super) fn read(&self, dir: &str, select: &mut EntryFilter) -> ScannedDirectory {
-        let entry = self
+        let contents = self
             .existing_dirs()
-            .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir));
-        let tree = entry
-            .map(|(directory, content)| content.read(directory, &mut |entry| select(dir, entry)));
-        let contents = tree.ok_or_else(|| missing_directory(dir));
+            .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir))
+            .map(|(directory, content)| content.read(directory, &mut |entry| select(dir, entry)))
+            .ok_or_else(|| missing_directory(dir));
         ScannedDirectory::new(dir.to_owned(), dir.to_owned(), contents)
     }
 }

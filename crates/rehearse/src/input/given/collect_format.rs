@@ -9,7 +9,7 @@ use raft_log::SegmentOffsets;
 use serde::{Deserialize, Serialize};
 
 use super::masking::Masking;
-use crate::input::segment_end::UnreadableReason;
+use crate::UnreadFolder;
 
 pub(super) const VERSION: u64 = 1;
 /// The first member, which holds the version as a decimal number.
@@ -150,11 +150,11 @@ pub(super) enum Log {
         #[serde(default)]
         later_segment_bytes: Option<u64>,
     },
-    Unknown(UnreadableReason),
+    Unknown(UnreadFolder),
 }
 
-impl From<Result<SegmentOffsets, UnreadableReason>> for Log {
-    fn from(summary: Result<SegmentOffsets, UnreadableReason>) -> Self {
+impl From<Result<SegmentOffsets, UnreadFolder>> for Log {
+    fn from(summary: Result<SegmentOffsets, UnreadFolder>) -> Self {
         summary.map_or_else(Log::Unknown, |summary| Log::Known {
             offsets: summary.offsets,
             gaps: summary.gaps,
@@ -174,7 +174,7 @@ impl From<Result<SegmentOffsets, UnreadableReason>> for Log {
     }
 }
 
-impl From<Log> for Result<SegmentOffsets, UnreadableReason> {
+impl From<Log> for Result<SegmentOffsets, UnreadFolder> {
     fn from(log: Log) -> Self {
         match log {
             Log::Unknown(reason) => Err(reason),

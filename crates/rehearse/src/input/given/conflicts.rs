@@ -128,12 +128,11 @@ struct LocalLogs {
 
 impl LocalLogs {
     fn of(directories: &Directories) -> Self {
-        let is_local = matches!(directories, Directories::Local(_));
-        let real = directories.real_paths().into_iter().flatten();
-        let dirs: BTreeSet<String> = real
-            .filter(|_| is_local)
-            .map(|path| path.display().to_string())
-            .collect();
+        let mut dirs = BTreeSet::new();
+        if let Directories::Local(_) = directories {
+            let real = directories.real_paths().into_iter().flatten();
+            dirs.extend(real.map(|path| path.display().to_string()));
+        }
         let targets = dirs.iter().flat_map(|dir| linked_logs(dir)).collect();
         Self { dirs, targets }
     }
@@ -179,30 +178,20 @@ fn controller_host<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
 
 /// Returns an error if the container `from` certainly cannot connect to the controller in the container `to`.
 fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
-    let (client, server, host) = (
-        default_dns_service(from)?,
-        default_dns_service(to)?,
-        controller_host(from, to)?,
-    );
-    let (id, name) = (to.1.node_id, server.name.as_ref()?);
-    let error = |reason: &str| {
-        Diagnosis::new(format!(
-            "node {} cannot reach node {id}: {reason}",
-            from.1.node_id
-        ))
-    };
+    let (client, server) = (default_dns_service(from)?, default_dns_service(to)?);
+    let (host, name) = (controller_host(from, to)?, server.name.as_ref()?);
+    let (sender, id) = (from.1.node_id, to.1.node_id);
+    let error =
+        |reason: &str| Diagnosis::new(format!("node {sender} cannot reach node {id}: {reason}"));
     let mut listeners = to.1.controller_listeners();
     if to.1.has_role(ProcessRole::Controller)
         && listeners.all(|listener| listener.host.as_deref().is_some_and(is_loopback))
     {
         let error =
-            error("its controller listener is bound to the loopback interface of its container");
-        let location = to.0.setting("listeners").to_string();
-        return Some(
-            error
-                .at(location)
-                .advice(format!("listen on {name}, or leave the host empty")),
-        );
+            error("its controller listener is bound to the loopback interface of its container")
+                .at(to.0.setting("listeners").to_string())
+                .advice(format!("listen on {name}, or leave the host empty"));
+        return Some(error);
     }
     if server.is_reachable_from(client, host) {
         return None;
@@ -218,15 +207,11 @@ fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diag
         .filter(|service| service.file == client.file);
     let actual_target = neighbours.find(|service| service.is_reachable_from(client, host));
     if let Some(actual_target) = is_loopback(host).then_some(client).or(actual_target) {
-        let error = error(&format!(
-            "{host} leads to service {}",
-            actual_target.name.as_ref()?
-        ));
-        return Some(
-            error
-                .at(location.to_string())
-                .advice(format!("node {id} is service {name}: use its host name")),
-        );
+        let actual_name = actual_target.name.as_ref()?;
+        let error = error(&format!("{host} leads to service {actual_name}"))
+            .at(location.to_string())
+            .advice(format!("node {id} is service {name}: use its host name"));
+        return Some(error);
     }
     (server.file == client.file && server.has_host_name(host)).then(|| {
         error(&format!(
@@ -281,10 +266,8 @@ fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<UncheckedInput>
         .iter()
         .filter(is_controller)
         .filter_map(default_dns_service);
-    let (host, service) = (
-        servers.first()?.host.clone(),
-        controllers.clone().next()?.name.clone()?,
-    );
+    let host = servers.first()?.host.clone();
+    let service = controllers.clone().next()?.name.clone()?;
     let is_found = controllers.any(|service| {
         servers
             .iter()

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use crate::input::{EntryFilter, ScannedDirectory};
 use config::ServerConfig;
-use disk::tree::{Budget, SkippedEntry, read_tree};
-use disk::{ReadOnlyDisk, StdDisk, path};
+use disk::path;
+use disk::tree::{Budget, SkippedEntry};
+use files::read_local_tree;
 use terminal::Diagnosis;
 
 use super::collect_archive::CollectArchive;
@@ -14,7 +15,7 @@ use super::collect_format::VERSION_MEMBER;
 use super::container::mounts::Mount;
 use super::host_copy::{HostCopy, LocatedDir, missing_directory};
 use super::node_source::NodeSource;
-use super::ownership::{Ids, Owner, Place, owner};
+use super::ownership::{Owner, Place, owner};
 use super::{metadata_logs, neighbours};
 
 /// A node's configured log directories, followed by any unconfigured directories in which it has a metadata log.
@@ -52,17 +53,18 @@ impl Directories {
             return Ok(Self::Archive(archive, paths));
         }
         let service = source.service();
-        let mounts = service.map_or_default(|service| service.mounts.0.clone());
+        let mounts = service.map_or_default(|service| service.mounts.clone());
         // Ignore `copy` if it is the source of a bind mount, because the mounts already map each directory to its host path.
         let is_bind_source = |copy: &&str| {
             let canonicalize = |path: &str| Path::new(path).canonicalize().ok();
             let copy_path = canonicalize(copy);
             dirs.iter()
                 .all(|dir| matches!(source.mount(dir), Some(Mount::Bind(_))))
-                && mounts.values().any(|mount| match mount {
-                    Mount::Bind(root) => copy_path.is_some() && canonicalize(root) == copy_path,
-                    _ => false,
-                })
+                && copy_path.is_some()
+                && mounts
+                    .values()
+                    .filter_map(Mount::host_path)
+                    .any(|root| canonicalize(root) == copy_path)
         };
         if let Some(copy) = copy.filter(|copy| !is_bind_source(copy)) {
             let copy = HostCopy::open(copy)?;
@@ -105,11 +107,8 @@ impl Directories {
                 copies.extend(neighbours::unowned_copies(dir, &paths, config.node_id));
             }
         }
-        if source.service().is_some()
-            && mounts
-                .iter()
-                .any(|(_, mount)| matches!(mount, Mount::Bind(_)))
-        {
+        let has_bind_mount = mounts.iter().any(|(_, mount)| mount.host_path().is_some());
+        if source.service().is_some() && has_bind_mount {
             let is_read = |dir: &String| {
                 mounts
                     .iter()
@@ -159,10 +158,7 @@ impl Directories {
 
     /// The directory paths on this machine with links resolved; `None` for those that do not exist.
     pub(super) fn real_paths(&self) -> Vec<Option<PathBuf>> {
-        let canonicalize = |(_, mount): &(String, Mount)| match mount {
-            Mount::Bind(host_path) => Path::new(host_path).canonicalize().ok(),
-            _ => None,
-        };
+        let canonicalize = |(_, mount): &(_, Mount)| std::fs::canonicalize(mount.host_path()?).ok();
         match self {
             Self::Local(dir_mounts) => dir_mounts.iter().map(canonicalize).collect(),
             Self::Archive(_, paths) => vec![None; paths.len()],
@@ -177,10 +173,10 @@ impl Directories {
             Self::Copied(copy, dirs) => {
                 Some(copy.location(dirs.iter().find(|directory| directory.dir == dir)?))
             }
-            Self::Local(mounts) => match mounts.iter().find(|(path, _)| path == dir)? {
-                (_, Mount::Bind(host_path)) => Some((None, host_path.clone())),
-                _ => None,
-            },
+            Self::Local(mounts) => {
+                let (_, mount) = mounts.iter().find(|(path, _)| path == dir)?;
+                Some((None, mount.host_path()?.to_owned()))
+            }
         }
     }
 
@@ -190,11 +186,8 @@ impl Directories {
             Self::Archive(archive, _) => archive.file_sizes(),
             Self::Copied(copy, dirs) => dirs.iter().flat_map(|dir| copy.log_files(dir)).collect(),
             Self::Local(dir_mounts) => {
-                let log_files = |(_, mount): &(String, Mount)| match mount {
-                    Mount::Bind(host_path) => metadata_logs::files(host_path),
-                    _ => Vec::new(),
-                };
-                dir_mounts.iter().flat_map(log_files).collect()
+                let host_paths = dir_mounts.iter().filter_map(|(_, mount)| mount.host_path());
+                host_paths.flat_map(metadata_logs::files).collect()
             }
         };
         let skip_if_over_budget = |(path, size)| {
@@ -211,29 +204,25 @@ impl Directories {
         budget: &mut Budget,
         select: &mut EntryFilter,
     ) -> Vec<ScannedDirectory> {
-        let dir_mounts = match self {
+        match self {
             Self::Archive(archive, paths) => {
-                return paths.iter().map(|dir| archive.read(dir, select)).collect();
+                paths.iter().map(|dir| archive.read(dir, select)).collect()
             }
-            Self::Copied(copy, dirs_in_copy) => {
-                return copy.read(dirs_in_copy, budget, select);
+            Self::Copied(copy, dirs_in_copy) => copy.read(dirs_in_copy, budget, select),
+            Self::Local(dir_mounts) => {
+                let read = |(dir, mount): &(String, Mount)| {
+                    let tree = match mount.host_path() {
+                        Some(root) => {
+                            read_local_tree(root, budget, &mut |entry| select(dir, entry))
+                        }
+                        None => Err(missing_directory(dir)),
+                    };
+                    let place = mount.host_path().unwrap_or(dir);
+                    ScannedDirectory::new(dir.clone(), place.to_owned(), tree)
+                };
+                dir_mounts.iter().map(read).collect()
             }
-            Self::Local(dir_mounts) => dir_mounts,
-        };
-        let mut disk = ReadOnlyDisk::new(StdDisk::new());
-        let results = dir_mounts.iter().map(|(dir, mount)| {
-            let (host_path, tree) = match mount {
-                Mount::Bind(host_path) => (
-                    host_path,
-                    read_tree(&mut disk, host_path, budget, &mut |entry| {
-                        select(dir, entry)
-                    }),
-                ),
-                _ => (dir, Err(missing_directory(dir))),
-            };
-            ScannedDirectory::new(dir.clone(), host_path.clone(), tree)
-        });
-        results.collect()
+        }
     }
 }
 
@@ -241,7 +230,7 @@ impl Directories {
 fn mounted_logs(source: &NodeSource, config: &ServerConfig) -> Vec<(String, Owner)> {
     let dirs = config.all_directories();
     let configured = dirs.iter().map(|dir| (dir.clone(), source.storage_of(dir)));
-    let mounts = source.service().map(|service| service.mounts.0.clone());
+    let mounts = source.service().map(|service| service.mounts.clone());
     let mut logs = Vec::new();
     for (target, mount) in configured.chain(mounts.unwrap_or_default()) {
         let Mount::Bind(root) = mount else {
@@ -252,8 +241,8 @@ fn mounted_logs(source: &NodeSource, config: &ServerConfig) -> Vec<(String, Owne
         } else {
             Place::OtherMount
         };
-        for (relative_path, node) in metadata_logs::find_all(Path::new(&root)) {
-            let owner = owner(config.node_id, &[], place, node.map(Ids::of_node).as_ref());
+        for (relative_path, ids) in metadata_logs::find_all(Path::new(&root)) {
+            let owner = owner(config.node_id, &[], place, ids.as_ref());
             logs.push((path::clean(&path::join(&target, &relative_path)), owner));
         }
     }

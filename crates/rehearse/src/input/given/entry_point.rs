@@ -14,49 +14,66 @@ use world::SimDisk;
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::{Service, Startup};
-use super::entry_point_exit::{Cause, EntryPointExit};
 use super::node_source::{Container, NodeSource};
 use super::not_checked::UncheckedInput;
 use super::storage;
+use crate::diagnose::Cause;
 
 const ADVERTISED: &str = "KAFKA_ADVERTISED_LISTENERS";
 
-/// Runs the entry point or the start script of the node, if it has one, on the simulated disk. Returns its failure, if any.
+/// Why a container or a start script exits before Kafka starts.
+#[derive(Clone, Debug)]
+pub(crate) struct Exit {
+    pub(crate) cause: Cause,
+    pub(crate) problem: String,
+    /// The change that lets the node start.
+    pub(crate) advice: String,
+    /// Whether a container's entry point failed, rather than the start script that `--cluster-id` or `--new-cluster` simulates.
+    pub(crate) is_container: bool,
+    /// Whether the storage tool has refused to format.
+    pub(crate) is_of_format: bool,
+}
+
+impl Exit {
+    /// The exit of the entry point of `image`, or else of a start script.
+    pub(super) fn new(image: Option<Image>, problem: &str, advice: impl Into<String>) -> Self {
+        Exit {
+            cause: Cause::Configuration,
+            problem: format!("{} exits with status 1: {problem}", script_name(image)),
+            advice: advice.into(),
+            is_container: image.is_some(),
+            is_of_format: false,
+        }
+    }
+}
+
+pub(super) fn script_name(image: Option<Image>) -> String {
+    match image {
+        Some(image) => format!("the entry point of {}", image.name()),
+        None => "the start script".to_owned(),
+    }
+}
+
+/// Runs the entry point or the start script of the node, if it has one, on the simulated disk.
 pub(super) fn run(
     source: &mut NodeSource,
     config: &ServerConfig,
     disk: &mut SimDisk,
     clock_ms: i64,
-) -> Option<EntryPointExit> {
+) -> Result<(), Exit> {
     if let Some(container) = &source.container {
-        let mut unchecked = Vec::new();
-        let cause = check_writable_paths(container, config, &mut unchecked).or_else(|| {
-            let checks_variables = container.runs_entry_point && container.image != Image::Bitnami;
-            checks_variables.then(|| {
-                check_variables(
-                    container,
-                    config,
-                    source.cluster_id.as_deref(),
-                    &mut unchecked,
-                )
-            })?
-        });
-        if let Some(cause) = cause {
-            let (image, cause) = (Some(container.image), Box::new(cause));
-            return Some(EntryPointExit { image, cause });
+        let mut parts = Vec::new();
+        check_writable_paths(container, config, &mut parts)?;
+        if container.runs_entry_point && container.image != Image::Bitnami {
+            check_variables(container, config, source.cluster_id.as_deref(), &mut parts)?;
         }
-        source
-            .not_checked
-            .extend(unwritable_mounts(container, config));
-        source.not_checked.extend(
-            (!unchecked.is_empty()).then_some(UncheckedInput::ComposeParts { parts: unchecked }),
-        );
+        let not_checked = &mut source.not_checked;
+        not_checked.extend(unwritable_mounts(container, config));
+        if !parts.is_empty() {
+            not_checked.push(UncheckedInput::ComposeParts { parts });
+        }
     }
-    let cause = storage::format(source, config, disk, clock_ms).err()?;
-    let image = source
-        .container_with_entry_point()
-        .map(|container| container.image);
-    Some(EntryPointExit { image, cause })
+    storage::format(source, config, disk, clock_ms)
 }
 
 /// Finds a path that must be writable but is read-only. Other possible effects of read-only mounts are added to `unchecked`.
@@ -64,12 +81,11 @@ fn check_writable_paths(
     container: &Container,
     config: &ServerConfig,
     unchecked: &mut Vec<String>,
-) -> Option<Cause> {
+) -> Result<(), Exit> {
     let Container { service, image, .. } = container;
     let mut written_paths = Vec::new();
-    if let Some(file) = image
-        .generated_config_path()
-        .filter(|_| container.runs_entry_point)
+    if container.runs_entry_point
+        && let Some(file) = image.generated_config_path()
     {
         written_paths.extend([path::parent(file), file]);
         if matches!(image, Image::Confluent | Image::ConfluentLocal) {
@@ -84,11 +100,18 @@ fn check_writable_paths(
         .filter(|dir| service.read_only_mount(dir).is_some());
     unchecked.extend(read_only_dirs.map(|dir| format!("the read-only log directory {dir}")));
     unchecked.extend(service.has_read_only_root.then(|| "`read_only`".to_owned()));
-    written_paths.into_iter().find_map(|path| {
-        let target = service.read_only_mount(path)?.to_owned();
-        let path = path.to_owned();
-        Some(Cause::ReadOnly { path, target })
-    })
+    for path in written_paths {
+        if let Some(target) = service.read_only_mount(path) {
+            let problem =
+                format!("it cannot write to {path}, because {target} is mounted read-only");
+            let advice = match target {
+                "/" => format!("remove `read_only` from the service, or mount a volume for {path}"),
+                _ => format!("mount {target} without `ro` or `read_only`"),
+            };
+            return Err(Exit::new(Some(*image), &problem, advice));
+        }
+    }
+    Ok(())
 }
 
 /// The bind-mounted directories that the image's user must format, and cannot write. A formatted one may be a copy with another owner.
@@ -124,13 +147,15 @@ fn check_variables(
     config: &ServerConfig,
     cluster_id: Option<&str>,
     unchecked: &mut Vec<String>,
-) -> Option<Cause> {
+) -> Result<(), Exit> {
     let Container { service, image, .. } = container;
+    let exit = |problem: &str, advice: &str| Err(Exit::new(Some(*image), problem, advice));
     let get = |name: &str| service.environment.get(name);
     let is_controller = get("KAFKA_PROCESS_ROLES") == Some("controller");
     let advertised = get(ADVERTISED).unwrap_or_default();
     if is_controller && !advertised.is_empty() {
-        return Some(Cause::ControllerAdvertises(service.setting(ADVERTISED)));
+        let advice = format!("remove {}", service.setting(ADVERTISED));
+        return exit(&format!("it refuses {ADVERTISED} on a controller"), &advice);
     }
     let deprecated = [
         "KAFKA_ADVERTISED_PORT",
@@ -140,7 +165,8 @@ fn check_variables(
     ];
     let deprecated = deprecated.into_iter().find(|name| get(name).is_some());
     if let Some(name) = deprecated.filter(|_| *image != Image::Apache) {
-        return Some(Cause::DeprecatedVariable(service.setting(name)));
+        let advice = format!("remove {}", service.setting(name));
+        return exit(&format!("it refuses {name}"), &advice);
     }
     let file_variables = required_file_variables(service);
     let mut required = Vec::new();
@@ -158,18 +184,25 @@ fn check_variables(
         let is_missing =
             |name: &&str| get(name).is_none() && !service.environment.unset.contains(*name);
         if let Some(name) = required.into_iter().find(is_missing) {
-            return Some(Cause::MissingVariable(service.setting(name)));
+            let problem = format!("it requires {name} for this configuration");
+            return exit(&problem, &format!("set {}", service.setting(name)));
         }
-        if let Some(name) = file_variables
-            .iter()
-            .find(|name| lacks_file(service, name, unchecked))
-        {
-            return Some(Cause::MissingFile(service.setting(name)));
+        let mut names = file_variables.iter();
+        if let Some(name) = names.find(|name| lacks_file(service, name, unchecked)) {
+            let advice = "mount the key stores and credentials at /etc/kafka/secrets";
+            return exit(&format!("no mount has the file that {name} names"), advice);
         }
     }
     // Without static voters, `kafka-storage format` needs a flag such as `--standalone` (4.4:core/…/tools/StorageTool.scala).
-    let needs_flag = config.quorum_voters.is_empty() && config.has_role(ProcessRole::Controller);
-    needs_flag.then(|| Cause::NoStaticVoters(service.setting("KAFKA_CONTROLLER_QUORUM_VOTERS")))
+    if config.quorum_voters.is_empty() && config.has_role(ProcessRole::Controller) {
+        let voters = service.setting("KAFKA_CONTROLLER_QUORUM_VOTERS");
+        let problem = "its `kafka-storage format` requires controller.quorum.voters";
+        let advice = format!(
+            "set {voters}, or start Kafka with a command of your own and rehearse with --image other"
+        );
+        return exit(problem, &advice);
+    }
+    Ok(())
 }
 
 /// The variables that must name SSL key stores and credential files. The scripts require them if a listener's name ends in `SSL`.

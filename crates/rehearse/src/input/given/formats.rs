@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use disk::regular;
 use releases::is_known_key;
 use terminal::Diagnosis;
 
@@ -12,9 +11,10 @@ use super::container::{compose, env_file};
 use super::node_source::{NodeSource, Participation};
 use super::not_checked::UncheckedInput;
 use super::validation::zookeeper_mode_error;
-use files::invisible::Invisible;
-use files::limits::MAX_CONFIG_BYTES;
-use files::{archive, server_log, text_file};
+use crate::input::config_file::read_bytes;
+use files::invisible::describe_invisible;
+use files::{archive, text_file};
+use itertools::Itertools as _;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Format {
@@ -71,14 +71,11 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
         }
         _ => (argument, None),
     };
-    server_log::reject_if_server_log(Path::new(file))?;
-    let bytes = regular::read(Path::new(file), MAX_CONFIG_BYTES).map_err(|error| {
-        Diagnosis::new(format!("cannot read the configuration: {error}")).at(file)
-    })?;
+    let bytes = read_bytes(Path::new(file))?;
     // Shells and Kafka accept comments in any encoding.
     let text = text_file::decode_lossy(&bytes);
     // Such a character rarely causes an error in its own line. It may also hide a property, which then has its default.
-    let invisible = Invisible::first_in(&text).map(|found| found.describe_in(file));
+    let invisible = describe_invisible(&text, file);
     let mut sources = parse(argument, (file, &text), selected, image)
         .map_err(|error| invisible.iter().fold(error, Diagnosis::found))?;
     for source in &mut sources {
@@ -144,17 +141,6 @@ fn check_no_quorum_settings(service: &Service, name: &str) -> Result<(), Diagnos
         .advice("add these, and what else the image sets, to a copy of the file; or run kraftsim collect in the container"))
 }
 
-/// All services of a Compose file, each with the host names of the whole project.
-fn read_project(file: &str, text: &str) -> Result<Vec<compose::ParsedService>, Diagnosis> {
-    let mut services = compose::read(file, text, &env_var)?;
-    let names = services.iter().flat_map(|(service, _)| service.names());
-    let hosts = std::sync::Arc::new(names.map(|name| name.to_lowercase()).collect());
-    for (service, _) in &mut services {
-        service.project_hosts.clone_from(&hosts);
-    }
-    Ok(services)
-}
-
 /// Returns the KRaft nodes of a Compose file, running nodes first. Skipped services are noted on the first node.
 fn compose_nodes(
     file: &str,
@@ -164,7 +150,7 @@ fn compose_nodes(
 ) -> Result<Vec<NodeSource>, Diagnosis> {
     let (mut nodes, mut zookeeper_services, mut others, mut unreadable) =
         (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    for (service, result) in read_project(file, text)? {
+    for (service, result) in compose::read(file, text, &env_var)? {
         let name = service.name.clone().unwrap_or_default();
         if selected.is_some_and(|selected| selected != name) {
             others.push(name);
@@ -185,7 +171,7 @@ fn compose_nodes(
         let has_custom_startup = node
             .container
             .as_ref()
-            .is_some_and(|container| container.service.startup(container.image) == Startup::Custom);
+            .is_some_and(|container| container.startup() == Startup::Custom);
         node.participation = match node.properties.get("process.roles").map(str::trim) {
             // A client that uses Kafka's image for its tools.
             None if !has_key("node.id") && !has_key("listeners") && has_custom_startup => {
@@ -309,22 +295,18 @@ fn no_controller_error(
         .expected("a service whose process.roles contains controller")
         .advice("if other files complete this one, give the output of `docker compose config`; if a command writes the server.properties, give that file");
     let names_with = |participation| {
-        nodes
+        let nodes = nodes
             .iter()
-            .filter(move |node| node.participation == participation)
-            .map(service_name)
-            .collect()
+            .filter(|node| node.participation == participation);
+        nodes.map(service_name).collect_vec()
     };
+    let brokers = names_with(Participation::OnRequest);
+    let stopped = names_with(Participation::NoContainer);
+    let others = others.iter().map(String::as_str).collect();
     for (label, names) in [
-        ("brokers", names_with(Participation::OnRequest)),
-        (
-            "services without a container",
-            names_with(Participation::NoContainer),
-        ),
-        (
-            "other services",
-            others.iter().map(String::as_str).collect::<Vec<_>>(),
-        ),
+        ("brokers", brokers),
+        ("services without a container", stopped),
+        ("other services", others),
     ] {
         if !names.is_empty() {
             error = error.found(format!("{label}: {}", names.join(", ")));

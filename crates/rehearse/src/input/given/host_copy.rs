@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use crate::input::{EntryFilter, ScannedDirectory};
 use config::meta_properties;
-use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents, read_tree};
-use disk::{DiskError, EntryKind, Operation, ReadOnlyDisk, StdDisk, Via, path};
+use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents};
+use disk::{DiskError, EntryKind, Operation, Via, path};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use terminal::Diagnosis;
@@ -17,7 +17,8 @@ use super::metadata_logs::{self, MetadataLogs};
 use super::ownership::{Ids, Owner, Place, owner};
 use super::subfolders;
 use files::limits::MAX_CONFIG_BYTES;
-use files::{archive, server_log};
+use files::{archive, read_local_tree, server_log};
+use itertools::Itertools as _;
 
 const SYMLINK_SKIP_REASON: &str = "a symbolic link, whose target on this machine may differ from that on the host: copy its target, as cp -L and tar -h do";
 
@@ -76,7 +77,6 @@ impl HostCopy {
         };
         let (path, mut record_folders) = (copy_path.to_owned(), BTreeSet::new());
         if Path::new(copy_path).is_dir() {
-            let kind = CopyKind::Directory;
             let logs = metadata_logs::find_all(Path::new(copy_path));
             if !logs.contains_key("") {
                 record_folders =
@@ -84,7 +84,7 @@ impl HostCopy {
             }
             return Ok(HostCopy {
                 path,
-                kind,
+                kind: CopyKind::Directory,
                 logs,
                 record_folders,
             });
@@ -127,8 +127,8 @@ impl HostCopy {
         }
         for file in files {
             if let Some(member) = archive::strip_subdir(&file.path, &subdir) {
-                let owner = file.content.as_ref().and_then(metadata_logs::owner);
-                logs.insert(path::parent(member).to_owned(), owner);
+                let ids = file.content.as_ref().and_then(Ids::parse);
+                logs.insert(path::parent(member).to_owned(), ids);
             }
         }
         let kind = CopyKind::Archive {
@@ -181,11 +181,9 @@ impl HostCopy {
         located_dirs: &[LocatedDir],
         node: NodeId,
     ) -> Vec<LocatedDir> {
-        let others = self.logs.iter().filter(|(subpath, id)| {
-            owner(node, &[], Place::Given, id.map(Ids::of_node).as_ref()) == Owner::Own
-                && located_dirs
-                    .iter()
-                    .all(|directory| directory.subpath != **subpath)
+        let others = self.logs.iter().filter(|(subpath, ids)| {
+            owner(node, &[], Place::Given, ids.as_ref()) == Owner::Own
+                && located_dirs.iter().all(|dir| dir.subpath != **subpath)
         });
         let others = others.map(|(subpath, _)| LocatedDir {
             dir: host_path(located_dirs, subpath),
@@ -286,58 +284,49 @@ impl HostCopy {
         select: &mut EntryFilter,
     ) -> Vec<ScannedDirectory> {
         let trees = match &self.kind {
-            CopyKind::Directory => self.read_directories(located_dirs, budget, select),
+            CopyKind::Directory => {
+                let read = |directory| self.read_directory(directory, budget, select);
+                located_dirs.iter().map(read).collect()
+            }
             CopyKind::Archive { file, subdir, .. } => {
                 read_archive(file, subdir, located_dirs, budget, select)
             }
         };
-        let results = std::iter::zip(located_dirs, trees).map(|(directory, tree)| {
-            let location = path::join(&self.path, &directory.subpath)
-                .trim_end_matches('/')
-                .to_owned();
-            let missing = missing_directory(&location);
-            let contents = match directory.dir_kind {
-                DirKind::Missing => Err(missing),
-                DirKind::Directory | DirKind::LogDirectory => tree,
-            };
-            ScannedDirectory::new(directory.dir.clone(), location, contents)
+        let results = std::iter::zip(located_dirs, trees).map(|(directory, mut tree)| {
+            let location = path::join(&self.path, &directory.subpath);
+            let location = location.trim_end_matches('/');
+            if directory.dir_kind == DirKind::Missing {
+                tree = Err(missing_directory(location));
+            }
+            ScannedDirectory::new(directory.dir.clone(), location.to_owned(), tree)
         });
         results.collect()
     }
 
-    fn read_directories(
+    fn read_directory(
         &self,
-        located_dirs: &[LocatedDir],
+        directory: &LocatedDir,
         budget: &mut Budget,
         select: &mut EntryFilter,
-    ) -> Vec<Result<TreeContents, DiskError>> {
-        let mut disk = ReadOnlyDisk::new(StdDisk::new());
-        let read = |directory: &LocatedDir| {
-            if directory.dir_kind == DirKind::Missing {
-                return Ok(TreeContents::default());
-            }
-            let location = path::join(&self.path, &directory.subpath);
-            read_tree(&mut disk, &location, budget, &mut |entry| match (
-                select(&directory.dir, entry),
-                entry.via,
-            ) {
-                (ReadPolicy::Ignore, _) => ReadPolicy::Ignore,
-                (_, Via::Link) => ReadPolicy::Refused(SYMLINK_SKIP_REASON),
-                (policy, Via::Direct) => policy,
-            })
+    ) -> Result<TreeContents, DiskError> {
+        if directory.dir_kind == DirKind::Missing {
+            return Ok(TreeContents::default());
+        }
+        let mut policy = |entry: &Candidate| match (select(&directory.dir, entry), entry.via) {
+            (ReadPolicy::Ignore, _) => ReadPolicy::Ignore,
+            (_, Via::Link) => ReadPolicy::Refused(SYMLINK_SKIP_REASON),
+            (policy, Via::Direct) => policy,
         };
-        located_dirs.iter().map(read).collect()
+        let location = path::join(&self.path, &directory.subpath);
+        read_local_tree(&location, budget, &mut policy)
     }
 }
 
 /// Maps a path in the copy to the path on the host, as the first of `located_dirs` shows it.
 fn host_path(located_dirs: &[LocatedDir], subpath: &str) -> String {
     let root = located_dirs.first().and_then(|first| {
-        Some(
-            path::normalize(&first.dir)
-                .strip_suffix(&first.subpath)?
-                .to_owned(),
-        )
+        let dir = path::normalize(&first.dir);
+        dir.strip_suffix(&first.subpath).map(str::to_owned)
     });
     path::clean(&path::join(&root.unwrap_or_default(), subpath))
 }
@@ -356,34 +345,27 @@ fn read_archive(
     budget: &mut Budget,
     select: &mut EntryFilter,
 ) -> Vec<Result<TreeContents, DiskError>> {
-    let mut policy = |path: &str, kind: EntryKind| {
-        containing_directory(path, subdir, located_dirs).map_or(
-            ReadPolicy::Ignore,
-            |(index, path)| {
-                let via = Via::Direct;
-                select(&located_dirs[index].dir, &Candidate { path, kind, via })
-            },
-        )
+    let locate = |member: &str| containing_directory(member, subdir, located_dirs);
+    let mut policy = |member: &str, kind: EntryKind| {
+        let Some((index, path)) = &locate(member) else {
+            return ReadPolicy::Ignore;
+        };
+        let via = Via::Direct;
+        select(&located_dirs[*index].dir, &Candidate { path, kind, via })
     };
-    let read = archive::open(file, budget, &mut |entry| policy(entry.path, entry.kind));
     let mut trees = vec![TreeContents::default(); located_dirs.len()];
-    let tree = match read {
-        Ok(read) => read.map_or_default(|(_, tree)| tree),
-        Err(error) => {
-            let mut tree = TreeContents::default();
-            tree.add_skipped("", error);
-            tree
-        }
-    };
-    for directory in tree.directories() {
-        if let Some((index, path)) = containing_directory(directory, subdir, located_dirs) {
-            trees[index].add_directory(path);
-        }
+    let read = archive::open(file, budget, &mut |entry| policy(entry.path, entry.kind));
+    let read = read.unwrap_or_else(|error| {
+        trees[0].add_skipped("", error);
+        None
+    });
+    let tree = read.map_or_default(|(_, tree)| tree);
+    for (index, path) in tree.directories().iter().filter_map(|dir| locate(dir)) {
+        trees[index].add_directory(path);
     }
     let (files, skipped) = tree.into_parts();
     for file in files {
-        if let Some((index, path)) = containing_directory(&file.path, subdir, located_dirs) {
-            let path = path.to_owned();
+        if let Some((index, path)) = locate(&file.path) {
             trees[index].add(ReadFile { path, ..file });
         }
     }
@@ -393,9 +375,8 @@ fn read_archive(
             trees[0].add_skipped(entry.path, entry.why);
             continue;
         };
-        let as_file = policy(&path, EntryKind::File { size: 0 });
-        if let (ReadPolicy::Whole | ReadPolicy::File, Some((index, path))) =
-            (as_file, containing_directory(&path, subdir, located_dirs))
+        if let ReadPolicy::Whole | ReadPolicy::File = policy(&path, EntryKind::File { size: 0 })
+            && let Some((index, path)) = locate(&path)
         {
             trees[index].add_skipped(path, entry.why);
         }
@@ -404,17 +385,17 @@ fn read_archive(
 }
 
 /// The index of the innermost directory that contains an archive member, and the path relative to that directory.
-fn containing_directory<'a>(
-    member: &'a str,
+fn containing_directory(
+    member: &str,
     subdir: &str,
-    located_dirs: &[LocatedDir],
-) -> Option<(usize, &'a str)> {
+    dirs: &[LocatedDir],
+) -> Option<(usize, String)> {
     let path = archive::strip_subdir(member, subdir)?;
-    let candidates = located_dirs.iter().enumerate();
-    let candidates = candidates.filter_map(|(index, directory)| {
+    let candidates = dirs.iter().enumerate().filter_map(|(index, directory)| {
         Some((index, archive::strip_subdir(path, &directory.subpath)?))
     });
-    candidates.min_by_key(|(_, rest)| rest.len())
+    let (index, rest) = candidates.min_by_key(|(_, rest)| rest.len())?;
+    Some((index, rest.to_owned()))
 }
 
 /// Records each ancestor directory of an archive member, and the member itself if it is a directory.
@@ -475,13 +456,8 @@ fn components(dir: &str) -> Vec<String> {
 }
 
 fn common_prefix_len(paths: &[Vec<String>]) -> usize {
-    let Some((first, others)) = paths.split_first() else {
-        return 0;
-    };
-    let is_shared = |index: &usize| {
-        others
-            .iter()
-            .all(|other| other.get(*index) == first.get(*index))
-    };
-    (0..first.len()).take_while(is_shared).count()
+    let is_shared = |index: &usize| paths.iter().map(|path| path.get(*index)).all_equal();
+    (0..paths.first().map_or(0, Vec::len))
+        .take_while(is_shared)
+        .count()
 }

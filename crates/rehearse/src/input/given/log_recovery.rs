@@ -53,13 +53,10 @@ impl LogRecovery {
     /// Whether Kafka will rely on the last offset index. Until a clean shutdown trims it, it keeps the entries of truncated batches
     /// (`4.4:storage/…/log/AbstractIndex.java`, `truncateToEntries0`).
     pub(super) fn trusts_index(&self) -> bool {
-        matches!(
-            self,
-            Self::None
-                | Self::From {
-                    has_lock_file: false,
-                    ..
-                }
-        )
+        match self {
+            Self::None => true,
+            Self::Running => false,
+            Self::From { has_lock_file, .. } => !has_lock_file,
+        }
     }
 }

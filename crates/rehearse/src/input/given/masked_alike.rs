@@ -30,12 +30,10 @@ fn mask_node(masker: &mut Masker, input: &mut InputNode) {
     for (file, original) in files.collect::<Vec<_>>() {
         let content = masker.mask_bytes(&file, &original);
         if content != original {
-            for found in input
-                .found
-                .iter_mut()
-                .filter(|file| file.content == original)
-            {
-                found.content = content.clone();
+            for found in &mut input.found {
+                if found.content == original {
+                    found.content = content.clone();
+                }
             }
             disk.put(&file, content);
         }

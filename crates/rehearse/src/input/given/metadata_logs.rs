@@ -4,19 +4,16 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use bytes::Bytes;
 use config::meta_properties;
-use config::properties::Properties;
 use disk::tree::{MAX_DEPTH, MAX_ENTRIES};
-use disk::{Disk as _, EntryKind, StdDisk, path, regular};
+use disk::{Disk as _, EntryKind, StdDisk, path};
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
-use records::NodeId;
 
-use files::limits::MAX_CONFIG_BYTES;
+use super::ownership::Ids;
 
-/// Maps the relative path of each log directory to the node id in its `meta.properties`, if there is one.
-pub(super) type MetadataLogs = BTreeMap<String, Option<NodeId>>;
+/// Maps the relative path of each log directory to the ids in its `meta.properties`, if it has some.
+pub(super) type MetadataLogs = BTreeMap<String, Option<Ids>>;
 
 /// Finds the log directories below `root`. Links are not followed.
 pub(super) fn find_all(root: &Path) -> MetadataLogs {
@@ -26,20 +23,15 @@ pub(super) fn find_all(root: &Path) -> MetadataLogs {
         let Some((dir, depth)) = pending.pop() else {
             break;
         };
-        for entry in fs::read_dir(root.join(&dir))
-            .into_iter()
-            .flatten()
-            .flatten()
-        {
+        let folder = root.join(&dir);
+        for entry in fs::read_dir(&folder).into_iter().flatten().flatten() {
             let name = entry.file_name().to_string_lossy().into_owned();
             let is_meta_properties = name == meta_properties::FILE_NAME;
             if !is_meta_properties && !entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 continue;
             }
             if is_meta_properties || name.starts_with(METADATA_LOG_DIR_NAME) {
-                let file = root.join(&dir).join(meta_properties::FILE_NAME);
-                let content = regular::read(&file, MAX_CONFIG_BYTES).ok();
-                logs.insert(dir.clone(), content.as_ref().and_then(owner));
+                logs.insert(dir.clone(), Ids::read(&folder));
             } else if depth < MAX_DEPTH && !entry.path().join("partition.metadata").exists() {
                 pending.push((path::join(&dir, &name), depth + 1));
             }
@@ -74,10 +66,4 @@ pub(super) fn directory_of(member: &str) -> Option<&str> {
     let mut folders = [member, path::parent(member)].into_iter();
     let log = folders.find(|folder| path::file_name(folder).starts_with(METADATA_LOG_DIR_NAME))?;
     Some(path::parent(log)).filter(|dir| !world::is_metadata_log(path::file_name(dir)))
-}
-
-/// The `node.id` in a `meta.properties`; `None` if it is missing or unparsable.
-pub(super) fn owner(content: &Bytes) -> Option<NodeId> {
-    let properties = Properties::parse(meta_properties::FILE_NAME, content).ok()?;
-    properties.get("node.id")?.parse().ok().map(NodeId)
 }

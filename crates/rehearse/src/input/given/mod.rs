@@ -12,8 +12,7 @@ pub(crate) mod collect_format;
 mod conflicts;
 mod container;
 mod directories;
-mod entry_point;
-mod entry_point_exit;
+pub(crate) mod entry_point;
 mod formats;
 mod host_copy;
 mod log_recovery;
@@ -43,6 +42,7 @@ use crate::planning::Setup;
 use clap::Args;
 use config::meta_properties::{self, MetaProperties};
 use disk::tree::{Budget, SkippedEntry};
+use itertools::Itertools as _;
 use records::NodeId;
 use releases::Rules;
 use scenario::limits::MAX_NODES;
@@ -52,16 +52,15 @@ use terminal::{CommandError, Console, Diagnosis};
 
 pub use self::container::image::Image;
 use self::directories::Directories;
-pub use self::entry_point_exit::EntryPointExit;
 use self::node_files::NodeFile;
 use self::node_source::{NodeSource, Participation};
-pub use self::not_checked::UncheckedInput;
+pub(crate) use self::not_checked::UncheckedInput;
 pub use self::setting::Setting;
 pub use self::subject::InputNode;
 use crate::input::system_draws::SystemEntropy;
 
 /// The arguments that select the nodes and their data.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub struct NodesArgs {
     /// A node's server.properties or environment file, once per node; or a Compose file, or FILE#SERVICE (docs/inputs.md)
     #[arg(short, long = "config", value_name = "FILE", required = true)]
@@ -162,18 +161,8 @@ impl NodesArgs {
         releases: &[Rules],
         console: &mut Console,
     ) -> Result<Vec<InputNode>, CommandError> {
-        self.read_with_archives(&[], releases, console)
-    }
-
-    /// Like [`NodesArgs::read`], with additional nodes from `kraftsim collect` archives.
-    pub fn read_with_archives(
-        &self,
-        archives: &[String],
-        releases: &[Rules],
-        console: &mut Console,
-    ) -> Result<Vec<InputNode>, CommandError> {
         let mut warnings = Vec::new();
-        let nodes = self.read_nodes(archives, releases, &Setup::default(), &mut warnings);
+        let nodes = self.read_nodes(&[], releases, &Setup::default(), &mut warnings);
         for warning in warnings {
             writeln!(console.err, "warning: {warning}")?;
         }
@@ -220,15 +209,6 @@ impl NodesArgs {
                 .map(|(source, config, _)| (source, &*config));
             storage::plan_new_cluster(&mut sources.collect::<Vec<_>>(), setup);
         }
-        let unknown_scripts: Vec<_> = nodes
-            .iter()
-            .map(|(source, ..)| {
-                (
-                    source.may_format_storage(),
-                    source.may_get_cluster_id_from_command(),
-                )
-            })
-            .collect();
         let mut budget = Budget::default();
         let read = |(source, config, directories)| {
             InputNode::read(source, config, &directories, &mut budget, self.clock_ms())
@@ -241,8 +221,11 @@ impl NodesArgs {
         if !self.new_cluster {
             check_directories_exist(&self.unformatted, &inputs)?;
         }
-        for (input, (may_format, may_set_id)) in inputs.iter().zip(unknown_scripts) {
-            if may_format || may_set_id && have_different_cluster_ids(&inputs) {
+        for input in &inputs {
+            let may_set_id = input.source.may_get_cluster_id_from_command();
+            if input.source.may_format_storage()
+                || may_set_id && have_different_cluster_ids(&inputs)
+            {
                 check_formatted(input)?;
             }
         }
@@ -256,27 +239,17 @@ impl NodesArgs {
         check_node_count(self.config.len() + archives.len())?;
         let sources = archives.iter().map(|file| NodeSource::from_archive(file));
         let mut all = sources.collect::<Result<Vec<_>, _>>()?;
+        let is_simulated = |source: &&NodeSource| source.participation == Participation::Always;
         for path in &self.config {
             all.extend(formats::read(path, self.image)?);
-            check_node_count(
-                all.iter()
-                    .filter(|source| source.participation == Participation::Always)
-                    .count(),
-            )?;
+            check_node_count(all.iter().filter(is_simulated).count())?;
         }
         let id = NodeSource::node_id;
-        let stopped = all
-            .iter()
-            .filter(|source| source.participation == Participation::NoContainer);
-        let stopped = stopped.filter_map(id).collect();
+        let is_stopped = |source: &&NodeSource| source.participation == Participation::NoContainer;
+        let stopped = all.iter().filter(is_stopped).filter_map(id).collect();
         // Skip a Compose broker if a non-Compose file already describes the same node.
-        let non_compose_ids: Vec<_> = all
-            .iter()
-            .filter(|source| {
-                source.participation == Participation::Always && source.compose_service().is_none()
-            })
-            .map(id)
-            .collect();
+        let non_compose = all.iter().filter(|node| node.compose_service().is_none());
+        let non_compose_ids = non_compose.filter(is_simulated).map(id).collect_vec();
         let has_option = |id: NodeId| {
             self.unformatted.contains(&id.0) || self.data.iter().any(|data| data.node == id)
         };
@@ -295,12 +268,8 @@ impl NodesArgs {
 
     /// Rejects options for unknown nodes, and more than one `--data` for a node.
     fn check_node_options(&self, nodes: &[NodeId]) -> Result<(), Diagnosis> {
-        let with_data = self.data.iter().map(|data| data.node);
-        let mut requested = self
-            .unformatted
-            .iter()
-            .map(|id| NodeId(*id))
-            .chain(with_data);
+        let unformatted = self.unformatted.iter().copied().map(NodeId);
+        let mut requested = unformatted.chain(self.data.iter().map(|data| data.node));
         if let Some(unknown) = requested.find(|id| !nodes.contains(id)) {
             return Err(no_such_node(nodes, unknown));
         }
@@ -331,26 +300,26 @@ fn check_node_count(count: usize) -> Result<(), Diagnosis> {
 
 /// Drops the nodes for which `collect` could not read an essential file, as if the user had not passed them.
 fn drop_incomplete_nodes(nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>) {
-    let first_unreadable =
-        |directories: &Directories| directories.archive()?.unreadable().into_iter().next();
-    // If every node is incomplete, keep them all, so that `check_fully_read` reports the error.
-    let Some(first_complete) = nodes
-        .iter()
-        .position(|(.., directories)| first_unreadable(directories).is_none())
-    else {
-        return;
+    let first_unreadable = |(.., directories): &conflicts::Node| {
+        let unreadable = directories.archive()?.manifest.unreadable();
+        unreadable.into_iter().next()
     };
-    let warnings = nodes.iter().filter_map(|(_, config, directories)| {
-        Some(format!(
-            "node {} counts as not given, because collect could not read {}",
-            config.node_id,
-            first_unreadable(directories)?
-        ))
-    });
-    for note in warnings.collect::<Vec<_>>() {
-        nodes[first_complete].0.notes.push(note);
+    // If every node is incomplete, keep them all, so that `check_fully_read` reports the error.
+    if nodes.iter().all(|node| first_unreadable(node).is_some()) {
+        return;
     }
-    nodes.retain(|(.., directories)| first_unreadable(directories).is_none());
+    let mut warnings = Vec::new();
+    nodes.retain(|node| {
+        let Some(file) = first_unreadable(node) else {
+            return true;
+        };
+        let id = node.1.node_id;
+        warnings.push(format!(
+            "node {id} counts as not given, because collect could not read {file}"
+        ));
+        false
+    });
+    nodes[0].0.notes.extend(warnings);
 }
 
 /// Fails if any file could not be read. Treating such a file as missing would give a wrong result.
@@ -417,7 +386,7 @@ fn have_different_cluster_ids(inputs: &[InputNode]) -> bool {
         let meta = MetaProperties::parse(&file, &input.loaded.disk.peek(&file)?);
         meta.ok()?.cluster_id
     });
-    ids.next().is_some_and(|first| ids.any(|id| id != first))
+    !ids.all_equal()
 }
 
 /// Rejects an unformatted node, unless it exits before Kafka starts. Only for nodes that an unknown command or image may format.
@@ -435,9 +404,8 @@ fn check_formatted(input: &InputNode) -> Result<(), Diagnosis> {
 
 /// The error for a `requested` node id that is not among the configured `nodes`.
 pub fn no_such_node(nodes: &[NodeId], requested: NodeId) -> Diagnosis {
-    let known_ids: Vec<String> = nodes.iter().map(ToString::to_string).collect();
     Diagnosis::new(format!("no configuration is given for node {requested}"))
-        .expected(format!("one of the nodes {}", known_ids.join(", ")))
+        .expected(format!("one of the nodes {}", nodes.iter().join(", ")))
         .found(requested.to_string())
         .advice("name its server.properties with -c")
 }

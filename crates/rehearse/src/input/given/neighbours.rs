@@ -6,15 +6,14 @@ use std::fs::{self, DirEntry};
 use std::path::{Path, PathBuf};
 
 use config::meta_properties;
-use config::properties::Properties;
-use disk::{path, regular};
+use disk::path;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::partition_metadata;
 use records::NodeId;
 use world::unloaded_copies::may_hold_records;
 
 use super::ownership::{Ids, Owner, Place, owner};
-use files::limits::MAX_CONFIG_BYTES;
+use itertools::Itertools as _;
 
 /// Where [`find`] looks.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -27,7 +26,7 @@ pub(super) enum Search {
 
 /// Searches for more directories of `node` near `dirs`.
 pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String> {
-    let configured: Vec<Ids> = dirs.iter().filter_map(|dir| read_ids(dir)).collect();
+    let configured: Vec<Ids> = dirs.iter().filter_map(Ids::read).collect();
     let has_own_log = dirs.iter().any(|dir| has_metadata_log(dir));
     let mut seen: Vec<_> = dirs.iter().flat_map(fs::canonicalize).collect();
     let mut neighbours = Vec::new();
@@ -37,19 +36,17 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
         let parallel = disks.iter().flatten().map(|disk| {
             let has_second_metadata_log =
                 has_own_log && children(disk).iter().any(|dir| has_metadata_log(dir));
-            (
-                path::join(disk, path::file_name(&dir)),
-                Place::ParallelDisk {
-                    has_second_metadata_log,
-                },
-            )
+            let place = Place::ParallelDisk {
+                has_second_metadata_log,
+            };
+            (path::join(disk, path::file_name(&dir)), place)
         });
         let nearby = surroundings(&dir).into_iter().map(|folder| {
             let place = place_of(&folder, &dir);
             (folder, place)
         });
         for (candidate, place) in nearby.chain(parallel) {
-            let ids = read_ids(&candidate);
+            let ids = Ids::read(&candidate);
             if owner(node, &configured, place, ids.as_ref()) == Owner::Own
                 && (ids.is_some() || children(&candidate).iter().any(|folder| has_log(folder)))
                 && let Ok(canonical_path) = fs::canonicalize(&candidate)
@@ -72,14 +69,14 @@ pub(super) fn unowned_copies(dir: &str, dirs: &[String], node: NodeId) -> Vec<St
     let is_outside = |folder: PathBuf| !read_folders.iter().any(|read| folder.starts_with(read));
     let is_unread = |folder: &str| fs::canonicalize(folder).is_ok_and(is_outside);
     let holds_records = |entry: DirEntry| may_hold_records(&entry.file_name().to_string_lossy());
-    let (mut folders, configured) = (Vec::new(), Vec::from_iter(read_ids(dir)));
+    let (mut folders, configured) = (Vec::new(), Vec::from_iter(Ids::read(dir)));
     for dir in with_link_target(dir).into_iter().chain(linked_places(dir)) {
         let nearby = surroundings(&dir);
         let is_unlisted_log = |log: &String| {
             has_log(log) && !is_recovery_backup(log) && !nearby.contains(log) && is_unread(log)
         };
         let has_own_log = |folder: &str, place: Place| {
-            owner(node, &configured, place, read_ids(folder).as_ref()) != Owner::Foreign
+            owner(node, &configured, place, Ids::read(folder).as_ref()) != Owner::Foreign
                 && children(folder).iter().any(is_unlisted_log)
         };
         let may_be_copy = |folder: &&String| match fs::read_dir(folder) {
@@ -107,10 +104,8 @@ pub(super) fn unowned_copies(dir: &str, dirs: &[String], node: NodeId) -> Vec<St
 
 /// The place of one of the [`surroundings`] of `dir`.
 fn place_of(folder: &str, dir: &str) -> Place {
-    let (is_sibling, has_same_name) = (
-        path::parent(folder) == path::parent(dir),
-        is_named_after(folder, dir),
-    );
+    let is_sibling = path::parent(folder) == path::parent(dir);
+    let has_same_name = is_named_after(folder, dir);
     if is_numbered_peer(folder, dir) {
         Place::NumberedPeer
     } else if is_sibling && has_same_name && !differ_only_in_number(folder, dir) {
@@ -214,28 +209,11 @@ fn has_log(folder: &str) -> bool {
             .exists()
 }
 
-/// `None` if the file is missing, or so damaged that it has no node id.
-fn read_ids(dir: &str) -> Option<Ids> {
-    let file = Path::new(dir).join(meta_properties::FILE_NAME);
-    let content = regular::read(&file, MAX_CONFIG_BYTES).ok()?;
-    let properties = Properties::parse(meta_properties::FILE_NAME, &content).ok()?;
-    Some(Ids {
-        node: NodeId(properties.get("node.id")?.parse().ok()?),
-        cluster: properties.get("cluster.id").map(str::to_owned),
-        directory: properties.get("directory.id").map(str::to_owned),
-    })
-}
-
 fn entries(dir: &str) -> impl Iterator<Item = String> {
-    let entries = fs::read_dir(Path::new(".").join(dir))
-        .into_iter()
-        .flatten()
-        .flatten();
-    let mut paths: Vec<String> = entries
-        .filter_map(|entry| Some(path::join(dir, entry.file_name().to_str()?)))
-        .collect();
-    paths.sort();
-    paths.into_iter()
+    let entries = fs::read_dir(Path::new(".").join(dir)).into_iter().flatten();
+    entries
+        .filter_map(|entry| Some(path::join(dir, entry.ok()?.file_name().to_str()?)))
+        .sorted()
 }
 
 /// The subfolders of `dir`, including links to folders.

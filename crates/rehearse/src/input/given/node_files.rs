@@ -4,12 +4,12 @@ use bytes::Bytes;
 use config::{ServerConfig, meta_properties};
 use disk::{Disk, EntryKind, path};
 use engine::observer::LogBatches;
-use raft_log::batch::{Batch, read_batches};
+use raft_log::batch::Batch;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::partition_metadata;
 use world::SimDisk;
 
-const MAX_PRINTED_TEXT_BYTES: usize = 4096;
+const MAX_PRINTED_TEXT_BYTES: u64 = 4096;
 /// The maximum number of records printed per log. The last batch is always printed, even if it exceeds the limit.
 const MAX_SHOWN_RECORDS: i64 = 2_000;
 const TEXT_FILES: [&str; 4] = [
@@ -27,6 +27,10 @@ pub struct NodeFile {
     pub content: Bytes,
 }
 
+fn is_small_text(file: &str, size: u64) -> bool {
+    size <= MAX_PRINTED_TEXT_BYTES && TEXT_FILES.contains(&path::file_name(file))
+}
+
 impl NodeFile {
     pub fn is_meta_properties(&self) -> bool {
         path::file_name(&self.name) == meta_properties::FILE_NAME
@@ -34,16 +38,19 @@ impl NodeFile {
 
     /// The content, if this is one of Kafka's small text files; otherwise `None`.
     pub fn text(&self) -> Option<&str> {
-        let name = path::file_name(&self.name);
-        let is_text = TEXT_FILES.contains(&name) && self.content.len() <= MAX_PRINTED_TEXT_BYTES;
-        std::str::from_utf8(&self.content).ok().filter(|_| is_text)
+        is_small_text(&self.name, self.content.len() as u64)
+            .then(|| str::from_utf8(&self.content).ok())?
     }
 }
 
 /// All files in the directories of a node, sorted by name. The `partition.metadata` files of topic partitions are left out.
 pub fn files(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<NodeFile> {
     let listed = list(disk, config, config_path).into_iter();
-    listed.filter_map(|file| file.read(disk)).collect()
+    let read = |ListedFile { name, path, .. }| {
+        let content = disk.read(&path).ok()?;
+        Some(NodeFile { name, content })
+    };
+    listed.filter_map(read).collect()
 }
 
 /// A file's name and size, without its content.
@@ -57,17 +64,10 @@ pub struct ListedFile {
 }
 
 impl ListedFile {
-    fn read(&self, disk: &mut impl Disk) -> Option<NodeFile> {
-        Some(NodeFile {
-            name: self.name.clone(),
-            content: disk.read(&self.path).ok()?,
-        })
-    }
-
     /// See [`NodeFile::text`].
     pub fn text(&self, disk: &mut impl Disk) -> Option<String> {
-        let file = (self.size <= MAX_PRINTED_TEXT_BYTES as u64).then(|| self.read(disk))??;
-        file.text().map(str::to_owned)
+        let content = is_small_text(&self.name, self.size).then(|| disk.read(&self.path))?;
+        String::from_utf8(content.ok()?.into()).ok()
     }
 }
 
@@ -101,7 +101,7 @@ fn walk(disk: &mut impl Disk, directory: &str, config_dir: &str, listing: &mut V
     }
 }
 
-/// The batches of the metadata log. Unlike [`log`], this reuses the batch indexes of files that were already parsed.
+/// The batches of the metadata log. It reuses the batch indexes of files that were already parsed.
 pub fn indexed_log(disk: &SimDisk, config: &ServerConfig) -> LogBatches {
     LogBatches::read(
         disk,
@@ -121,22 +121,5 @@ pub fn shown_batches(log: &LogBatches, from: usize) -> Vec<&Batch> {
         })
         .collect();
     batches.reverse();
-    batches
-}
-
-/// All readable batches of the metadata log, in order.
-pub fn log(disk: &mut impl Disk, config: &ServerConfig) -> Vec<Batch> {
-    let partition = path::join(&config.metadata_log_dir, METADATA_LOG_DIR_NAME);
-    let mut batches = Vec::new();
-    for entry in disk.list(&partition).unwrap_or_default() {
-        let is_segment = entry.name.len() == 24
-            && entry
-                .name
-                .strip_suffix(".log")
-                .is_some_and(|name| name.bytes().all(|byte| byte.is_ascii_digit()));
-        if is_segment && let Ok(content) = disk.read(&path::join(&partition, &entry.name)) {
-            batches.extend(read_batches(&entry.name, &content, 0).map_while(Result::ok));
-        }
-    }
     batches
 }

@@ -81,6 +81,9 @@ pub(super) struct Container {
 }
 
 impl Container {
+    pub(super) fn startup(&self) -> Startup {
+        self.service.startup(self.image)
+    }
     /// The variable from which the image takes the cluster id, with its value.
     pub(super) fn cluster_id(&self) -> Option<(&'static str, &str)> {
         let mut names = self.image.cluster_id_variables().iter();
@@ -111,7 +114,7 @@ impl NodeSource {
     /// Whether a line of the node's properties file ends with a backslash.
     pub(super) fn has_continuations(&self, file: &str) -> bool {
         match &self.archive {
-            Some(archive) => archive.has_continuations(),
+            Some(archive) => archive.manifest.configuration.has_continuations,
             None => read_referenced_file(file)
                 .unwrap_or_default()
                 .windows(2)
@@ -184,19 +187,18 @@ impl NodeSource {
                 .unwrap_or_else(|| format!("of {}", service.file));
             not_checked.push(UncheckedInput::UnknownImage { image });
         }
-        let non_empty = |names: Vec<String>| (!names.is_empty()).then_some(names);
-        not_checked.extend(
-            non_empty(environment.unset.iter().cloned().collect())
-                .map(|names| UncheckedInput::UnsetVariables { names }),
-        );
-        not_checked.extend(
-            non_empty(unused_variables(&service, image, &properties))
-                .map(|names| UncheckedInput::ImageVariables { names }),
-        );
-        not_checked.extend(
-            non_empty(service.unsupported.clone())
-                .map(|parts| UncheckedInput::ComposeParts { parts }),
-        );
+        let names = Vec::from_iter(environment.unset.clone());
+        if !names.is_empty() {
+            not_checked.push(UncheckedInput::UnsetVariables { names });
+        }
+        let names = unused_variables(&service, image, &properties);
+        if !names.is_empty() {
+            not_checked.push(UncheckedInput::ImageVariables { names });
+        }
+        let parts = service.unsupported.clone();
+        if !parts.is_empty() {
+            not_checked.push(UncheckedInput::ComposeParts { parts });
+        }
         Ok(NodeSource {
             file: service.file.clone(),
             properties,
@@ -225,6 +227,10 @@ impl NodeSource {
             .filter(|container| container.runs_entry_point)
     }
 
+    pub(super) fn entry_point_image(&self) -> Option<Image> {
+        Some(self.container_with_entry_point()?.image)
+    }
+
     /// Whether an unknown command or entry point might format the directories before Kafka starts. `false` if `self.cluster_id` is set.
     pub(super) fn may_format_storage(&self) -> bool {
         self.container.as_ref().is_some_and(|container| {
@@ -242,7 +248,7 @@ impl NodeSource {
     /// Whether no cluster id is given, and a command that runs before the image's scripts may export one.
     pub(super) fn may_get_cluster_id_from_command(&self) -> bool {
         self.container_with_entry_point().is_some_and(|container| {
-            container.service.startup(container.image) == Startup::Wrapped
+            container.startup() == Startup::Wrapped
                 && container.cluster_id().is_none()
                 && self.cluster_id.is_none()
         })
@@ -315,13 +321,13 @@ impl NodeSource {
 /// Adds the volumes that the image declares, and marks the inputs of its entry point that kraftsim cannot read as unsupported.
 fn apply_image_defaults(service: &mut Service, image: Image) {
     for target in image.volumes() {
-        let mount = service.mounts.0.entry((*target).to_owned());
+        let mount = service.mounts.entry((*target).to_owned());
         mount.or_insert(Mount::Anonymous);
     }
     // Bitnami's usual data volume also covers this path but rarely has the file, so only a config volume is reported.
     if let Some(file) = image.mounted_config_path()
         && let Some(Mount::Volume { .. }) = service.locate(file)
-        && let Some(target) = service.mounts.target(file)
+        && let Some((target, _)) = service.mount_point(file)
         && target.contains("config")
     {
         service

@@ -1,5 +1,12 @@
 //! Decides whose a log directory is that no configuration lists.
 
+use std::path::Path;
+
+use bytes::Bytes;
+use config::meta_properties::FILE_NAME;
+use config::properties::Properties;
+use disk::regular;
+use files::limits::MAX_CONFIG_BYTES;
 use records::NodeId;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,12 +48,18 @@ pub(super) struct Ids {
 }
 
 impl Ids {
-    pub(super) fn of_node(node: NodeId) -> Self {
-        Ids {
-            node,
-            cluster: None,
-            directory: None,
-        }
+    /// `None` if the directory has no such file, or one that is so damaged that it has no node id.
+    pub(super) fn read(dir: impl AsRef<Path>) -> Option<Self> {
+        Self::parse(&regular::read(&dir.as_ref().join(FILE_NAME), MAX_CONFIG_BYTES).ok()?)
+    }
+
+    pub(super) fn parse(content: &Bytes) -> Option<Self> {
+        let properties = Properties::parse(FILE_NAME, content).ok()?;
+        Some(Ids {
+            node: NodeId(properties.get("node.id")?.parse().ok()?),
+            cluster: properties.get("cluster.id").map(str::to_owned),
+            directory: properties.get("directory.id").map(str::to_owned),
+        })
     }
 }
 
@@ -132,12 +145,8 @@ mod tests {
                 .map(|found| owner(NodeId(1), &[ids(1, "a", "x")], place, found.as_ref()));
             assert_eq!(owners, expected, "{place:?}");
         }
-        let next_to_a_swapped_disk = owner(
-            NodeId(1),
-            &[ids(2, "a", "x")],
-            nearby(true),
-            columns[1].as_ref(),
-        );
-        assert_eq!(next_to_a_swapped_disk, Unknown);
+        let swapped_disk = [ids(2, "a", "x")];
+        let next_to_it = owner(NodeId(1), &swapped_disk, nearby(true), columns[1].as_ref());
+        assert_eq!(next_to_it, Unknown);
     }
 }

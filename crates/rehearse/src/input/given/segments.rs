@@ -11,7 +11,8 @@ use raft_log::{FileKind, SegmentOffsets};
 
 use super::directories::Directories;
 use super::log_recovery::LogRecovery;
-use crate::input::segment_end::{self, Batches, SegmentEnd, UnreadableReason};
+use crate::UnreadFolder;
+use crate::input::segment_end::{self, Batches, SegmentEnd};
 use files::archive;
 use files::topic_data::is_partition_file_name;
 
@@ -19,7 +20,7 @@ use files::topic_data::is_partition_file_name;
 #[derive(Default)]
 pub(super) struct Summaries {
     pub(super) known: BTreeMap<String, SegmentOffsets>,
-    pub(super) unreadable: BTreeMap<String, UnreadableReason>,
+    pub(super) unreadable: BTreeMap<String, UnreadFolder>,
 }
 
 impl Summaries {
@@ -34,17 +35,16 @@ impl Summaries {
 
     /// Splits the folders into known and unreadable. If the node has no segments, they were probably not copied, so `known` stays empty.
     fn new(
-        folders: impl Iterator<Item = (String, Result<SegmentOffsets, UnreadableReason>)>,
+        folders: impl Iterator<Item = (String, Result<SegmentOffsets, UnreadFolder>)>,
         has_segments: bool,
     ) -> Self {
         let mut summaries = Summaries::default();
         for (folder, summary) in folders {
             let folder = path::clean(&folder);
             match summary {
-                Ok(offsets) => summaries
-                    .known
-                    .extend(has_segments.then_some((folder, offsets))),
-                Err(reason) => summaries.unreadable.extend([(folder, reason)]),
+                Ok(offsets) if has_segments => _ = summaries.known.insert(folder, offsets),
+                Ok(_) => {}
+                Err(reason) => _ = summaries.unreadable.insert(folder, reason),
             }
         }
         summaries
@@ -62,7 +62,7 @@ pub(super) struct PartitionFiles {
     /// Whether the folder, its topic id or its leader epochs could not be read.
     pub(super) has_unreadable_file: bool,
     /// The scan result of each segment, by base offset. The results are filled in after the directory walk.
-    segments: BTreeMap<i64, Result<SegmentEnd, UnreadableReason>>,
+    segments: BTreeMap<i64, Result<SegmentEnd, UnreadFolder>>,
     /// Whether there is an index or a producer snapshot, which suggests that segments were not left out of the copy on purpose.
     has_index_or_snapshot: bool,
     producer_snapshot_offset: i64,
@@ -101,11 +101,8 @@ impl SegmentCollector {
     fn folder_entry(&mut self, dir: &str, folder: &str) -> Option<&mut PartitionFiles> {
         let is_partition =
             !folder.is_empty() && !folder.contains('/') && !world::is_metadata_log(folder);
-        is_partition.then(|| {
-            self.0
-                .entry((dir.to_owned(), folder.to_owned()))
-                .or_default()
-        })
+        let key = is_partition.then(|| (dir.to_owned(), folder.to_owned()))?;
+        Some(self.0.entry(key).or_default())
     }
 
     pub(super) fn summaries(mut self, directories: &Directories) -> Summaries {
@@ -128,10 +125,8 @@ impl SegmentCollector {
             let dir_path = path::join(&dir_path, folder);
             for (base, end) in &mut files.segments {
                 archive = archive_path;
-                members.insert(
-                    path::clean(&format!("{dir_path}/{base:020}.log")),
-                    (*base, Cell::from_mut(end)),
-                );
+                let member = path::clean(&format!("{dir_path}/{}", segment_name(*base)));
+                members.insert(member, (*base, Cell::from_mut(end)));
             }
         }
         if let Some(archive) = archive {
@@ -152,6 +147,10 @@ impl SegmentCollector {
     }
 }
 
+fn segment_name(base: i64) -> String {
+    format!("{base:020}.log")
+}
+
 impl PartitionFiles {
     /// Adds an entry that is not a directory.
     pub(super) fn add(&mut self, name: &str, is_regular: bool) {
@@ -161,23 +160,17 @@ impl PartitionFiles {
         self.has_files = true;
         self.has_swap_file |= name.ends_with(".log.swap");
         // A broker cannot open a special file or a dangling link, so treat the entry like a misnamed file.
-        if !is_regular {
-            return self.misnamed.push(name.to_owned());
-        }
-        if FileKind::is_misnamed(name) {
+        if !is_regular || FileKind::is_misnamed(name) {
             return self.misnamed.push(name.to_owned());
         }
         self.has_index_or_snapshot |= matches!(
             FileKind::from_name(name),
             FileKind::Index | FileKind::Producers
         );
-        match name
-            .split_once('.')
-            .map(|(offset, extension)| (offset.parse::<i64>(), extension))
-        {
+        let parts = name.split_once('.');
+        match parts.map(|(offset, extension)| (offset.parse::<i64>(), extension)) {
             Some((Ok(base @ 0..), "log")) => {
-                self.segments
-                    .insert(base, Err(UnreadableReason::Unreadable));
+                self.segments.insert(base, Err(UnreadFolder::Unreadable));
             }
             Some((Ok(offset), "snapshot")) => {
                 self.producer_snapshot_offset = self.producer_snapshot_offset.max(offset);
@@ -197,7 +190,7 @@ impl PartitionFiles {
         self.has_unverified_batches = matches!(recovery, LogRecovery::Running);
         let (mut next_base, mut verified_from) = (0, recovery.verifies_from(folder));
         for (base, end) in self.segments.iter_mut().rev() {
-            let segment = Path::new(dir).join(folder).join(format!("{base:020}.log"));
+            let segment = Path::new(dir).join(folder).join(segment_name(*base));
             let batches = verified_from.map_or(Batches::FromLastIndexEntry, |_| Batches::All);
             verified_from = verified_from.filter(|offset| offset < base);
             *end = segment_end::scan_file(&segment, *base, batches).map(|end| SegmentEnd {
@@ -217,16 +210,16 @@ impl PartitionFiles {
     }
 
     /// The folder's offsets; `None` if the folder has no partition files.
-    pub(super) fn summary(&self) -> Option<Result<SegmentOffsets, UnreadableReason>> {
+    pub(super) fn summary(&self) -> Option<Result<SegmentOffsets, UnreadFolder>> {
         (self.has_files || self.has_unreadable_file).then(|| self.offsets())
     }
 
-    fn offsets(&self) -> Result<SegmentOffsets, UnreadableReason> {
+    fn offsets(&self) -> Result<SegmentOffsets, UnreadFolder> {
         if self.has_unreadable_file {
-            return Err(UnreadableReason::Unreadable);
+            return Err(UnreadFolder::Unreadable);
         }
         if self.has_swap_file {
-            return Err(UnreadableReason::SwapFile);
+            return Err(UnreadFolder::SwapFile);
         }
         let start_offset = self.segments.keys().next().copied().unwrap_or(0);
         let last = self
@@ -234,7 +227,7 @@ impl PartitionFiles {
             .values()
             .try_fold(SegmentEnd::default(), |_, end| *end)?;
         if last.has_wrong_index {
-            return Err(UnreadableReason::WrongIndex);
+            return Err(UnreadFolder::WrongIndex);
         }
         let mut offsets = SegmentOffsets::from(start_offset..last.offset);
         let pairs = self.segments.values().zip(self.segments.keys().skip(1));
@@ -263,23 +256,16 @@ impl PartitionFiles {
             .max(Some(self.producer_snapshot_offset))
             .filter(|end| *end > last.offset);
         // `excess` lists trailing garbage, but only for segments that lack no records. `gaps` and `torn_end` cover the others.
-        let with_trailing_bytes = self.segments.iter().filter_map(|(base, end)| {
-            let next = self
-                .segments
-                .range(base.saturating_add(1)..)
-                .next()
-                .map(|(next, _)| *next);
-            let end = end.ok().filter(|end| {
-                end.trailing_bytes > 0
-                    && next.map_or(end.torn_end.is_none(), |next| end.offset >= next)
-            })?;
-            Some((
-                format!("{base:020}.log"),
-                end.trailing_bytes,
-                next.is_none(),
-            ))
-        });
-        offsets.excess = with_trailing_bytes.collect();
+        let next_bases = self.segments.keys().skip(1).map(Some).chain([None]);
+        for ((base, end), next) in self.segments.iter().zip(next_bases) {
+            if let Ok(end) = end
+                && end.trailing_bytes > 0
+                && next.map_or(end.torn_end.is_none(), |next| end.offset >= *next)
+            {
+                let excess = (segment_name(*base), end.trailing_bytes, next.is_none());
+                offsets.excess.push(excess);
+            }
+        }
         offsets.misnamed.clone_from(&self.misnamed);
         offsets.misnamed.sort();
         Ok(offsets)
@@ -287,7 +273,6 @@ impl PartitionFiles {
 
     /// Adds what the scans have found in the header fields that no checksum covers.
     fn describe_headers(&self, offsets: &mut SegmentOffsets) {
-        let name = |base: i64| format!("{base:020}.log");
         let mut is_last = true;
         let mut next_base = i64::MAX;
         let (mut first_batch, mut last_batch) = (None, None);
@@ -295,13 +280,13 @@ impl PartitionFiles {
             let Ok(end) = end else { continue };
             let overlap = (end.offset > next_base).then_some(end.last_batch_at);
             if let Some(at) = end.misordered_at.or(overlap) {
-                offsets.misordered_batch = Some((name(*base), at));
+                offsets.misordered_batch = Some((segment_name(*base), at));
             }
             if let Some(at) = end.unframed_at {
-                offsets.unframed_batch = Some((name(*base), at));
+                offsets.unframed_batch = Some((segment_name(*base), at));
             }
             if let Some(at) = end.after_gap_at {
-                let batch = (name(*base), at, is_last && at == end.last_batch_at);
+                let batch = (segment_name(*base), at, is_last && at == end.last_batch_at);
                 offsets.batch_after_gap.get_or_insert(batch);
             }
             first_batch = end.first_batch.or(first_batch);

@@ -1,5 +1,6 @@
 //! The `kafka-storage format` call that an entry point or a start script makes before every start.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::planning::Setup;
@@ -7,6 +8,7 @@ use config::meta_properties::{self, MetaProperties};
 use config::{ProcessRole, ServerConfig};
 use determinism::Rng;
 use disk::{Disk as _, path};
+use records::NodeId;
 use scenario::action::{Format, FormatVoters};
 use storage_tool::{
     AlreadyFormatted, FormatRequest, QuorumFlag, SeededValues, ValueSource as _, plan,
@@ -15,21 +17,18 @@ use world::SimDisk;
 
 use super::container::bitnami;
 use super::container::image::Image;
-use super::entry_point_exit::Cause;
+use super::entry_point::{Exit, script_name};
 use super::node_source::{NewNode, NodeSource};
 use super::not_checked::UncheckedInput;
+use super::setting::Setting;
+use crate::diagnose::Cause;
 
 const FALLBACK_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
 
 /// Prepares `--new-cluster`: sets the cluster id and initial voters of each node that is not formatted by a container's entry point.
 pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], setup: &Setup) {
     let container_cluster_id = |(source, _): &(&mut NodeSource, _)| {
-        let default = || {
-            source
-                .container_with_entry_point()?
-                .image
-                .default_cluster_id()
-        };
+        let default = || source.entry_point_image()?.default_cluster_id();
         Some(source.container_cluster_id().or_else(default)?.to_owned())
     };
     let cluster_id = nodes
@@ -49,11 +48,8 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], s
             address if address.contains(':') => format!("[{address}]"),
             name => name,
         };
-        Some(format!(
-            "{id}@{host}:{}:{}",
-            listener.port,
-            random.directory_id("")
-        ))
+        let directory_id = random.directory_id("");
+        Some(format!("{id}@{host}:{}:{directory_id}", listener.port))
     };
     let controllers = nodes
         .iter()
@@ -70,28 +66,20 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], s
         if source.may_get_cluster_id_from_command() {
             source.cluster_id = Some(cluster_id.clone());
         }
-    }
-    for (source, config) in nodes
-        .iter_mut()
-        .filter(|(source, _)| source.container_with_entry_point().is_none())
-    {
-        let id = source
-            .container_cluster_id()
-            .unwrap_or(&cluster_id)
-            .to_owned();
-        source.cluster_id.get_or_insert(id);
-        source.new_node = Some(
-            if has_initial && setup.formatted.contains(&config.node_id) {
-                NewNode::Unformatted
-            } else if has_initial && setup.added.contains(&config.node_id) {
-                NewNode::Added
-            } else {
-                NewNode::Initial {
-                    voters: voters.join(","),
-                    has_all,
-                }
-            },
-        );
+        if source.container_with_entry_point().is_some() {
+            continue;
+        }
+        let id = source.container_cluster_id().unwrap_or(&cluster_id);
+        source.cluster_id.get_or_insert(id.to_owned());
+        let is_among = |nodes: &BTreeSet<NodeId>| has_initial && nodes.contains(&config.node_id);
+        source.new_node = Some(if is_among(&setup.formatted) {
+            NewNode::Unformatted
+        } else if is_among(&setup.added) {
+            NewNode::Added
+        } else {
+            let voters = voters.join(",");
+            NewNode::Initial { voters, has_all }
+        });
     }
 }
 
@@ -101,19 +89,14 @@ pub(super) fn format(
     config: &ServerConfig,
     disk: &mut SimDisk,
     clock_ms: i64,
-) -> Result<(), Box<Cause>> {
-    let image = source
-        .container_with_entry_point()
-        .map(|container| container.image);
+) -> Result<(), Exit> {
+    let image = source.entry_point_image();
     if image == Some(Image::Bitnami) {
         let image = Image::Bitnami.name();
         source
             .not_checked
             .push(UncheckedInput::ImageChecks { image });
-        if matches!(
-            variable(source, "KAFKA_SKIP_KRAFT_STORAGE_INIT"),
-            Some("true" | "yes" | "1")
-        ) {
+        if let Some("true" | "yes" | "1") = variable(source, "KAFKA_SKIP_KRAFT_STORAGE_INIT") {
             return Ok(());
         }
     } else if image.is_none() && source.cluster_id.is_none()
@@ -140,7 +123,14 @@ pub(super) fn format(
     let (request, flag_note) = format_request(source, config, id);
     let release = source.format.as_ref().and_then(|format| format.release);
     let release = release.unwrap_or(config.release);
-    let format_error = |error: &dyn fmt::Display| Box::new(Cause::FormatFails(error.to_string()));
+    let format_error = |error: &dyn fmt::Display| Exit {
+        is_of_format: true,
+        ..Exit::new(
+            image,
+            &format!("its `kafka-storage format` fails: {error}"),
+            "correct the configuration, so that kafka-storage accepts it",
+        )
+    };
     let reparsed = (release != config.release).then(|| config.reparse_with(&release.rules()));
     let reparsed = reparsed.transpose().map_err(|error| format_error(&error))?;
     let config = reparsed.as_ref().unwrap_or(config);
@@ -162,9 +152,7 @@ pub(super) fn format(
         source.notes.extend(is_controller.then_some(note));
         return Ok(());
     }
-    let formatted_by = image.map_or("the start script".to_owned(), |image| {
-        format!("the entry point of {}", image.name())
-    });
+    let formatted_by = script_name(image);
     source.notes.extend(plan.directories.iter().map(|directory| {
         let (id, path) = (config.node_id, &directory.path);
         format!("node {id}: {path} is not formatted, so {formatted_by} formats it as a new directory of {release}{flag_note}")
@@ -235,7 +223,7 @@ fn choose_quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
 fn choose_cluster_id(
     source: &mut NodeSource,
     stored: &[(&str, Option<String>)],
-) -> Result<Option<String>, Box<Cause>> {
+) -> Result<Option<String>, Exit> {
     let mut ids = stored
         .iter()
         .filter_map(|(dir, id)| Some((*dir, id.clone()?)));
@@ -263,11 +251,7 @@ fn choose_cluster_id(
     match (configured, ids.clone().next()) {
         (Some((setting, configured)), _) if !configured.contains("${") => {
             match ids.find(|(_, stored)| *stored != configured) {
-                Some((_, stored)) => Err(Box::new(Cause::ClusterIdMismatch {
-                    setting,
-                    configured,
-                    stored,
-                })),
+                Some((_, stored)) => Err(other_cluster_id(image, setting, &configured, &stored)),
                 None => Ok(Some(configured)),
             }
         }
@@ -290,5 +274,27 @@ fn choose_cluster_id(
             let shared = shared.then(|| FALLBACK_CLUSTER_ID.to_owned());
             Ok(configured.map(|(_, id)| id).or(default).or(shared))
         }
+    }
+}
+
+/// `setting` is where the `configured` id is set; `None` if it comes from `--cluster-id`.
+fn other_cluster_id(
+    image: Option<Image>,
+    setting: Option<Setting>,
+    configured: &str,
+    stored: &str,
+) -> Exit {
+    let advice = match &setting {
+        Some(setting) => format!("set {setting} to {stored}"),
+        None => format!("if this is the right volume, let the script format with {stored}"),
+    };
+    let name = setting.map_or("the id for `kafka-storage format`".to_owned(), |setting| {
+        setting.name
+    });
+    let problem =
+        format!("{name} is {configured}, but meta.properties has the cluster id {stored}");
+    Exit {
+        cause: Cause::OtherClusterId,
+        ..Exit::new(image, &problem, advice)
     }
 }

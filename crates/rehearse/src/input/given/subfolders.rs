@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use disk::tree::{Budget, Candidate, ReadPolicy, read_tree};
-use disk::{EntryKind, ReadOnlyDisk, Special, StdDisk, Via, path};
+use disk::tree::{Budget, Candidate, ReadPolicy};
+use disk::{EntryKind, Special, Via, path};
 use world::unloaded_copies::may_hold_records;
 
 /// Finds the folders with segments or snapshots in `subfolder` of the local log directory `dir`. Returns their relative paths.
@@ -44,8 +44,7 @@ pub(super) fn record_folders(root: &str, is_searched: impl Fn(&str) -> bool) -> 
         }
         _ => ReadPolicy::Ignore,
     };
-    let mut disk = ReadOnlyDisk::new(StdDisk::new());
-    match read_tree(&mut disk, root, &mut Budget::default(), &mut visit) {
+    match files::read_local_tree(root, &mut Budget::default(), &mut visit) {
         Ok(tree) => {
             let skipped = tree.into_parts().1.into_iter().map(|entry| entry.path);
             folders.extend(skipped.filter(|folder| !is_normally_unreadable(folder)));

@@ -11,13 +11,11 @@ use releases::Rules;
 use terminal::Diagnosis;
 use world::unloaded_copies;
 
-use super::collect_archive::CollectArchive;
 use super::collect_format::Collection;
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::Service;
 use super::directories::Directories;
-use super::entry_point_exit::EntryPointExit;
 use super::masking::Masking;
 use super::node_files::{NodeFile, files};
 use super::node_source::{NodeSource, Participation};
@@ -25,7 +23,7 @@ use super::not_checked::UncheckedInput;
 use super::segments::SegmentCollector;
 use super::setting::Setting;
 use super::{entry_point, formats, subfolders, validation};
-use crate::input::segment_end::UnreadableReason;
+use crate::UnreadFolder;
 
 /// A node with its user-supplied configuration and files.
 pub struct InputNode {
@@ -34,7 +32,7 @@ pub struct InputNode {
     /// The offsets in the segments of each partition folder, by its path, if the input includes segment files.
     pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
     /// The partition folders whose offsets could not be determined, with the reasons.
-    pub unreadable_folders: BTreeMap<String, UnreadableReason>,
+    pub unreadable_folders: BTreeMap<String, UnreadFolder>,
     /// The paths of the files and folders that may hold records, but that neither Kafka nor kraftsim reads.
     pub unloaded_copies: BTreeSet<String>,
     /// Set if the node's directories come from a `kraftsim collect` archive.
@@ -49,12 +47,12 @@ pub struct InputNode {
     pub(crate) lock_notes: Vec<String>,
     /// Directories that have a metadata log but are not in the configuration. They are loaded too.
     pub other_directories: Vec<String>,
-    pub not_checked: Vec<UncheckedInput>,
+    pub(crate) not_checked: Vec<UncheckedInput>,
     /// Notes for the user on how the configuration was interpreted.
     pub notes: Vec<String>,
     /// Set if the node's container exits before Kafka starts.
-    pub exit: Option<EntryPointExit>,
-    source: NodeSource,
+    pub(crate) exit: Option<entry_point::Exit>,
+    pub(super) source: NodeSource,
 }
 
 impl InputNode {
@@ -100,7 +98,7 @@ impl InputNode {
         });
         let server = loaded.config.server();
         let initial_files = files(&mut loaded.disk.clone(), server, &source.file);
-        let exit = entry_point::run(&mut source, server, &mut loaded.disk, clock_ms);
+        let exit = entry_point::run(&mut source, server, &mut loaded.disk, clock_ms).err();
         // Index files are not loaded. Add placeholders for orphaned indexes, because they show that a segment is missing.
         index_stems.retain(|stem| !loaded.disk.has_entry(&format!("{stem}.log")));
         let mut add_empty_file = |path: String| loaded.disk.put(&path, bytes::Bytes::new());
@@ -118,18 +116,19 @@ impl InputNode {
         }
         let mut not_checked = source.directory_warnings(&dirs);
         not_checked.extend_from_slice(&source.not_checked);
-        let paths = Some(unmodelled_paths).filter(|paths| !paths.is_empty());
-        not_checked.extend(paths.map(|paths| UncheckedInput::LogDirEntries { paths }));
+        if !unmodelled_paths.is_empty() {
+            let paths = unmodelled_paths;
+            not_checked.push(UncheckedInput::LogDirEntries { paths });
+        }
+        let manifest = directories.archive().map(|archive| &archive.manifest);
         InputNode {
             config_path: source.file.clone(),
             loaded,
             segments: summaries.known,
             unreadable_folders: summaries.unreadable,
             unloaded_copies: copies.iter().map(|copy| disk::path::clean(copy)).collect(),
-            collection: directories.archive().map(CollectArchive::collection),
-            masking: directories
-                .archive()
-                .map_or(Masking::None, CollectArchive::masking),
+            collection: manifest.map(|manifest| manifest.collection),
+            masking: manifest.map_or_default(|manifest| manifest.masking),
             found: initial_files,
             has_links,
             has_lock_file: !lock_notes.is_empty(),
@@ -159,7 +158,7 @@ impl InputNode {
 
     /// The variable from which the node's container image takes the cluster id.
     pub fn cluster_id_variable(&self) -> Option<&'static str> {
-        let image = self.source.container_with_entry_point()?.image;
+        let image = self.source.entry_point_image()?;
         image.cluster_id_variables().last().copied()
     }
 
@@ -170,10 +169,7 @@ impl InputNode {
             ["sh", "bash", "sleep", "infinity", "tail", "null"].contains(&program)
                 || word.starts_with(|first: char| first == '-' || first.is_ascii_digit())
         };
-        let words = self
-            .source
-            .service()
-            .map_or(Vec::new(), Service::command_words);
+        let words = self.source.service().map_or_default(Service::command_words);
         !words.is_empty() && words.iter().all(is_idle)
     }
 
@@ -227,11 +223,12 @@ impl InputNode {
         }
         // Run the entry point on a clone of the disk: its checks apply, but a configuration change must not format anything.
         let notes = std::mem::take(&mut source.notes);
-        if let Some(exit) = entry_point::run(&mut source, &config, &mut self.loaded.disk.clone(), 0)
-        {
-            let error = Diagnosis::new(format!("the configuration cannot be used: {exit}"));
-            return Err(error.at(file).advice(exit.advice()));
-        }
+        entry_point::run(&mut source, &config, &mut self.loaded.disk.clone(), 0).map_err(
+            |exit| {
+                let message = format!("the configuration cannot be used: {}", exit.problem);
+                Diagnosis::new(message).at(file).advice(exit.advice)
+            },
+        )?;
         self.notes.extend(validation::typo_warnings([&source]));
         self.notes.extend(notes);
         self.not_checked.append(&mut source.not_checked);
@@ -241,18 +238,13 @@ impl InputNode {
                 .mount(dir)
                 .is_some_and(|old| source.mount(dir) != Some(old))
         };
-        match config
-            .all_directories()
-            .into_iter()
-            .find(|dir| is_service && is_remounted(dir))
-        {
-            Some(dir) => Err(Diagnosis::new(format!(
-                "this file mounts another volume at {dir}, which a later step cannot do"
-            ))
-            .at(file)
-            .advice("rehearse it on its own with -c")),
-            None => Ok(config),
+        if is_service && let Some(dir) = config.all_directories().into_iter().find(is_remounted) {
+            let message =
+                format!("this file mounts another volume at {dir}, which a later step cannot do");
+            let error = Diagnosis::new(message).at(file);
+            return Err(error.advice("rehearse it on its own with -c"));
         }
+        Ok(config)
     }
 
     pub fn node(&self) -> NodeId {

@@ -12,13 +12,10 @@ use terminal::Diagnosis;
 use terminal::diagnosis::MAX_LISTED;
 
 use super::conflicts::is_loopback;
-use super::container::mounts::Mount;
 use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
 use super::redaction;
-use crate::input::config_file::{
-    RealSources, parse_with_first_accepting_release, read_referenced_file,
-};
+use crate::input::config_file::{RealSources, read_referenced_file};
 use files::misplaced_secret::{check_joined_lines, masked_name};
 
 /// Properties that must be resolved, because falling back to their defaults would change the cluster.
@@ -46,22 +43,20 @@ const CLIENT_PROPERTIES: &str = "acks allow.auto.create.topics auto.commit.inter
 /// Gives config providers access to the files and variables of the node's container.
 impl Sources for &NodeSource {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
-        match self.storage_of(path) {
-            Mount::Bind(file) if self.archive.is_none() => read_referenced_file(&file),
-            _ => None,
+        if self.archive.is_some() {
+            return None;
         }
+        read_referenced_file(self.storage_of(path).host_path()?)
     }
 
     fn variable(&self, name: &str) -> Option<String> {
         let in_container = self
             .service()
             .and_then(|service| service.environment.raw_value(name));
-        let inherited = || {
-            RealSources
-                .variable(name)
-                .filter(|_| self.compose_service().is_none() && self.archive.is_none())
-        };
-        in_container.or_else(inherited)
+        if self.compose_service().is_some() || self.archive.is_some() {
+            return in_container;
+        }
+        in_container.or_else(|| RealSources.variable(name))
     }
 }
 
@@ -130,7 +125,11 @@ fn accepted_config(source: &mut NodeSource, releases: &[Rules]) -> Result<Server
             }
         }
     }
-    let config = parse_with_first_accepting_release(releases, &values).map_err(|error| {
+    let results = releases
+        .iter()
+        .map(|rules| ServerConfig::parse(rules, &values));
+    let result = results.find_or_first(Result::is_ok);
+    let config = result.expect("at least one release is named").map_err(|error| {
         let is_unresolved = |key: &&str| has_unknown_value(key) && values.get(*key).is_some_and(|value| value.contains("${"));
         match ESSENTIAL_KEYS.into_iter().find(is_unresolved) {
             Some(key) => Diagnosis::new(format!("the value of {key} is needed, but it cannot be resolved here"))
@@ -155,17 +154,15 @@ fn accepted_config(source: &mut NodeSource, releases: &[Rules]) -> Result<Server
     }
     // Omit the keys whose values still contain a reference, because `config::preflight` reports those.
     unresolved.retain(|key| values.get(key).is_none_or(|value| !value.contains("${")));
-    if !unresolved.is_empty() {
-        source
-            .not_checked
-            .push(UncheckedInput::ProviderValues { keys: unresolved });
-    }
-    let withheld =
-        (!withheld.is_empty()).then_some(UncheckedInput::WithheldValues { keys: withheld });
     let unknown_host = unknown_voter_host(source, &config);
-    source
-        .not_checked
-        .extend(withheld.into_iter().chain(unknown_host));
+    let not_checked = &mut source.not_checked;
+    if !unresolved.is_empty() {
+        not_checked.push(UncheckedInput::ProviderValues { keys: unresolved });
+    }
+    if !withheld.is_empty() {
+        not_checked.push(UncheckedInput::WithheldValues { keys: withheld });
+    }
+    not_checked.extend(unknown_host);
     Ok(config)
 }
 
@@ -298,13 +295,8 @@ fn config_diagnosis(source: &NodeSource, error: &ConfigError) -> Diagnosis {
 /// Adds the notes on how the file was read to an error. The notes often explain why a property is missing.
 fn with_notes(source: &NodeSource, error: Diagnosis) -> Diagnosis {
     let not_checked = source.not_checked.iter().map(ToString::to_string);
-    source
-        .notes
-        .iter()
-        .take(MAX_LISTED)
-        .cloned()
-        .chain(not_checked)
-        .fold(error, Diagnosis::found)
+    let notes = source.notes.iter().take(MAX_LISTED).cloned();
+    notes.chain(not_checked).fold(error, Diagnosis::found)
 }
 
 fn location(source: &NodeSource, key: &str) -> String {

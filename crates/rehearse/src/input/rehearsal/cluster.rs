@@ -1,9 +1,9 @@
 //! Loads the user's node files, and builds the plans (sequences of upgrade steps) to simulate on them.
 
-use crate::diagnose::{Assumption, Cause};
+use crate::diagnose::Assumption;
 use crate::planning::{self, Assignment, Entry, NextConfigs, PathLine, Setup};
 use crate::verdict::{AcceptError, Accepted, EarlyExit, Inputs, NodeInput};
-use crate::{Plan, PlannedNode, UnreadFolder};
+use crate::{Plan, PlannedNode};
 use config::ProcessRole;
 use engine::run::BugOverrides;
 use node::{AdvertisedRouting, NodeConfig};
@@ -12,9 +12,8 @@ use releases::{Release, Rules};
 use terminal::Diagnosis;
 
 use super::plan_error::diagnosis;
-use crate::input::given::node_files::NodeFile;
-use crate::input::given::{EntryPointExit, InputNode, NodesArgs, UncheckedInput};
-use crate::input::segment_end::UnreadableReason;
+use crate::input::given::entry_point::Exit;
+use crate::input::given::{InputNode, NodesArgs, UncheckedInput};
 
 /// The files of a cluster's nodes, what is known about them, and the steps to rehearse.
 #[derive(Clone, Debug)]
@@ -132,10 +131,7 @@ impl ClusterFiles {
     }
 
     fn is_stop_confirmed(&self) -> Result<bool, Diagnosis> {
-        let is_confirmed = self
-            .assumptions
-            .iter()
-            .any(|name| name == Assumption::STOPPED);
+        let is_confirmed = self.assumptions.contains(&Assumption::STOPPED.to_owned());
         if is_confirmed && self.live_copies {
             let error = Diagnosis::new("--live-copies and --assume stopped contradict each other");
             return Err(error.advice(
@@ -237,16 +233,6 @@ fn distinct_ids(sources: &[InputNode]) -> Result<Vec<NodeId>, Diagnosis> {
     Ok(nodes)
 }
 
-fn to_unread_folder(reason: UnreadableReason) -> UnreadFolder {
-    match reason {
-        UnreadableReason::SwapFile => UnreadFolder::SwapFile,
-        UnreadableReason::OldFormat => UnreadFolder::OldFormat,
-        UnreadableReason::WrongChecksum => UnreadFolder::WrongChecksum,
-        UnreadableReason::WrongIndex => UnreadFolder::WrongIndex,
-        _ => UnreadFolder::Unreadable,
-    }
-}
-
 /// Converts a node's files to input for the verdict. `unverified_services` are the Docker Compose services whose host name may not match
 /// their address in the quorum configuration.
 fn node_input(
@@ -254,15 +240,16 @@ fn node_input(
     unverified_services: &[String],
     now_ms: Option<i64>,
 ) -> NodeInput {
-    let unreadable = std::mem::take(&mut source.unreadable_folders).into_iter();
     let was_running = source.collection.map(|collection| collection.was_running);
     let service = source.setting("node.id").service;
+    let on_disk = source.found.iter().filter(|file| file.is_meta_properties());
+    let files = source.loaded.disk.files_in("");
+    let in_memory =
+        files.filter(|file| disk::path::file_name(file.name) == config::meta_properties::FILE_NAME);
     let mut node = NodeInput {
         start_ms: now_ms.or(source.collection.map(|collection| collection.time_ms)),
         segments: std::mem::take(&mut source.segments),
-        unread_folders: unreadable
-            .map(|(folder, reason)| (folder, to_unread_folder(reason)))
-            .collect(),
+        unread_folders: std::mem::take(&mut source.unreadable_folders),
         unloaded_copies: std::mem::take(&mut source.unloaded_copies),
         // A copy with a leftover lock file counts as complete: an unclean stop, not a partial copy, explains its missing clean-shutdown marker.
         is_complete: source.collection.is_some() || source.has_lock_file,
@@ -273,48 +260,38 @@ fn node_input(
             || service
                 .as_ref()
                 .is_some_and(|name| unverified_services.contains(name)),
+        exit: source.exit.as_ref().map(early_exit),
+        cluster_id_variable: source.cluster_id_variable(),
+        lock_notes: source.lock_notes.clone(),
+        has_links: source.has_links,
+        is_container: service.is_some(),
+        is_formatted_in_memory: in_memory.count()
+            > on_disk.count() + source.other_directories.len(),
+        other_directories: source.other_directories.clone(),
         ..NodeInput::default()
     };
-    for unchecked in &source.not_checked {
-        node.not_checked
-            .push((unchecked.name(), unchecked.to_string()));
-        node.assumed
-            .extend(unchecked.is_assumption().then(|| unchecked.to_string()));
-        if let UncheckedInput::NoVolume { dir } = unchecked {
-            node.without_volume.push(dir.clone());
-        }
-        if let UncheckedInput::UnknownHost { host, service } = unchecked {
-            node.unknown_hosts.push((host.clone(), service.clone()));
-        }
-        // Unchecked log directories might make the broker exit, and on a combined node that also stops the controller's vote.
-        node.is_vote_assumed |= matches!(unchecked, UncheckedInput::LogDirEntries { .. });
-    }
-    node.exit = source.exit.as_ref().map(early_exit);
-    node.cluster_id_variable = source.cluster_id_variable();
-    node.lock_notes.clone_from(&source.lock_notes);
     node.notes.retain(|note| !source.lock_notes.contains(note));
-    node.has_links = source.has_links;
-    node.is_container = service.is_some();
-    let on_disk = source
-        .found
-        .iter()
-        .filter(|file| NodeFile::is_meta_properties(file));
-    let files = source.loaded.disk.files_in("");
-    let in_memory =
-        files.filter(|file| disk::path::file_name(file.name) == config::meta_properties::FILE_NAME);
-    node.is_formatted_in_memory =
-        in_memory.count() > on_disk.count() + source.other_directories.len();
-    node.other_directories.clone_from(&source.other_directories);
+    for unchecked in source.not_checked.clone() {
+        let text = unchecked.to_string();
+        if unchecked.is_assumption() {
+            node.assumed.push(text.clone());
+        }
+        node.not_checked.push(((&unchecked).into(), text));
+        match unchecked {
+            UncheckedInput::NoVolume { dir } => node.without_volume.push(dir),
+            UncheckedInput::UnknownHost { host, service } => {
+                node.unknown_hosts.push((host, service));
+            }
+            // Unchecked log directories might make the broker exit, and on a combined node that also stops the controller's vote.
+            UncheckedInput::LogDirEntries { .. } => node.is_vote_assumed = true,
+            _ => {}
+        }
+    }
     node
 }
 
-fn early_exit(exit: &EntryPointExit) -> EarlyExit {
-    let cause = match exit.name() {
-        "script-has-other-cluster-id" | "image-has-other-cluster-id" => Cause::OtherClusterId,
-        _ => Cause::Configuration,
-    };
-    let mut early = EarlyExit::new(cause, format!("{exit}; {}", exit.advice()));
-    early.is_container = exit.is_container();
-    early.is_of_format = exit.is_of_format();
+fn early_exit(exit: &Exit) -> EarlyExit {
+    let mut early = EarlyExit::new(exit.cause, format!("{}; {}", exit.problem, exit.advice));
+    (early.is_container, early.is_of_format) = (exit.is_container, exit.is_of_format);
     early
 }

@@ -2,7 +2,6 @@
 
 use crate::planning::{MAX_PERMUTED_NODES, MAX_WAIT, PlanError, PlanErrorKind as Kind};
 use records::NodeId;
-use releases::Release;
 use scenario::{Problem, duration};
 use terminal::Diagnosis;
 
@@ -24,31 +23,23 @@ pub fn of_problem(problem: Problem) -> Diagnosis {
     advice.fold(Diagnosis::new(problem.message), Diagnosis::advice)
 }
 
-fn two_releases(node: Option<NodeId>, first: Release, second: Release) -> Diagnosis {
-    let target = node.map_or("all nodes".to_owned(), |id| format!("node {id}"));
-    Diagnosis::new(format!(
-        "two releases for {target} in one step: {first} and {second}"
-    ))
-    .expected("one release for all nodes, and at most one for each node")
-    .advice(ANOTHER_THEN)
-}
-
-fn unused_release(release: Release) -> Diagnosis {
-    Diagnosis::new(format!(
-        "{release} is given for all nodes, but every node has its own release"
-    ))
-    .expected("a node without a release of its own")
-    .advice(format!("remove one of them; {ANOTHER_THEN}"))
-}
-
 fn describe(kind: Kind, nodes: &[NodeId]) -> Diagnosis {
     let error = |message: &str| Diagnosis::new(message);
     match kind {
         Kind::NoSuchNode(id) => no_such_node(nodes, id),
         Kind::NoRelease(id) => error(&format!("no release is given for node {id}"))
             .expected(format!("--on RELEASE for all nodes, or --on {id}=RELEASE")),
-        Kind::TwoReleases(node, first, second) => two_releases(node, first, second),
-        Kind::UnusedRelease(release) => unused_release(release),
+        Kind::TwoReleases(node, first, second) => {
+            let target = node.map_or("all nodes".to_owned(), |id| format!("node {id}"));
+            error(&format!("two releases for {target} in one step: {first} and {second}"))
+                .expected("one release for all nodes, and at most one for each node")
+                .advice(ANOTHER_THEN)
+        }
+        Kind::UnusedRelease(release) => error(&format!(
+            "{release} is given for all nodes, but every node has its own release"
+        ))
+            .expected("a node without a release of its own")
+            .advice(format!("remove one of them; {ANOTHER_THEN}")),
         Kind::TooManyOrders(count) => error(&format!(
             "every order of {count} nodes, and at most {MAX_PERMUTED_NODES} are permuted"
         ))

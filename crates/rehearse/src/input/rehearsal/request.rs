@@ -77,17 +77,8 @@ fn text(path: impl AsRef<Path>) -> String {
 impl Request {
     /// Begins a request whose nodes run `release`.
     pub fn new(release: Release) -> Self {
-        let nodes = NodesArgs {
-            config: Vec::new(),
-            image: None,
-            data: Vec::new(),
-            unformatted: Vec::new(),
-            new_cluster: false,
-            cluster_id: None,
-            now: None,
-        };
         let files = ClusterFiles {
-            nodes,
+            nodes: NodesArgs::default(),
             archives: Vec::new(),
             releases: vec![Assignment {
                 node: None,

@@ -56,10 +56,8 @@ mod tests {
     #[test]
     fn a_log_write_counts_as_activity_without_a_visible_lock() {
         let temp = tempfile::tempdir().unwrap();
-        let (dirs, log) = (
-            [temp.path().display().to_string()],
-            temp.path().join(METADATA_LOG_DIR_NAME),
-        );
+        let dirs = [temp.path().display().to_string()];
+        let log = temp.path().join(METADATA_LOG_DIR_NAME);
         fs::create_dir(&log).unwrap();
         fs::write(temp.path().join(".lock"), "").unwrap();
         fs::File::create(log.join("0.log"))

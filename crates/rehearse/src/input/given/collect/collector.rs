@@ -34,6 +34,7 @@ use crate::input::given::masking::{Masker, Masking};
 use crate::input::given::neighbours;
 use crate::input::given::node_source::NodeSource;
 use crate::input::given::redaction::{self, Checksums};
+use crate::input::segment_end;
 use crate::input::system_draws::SystemEntropy;
 
 const SECRETS_NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";
@@ -115,10 +116,8 @@ impl Collector {
             .map_err(|cause| error(format!("cannot find the directory: {cause}")))?;
         let is_excluded =
             |dir: &String| fs::canonicalize(dir).is_ok_and(|dir| dir.starts_with(&excluded));
-        if let Some(needed) = self.dirs[..self.configured_count]
-            .iter()
-            .find(|dir| is_excluded(dir))
-        {
+        let configured = &self.dirs[..self.configured_count];
+        if let Some(needed) = configured.iter().find(|dir| is_excluded(dir)) {
             return Err(error(format!(
                 "the configuration names {needed}, so it cannot be left out"
             )));
@@ -127,11 +126,8 @@ impl Collector {
         self.dirs.retain(|dir| !is_excluded(dir));
         let is_outer =
             |dir: &&String| fs::canonicalize(dir).is_ok_and(|dir| excluded.starts_with(dir));
-        if let Some(outer) = self
-            .dirs
-            .iter()
-            .find(is_outer)
-            .filter(|_| self.dirs.len() == count)
+        if self.dirs.len() == count
+            && let Some(outer) = self.dirs.iter().find(is_outer)
         {
             return Err(error(format!(
                 "it is a part of {outer}, which is packed whole"
@@ -250,10 +246,8 @@ impl<'a> Writer<'a> {
             unreadable_folders: Vec::new(),
             masker: Masker::new(masking),
         };
-        writer.append(
-            format::VERSION_MEMBER,
-            format!("{}\n", format::VERSION).as_bytes(),
-        )?;
+        let version = format!("{}\n", format::VERSION);
+        writer.append(format::VERSION_MEMBER, version.as_bytes())?;
         Ok(writer)
     }
 
@@ -301,7 +295,7 @@ impl<'a> Writer<'a> {
             if let Some(Log::Unknown(reason)) = folder.log {
                 self.unreadable_folders.push(SkippedEntry {
                     path: path::join(&directory.path, &folder.name),
-                    why: reason.to_string(),
+                    why: segment_end::describe(reason).to_owned(),
                 });
             }
             folders.push(folder);
@@ -325,12 +319,8 @@ impl<'a> Writer<'a> {
                 input,
                 failure: None,
             };
-            append_member(
-                &mut self.tar,
-                &format::file_member(index, &path),
-                size,
-                &mut content,
-            )?;
+            let member = format::file_member(index, &path);
+            append_member(&mut self.tar, &member, size, &mut content)?;
             match content.failure {
                 None => self.directories[index].copied.push(path),
                 Some(why) => drop(files.unreadable.insert(path, why)),
@@ -349,26 +339,20 @@ impl<'a> Writer<'a> {
     }
 
     fn finish(mut self, collector: Collector, collection: Collection) -> io::Result<Report> {
-        let notice = self
-            .masker
-            .as_ref()
-            .map_or(SECRETS_NOTICE, |_| MASKED_NOTICE);
         let manifest = Manifest {
-            notice: notice.to_owned(),
+            notice: match collector.masking {
+                Masking::None => SECRETS_NOTICE.to_owned(),
+                _ => MASKED_NOTICE.to_owned(),
+            },
             masking: collector.masking,
             collection,
             configuration: collector.configuration,
             directories: std::mem::take(&mut self.directories),
         };
-        self.append(
-            format::MANIFEST_MEMBER,
-            &serde_json::to_vec_pretty(&manifest)?,
-        )?;
+        let content = serde_json::to_vec_pretty(&manifest)?;
+        self.append(format::MANIFEST_MEMBER, &content)?;
         self.tar.into_inner()?.finish()?.flush()?;
-        let missing = manifest
-            .directories
-            .iter()
-            .filter(|directory| directory.is_missing);
+        let missing = manifest.directories.iter().filter(|dir| dir.is_missing);
         let (configured, found) = collector.dirs.split_at(collector.configured_count);
         let mut properties = manifest.configuration.properties.iter();
         Ok(Report {
@@ -395,14 +379,12 @@ mod tests {
     #[test]
     fn an_open_file_is_copied_if_it_grows_and_unreadable_if_it_shrinks() {
         let changes = [("node.id=1\nversion=1", (1, 0)), ("node", (0, 1))];
-        let cases =
-            [Masking::None, Masking::Hashed].map(|masking| changes.map(|change| (masking, change)));
-        for (masking, (new_content, expected)) in cases.concat() {
+        for (masking, (new_content, expected)) in
+            itertools::iproduct!([Masking::None, Masking::Hashed], changes)
+        {
             let (temp, mut out) = (tempfile::tempdir().unwrap(), Vec::new());
-            let (dirs, file) = (
-                [temp.path().display().to_string()],
-                temp.path().join("meta.properties"),
-            );
+            let dirs = [temp.path().display().to_string()];
+            let file = temp.path().join("meta.properties");
             std::fs::write(&file, "node.id=1").unwrap();
             let mut writer = Writer::new(&mut out, &dirs, NodeId(1), masking).unwrap();
             let files = OpenFiles::in_directory(&dirs[0], &writer.list(0));
@@ -410,10 +392,8 @@ mod tests {
             std::fs::remove_file(&file).unwrap();
             writer.copy(0, files).unwrap();
             let directory = &writer.directories[0];
-            assert_eq!(
-                (directory.copied.len(), directory.unreadable.len()),
-                expected
-            );
+            let counts = (directory.copied.len(), directory.unreadable.len());
+            assert_eq!(counts, expected);
         }
     }
 }

@@ -141,11 +141,7 @@ fn check_directories(
     source: &NodeSource,
     written: &BTreeMap<String, String>,
 ) -> Result<(), Diagnosis> {
-    let is_suspect = |key: &&str| {
-        written
-            .get(*key)
-            .is_some_and(|value| !has_only_paths(value))
-    };
+    let is_suspect = |key: &&str| written.get(*key).is_some_and(|dirs| !has_only_paths(dirs));
     let Some(key) = DIRECTORY_KEYS.into_iter().find(is_suspect) else {
         return Ok(());
     };

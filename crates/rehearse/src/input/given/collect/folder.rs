@@ -7,11 +7,11 @@ use std::{fs, io};
 use disk::regular;
 use world::unloaded_copies::copy_of;
 
+use crate::UnreadFolder;
 use crate::input::given::collect_format::{Folder, Log};
 use crate::input::given::log_recovery::LogRecovery;
 use crate::input::given::segments::PartitionFiles;
 use crate::input::given::subfolders::unloaded_copies;
-use crate::input::segment_end::UnreadableReason;
 use files::limits::MAX_CONFIG_BYTES;
 
 pub(super) const MAX_READ_ATTEMPTS: usize = 5;
@@ -85,7 +85,7 @@ fn scan_with(
         previous = scan;
     }
     name.clone_into(&mut previous.folder.name);
-    previous.folder.log = Some(Log::Unknown(UnreadableReason::Unreadable));
+    previous.folder.log = Some(Log::Unknown(UnreadFolder::Unreadable));
     previous
 }
 
@@ -148,23 +148,18 @@ mod tests {
     /// Scans a two-record log, calling `change(path, n)` after the nth listing. Returns the start, end and torn-batch end offsets.
     fn scan_while_changing(
         change: impl Fn(&Path, usize),
-    ) -> Result<(i64, i64, Option<i64>), UnreadableReason> {
+    ) -> Result<(i64, i64, Option<i64>), UnreadFolder> {
         let (temp, mut call_count) = (tempfile::tempdir().unwrap(), 0);
         let path = temp.path().join("orders-0");
         fs::create_dir(&path).unwrap();
         write_segment(&path, 0, 200);
-        let scan = scan_with(
-            temp.path().to_str().unwrap(),
-            "orders-0",
-            true,
-            &LogRecovery::Running,
-            || {
-                let listing = Listing::read(&path)?;
-                call_count += 1;
-                change(&path, call_count);
-                Ok(listing)
-            },
-        );
+        let dir = temp.path().to_str().unwrap();
+        let scan = scan_with(dir, "orders-0", true, &LogRecovery::Running, || {
+            let listing = Listing::read(&path)?;
+            call_count += 1;
+            change(&path, call_count);
+            Ok(listing)
+        });
         assert_eq!(scan.folder.name, "orders-0");
         match scan.folder.log.unwrap() {
             Log::Known {
@@ -186,7 +181,7 @@ mod tests {
         );
         assert_eq!(
             scan_while_changing(|path, call| write_segment(path, 0, 250 + 100 * call)),
-            Err(UnreadableReason::Unreadable)
+            Err(UnreadFolder::Unreadable)
         );
     }
 
@@ -216,7 +211,7 @@ mod tests {
         ];
         assert_eq!(
             changes.map(scan_while_changing),
-            [Err(UnreadableReason::Unreadable); 3]
+            [Err(UnreadFolder::Unreadable); 3]
         );
     }
 }

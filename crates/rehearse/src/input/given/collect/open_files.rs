@@ -36,19 +36,14 @@ impl OpenFiles {
             files.has_links |= entry.via == Via::Link;
             let name = entry.name.as_str();
             if entry.kind != EntryKind::Directory {
-                let is_copied = ["meta.properties", "bootstrap.checkpoint"]
-                    .iter()
-                    .any(|prefix| name.starts_with(prefix))
+                let is_kafka_file = name.starts_with("meta.properties")
+                    || name.starts_with("bootstrap.checkpoint")
                     || name == METADATA_LOG_DIR_NAME
                         && !matches!(entry.kind, EntryKind::File { .. })
                     || FileKind::from_name(name) == FileKind::Text;
                 // Temporary files are only listed, because a server may rename them at any moment.
-                files.add(
-                    dir,
-                    name.to_owned(),
-                    entry.kind,
-                    is_copied && !is_temporary(name),
-                );
+                let is_copied = is_kafka_file && name.rsplit('.').next() != Some("tmp");
+                files.add(dir, name.to_owned(), entry.kind, is_copied);
             }
         }
         files
@@ -80,10 +75,8 @@ impl OpenFiles {
             // The entries are sorted by name, so `quorum-state` is opened after the segments, and its epoch is never older than theirs.
             for entry in &entries {
                 use FileKind::{Index, Lock, Producers, Properties, Unknown};
-                let (kind, path) = (
-                    FileKind::from_name(&entry.name),
-                    path::join(folder, &entry.name),
-                );
+                let kind = FileKind::from_name(&entry.name);
+                let path = path::join(folder, &entry.name);
                 if entry.kind == EntryKind::Directory && matches!(kind, Unknown | Producers) {
                     files.unloaded_copies.extend(unloaded_copies(dir, &path));
                     continue;
@@ -110,10 +103,9 @@ impl OpenFiles {
             return;
         }
         if !is_copied {
-            let size = if let EntryKind::File { size } = kind {
-                size
-            } else {
-                0
+            let size = match kind {
+                EntryKind::File { size } => size,
+                _ => 0,
             };
             self.listed.insert(path, size);
             return;
@@ -123,10 +115,6 @@ impl OpenFiles {
             Err(error) => drop(self.unreadable.insert(path, error.to_string())),
         }
     }
-}
-
-fn is_temporary(name: &str) -> bool {
-    name.rsplit('.').next() == Some("tmp")
 }
 
 fn open(path: &Path) -> io::Result<RegularFile> {

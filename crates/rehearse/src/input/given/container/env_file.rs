@@ -1,8 +1,6 @@
 //! Files of environment variables: for a shell, for `docker run --env-file`, or printed by `env`.
 //! The dotenv crates on crates.io are not used: they reject unquoted values with spaces (as `env` prints them), and report no line numbers.
 
-use std::collections::BTreeSet;
-
 use terminal::Diagnosis;
 
 use super::interpolation::{Dialect, Interpolation, printable_names};
@@ -91,14 +89,11 @@ impl Parser<'_> {
         if line.trim().is_empty() || line.starts_with('#') || is_shell_option {
             return Ok(next);
         }
-        if let Some(names) = line
-            .strip_prefix("unset ")
-            .filter(|names| !names.contains([';', '&']))
+        if let Some(names) = line.strip_prefix("unset ")
+            && !names.contains([';', '&'])
         {
-            for name in names
-                .split_whitespace()
-                .take_while(|word| !word.starts_with('#'))
-            {
+            let words = names.split_whitespace();
+            for name in words.take_while(|word| !word.starts_with('#')) {
                 self.env.variables.remove(name);
             }
             return Ok(next);
@@ -140,18 +135,18 @@ impl Parser<'_> {
             self.inherit(name)?;
             return Ok(rest);
         };
-        let mut unset = BTreeSet::new();
-        let (value, rest) = self
-            .parse_value(raw, extent, &mut unset)
-            .map_err(|reason| self.error(&reason))?;
+        let lookup = &|name: &str| self.env.raw_value(name).or_else(|| (self.outer_env)(name));
+        let mut shell = Interpolation::new(Dialect::Shell, lookup);
+        let (value, rest) =
+            parse_value(raw, extent, &mut shell).map_err(|reason| self.error(&reason))?;
         let raw_value = &raw[..raw.len() - rest.len()];
-        self.env
-            .unset
-            .extend(printable_names(unset, Some(name), raw_value, name));
+        let unset = printable_names(shell.unset, Some(name), raw_value, name);
+        self.env.unset.extend(unset);
         let is_literal = raw
             .trim_start_matches(BLANKS)
             .strip_prefix(&value)
-            .is_some_and(ends_line);
+            .map(|rest| rest.trim_start_matches(BLANKS))
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with('\n'));
         if name.starts_with("KAFKA_") && !is_literal {
             self.first_docker_mismatch.get_or_insert(self.line);
         }
@@ -175,48 +170,30 @@ impl Parser<'_> {
         self.env.record_unset(name, self.file, self.line);
         Ok(())
     }
-
-    fn parse_value<'t>(
-        &self,
-        raw: &'t str,
-        extent: Extent,
-        unset: &mut BTreeSet<String>,
-    ) -> Result<(String, &'t str), String> {
-        let line_end = |from: usize| raw[from..].find('\n').map_or(raw.len(), |at| from + at);
-        let mut end = line_end(0);
-        let mut interpolation = Interpolation {
-            dialect: Dialect::Shell,
-            lookup: &|name| self.env.raw_value(name).or_else(|| (self.outer_env)(name)),
-            unset,
-        };
-        let trimmed = raw.trim_start_matches(BLANKS);
-        if trimmed.starts_with(['"', '\'']) {
-            return parse_word(trimmed, &mut interpolation);
-        }
-        if extent == Extent::Word {
-            return parse_word(raw, &mut interpolation);
-        }
-        let comment = |line: &str| {
-            [" #", "\t#"]
-                .into_iter()
-                .filter_map(|marker| line.find(marker))
-                .min()
-        };
-        let mut start = 0;
-        while end < raw.len() && raw[..end].ends_with('\\') && comment(&raw[start..end]).is_none() {
-            (start, end) = (end, line_end(end + 1));
-        }
-        let line = &raw[..comment(&raw[..end]).unwrap_or(end)];
-        let joined: String = line.split("\\\n").map(str::trim_ascii_start).collect();
-        Ok((interpolation.expand(joined.trim_ascii_end())?, &raw[end..]))
-    }
 }
 
-fn ends_line(text: &str) -> bool {
-    matches!(
-        text.trim_start_matches(BLANKS).chars().next(),
-        None | Some('\n')
-    )
+fn parse_value<'t>(
+    raw: &'t str,
+    extent: Extent,
+    interpolation: &mut Interpolation,
+) -> Result<(String, &'t str), String> {
+    let line_end = |from: usize| raw[from..].find('\n').map_or(raw.len(), |at| from + at);
+    let mut end = line_end(0);
+    let trimmed = raw.trim_start_matches(BLANKS);
+    if trimmed.starts_with(['"', '\'']) {
+        return parse_word(trimmed, interpolation);
+    }
+    if extent == Extent::Word {
+        return parse_word(raw, interpolation);
+    }
+    let comment = |line: &str| itertools::chain(line.find(" #"), line.find("\t#")).min();
+    let mut start = 0;
+    while end < raw.len() && raw[..end].ends_with('\\') && comment(&raw[start..end]).is_none() {
+        (start, end) = (end, line_end(end + 1));
+    }
+    let line = &raw[..comment(&raw[..end]).unwrap_or(end)];
+    let joined: String = line.split("\\\n").map(str::trim_ascii_start).collect();
+    Ok((interpolation.expand(joined.trim_ascii_end())?, &raw[end..]))
 }
 
 /// Reads one shell word, and returns its value and the remaining text.
@@ -285,12 +262,8 @@ mod tests {
                 .args(["-c", &script])
                 .output()
                 .unwrap();
-            let env = parse(text).unwrap();
-            assert_eq!(
-                env.get("X"),
-                std::str::from_utf8(&shell.stdout).ok(),
-                "{text}"
-            );
+            let expected = str::from_utf8(&shell.stdout).ok();
+            assert_eq!(parse(text).unwrap().get("X"), expected, "{text}");
         }
     }
 
@@ -319,12 +292,8 @@ mod tests {
             assert!(error.to_string().contains("f:3"), "{line}: {error}");
         }
         let doubling = format!("A=1\n{}", "A=$A$A\n".repeat(64));
-        assert!(
-            parse(&doubling)
-                .unwrap_err()
-                .to_string()
-                .contains("the limit")
-        );
+        let error = parse(&doubling).unwrap_err();
+        assert!(error.to_string().contains("the limit"));
     }
 
     proptest! {

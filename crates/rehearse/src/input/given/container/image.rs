@@ -65,11 +65,7 @@ impl Image {
     /// The name of the environment variable that sets the property `key`.
     pub(crate) fn variable(self, key: &str) -> String {
         match self {
-            Image::Bitnami => format!(
-                "{}{}",
-                bitnami::PREFIX,
-                key.to_uppercase().replace('.', "_")
-            ),
+            Image::Bitnami => bitnami::PREFIX.to_owned() + &key.to_uppercase().replace('.', "_"),
             _ => variable_name(key),
         }
     }

@@ -19,12 +19,19 @@ pub(super) enum Dialect {
 /// A reference to an unset variable stays as `${NAME}` and is added to `unset`. It may well be set where the file is
 /// deployed, so an empty value would be a guess.
 pub(super) struct Interpolation<'a> {
-    pub(super) dialect: Dialect,
-    pub(super) lookup: &'a Lookup<'a>,
-    pub(super) unset: &'a mut BTreeSet<String>,
+    dialect: Dialect,
+    lookup: &'a Lookup<'a>,
+    pub(super) unset: BTreeSet<String>,
 }
 
-impl Interpolation<'_> {
+impl<'a> Interpolation<'a> {
+    pub(super) fn new(dialect: Dialect, lookup: &'a Lookup<'a>) -> Self {
+        Interpolation {
+            dialect,
+            lookup,
+            unset: BTreeSet::new(),
+        }
+    }
     pub(super) fn expand(&mut self, text: &str) -> Result<String, String> {
         let (mut expanded, mut rest) = (String::new(), text);
         while let Some((before, after)) = rest.split_once('$') {
@@ -68,14 +75,11 @@ impl Interpolation<'_> {
         }
         let value = (self.lookup)(name).unwrap_or_else(|| {
             // `pa$word` is more often a password than a reference, and must not be printed.
-            let may_be_secret =
-                name.contains(char::is_lowercase) || output.ends_with(char::is_alphanumeric);
-            let printable_name = if may_be_secret {
-                "a name after a bare $"
+            if name.contains(char::is_lowercase) || output.ends_with(char::is_alphanumeric) {
+                self.unset.insert("a name after a bare $".to_owned());
             } else {
-                name
-            };
-            self.unset.insert(printable_name.to_owned());
+                self.unset.insert(name.to_owned());
+            }
             format!("${{{name}}}")
         });
         output.push_str(&value);
@@ -217,13 +221,7 @@ mod tests {
             "E" => Some(String::new()),
             _ => None,
         };
-        let unset = &mut BTreeSet::new();
-        let dialect = Dialect::Shell;
-        let mut interpolation = Interpolation {
-            dialect,
-            lookup,
-            unset,
-        };
+        let mut interpolation = Interpolation::new(Dialect::Shell, lookup);
         for (text, expected) in [
             ("$A.${A}$$A $1 $", "a.a$A $1 $"),
             ("${E:-x}|${E-x}|${U-x}|${U:-${V:-$A}}", "x||x|a"),
@@ -236,14 +234,9 @@ mod tests {
             assert_eq!(interpolation.expand(text).as_deref(), Ok(expected));
         }
         assert!(interpolation.expand("${A").is_err());
-        assert!(
-            interpolation
-                .expand(&("${U:-".repeat(999) + &"}".repeat(999)))
-                .is_err()
-        );
-        assert_eq!(
-            unset.iter().collect::<Vec<_>>(),
-            ["E", "N", "a name after a bare $"]
-        );
+        let nested = "${U:-".repeat(999) + &"}".repeat(999);
+        assert!(interpolation.expand(&nested).is_err());
+        let unset = Vec::from_iter(interpolation.unset);
+        assert_eq!(unset, ["E", "N", "a name after a bare $"]);
     }
 }

@@ -3,7 +3,6 @@
 //! Apache (Kafka branch and path): `4.4:core/…/kafka/docker/KafkaDockerWrapper.scala`, `4.4:docker/resources/common-scripts/configure`.
 //! Confluent: `confluentinc/kafka-images`, `{kafka,local}/include/etc/confluent/docker`.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use config::environment;
@@ -53,26 +52,16 @@ pub(crate) fn for_service(service: &Service, image: Image) -> Result<NodePropert
         Some(file) => NodeProperties::read(&file)?,
         None => generate_from_environment(service, image)?,
     };
-    for pair in service
-        .command_words()
-        .windows(2)
-        .filter(|pair| pair[0] == "--override")
-    {
-        if let Some((key, value)) = pair[1].split_once('=') {
-            let lookup = &|name: &str| service.environment.get(name).map(str::to_owned);
-            let mut shell = Interpolation {
-                dialect: Dialect::Shell,
-                lookup,
-                unset: &mut BTreeSet::new(),
-            };
-            let value = shell
+    let lookup = &|name: &str| service.environment.get(name).map(str::to_owned);
+    for pair in service.command_words().windows(2) {
+        if pair[0] == "--override"
+            && let Some((key, value)) = pair[1].split_once('=')
+        {
+            let value = Interpolation::new(Dialect::Shell, lookup)
                 .expand(value.trim_matches(['"', '\'']))
                 .map_err(|reason| Diagnosis::new(reason).at(&service.file))?;
-            properties.set(
-                key,
-                &value,
-                Some(service.setting(&format!("--override {key}"))),
-            );
+            let setting = service.setting(&format!("--override {key}"));
+            properties.set(key, &value, Some(setting));
         }
     }
     Ok(properties)
@@ -89,11 +78,10 @@ fn custom_config_host_path(service: &Service) -> Option<String> {
 
 fn generate_from_environment(service: &Service, image: Image) -> Result<NodeProperties, Diagnosis> {
     let mut properties = NodeProperties::default();
-    let mounted_properties = image
-        .mounted_config_path()
-        .map(|file| read_mounted(service, file))
-        .transpose()?
-        .flatten();
+    let mounted_properties = match image.mounted_config_path() {
+        Some(file) => read_mounted(service, file)?,
+        None => None,
+    };
     match image {
         Image::Apache => {
             properties = mounted_properties.unwrap_or_default();
@@ -136,7 +124,7 @@ fn read_mounted(
     container_path: &str,
 ) -> Result<Option<NodeProperties>, Diagnosis> {
     let must_read = |file: &String| {
-        let mounts = &service.mounts.0;
+        let mounts = &service.mounts;
         let mount_source_is_missing = mounts.contains_key(path::parent(container_path))
             && !Path::new(path::parent(file)).exists();
         Path::new(file).exists() || mounts.contains_key(container_path) || mount_source_is_missing
@@ -185,11 +173,8 @@ fn add_variable(key: &str, value: &str, setting: Setting, properties: &mut NodeP
             "{setting} has several lines, and Kafka takes only the first as its value"
         ));
     }
-    properties.set(
-        key,
-        parsed_line.get("key").unwrap_or(value.trim_ascii_start()),
-        Some(setting),
-    );
+    let value = parsed_line.get("key").unwrap_or(value.trim_ascii_start());
+    properties.set(key, value, Some(setting));
 }
 
 /// Without `KAFKA_LISTENERS`, a broker listens on all interfaces at its advertised ports.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use disk::path;
 
 use super::image::Image;
-use super::mounts::{Mount, Mounts};
+use super::mounts::Mount;
 use super::variables::Environment;
 use crate::input::given::setting::Setting;
 
@@ -17,7 +17,8 @@ pub(crate) struct Service {
     pub(crate) name: Option<String>,
     pub(crate) image: Option<String>,
     pub(crate) environment: Environment,
-    pub(crate) mounts: Mounts,
+    /// The mounts, by their normalized paths in the container.
+    pub(crate) mounts: BTreeMap<String, Mount>,
     pub(crate) read_only_targets: BTreeSet<String>,
     pub(crate) has_read_only_root: bool,
     /// Replaces the user of the image.
@@ -92,12 +93,9 @@ impl Service {
             Some(_) => scripts,
             None => &scripts[scripts.len().saturating_sub(1)..],
         };
-        let invoked_scripts: Vec<&str> = words
-            .iter()
-            .copied()
-            .filter(|word| is_image_script(word))
-            .collect();
-        if self.mounts.0.keys().any(|target| is_image_script(target)) {
+        let mut invoked_scripts = words.clone();
+        invoked_scripts.retain(|word| is_image_script(word));
+        if self.mounts.keys().any(|target| is_image_script(target)) {
             Startup::Custom
         } else if words.is_empty() && default_words.len() < 2 || words == default_words {
             Startup::Image
@@ -111,30 +109,40 @@ impl Service {
         }
     }
 
-    fn absolute_path(&self, container_path: &str) -> String {
-        match &self.working_dir {
+    /// The target (mount point) of the innermost mount that contains a path of the container, and the rest of that path.
+    pub(crate) fn mount_point(&self, container_path: &str) -> Option<(&String, String)> {
+        let absolute = path::normalize(&match &self.working_dir {
             _ if container_path.starts_with('/') => container_path.to_owned(),
             dir => path::join(dir.as_deref().unwrap_or("/"), container_path),
-        }
+        });
+        self.mounts.keys().rev().find_map(|target| {
+            let rest = absolute.strip_prefix(target)?;
+            (rest.is_empty() || rest.starts_with('/')).then(|| (target, rest.to_owned()))
+        })
     }
 
     /// Where a path of the container is stored; `None` if no mount contains it.
     pub(crate) fn locate(&self, container_path: &str) -> Option<Mount> {
-        self.mounts.locate(&self.absolute_path(container_path))
+        let (target, rest) = self.mount_point(container_path)?;
+        Some(match &self.mounts[target] {
+            Mount::Bind(source) => Mount::Bind(format!("{source}{rest}")),
+            Mount::Volume { name, path } => Mount::Volume {
+                name: name.clone(),
+                path: path::clean(&format!("{path}{rest}")),
+            },
+            other => other.clone(),
+        })
     }
 
     /// The path on the host, if it is bind-mounted.
     pub(crate) fn host_path(&self, container_path: &str) -> Option<String> {
-        match self.locate(container_path)? {
-            Mount::Bind(path) => Some(path),
-            _ => None,
-        }
+        self.locate(container_path)?.host_path().map(str::to_owned)
     }
 
     /// The target of the read-only mount that contains a path, or `/` for a read-only container.
     pub(crate) fn read_only_mount(&self, container_path: &str) -> Option<&str> {
-        match self.mounts.target(&self.absolute_path(container_path)) {
-            Some(target) => self.read_only_targets.get(target).map(String::as_str),
+        match self.mount_point(container_path) {
+            Some((target, _)) => self.read_only_targets.get(target).map(String::as_str),
             None => self.has_read_only_root.then_some("/"),
         }
     }

@@ -11,7 +11,7 @@ use raft_log::batch::{
 };
 
 use super::erase::{MASK, erase};
-use super::records::RecordMasker;
+use super::records::Masker;
 
 // The fields of a batch header: see `raft_log::batch`.
 const LENGTH: Range<usize> = 8..LOG_OVERHEAD;
@@ -36,7 +36,7 @@ pub(super) struct MaskedBatches<'a, R> {
     masked: Bytes,
     /// Whether Kafka verifies the checksums of this file.
     checksum: Checksum,
-    records: &'a mut RecordMasker,
+    records: &'a mut Masker,
 }
 
 impl<R: Read> Read for MaskedBatches<'_, R> {
@@ -52,7 +52,7 @@ impl<R: Read> Read for MaskedBatches<'_, R> {
 }
 
 impl<'a, R: Read> MaskedBatches<'a, R> {
-    pub(super) fn new(input: R, checksum: Checksum, records: &'a mut RecordMasker) -> Self {
+    pub(super) fn new(input: R, checksum: Checksum, records: &'a mut Masker) -> Self {
         MaskedBatches {
             input: Some(input),
             unmasked: Bytes::new(),
@@ -144,10 +144,10 @@ fn mask_damage(original: &[u8]) -> Vec<u8> {
     masked
 }
 
-fn mask_batch(batch: &Batch, records: &mut RecordMasker) -> Bytes {
+fn mask_batch(batch: &Batch, records: &mut Masker) -> Bytes {
     let original = batch.bytes();
     let mut masked = match batch.compression() {
-        0 => records.mask(batch),
+        0 => records.mask_records(batch),
         _ => mask_compressed(batch, records),
     };
     if masked == *original {
@@ -158,7 +158,7 @@ fn mask_batch(batch: &Batch, records: &mut RecordMasker) -> Bytes {
 }
 
 /// Kafka writes no compressed metadata, but reads it.
-fn mask_compressed(batch: &Batch, records: &mut RecordMasker) -> Vec<u8> {
+fn mask_compressed(batch: &Batch, records: &mut Masker) -> Vec<u8> {
     let (header, compressed) = batch.bytes().split_at(BATCH_OVERHEAD);
     let mut plain = header.to_vec();
     let mut decoder = MultiGzDecoder::new(compressed).take(MAX_BATCH_SIZE_BYTES as u64 + 1);
@@ -170,7 +170,7 @@ fn mask_compressed(batch: &Batch, records: &mut RecordMasker) -> Vec<u8> {
     plain[CODEC] &= !CODEC_BITS;
     set_length(&mut plain);
     let plain = first_batch(&plain.into(), Checksum::Ignore).expect("it has a header and a length");
-    let masked = records.mask(&plain);
+    let masked = records.mask_records(&plain);
     // At the limit, the rest has not been examined.
     if masked == *plain.bytes() && decoder.limit() > 0 {
         return batch.bytes().to_vec();

@@ -20,7 +20,7 @@ use raft_log::{FileKind, legacy};
 use serde::{Deserialize, Serialize};
 
 use self::batches::MaskedBatches;
-use self::records::RecordMasker;
+pub(super) use self::records::Masker;
 
 /// The size of a producer snapshot without producers. The metadata log has none.
 const EMPTY_PRODUCER_SNAPSHOT_BYTES: u64 = 10;
@@ -38,21 +38,7 @@ pub enum Masking {
     Blank,
 }
 
-/// Masks the files of one or more nodes.
-pub(super) struct Masker(RecordMasker);
-
 impl Masker {
-    /// `None` if nothing is to be masked.
-    pub(super) fn new(masking: Masking) -> Option<Self> {
-        let has_checksums = masking == Masking::Hashed;
-        (masking != Masking::None).then(|| Masker(RecordMasker::new(has_checksums)))
-    }
-
-    /// Whether a checksum of a config's value was written.
-    pub(super) fn has_password_checksums(&self) -> bool {
-        self.0.has_password_checksums()
-    }
-
     /// The masked content of the file at `file`, which has `size` bytes. Only a compressed batch can change the size.
     pub(super) fn mask<'a>(
         &'a mut self,
@@ -79,7 +65,7 @@ impl Masker {
             FileKind::Legacy => Checksum::Ignore,
             _ => Checksum::Verify,
         };
-        Ok(Box::new(MaskedBatches::new(input, checksum, &mut self.0)))
+        Ok(Box::new(MaskedBatches::new(input, checksum, self)))
     }
 
     pub(super) fn mask_bytes(&mut self, file: &str, content: &[u8]) -> Bytes {

@@ -11,6 +11,7 @@ use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path, Reader};
 use sha2::{Digest as _, Sha256};
 
+use super::Masking;
 use super::erase::{MASK, erase};
 use crate::input::given::redaction::checksum_digits;
 
@@ -18,26 +19,29 @@ use crate::input::given::redaction::checksum_digits;
 const CONTROL_KEY_BYTES: usize = 4;
 const VARINT: Path<'static> = Path::Root("varint");
 
-pub(super) struct RecordMasker {
+/// Masks the files of one or more nodes.
+pub(crate) struct Masker {
     has_checksums: bool,
     /// The checksum for each config and value, which is slow to compute on purpose.
     password_checksums: BTreeMap<(String, Vec<u8>), String>,
 }
 
-impl RecordMasker {
-    pub(super) fn new(has_checksums: bool) -> Self {
-        RecordMasker {
-            has_checksums,
+impl Masker {
+    /// `None` if nothing is to be masked.
+    pub(crate) fn new(masking: Masking) -> Option<Self> {
+        (masking != Masking::None).then(|| Masker {
+            has_checksums: masking == Masking::Hashed,
             password_checksums: BTreeMap::new(),
-        }
+        })
     }
 
-    pub(super) fn has_password_checksums(&self) -> bool {
+    /// Whether a checksum of a config's value was written.
+    pub(crate) fn has_password_checksums(&self) -> bool {
         !self.password_checksums.is_empty()
     }
 
     /// The bytes of an uncompressed batch with its records masked, and its header unchanged.
-    pub(super) fn mask(&mut self, batch: &Batch) -> Vec<u8> {
+    pub(super) fn mask_records(&mut self, batch: &Batch) -> Vec<u8> {
         let (mut masked, mut end) = (batch.bytes().to_vec(), BATCH_OVERHEAD);
         for record in batch.records_with(RecordRules::Plain).map_while(Result::ok) {
             let key = record.key.as_deref().unwrap_or_default();

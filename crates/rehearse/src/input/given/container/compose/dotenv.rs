@@ -1,8 +1,6 @@
 //! Parses `.env` and `env_file` files, which Compose reads without a shell (`compose-spec/compose-go`: `dotenv/parser.go`).
 //! The dotenv crates on crates.io are not used: they treat spaces, escapes and defaults differently, and report no line numbers.
 
-use std::collections::BTreeSet;
-
 use terminal::Diagnosis;
 
 use crate::input::given::container::interpolation::{Dialect, Interpolation, printable_names};
@@ -51,16 +49,10 @@ pub(super) fn read(
         let value = match raw_value {
             Some(RawValue::Literal(value)) => Some(value),
             Some(RawValue::Template(template)) => {
-                let mut unset = BTreeSet::new();
-                let mut interpolation = Interpolation {
-                    dialect: Dialect::Compose,
-                    lookup: &|name| outer_env(name).or_else(|| env.raw_value(name)),
-                    unset: &mut unset,
-                };
-                let value = interpolation
-                    .expand(&template)
-                    .map_err(|reason| error(&reason))?;
-                let names = printable_names(unset, Some(name), &template, name);
+                let lookup = &|name: &str| outer_env(name).or_else(|| env.raw_value(name));
+                let mut compose = Interpolation::new(Dialect::Compose, lookup);
+                let value = compose.expand(&template).map_err(|reason| error(&reason))?;
+                let names = printable_names(compose.unset, Some(name), &template, name);
                 env.unset.extend(names);
                 Some(value)
             }

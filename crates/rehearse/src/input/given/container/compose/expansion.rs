@@ -1,6 +1,6 @@
 //! Interpolates the variables in a Compose definition, and normalizes the keys that have several syntaxes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use terminal::Diagnosis;
@@ -93,12 +93,7 @@ impl<'a> Expansion<'a> {
     }
 
     fn expand_text(&mut self, node: &Node, text: &str, variable: Option<&str>) -> Node {
-        let mut unset = BTreeSet::new();
-        let mut interpolation = Interpolation {
-            dialect: Dialect::Compose,
-            lookup: self.lookup,
-            unset: &mut unset,
-        };
+        let mut interpolation = Interpolation::new(Dialect::Compose, self.lookup);
         let expanded = interpolation.expand(text).unwrap_or_else(|reason| {
             self.fail(node.error(&reason));
             text.to_owned()
@@ -109,7 +104,7 @@ impl<'a> Expansion<'a> {
             (None, Some((name, value))) if scenario::mask_urls(name) == name => (Some(name), value),
             _ => (variable, text),
         };
-        node.unset = printable_names(unset, variable, value, &node.location());
+        node.unset = printable_names(interpolation.unset, variable, value, &node.location());
         node
     }
 

@@ -21,7 +21,7 @@ use super::service::Service;
 use super::variables::Lookup;
 
 /// A possibly incomplete service and its first parse error. The error matters only if the service runs Kafka.
-pub(crate) type ParsedService = (Service, Result<(), Diagnosis>);
+type ParsedService = (Service, Result<(), Diagnosis>);
 
 /// Reads all services. As in Compose, `outer_env` (the process environment) takes precedence over the `.env` beside the file.
 pub(crate) fn read(
@@ -33,16 +33,19 @@ pub(crate) fn read(
     let names = project.services.iter();
     let mut services: Vec<_> = names.map(|name| reader::read(&project, name)).collect();
     report_shared_ports(&mut services);
+    let names = services.iter().flat_map(|(service, _)| service.names());
+    let hosts = std::sync::Arc::new(names.map(|name| name.to_lowercase()).collect());
+    for (service, _) in &mut services {
+        service.project_hosts.clone_from(&hosts);
+    }
     Ok(services)
 }
 
 /// Reports host ports that several services publish, because only the first of their containers starts.
 fn report_shared_ports(services: &mut [ParsedService]) {
     let mut owners = std::collections::BTreeMap::<String, Vec<String>>::new();
-    for (service, _) in services
-        .iter()
-        .filter(|(service, _)| service.replicas != Some(0))
-    {
+    let all = services.iter().map(|(service, _)| service);
+    for service in all.filter(|service| service.replicas != Some(0)) {
         for port in &service.published_ports {
             let names = owners.entry(port.clone()).or_default();
             names.extend(service.name.clone());

@@ -67,7 +67,11 @@ fn parse(file: &str, dir: &str, text: &str) -> Result<Vec<Node>, Diagnosis> {
         dir: dir.to_owned(),
         is_loaded_by_extends: false,
     };
-    yaml::parse(&Rc::new(origin), text)
+    yaml::parse(origin, text)
+}
+
+fn service_in<'a>(document: &'a Node, name: &str) -> Option<&'a Node> {
+    document.get("services")?.entry(name)
 }
 
 impl<'a> Project<'a> {
@@ -91,22 +95,14 @@ impl<'a> Project<'a> {
         };
         let dot_env = path::join(dir, ".env");
         if Path::new(&dot_env).is_file() {
-            let text = read_text(&dot_env)?;
-            dotenv::read(
-                &dot_env,
-                &text,
-                Format::Dotenv,
-                outer_env,
-                &mut project.dot_env,
-            )?;
+            let (text, variables) = (read_text(&dot_env)?, &mut project.dot_env);
+            dotenv::read(&dot_env, &text, Format::Dotenv, outer_env, variables)?;
         }
         for other in project.override_files() {
-            project
-                .documents
-                .extend(parse(&other, dir, &read_text(&other)?)?);
-            project
-                .notes
-                .push(format!("{other} is merged into {file}, as Compose does"));
+            let documents = parse(&other, dir, &read_text(&other)?)?;
+            project.documents.extend(documents);
+            let note = format!("{other} is merged into {file}, as Compose does");
+            project.notes.push(note);
             if project.documents.len() > MAX_CONFIG_DEPTH {
                 let reason = format!(
                     "the project has more than {MAX_CONFIG_DEPTH} documents, which is the limit"
@@ -161,12 +157,8 @@ impl<'a> Project<'a> {
     fn find_name(&self) -> Result<String, Diagnosis> {
         let lookup = &|name: &str| self.variable(name);
         let mut expansion = Expansion::new(lookup);
-        let declared = self
-            .documents
-            .iter()
-            .rev()
-            .find_map(|root| root.get("name"));
-        let declared = declared.map(|node| expansion.expand(node, None));
+        let mut names = self.documents.iter().filter_map(|root| root.get("name"));
+        let declared = names.next_back().map(|node| expansion.expand(node, None));
         expansion.result?;
         if let Some(name) = self.variable(NAME_VARIABLE).filter(|name| !name.is_empty()) {
             return Ok(name);
@@ -234,7 +226,7 @@ impl<'a> Project<'a> {
     pub(super) fn definition(&self, name: &str, expansion: &mut Expansion) -> Option<Node> {
         let mut definition = None;
         for root in &self.documents {
-            if let Some(node) = root.get("services").and_then(|all| all.entry(name)) {
+            if let Some(node) = service_in(root, name) {
                 let node = self.resolve_extends(root, node, &mut Vec::new(), expansion);
                 definition = Some(merge(definition.as_ref(), node));
             }
@@ -255,10 +247,10 @@ impl<'a> Project<'a> {
             return service;
         };
         match self.find_base_service(root, extends, chain) {
-            Ok((root, base)) => merge(
-                Some(&self.resolve_extends(&root, &base, chain, expansion)),
-                service,
-            ),
+            Ok((root, base)) => {
+                let base = self.resolve_extends(&root, &base, chain, expansion);
+                merge(Some(&base), service)
+            }
             Err(error) => {
                 expansion.fail(error);
                 service
@@ -275,10 +267,8 @@ impl<'a> Project<'a> {
     ) -> Result<(Node, Node), Diagnosis> {
         let name = extends.get("service").unwrap_or(extends).text();
         let name = name.ok_or_else(|| extends.error("`extends` names no service"))?;
-        let root = match extends
-            .get("file")
-            .and_then(|node| Some(self.resolve_path(node, node.text()?)))
-        {
+        let file = extends.get("file");
+        let root = match file.and_then(|node| Some(self.resolve_path(node, node.text()?))) {
             Some(file) => {
                 let mut files = self.extended_files.borrow_mut();
                 if !files.contains_key(&file) {
@@ -301,11 +291,8 @@ impl<'a> Project<'a> {
             );
             return Err(extends.error(&reason));
         }
-        let base = root
-            .get("services")
-            .and_then(|all| all.entry(name))
-            .cloned();
-        let mut base = base
+        let mut base = service_in(&root, name)
+            .cloned()
             .ok_or_else(|| extends.error(&format!("{} has no service {name} to extend", link.0)))?;
         chain.push(link);
         if matches!(base.value, Value::Null) {
@@ -321,7 +308,7 @@ impl<'a> Project<'a> {
             dir: path::parent(file).to_owned(),
             is_loaded_by_extends: true,
         };
-        let documents = yaml::parse(&Rc::new(origin), &read_text(file)?)?;
+        let documents = yaml::parse(origin, &read_text(file)?)?;
         let lookup = &|name: &str| self.variable(name);
         let mut expansion = Expansion::new(lookup);
         for root in &documents {

@@ -80,7 +80,7 @@ impl Reader<'_> {
         let unset = &mut self.service.environment.unset;
         unset.extend(node.unset.iter().cloned());
         if text.contains("${") {
-            unset.extend(self.project.dot_env.unset.iter().cloned());
+            unset.extend(self.project.dot_env.unset.clone());
         }
         text.to_owned()
     }
@@ -124,10 +124,11 @@ impl Reader<'_> {
                 "depends_on" => self.read_depends_on(node),
                 "volumes" => node.items().iter().for_each(|item| self.read_volume(item)),
                 "tmpfs" => node.items().iter().for_each(|item| self.read_tmpfs(item)),
-                "configs" | "secrets" => node
-                    .items()
-                    .iter()
-                    .for_each(|item| self.read_config_or_secret(key, item)),
+                "configs" | "secrets" => {
+                    for item in node.items() {
+                        self.read_config_or_secret(key, item);
+                    }
+                }
                 "user" => {
                     self.service.user = node.text().map(str::to_owned);
                     if !matches!(node.text(), Some("root" | "0" | "0:0" | "root:root")) {
@@ -154,10 +155,8 @@ impl Reader<'_> {
             return items.iter().map(|item| self.text(item)).collect();
         }
         command_line::split(&self.text(node)).unwrap_or_else(|| {
-            self.fail(
-                node,
-                "the command has an unclosed quote or an unquoted parenthesis",
-            );
+            let reason = "the command has an unclosed quote or an unquoted parenthesis";
+            self.fail(node, reason);
             Vec::new()
         })
     }
@@ -189,11 +188,8 @@ impl Reader<'_> {
         let profiles: Vec<String> = node.items().iter().map(|item| self.text(item)).collect();
         let has_profile =
             |name: &str| name == "*" || profiles.iter().any(|profile| profile == name);
-        match self
-            .project
-            .variable("COMPOSE_PROFILES")
-            .filter(|list| !list.is_empty())
-        {
+        let active = self.project.variable("COMPOSE_PROFILES");
+        match active.filter(|list| !list.is_empty()) {
             _ if profiles.is_empty() => {}
             Some(active) => {
                 self.service.is_disabled = !active.split(',').map(str::trim).any(has_profile);
@@ -327,14 +323,9 @@ impl Reader<'_> {
         environment.variables.append(&mut from_files.variables);
         environment.unset.append(&mut from_files.unset);
         environment.notes.append(&mut from_files.notes);
-        if environment
-            .variables
-            .values()
-            .any(|variable| variable.value.contains("${"))
-        {
-            environment
-                .unset
-                .extend(self.project.dot_env.unset.iter().cloned());
+        let mut variables = environment.variables.values();
+        if variables.any(|variable| variable.value.contains("${")) {
+            environment.unset.extend(self.project.dot_env.unset.clone());
         }
         Ok(())
     }
@@ -342,7 +333,7 @@ impl Reader<'_> {
     /// The `env_file` entries with their formats. A file that is listed twice keeps its first position and its last options.
     fn env_files(&mut self, definition: &Node) -> Vec<(String, Format)> {
         let (mut entries, mut positions) = (Vec::new(), BTreeMap::new());
-        for entry in definition.items_of("env_file") {
+        for entry in definition.get("env_file").map_or_default(Node::items) {
             let name = self.text(entry.get("path").unwrap_or(entry));
             let file = self.project.resolve_path(entry, &name);
             // When it looks for duplicates, Compose normalizes only the paths from a file loaded through `extends`.
@@ -374,13 +365,8 @@ impl Reader<'_> {
 }
 
 fn is_ignored_or_read_separately(key: &str) -> bool {
-    const READ_SEPARATELY: [&str; 6] = [
-        "extends",
-        "environment",
-        "env_file",
-        "networks",
-        "command",
-        "entrypoint",
-    ];
-    READ_SEPARATELY.contains(&key) || IGNORED_KEYS.split(' ').any(|known| known == key)
+    matches!(
+        key,
+        "extends" | "environment" | "env_file" | "networks" | "command" | "entrypoint"
+    ) || IGNORED_KEYS.split(' ').any(|known| known == key)
 }

@@ -74,9 +74,7 @@ fn normalize_time(text: &str) -> Option<String> {
         _ => return None,
     };
     let fraction = part(6).unwrap_or_default().trim_end_matches('0');
-    let (clock, fraction) = (
-        part(5).unwrap_or("00:00:00"),
-        fraction.trim_end_matches('.'),
-    );
+    let fraction = fraction.trim_end_matches('.');
+    let clock = part(5).unwrap_or("00:00:00");
     Some(format!("{date} {clock}{fraction} {zone}"))
 }

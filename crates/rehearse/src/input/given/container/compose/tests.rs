@@ -42,7 +42,7 @@ fn to_json(service: &Service) -> Value {
     let variables: BTreeMap<_, _> = variables
         .map(|(name, variable)| (name, &variable.value))
         .collect();
-    let mounts = service.mounts.0.iter().map(|(target, mount)| {
+    let mounts = service.mounts.iter().map(|(target, mount)| {
         let source = match mount {
             Mount::Bind(path) => format!("bind {path}"),
             Mount::Volume { name, path } => format!("volume {name} {path}"),

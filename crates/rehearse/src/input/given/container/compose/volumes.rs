@@ -61,20 +61,16 @@ impl Reader<'_> {
             || history.last() != Some(&entry) && history.contains(&entry);
         history.truncate(MAX_HISTORY - 1);
         history.push(entry);
-        if repeats_overridden_value
-            || history.len() > 1
-                && history
-                    .iter()
-                    .any(|(spelling, ..)| *spelling != normalized_key)
-        {
+        let is_normalized = history.iter().all(|(key, ..)| *key == normalized_key);
+        if repeats_overridden_value || history.len() > 1 && !is_normalized {
             let part = format!("which of several mounts is at {target}");
             self.service.unsupported.push(part);
         }
         self.service.read_only_targets.remove(&target);
-        self.service
-            .read_only_targets
-            .extend(is_read_only.then(|| target.clone()));
-        self.service.mounts.0.insert(target, mount);
+        if is_read_only {
+            self.service.read_only_targets.insert(target.clone());
+        }
+        self.service.mounts.insert(target, mount);
     }
 
     pub(super) fn read_volume(&mut self, node: &Node) {
@@ -113,10 +109,8 @@ impl Reader<'_> {
     fn named_volume(&mut self, key: &str, node: &Node) -> Mount {
         let declaration = self.project.resource("volumes", key);
         if declaration.is_none() {
-            let part = format!(
-                "the volume {key} in {}, which is not declared",
-                node.location()
-            );
+            let location = node.location();
+            let part = format!("the volume {key} in {location}, which is not declared");
             self.service.unsupported.push(part);
         }
         let subpath = node

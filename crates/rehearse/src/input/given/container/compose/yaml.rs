@@ -10,7 +10,7 @@ use libyaml_safer::{Event, EventData, Parser, ScalarStyle};
 use terminal::Diagnosis;
 
 use super::scalar;
-use files::invisible::Invisible;
+use files::invisible::describe_invisible;
 use files::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
 use files::misplaced_secret::masked_name;
 
@@ -114,10 +114,6 @@ impl Node {
         }
     }
 
-    pub(super) fn items_of(&self, key: &str) -> &[Node] {
-        self.get(key).map_or(&[], Node::items)
-    }
-
     /// The entries of a map in the order of their lines.
     pub(super) fn entries(&self) -> Vec<(&str, &Node)> {
         let Value::Map(map) = &self.value else {
@@ -129,9 +125,10 @@ impl Node {
     }
 }
 
-pub(super) fn parse(origin: &Rc<Origin>, text: &str) -> Result<Vec<Node>, Diagnosis> {
-    parse_documents(origin, text).map_err(|error| {
-        let invisible = Invisible::first_in(text).map(|found| found.describe_in(&origin.file));
+pub(super) fn parse(origin: Origin, text: &str) -> Result<Vec<Node>, Diagnosis> {
+    let origin = Rc::new(origin);
+    parse_documents(&origin, text).map_err(|error| {
+        let invisible = describe_invisible(text, &origin.file);
         invisible.into_iter().fold(error, Diagnosis::found)
     })
 }
@@ -249,10 +246,8 @@ impl Loader<'_> {
                     } else {
                         Some(value)
                     };
-                    (
-                        text.map_or(Value::Null, |text| Value::Text(text.into())),
-                        anchor,
-                    )
+                    let value = text.map_or(Value::Null, |text| Value::Text(text.into()));
+                    (value, anchor)
                 }
                 EventData::SequenceStart { anchor, .. } => {
                     let items = std::iter::from_fn(|| self.next_node(depth + 1).transpose());
@@ -292,21 +287,16 @@ impl Loader<'_> {
 
     fn parse_map(&mut self, depth: usize, map_tag: Tag) -> Result<Value, Diagnosis> {
         let (mut map, mut merges) = (BTreeMap::new(), Vec::new());
-        while let Some(Node {
-            line, value: key, ..
-        }) = self.next_node(depth)?
-        {
-            let (Value::Text(key), Some(node)) = (key, self.next_node(depth)?) else {
+        while let Some(key) = self.next_node(depth)? {
+            let line = key.line;
+            let (Value::Text(key), Some(node)) = (key.value, self.next_node(depth)?) else {
                 return Err(self.error(line, "a key is not text; is this an unfilled template?"));
             };
             if &*key == "<<" {
                 merges.push(node);
             } else if let Some(first) = map.insert(key.clone(), Node { line, ..node }) {
-                let reason = format!(
-                    "`{}` is already set in line {}",
-                    masked_name(&key),
-                    first.line
-                );
+                let key = masked_name(&key);
+                let reason = format!("`{key}` is already set in line {}", first.line);
                 return Err(self.error(line, &reason));
             }
         }
@@ -343,7 +333,7 @@ mod tests {
             file: "f".to_owned(),
             ..Origin::default()
         };
-        Ok(super::parse(&Rc::new(origin), text)?.remove(0))
+        Ok(super::parse(origin, text)?.remove(0))
     }
 
     #[test]
