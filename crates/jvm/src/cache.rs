@@ -23,10 +23,8 @@ pub fn cache_directory() -> Option<PathBuf> {
 
 pub(crate) fn write_error(error: impl std::error::Error) -> DriverError {
     let cache = cache_directory().unwrap_or_default();
-    DriverError(format!(
-        "{} cannot be written: {error}; XDG_CACHE_HOME names another place",
-        cache.display()
-    ))
+    let (cache, advice) = (cache.display(), "XDG_CACHE_HOME names another place");
+    DriverError(format!("{cache} cannot be written: {error}; {advice}"))
 }
 
 fn build_manifest(folder: &Path) -> io::Result<String> {

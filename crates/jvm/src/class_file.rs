@@ -41,6 +41,11 @@ impl ClassFile {
     }
 }
 
+/// The qualified name of the class in `file`: `kafka.Kafka` for `kafka/Kafka.class`.
+pub(crate) fn class_name(file: &str) -> String {
+    file.trim_end_matches(".class").replace('/', ".")
+}
+
 /// Hashes a part of a parsed class by its debug output, because cafebabe's types do not implement `Hash`.
 /// That output has the values of constants, and not their indexes.
 fn hash(part: &impl Debug) -> u64 {

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use determinism::Digest;
+use itertools::iproduct;
 use node::external::DriverError;
 use releases::Release;
 
-use crate::class_file::ClassFile;
+use crate::class_file::{ClassFile, class_name};
 use crate::entry::{Entry, has_extension, list_files_recursively, name_of, read_error};
 use crate::patch::{Patch, Side};
 use crate::{maven, version};
@@ -79,14 +80,15 @@ fn read_jars(directory: &Path) -> Result<Vec<Entry>, DriverError> {
 /// Reads a directory of classes or resources. Rejects a wrong layout, in which Java would silently miss the user's classes.
 fn read_class_directory(directory: &Path) -> Result<Entry, DriverError> {
     let names = list_files_recursively(directory).map_err(|error| read_error(directory, &error))?;
-    let contains = |extension: &str| names.iter().any(|name| has_extension(name, extension));
-    if !contains("class")
-        && (names.is_empty() || ["java", "scala", "jar"].into_iter().any(contains))
-    {
-        return Err(DriverError(format!(
+    let has_other_files = ["java", "scala", "jar"]
+        .iter()
+        .any(|kind| has_any(&names, kind));
+    if !has_any(&names, "class") && (names.is_empty() || has_other_files) {
+        let message = format!(
             "{} has neither jars nor compiled classes",
             directory.display()
-        )));
+        );
+        return Err(DriverError(message));
     }
     let entry = Entry::directory(directory, names)?;
     if let Some(file) = entry.class_files().next()
@@ -126,40 +128,38 @@ fn expand(part: &Path) -> Result<Vec<Entry>, DriverError> {
     if entries.is_empty() && path.join("libs").is_dir() {
         entries = read_jars(&path.join("libs"))?;
     }
-    if entries.is_empty()
-        || PACKAGES
-            .iter()
-            .any(|package| has_classes(&path.join(package)))
-    {
+    let has_classes = |package| {
+        list_files_recursively(&path.join(package)).is_ok_and(|names| has_any(&names, "class"))
+    };
+    if entries.is_empty() || PACKAGES.iter().any(has_classes) {
         entries.insert(0, read_class_directory(&path)?);
     }
     Ok(entries)
 }
 
-fn has_classes(directory: &Path) -> bool {
-    list_files_recursively(directory)
-        .is_ok_and(|names| names.iter().any(|name| has_extension(name, "class")))
+fn has_any(files: &[String], extension: &str) -> bool {
+    files.iter().any(|file| has_extension(file, extension))
+}
+
+fn is_of_kafka(file: &str) -> bool {
+    PACKAGES.iter().any(|package| file.starts_with(package))
 }
 
 /// The version of `kafka-clients`, or else the version in the name of the raft or metadata jar; `None` if neither is found.
 fn kafka_version(entries: &[Entry]) -> Option<String> {
-    let clients_version = entries.iter().find_map(|entry| {
-        version_of(&entry.path, REQUIRED_MODULES[0].0)
-            .map(str::to_owned)
-            .or_else(|| {
-                entry.files.get(VERSION_FILE)?;
-                let text = String::from_utf8(entry.read(VERSION_FILE).ok()?).ok()?;
-                text.lines()
-                    .find_map(|line| Some(line.strip_prefix("version=")?.trim().to_owned()))
-            })
-    });
-    let module_version = |entry: &Entry| {
-        REQUIRED_MODULES[1..3]
-            .iter()
-            .find_map(|(module, _)| version_of(&entry.path, module))
-            .map(str::to_owned)
+    let clients_version = |entry: &Entry| {
+        if let Some(version) = version_of(&entry.path, REQUIRED_MODULES[0].0) {
+            return Some(version.to_owned());
+        }
+        entry.files.get(VERSION_FILE)?;
+        let text = String::from_utf8(entry.read(VERSION_FILE).ok()?).ok()?;
+        text.lines()
+            .find_map(|line| Some(line.strip_prefix("version=")?.trim().to_owned()))
     };
-    clients_version.or_else(|| entries.iter().find_map(module_version))
+    entries.iter().find_map(clients_version).or_else(|| {
+        iproduct!(entries, &REQUIRED_MODULES[1..3])
+            .find_map(|(entry, (module, _))| version_of(&entry.path, module).map(str::to_owned))
+    })
 }
 
 fn package_of(file: &str) -> &str {
@@ -214,32 +214,24 @@ impl ClassPath {
 
     /// Rejects a directory whose classes are all shadowed by earlier entries: the run would silently test the unpatched classes.
     pub(crate) fn check_order(&self) -> Result<(), DriverError> {
-        let shadowed = self.entries.iter().enumerate().find(|(index, entry)| {
-            let is_shadowed = |file: &str| {
-                self.entries[..*index]
-                    .iter()
-                    .any(|earlier| earlier.files.contains_key(file))
-            };
+        for (index, entry) in self.entries.iter().enumerate() {
+            let earlier = &self.entries[..index];
+            let is_shadowed = |file| earlier.iter().any(|other| other.files.contains_key(file));
             // Ignore nested classes, because a patch can add some that no earlier entry has.
-            let mut top_level = entry
-                .class_files()
-                .filter(|file| !file.contains('$'))
-                .peekable();
-            entry.path.is_dir() && top_level.peek().is_some() && top_level.all(is_shadowed)
-        });
-        shadowed.map_or(Ok(()), |(_, entry)| {
-            let path = entry.path.display();
-            Err(DriverError(format!(
-                "no class of {path} is used, because earlier entries have them all; put it first"
-            )))
-        })
+            let top_level = || entry.class_files().filter(|file| !file.contains('$'));
+            if entry.path.is_dir() && top_level().next().is_some() && top_level().all(is_shadowed) {
+                let path = entry.path.display();
+                return Err(DriverError(format!(
+                    "no class of {path} is used, because earlier entries have them all; put it first"
+                )));
+            }
+        }
+        Ok(())
     }
 
     pub(crate) fn kafka_class_files(&self) -> Vec<&str> {
         let files = self.entries.iter().flat_map(Entry::class_files);
-        files
-            .filter(|file| PACKAGES.iter().any(|package| file.starts_with(package)))
-            .collect()
+        files.filter(|file| is_of_kafka(file)).collect()
     }
 
     /// Maps each fully qualified class name to the entry and the file from which Java loads the class.
@@ -247,9 +239,7 @@ impl ClassPath {
         let mut classes = BTreeMap::new();
         for entry in &self.entries {
             for file in entry.class_files() {
-                classes
-                    .entry(file.trim_end_matches(".class").replace('/', "."))
-                    .or_insert((entry, file));
+                classes.entry(class_name(file)).or_insert((entry, file));
             }
         }
         classes
@@ -272,8 +262,7 @@ impl ClassPath {
         for name in self.changed_classes(baseline)? {
             let (entry, file) = classes[&name];
             // An instrumented copy could break a library's jar that is signed, sealed or has classes for several versions of Java.
-            let is_kafka = PACKAGES.iter().any(|package| file.starts_with(package));
-            if (is_kafka || entry.path.is_dir()) && !file.contains("/shaded/") {
+            if (is_of_kafka(file) || entry.path.is_dir()) && !file.contains("/shaded/") {
                 let old = old_classes.get(&name).map(|(entry, file)| entry.read(file));
                 patch.add_class(file, old.transpose()?.as_deref(), entry.read(file)?);
             } else {

@@ -107,13 +107,8 @@ impl Entry {
             }
             Ok(files)
         };
-        let files = list_files().map_err(|error| {
-            DriverError(format!(
-                "{} cannot be read as a jar: {error}",
-                path.display()
-            ))
-        })?;
-        Ok(Entry::new(path, files))
+        let error = |why| DriverError(format!("{} cannot be read as a jar: {why}", path.display()));
+        Ok(Entry::new(path, list_files().map_err(error)?))
     }
 
     /// Creates an entry for the directory `path`, whose files have the relative paths `names`.
@@ -152,14 +147,15 @@ impl Entry {
     /// The modification time of the jar or of the newest class; `None` if the jar or a class has been deleted.
     fn last_modified(&self) -> Option<SystemTime> {
         let modified = |path: &Path| fs::metadata(path).ok()?.modified().ok();
-        if self.path.is_dir() {
-            self.class_files()
-                .try_fold(SystemTime::UNIX_EPOCH, |newest, name| {
-                    Some(newest.max(modified(&self.path.join(name))?))
-                })
-        } else {
-            modified(&self.path)
+        if !self.path.is_dir() {
+            return modified(&self.path);
         }
+        let mut times = self
+            .class_files()
+            .map(|name| modified(&self.path.join(name)));
+        times.try_fold(SystemTime::UNIX_EPOCH, |newest, time| {
+            Some(newest.max(time?))
+        })
     }
 
     pub(crate) fn has_changed(&self) -> bool {

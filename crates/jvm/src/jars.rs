@@ -1,6 +1,6 @@
 //! [`Jars`]: a build of Kafka, with the JVMs that run it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
@@ -10,7 +10,7 @@ use releases::Release;
 
 use crate::command;
 use crate::launch::Launcher;
-use crate::levels::Levels;
+use crate::levels::{self, Levels};
 use crate::mirror::Tree;
 use crate::patch::{PatchCoverage, Side};
 use crate::process::{Process, SharedState, Slot, StartJvm, lock};
@@ -19,9 +19,9 @@ use crate::process::{Process, SharedState, Slot, StartJvm, lock};
 pub struct Jars {
     path: PathBuf,
     base: Release,
-    /// Unset in tests that replay recorded responses instead of running a JVM.
-    launcher: OnceLock<&'static Launcher>,
-    levels: OnceLock<Levels>,
+    /// `None` in tests that replay recorded responses instead of running a JVM.
+    launcher: Option<&'static Launcher>,
+    levels: Option<Levels>,
     shared: SharedState,
     slots: Mutex<Vec<Arc<Mutex<Slot>>>>,
 }
@@ -33,25 +33,21 @@ impl Jars {
     /// that name, Maven fetches the release once.
     pub fn open(path: &Path) -> Result<&'static Jars, DriverError> {
         let launcher: &Launcher = Box::leak(Box::new(Launcher::new(path)?));
-        let jars = Jars::new(
-            path.to_owned(),
-            launcher.class_path.base,
-            Box::new(move || Ok(Box::new(launcher.start()?))),
-        );
-        jars.launcher.get_or_init(|| launcher);
         launcher.class_path.check_order()?;
-        let levels = Levels::read(launcher)?;
-        lock(&jars.shared.notes).extend(levels.notes(jars.base.rule_set().line())?);
-        jars.levels.get_or_init(|| levels);
+        let (levels, base) = (Levels::read(launcher)?, launcher.class_path.base);
+        let jars = Jars::new(base, Box::new(move || Ok(Box::new(launcher.start()?))));
+        let build = levels.custom_build(base.rule_set().line())?;
+        lock(&jars.shared.notes).extend(build.map_or_default(levels::describe));
+        (jars.path, jars.launcher, jars.levels) = (path.to_owned(), Some(launcher), Some(levels));
         Ok(jars)
     }
 
-    pub(crate) fn new(path: PathBuf, base: Release, start_jvm: Box<StartJvm>) -> &'static Jars {
+    pub(crate) fn new(base: Release, start_jvm: Box<StartJvm>) -> &'static mut Jars {
         Box::leak(Box::new(Jars {
-            path,
+            path: PathBuf::new(),
             base,
-            launcher: OnceLock::new(),
-            levels: OnceLock::new(),
+            launcher: None,
+            levels: None,
             shared: SharedState {
                 start_jvm,
                 failure: OnceLock::new(),
@@ -79,7 +75,7 @@ impl Jars {
     /// Returns a copy of `release` that takes its storage tool, controllers and feature levels from these jars.
     pub fn bind(&'static self, release: Release) -> Release {
         let bound = release.bound_to(Box::leak(Box::new(Runner(self))));
-        let build = self.levels.get().map_or(Ok(None), |levels| {
+        let build = self.levels.as_ref().map_or(Ok(None), |levels| {
             levels.custom_build(release.rule_set().line())
         });
         let build = build.map_err(|error| self.fail(error)).unwrap_or_default();
@@ -89,8 +85,8 @@ impl Jars {
     /// Fails if driving a JVM has failed, or if the class path has changed. Either invalidates all results from these jars.
     pub fn check(&self) -> Result<(), DriverError> {
         self.shared.check()?;
-        let launcher = self.launcher.get();
-        launcher.map_or(Ok(()), |launcher| launcher.class_path.check_unchanged())
+        self.launcher
+            .map_or(Ok(()), |launcher| launcher.class_path.check_unchanged())
     }
 
     /// Whether these jars have run a storage tool or a node.
@@ -104,8 +100,8 @@ impl Jars {
     }
 
     fn launcher(&self) -> Result<&Launcher, DriverError> {
-        let launcher = self.launcher.get().copied();
-        launcher.ok_or_else(|| DriverError("these jars have no class path".to_owned()))
+        self.launcher
+            .ok_or_else(|| DriverError("these jars have no class path".to_owned()))
     }
 
     /// A digest of the files on the class path, the bridge, the JDK's version and the JVM's options. Paths and timestamps are ignored.
@@ -132,7 +128,7 @@ impl Jars {
     /// The first use fetches the library ASM with Maven. If anything fails, the runs are not affected, and
     /// [`Self::patch_coverage`] returns the error.
     pub fn measure_patch(&self, baseline: &Jars) {
-        if let (Ok(launcher), Ok(baseline)) = (self.launcher(), baseline.launcher()) {
+        if let (Some(launcher), Some(baseline)) = (self.launcher, baseline.launcher) {
             launcher.add_probes([&launcher.class_path, &baseline.class_path], Side::Patched);
         }
     }
@@ -140,7 +136,7 @@ impl Jars {
     /// Like [`Self::measure_patch`], for a baseline. Its [`Self::patch_coverage`] then has the guards that `patched` has removed, and
     /// each of their places is reached if a condition has held.
     pub fn measure_removed_guards(&self, patched: &Jars) {
-        if let (Ok(launcher), Ok(patched)) = (self.launcher(), patched.launcher()) {
+        if let (Some(launcher), Some(patched)) = (self.launcher, patched.launcher) {
             launcher.add_probes([&patched.class_path, &launcher.class_path], Side::Baseline);
         }
     }
@@ -160,8 +156,8 @@ impl Jars {
     }
 
     /// Creates a simulated process in this thread's JVM, or else in an idle or new JVM.
-    fn new_process(&'static self) -> Process {
-        let (mut slots, owner) = (lock(&self.slots), std::thread::current().id());
+    fn new_process(&'static self, properties: &BTreeMap<String, String>) -> Process {
+        let (mut slots, owner) = (lock(&self.slots), Some(std::thread::current().id()));
         // A locked slot is in use by another thread.
         let thread_slot = slots
             .iter()
@@ -169,18 +165,9 @@ impl Jars {
         let slot = thread_slot
             .or_else(|| slots.iter().find(|slot| Arc::strong_count(slot) == 1))
             .cloned();
-        let slot = slot.unwrap_or_else(|| {
-            let new_slot = Arc::new(Mutex::new(Slot {
-                owner,
-                pipe: None,
-                generation: 0,
-                last_process_id: 0,
-            }));
-            slots.push(new_slot.clone());
-            new_slot
-        });
+        let slot = slot.unwrap_or_else(|| slots.push_mut(Arc::default()).clone());
         lock(&slot).owner = owner;
-        Process::new(&self.shared, slot)
+        Process::new(&self.shared, slot, properties)
     }
 }
 
@@ -190,9 +177,9 @@ impl Driver for Jars {
         format: &FormatCommand<'_>,
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError> {
-        let (mut tool, tree) = (self.new_process(), Tree::read(disk, &format.directories)?);
+        let mut tool = self.new_process(format.properties);
         tool.is_tool = true;
-        tool.enable_logging(format.properties);
+        let tree = Tree::read(disk, &format.directories)?;
         let frame = command::encode_format(tool.target(disk), format, &tree);
         tool.execute(frame, disk)
     }
@@ -202,8 +189,8 @@ impl Driver for Jars {
         start: &StartCommand<'_>,
         disk: &mut dyn Disk,
     ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError> {
-        let (mut process, tree) = (self.new_process(), Tree::read(disk, &start.directories)?);
-        process.enable_logging(start.properties);
+        let mut process = self.new_process(start.properties);
+        let tree = Tree::read(disk, &start.directories)?;
         let frame = command::encode_start(process.target(disk), start, &tree);
         let outputs = process.execute(frame, disk)?;
         Ok((Box::new(process), outputs))

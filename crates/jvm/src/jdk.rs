@@ -1,8 +1,9 @@
 //! Finds the JDK, and runs its compiler and kraftsim's helper programs.
 
 use std::ffi::OsString;
+use std::io;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Output};
 
 use node::external::DriverError;
 
@@ -45,20 +46,28 @@ pub(crate) fn join_class_path<'a>(
         .map_err(|error| DriverError(format!("Java cannot use this class path: {error}")))
 }
 
-/// Builds the command that runs the helper class `main`. It omits the user's JVM options, which are meant for the nodes.
-pub(crate) fn helper_command<'a>(
-    class_path: impl IntoIterator<Item = &'a Path>,
-    main: &str,
-) -> Result<Command, DriverError> {
-    let mut java = Command::new(jdk_tool("java"));
-    java.args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"])
-        .arg(join_class_path(class_path)?)
-        .arg(main);
+/// Runs a tool of the JDK without the user's JVM options, which are meant for the nodes: it must not wait for their debugger.
+fn run_without_options(tool: &mut Command) -> io::Result<Output> {
     for variable in JAVA_VARIABLES {
-        java.env_remove(variable);
+        tool.env_remove(variable);
     }
-    allow_non_ascii_paths(&mut java);
-    Ok(java)
+    allow_non_ascii_paths(tool).output()
+}
+
+/// Everything that a program has printed.
+pub(crate) fn printed(output: &Output) -> String {
+    String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
+}
+
+/// Runs the helper class `main`.
+pub(crate) fn run_helper(
+    class_path: OsString,
+    main: &str,
+    arguments: &[&Path],
+) -> io::Result<Output> {
+    let mut java = Command::new(jdk_tool("java"));
+    java.args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"]);
+    run_without_options(java.arg(class_path).arg(main).args(arguments))
 }
 
 /// Compiles `sources`, which are the names and contents of files, into `directory`.
@@ -74,25 +83,17 @@ pub(crate) fn compile(
     javac
         .arg("-cp")
         .arg(join_class_path([&[directory], class_path].concat())?);
-    // The compiler must not wait for a debugger that is meant for Kafka.
-    for variable in JAVA_VARIABLES {
-        javac.env_remove(variable);
-    }
     for (name, source) in sources {
         std::fs::write(directory.join(name), source).map_err(cache::write_error)?;
         javac.arg(name);
     }
-    let output = allow_non_ascii_paths(&mut javac)
-        .output()
+    let output = run_without_options(&mut javac)
         .map_err(|error| DriverError(format!("javac does not start: {error}; {NEEDS_JDK}")))?;
     if output.status.success() {
         return Ok(());
     }
-    let compiler_output = [output.stdout, output.stderr].concat();
-    Err(DriverError(format!(
-        "javac fails: {}; {NEEDS_JDK}",
-        failure_reason(&String::from_utf8_lossy(&compiler_output))
-    )))
+    let reason = failure_reason(&printed(&output));
+    Err(DriverError(format!("javac fails: {reason}; {NEEDS_JDK}")))
 }
 
 #[cfg(all(test, target_os = "linux"))]

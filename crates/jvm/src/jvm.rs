@@ -130,14 +130,9 @@ impl Jvm {
         self.commands
             .write_all(&[&size.to_be_bytes(), frame].concat())?;
         // Detect stray text, such as a crash report. A length prefix that starts with a printable byte would mean 512 MiB or more.
-        if self
-            .replies
-            .fill_buf()
-            .is_ok_and(|bytes| bytes.first() >= Some(&b' '))
-        {
-            return Err(io::Error::other(
-                "something else writes to its standard output",
-            ));
+        if let Ok([b' '..=u8::MAX, ..]) = self.replies.fill_buf() {
+            let reason = "something else writes to its standard output";
+            return Err(io::Error::other(reason));
         }
         let mut size = [0; 4];
         self.replies.read_exact(&mut size)?;

@@ -130,11 +130,8 @@ impl Launcher {
         let classes = self.class_path.kafka_class_files().join("\n");
         std::fs::write(directory.path().join("classes"), classes).map_err(write_error)?;
         let class_log = directory.path().join("initialized");
-        let mut leases = vec![
-            lock(&self.class_logs)
-                .add(&class_log)
-                .map_err(write_error)?,
-        ];
+        let lease = lock(&self.class_logs).add(&class_log);
+        let mut leases = vec![lease.map_err(write_error)?];
         let mut arguments = self.options.arguments();
         if self.options.has_debugger() {
             let mut debugger_lease = lock(&DEBUGGER_LEASE);

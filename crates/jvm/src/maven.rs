@@ -29,31 +29,31 @@ pub(crate) fn needs_download(version: &str) -> bool {
 /// Returns the directory with a release's server jars, and downloads them unless they are cached.
 pub(crate) fn fetch_release(version: &str) -> Result<PathBuf, DriverError> {
     version::base_release(version)?;
-    let folder = cache::get_or_create(&folder_name(version), |folder| {
-        let artifact = ["org.apache.kafka", "kafka_2.13", version];
-        run_maven(artifact, "kafka-raft", folder, |reason| {
-            DriverError(format!(
-                "Kafka {version} cannot be fetched: {reason}, or name the directory `libs` of a download"
-            ))
-        })
-    })?;
-    Ok(folder.join("libs"))
+    let artifact = ["org.apache.kafka", "kafka_2.13", version];
+    fetch(&folder_name(version), artifact, "kafka-raft", |reason| {
+        format!(
+            "Kafka {version} cannot be fetched: {reason}, or name the directory `libs` of a download"
+        )
+    })
 }
 
 /// Returns the directory with the jars of ASM, and downloads them unless they are cached.
 pub(crate) fn fetch_asm() -> Result<PathBuf, DriverError> {
-    let folder = cache::get_or_create(&format!("asm-{ASM_VERSION}"), |folder| {
-        run_maven(
-            ["org.ow2.asm", "asm-tree", ASM_VERSION],
-            "asm",
-            folder,
-            |reason| {
-                DriverError(format!(
-                    "the library ASM {ASM_VERSION} cannot be fetched: {reason}"
-                ))
-            },
-        )
-    })?;
+    let artifact = ["org.ow2.asm", "asm-tree", ASM_VERSION];
+    fetch(&format!("asm-{ASM_VERSION}"), artifact, "asm", |reason| {
+        format!("the library ASM {ASM_VERSION} cannot be fetched: {reason}")
+    })
+}
+
+/// The directory with the jars in the cache folder `name`. `describe` turns the reason for a failure into a message.
+fn fetch(
+    name: &str,
+    artifact: [&str; 3],
+    expected: &str,
+    describe: impl Fn(&str) -> String,
+) -> Result<PathBuf, DriverError> {
+    let error = |reason: &str| DriverError(describe(reason));
+    let folder = cache::get_or_create(name, |folder| run_maven(artifact, expected, folder, error))?;
     Ok(folder.join("libs"))
 }
 
@@ -82,8 +82,7 @@ fn run_maven(
     if output.status.success() && jar.is_file() {
         return Ok(());
     }
-    let maven_log = [output.stdout, output.stderr].concat();
-    let maven_log = String::from_utf8_lossy(&maven_log);
+    let maven_log = crate::jdk::printed(&output);
     let errors = maven_log
         .lines()
         .filter_map(|line| Some(line.split_once("[ERROR]")?.1.trim()));

@@ -18,9 +18,8 @@ impl Tree {
             match tree.add(disk, root) {
                 Ok(()) | Err(DiskError::NotFound { .. }) => {}
                 Err(error) => {
-                    return Err(DriverError(format!(
-                        "the node's files cannot be copied: {error}"
-                    )));
+                    let message = format!("the node's files cannot be copied: {error}");
+                    return Err(DriverError(message));
                 }
             }
         }

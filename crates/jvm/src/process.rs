@@ -35,8 +35,9 @@ impl SharedState {
 }
 
 /// Holds one JVM, which is replaced if Kafka's code hangs. All processes of a run use the same slot, to share JIT-compiled code.
+#[derive(Default)]
 pub(crate) struct Slot {
-    pub(crate) owner: ThreadId,
+    pub(crate) owner: Option<ThreadId>,
     pub(crate) pipe: Option<Box<dyn Pipe>>,
     /// The number of JVMs that were started in this slot.
     pub(crate) generation: u32,
@@ -61,7 +62,13 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    pub(crate) fn new(shared: &'static SharedState, slot: Arc<Mutex<Slot>>) -> Self {
+    /// If this thread records log messages, those of the process are labelled with the `node.id` in `properties`.
+    pub(crate) fn new(
+        shared: &'static SharedState,
+        slot: Arc<Mutex<Slot>>,
+        properties: &BTreeMap<String, String>,
+    ) -> Self {
+        let node_id = || properties.get("node.id")?.trim().parse().ok();
         let id = {
             let mut slot = lock(&slot);
             slot.last_process_id += 1;
@@ -73,15 +80,9 @@ impl Process {
             id,
             generation: None,
             history: Vec::new(),
-            logged_node: None,
+            logged_node: logs::is_recording().then(|| node_id().unwrap_or(-1)),
             is_tool: false,
         }
-    }
-
-    /// If this thread records log messages, enables them for this process, labelled with the `node.id` in `properties`.
-    pub(crate) fn enable_logging(&mut self, properties: &BTreeMap<String, String>) {
-        let id = || properties.get("node.id")?.trim().parse().ok();
-        self.logged_node = logs::is_recording().then(|| id().unwrap_or(-1));
     }
 
     pub(crate) fn target(&self, disk: &dyn Disk) -> Target {
@@ -101,14 +102,14 @@ impl Process {
         let mut slot = lock(&slot);
         self.ensure_running(&mut slot)?;
         let (mut outputs, mut disk_result) = (Vec::new(), Ok(()));
-        let mut is_first_frame = true;
+        let mut asks_for_logs = self.logged_node.is_some();
         loop {
             let pipe = slot.pipe.as_mut().expect("`ensure_running` started a JVM");
-            let mut reply = Reader(match self.logged_node {
-                Some(_) if is_first_frame => pipe.exchange(&command::with_logging(&frame))?,
-                _ => pipe.exchange(&frame)?,
+            let mut reply = Reader(if std::mem::take(&mut asks_for_logs) {
+                pipe.exchange(&command::with_logging(&frame))?
+            } else {
+                pipe.exchange(&frame)?
             });
-            is_first_frame = false;
             self.history.push(frame);
             frame = loop {
                 let malformed = || {
@@ -140,12 +141,6 @@ impl Process {
                     Item::Listing(files) => files
                         .iter()
                         .try_for_each(|(path, size)| mirror::check_size(disk, path, *size))?,
-                    Item::NewerVersion(api, version) => {
-                        let limitation = "so newer versions are not tested";
-                        self.shared.add_note(format!(
-                            "{api} requests are sent in version {version}, {limitation}"
-                        ));
-                    }
                     Item::Note(note) => self.shared.add_note(note),
                     Item::Output(output) => outputs.push(output),
                 }

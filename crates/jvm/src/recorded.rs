@@ -3,7 +3,7 @@
 //! To record the replies again, set `KRAFTSIM_RECORD_JARS` to a directory with the Kafka 4.4.0 jars and run the first test.
 
 use std::io::{Read as _, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use bytes::{Buf as _, BufMut as _, Bytes};
@@ -69,7 +69,7 @@ fn record(directory: &Path) {
             Ok(reply)
         })))
     };
-    let jars = Jars::new(PathBuf::new(), Release::V4_4_0, Box::new(start_jvm));
+    let jars = &*Jars::new(Release::V4_4_0, Box::new(start_jvm));
     assert!(run_scenario(SCENARIO, jars).is_some());
     jars.shut_down();
     let file = std::fs::File::create(FIXTURE).unwrap();
@@ -108,8 +108,7 @@ fn replay_jars(exchanges: Exchanges) -> (&'static Jars, Arc<Mutex<Vec<Vec<u64>>>
             Ok(reply)
         })))
     };
-    let jars = Jars::new(PathBuf::new(), Release::V4_4_0, Box::new(start_jvm));
-    (jars, received)
+    (Jars::new(Release::V4_4_0, Box::new(start_jvm)), received)
 }
 
 #[test]
@@ -129,14 +128,9 @@ fn a_quorum_of_real_nodes_survives_a_power_loss() {
 fn a_malformed_or_failed_reply_is_a_driver_error() {
     let recording = recorded_exchanges();
     for index in [0, recording.len() / 3, recording.len() / 2] {
-        let truncated = recording[index]
-            .1
-            .slice(..recording[index].1.len() - END.len());
-        for reply in [
-            Bytes::from_static(FAILURE),
-            Bytes::from_static(&[99]),
-            truncated,
-        ] {
+        let original = &recording[index].1;
+        let truncated = original.slice(..original.len() - END.len());
+        for reply in [FAILURE.into(), vec![99].into(), truncated] {
             let mut corrupted = recording.clone();
             corrupted[index].1 = reply;
             let (jars, received) = replay_jars(corrupted);

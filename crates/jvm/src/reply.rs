@@ -1,10 +1,11 @@
 //! Decodes the JVM's replies. `Pipe.java` encodes them, and defines the numeric tags.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use bytes::{Buf as _, Bytes};
 use determinism::Time;
+use itertools::Itertools as _;
 use listener::LeaderAndEpoch;
 use node::external::{ActivationReport, Fault, Metadata, Output, Severity, State};
 use node::{Callback, Listener};
@@ -27,8 +28,6 @@ pub(crate) enum Item {
     Disk(Operation),
     /// The node's real files with their sizes, for comparison with the simulated disk.
     Listing(Vec<(String, i64)>),
-    /// An API, and the version to which kraftsim pinned it although the build supports a newer version.
-    NewerVersion(String, i64),
     /// A message for the user about a part of the build that is not tested.
     Note(String),
     Output(Output),
@@ -113,7 +112,12 @@ impl Reader {
                 size: self.int()?,
             }),
             5 => Item::Listing(self.list(|reader| Some((reader.string()?, reader.long()?)))?),
-            18 => Item::NewerVersion(self.string()?, self.long()?),
+            // The build supports a newer version of this API than the one to which kraftsim has pinned it.
+            18 => Item::Note(format!(
+                "{} requests are sent in version {}, so newer versions are not tested",
+                self.string()?,
+                self.long()?
+            )),
             20 => Item::Note(self.string()?),
             tag => Item::Output(self.output(tag)?),
         })
@@ -189,20 +193,16 @@ impl Reader {
                 max: self.int()?,
             },
             listeners: Endpoints::new(self.list(|reader| {
-                Some((
-                    ListenerName::normalised(&reader.string()?),
-                    reader.address()?,
-                ))
+                let name = ListenerName::normalised(&reader.string()?);
+                Some((name, reader.address()?))
             })?),
         })
     }
 
     fn time(&mut self) -> Option<Time> {
-        let micros = self.long()?;
-        Some(if micros == i64::MAX {
-            Time::MAX
-        } else {
-            Time::from_micros(micros.max(0).cast_unsigned())
+        Some(match self.long()? {
+            i64::MAX => Time::MAX,
+            micros => Time::from_micros(micros.max(0).cast_unsigned()),
         })
     }
 
@@ -238,13 +238,7 @@ impl Reader {
     fn state(&mut self) -> Option<State> {
         Some(State {
             // The time of each thread's next event.
-            next_at: [
-                self.time()?,
-                self.time()?,
-                self.time()?,
-                self.time()?,
-                self.time()?,
-            ],
+            next_at: std::iter::from_fn(|| self.time()).next_array()?,
             directory_id: self.uuid()?,
             role: self.role()?,
             leader: self.leader_and_epoch()?,
@@ -279,11 +273,9 @@ fn non_negative<T: Default + PartialOrd>(number: T) -> Option<T> {
 /// Leaks each distinct name once, because faults store exception and method names as `&'static str`. A build has few such names.
 fn intern(name: String) -> &'static str {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
-    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
-    let static_name = names
-        .get(name.as_str())
-        .copied()
-        .unwrap_or_else(|| name.leak());
+    let mut names = crate::process::lock(&NAMES);
+    let known = names.get(name.as_str()).copied();
+    let static_name = known.unwrap_or_else(|| name.leak());
     names.insert(static_name);
     static_name
 }

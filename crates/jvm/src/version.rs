@@ -1,5 +1,6 @@
 //! Maps the version of a Kafka build to the nearest release that the simulator models.
 
+use itertools::Itertools as _;
 use node::external::DriverError;
 use releases::Release;
 
@@ -15,9 +16,10 @@ pub(crate) fn base_release(version: &str) -> Result<Release, DriverError> {
 }
 
 fn parse_version(version: &str) -> Option<(u32, u32, u32)> {
-    let mut parts = version.split(['.', '-']).map(str::parse);
-    let mut next = || parts.next()?.ok();
-    Some((next()?, next()?, next()?))
+    let numbers = version
+        .split(['.', '-'])
+        .map_while(|part| part.parse().ok());
+    numbers.take(3).collect_tuple()
 }
 
 /// The newest modelled release that is not newer than `version`; `None` if `version` is malformed or older than 3.9.

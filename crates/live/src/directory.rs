@@ -2,7 +2,8 @@
 //! the log. A *foreign* log has records past the marker, so another program, presumably Kafka, wrote them.
 
 use std::fs::{File, OpenOptions};
-use std::io::{self, Seek as _, Write as _};
+use std::io;
+use std::os::unix::fs::FileExt as _;
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, Entry, EntryKind, Operation, StdDisk, path};
@@ -22,7 +23,7 @@ pub(crate) struct Directory {
     disk: StdDisk,
     _lock: File,
     marker_path: String,
-    marker: Option<File>,
+    marker: File,
 }
 
 /// Locks `file` with `fcntl`, as Java does. Kafka would not notice a lock taken with the standard library's `flock`.
@@ -37,14 +38,14 @@ fn try_lock(file: &File) -> io::Result<()> {
 
 /// The [`log_position`] of the end of the last non-empty segment; `None` if there is none.
 fn log_end(entries: &[Entry]) -> Option<String> {
-    entries.iter().rev().find_map(
-        |entry| match (FileKind::from_name(&entry.name), entry.kind) {
-            (FileKind::Segment, EntryKind::File { size: size @ 1.. }) => {
-                Some(log_position(&entry.name, size))
-            }
-            _ => None,
-        },
-    )
+    entries.iter().rev().find_map(|entry| match entry.kind {
+        EntryKind::File { size: size @ 1.. }
+            if FileKind::from_name(&entry.name) == FileKind::Segment =>
+        {
+            Some(log_position(&entry.name, size))
+        }
+        _ => None,
+    })
 }
 
 /// Formats a log position with a fixed width, so that string order equals log order.
@@ -60,24 +61,15 @@ fn is_non_bootstrap_snapshot(entry: &Entry) -> bool {
 impl Directory {
     pub(crate) fn open(dir: &str, allows_foreign_log: bool) -> Result<Self, LiveError> {
         let mut disk = StdDisk::with_secret_files(FileKind::has_records);
-        if disk
-            .size(&path::join(dir, config::meta_properties::FILE_NAME))?
-            .is_none()
-        {
-            return Err(LiveError::NotFormatted {
-                dir: dir.to_owned(),
-            });
+        let meta_properties = path::join(dir, config::meta_properties::FILE_NAME);
+        if disk.size(&meta_properties)?.is_none() {
+            return Err(LiveError::NotFormatted { dir: dir.into() });
         }
         let path = path::join(dir, LOCK_FILE);
         let lock = open_for_writing(&path).and_then(|file| try_lock(&file).map(|()| file));
         let lock = lock.map_err(|error| LiveError::Lock { path, error })?;
         let log_dir = path::join(dir, METADATA_LOG_DIR_NAME);
-        let mut directory = Directory {
-            disk,
-            _lock: lock,
-            marker_path: path::join(&log_dir, MARKER_FILE),
-            marker: None,
-        };
+        let marker_path = path::join(&log_dir, MARKER_FILE);
         let entries = match disk.list(&log_dir) {
             Err(DiskError::NotFound { .. }) => Vec::new(),
             entries => entries?,
@@ -85,38 +77,38 @@ impl Directory {
         let end = log_end(&entries);
         let has_records = end.is_some() || entries.iter().any(is_non_bootstrap_snapshot);
         let end = end.unwrap_or_else(|| log_position(&format!("{:020}.log", 0), 0));
-        let marker = read_if_exists(&mut disk, &directory.marker_path)?;
+        let marker = read_if_exists(&mut disk, &marker_path)?;
         let is_covered_by_marker =
             marker.is_some_and(|marker| marker.len() == end.len() && end.as_bytes() <= &marker[..]);
         if has_records && !is_covered_by_marker && !allows_foreign_log {
-            return Err(LiveError::ForeignLog {
-                dir: dir.to_owned(),
-            });
+            return Err(LiveError::ForeignLog { dir: dir.into() });
         }
         disk.create_dir_all(&log_dir)?;
+        let marker = open_for_writing(&marker_path)
+            .and_then(|file| file.set_len(end.len() as u64).map(|()| file));
+        let directory = Directory {
+            disk,
+            _lock: lock,
+            marker: marker.map_err(|error| marker_error(&marker_path, &error))?,
+            marker_path,
+        };
         directory.write_marker(&end)?;
         Ok(directory)
     }
 
     /// Records the log end in the marker file. Call this before appending, so that `kill -9` cannot leave the log ahead of the marker.
     /// The file is not synced, so after a power loss the log may be mistaken for one that Kafka wrote.
-    fn write_marker(&mut self, position: &str) -> disk::Result<()> {
-        let mut write = || -> io::Result<()> {
-            let file = if let Some(file) = &mut self.marker {
-                file
-            } else {
-                let file = open_for_writing(&self.marker_path)?;
-                file.set_len(position.len() as u64)?;
-                self.marker.insert(file)
-            };
-            file.rewind()?;
-            file.write_all(position.as_bytes())
-        };
-        write().map_err(|error| DiskError::Failed {
-            operation: Operation::Append,
-            path: self.marker_path.clone(),
-            reason: error.to_string(),
-        })
+    fn write_marker(&self, position: &str) -> disk::Result<()> {
+        let result = self.marker.write_all_at(position.as_bytes(), 0);
+        result.map_err(|error| marker_error(&self.marker_path, &error))
+    }
+}
+
+fn marker_error(path: &str, error: &io::Error) -> DiskError {
+    DiskError::Failed {
+        operation: Operation::Append,
+        path: path.to_owned(),
+        reason: error.to_string(),
     }
 }
 

@@ -9,8 +9,7 @@ use crate::server::{Input, Output, Server};
 use bytes::Bytes;
 use config::ServerConfig;
 use determinism::Time;
-use disk::DiskError;
-use node::{Node, StartError, Termination};
+use node::{Node, Termination};
 use releases::Rules;
 use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Runtime};
@@ -103,20 +102,10 @@ impl LiveNode {
         self.runtime.block_on(async {
             let (events, inbox) = mpsc::channel(MAX_CONNECTIONS);
             stop_on_signals(&events).map_err(LiveError::Runtime)?;
-            let node =
-                Node::start(node_start, Time::ZERO, &mut self.directory).map_err(|error| {
-                    match error {
-                        StartError::Refused(refusal) => refusal.into(),
-                        StartError::Hangs(reason) => LiveError::Hangs(reason),
-                        StartError::Crashed => DiskError::Crash.into(),
-                    }
-                })?;
+            let node = Node::start(node_start, Time::ZERO, &mut self.directory)?;
             info!(address = %self.listener.local_addr().map_err(LiveError::Runtime)?, "listens");
-            tokio::spawn(sockets::accept(
-                self.listener,
-                SocketLimits::from_config(&self.config),
-                events.clone(),
-            ));
+            let limits = SocketLimits::from_config(&self.config);
+            tokio::spawn(sockets::accept(self.listener, limits, events.clone()));
             let driver = Driver {
                 node,
                 server: Server::default(),
@@ -182,10 +171,15 @@ impl Driver {
                 event = inbox.recv() => event,
                 () = wait => None,
             };
-            let mut exit = event
-                .map(|event| self.receive(event))
-                .transpose()?
-                .flatten();
+            let mut exit = match event {
+                Some(Event::Input(input)) => self.step(&input)?,
+                Some(Event::Request(frame, responder)) => {
+                    self.last_request_id += 1;
+                    self.responders.insert(self.last_request_id, responder);
+                    self.step(&Input::Request(self.last_request_id, frame))?
+                }
+                None => None,
+            };
             let now = self.now();
             let (deadline, input) = self.server.next_due(&self.node, now);
             if exit.is_none() && deadline <= now {
@@ -194,17 +188,6 @@ impl Driver {
             if let Some(exit) = exit {
                 sleep(LINGER).await;
                 return Ok(exit);
-            }
-        }
-    }
-
-    fn receive(&mut self, event: Event) -> Result<Option<Termination>, LiveError> {
-        match event {
-            Event::Input(input) => self.step(&input),
-            Event::Request(frame, responder) => {
-                self.last_request_id += 1;
-                self.responders.insert(self.last_request_id, responder);
-                self.step(&Input::Request(self.last_request_id, frame))
             }
         }
     }
@@ -223,10 +206,8 @@ impl Driver {
             } else {
                 "sends"
             };
-            trace!(
-                peer = message.peer.map(|id| id.0),
-                "{verb} {}", message.kind
-            );
+            let peer = message.peer.map(|id| id.0);
+            trace!(peer, "{verb} {}", message.kind);
         }
         for output in step.outputs {
             self.apply_output(output);

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use node::StartRefusal;
+use node::{StartError, StartRefusal};
 
 /// A configuration, startup or I/O error. [`Self::advice`] suggests a fix.
 #[derive(Debug, thiserror::Error)]
@@ -35,6 +35,16 @@ pub enum LiveError {
     Record(#[source] io::Error),
     #[error("cannot start the event loop: {0}")]
     Runtime(#[source] io::Error),
+}
+
+impl From<StartError> for LiveError {
+    fn from(error: StartError) -> Self {
+        match error {
+            StartError::Refused(refusal) => refusal.into(),
+            StartError::Hangs(reason) => LiveError::Hangs(reason),
+            StartError::Crashed => disk::DiskError::Crash.into(),
+        }
+    }
 }
 
 impl LiveError {

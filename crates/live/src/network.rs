@@ -58,12 +58,8 @@ impl NetworkPolicy {
         if config.has_role(ProcessRole::Broker) {
             return unsupported("process.roles", "the role controller");
         }
-        let is_set = |key: &&str| {
-            config
-                .lines
-                .get(*key)
-                .is_some_and(|name| !name.trim().is_empty())
-        };
+        let is_set =
+            |key: &&str| matches!(config.lines.get(*key), Some(name) if !name.trim().is_empty());
         if let Some(key) = PLUGIN_KEYS.into_iter().find(is_set) {
             return unsupported(key, "clusters without an authorizer or a policy");
         }
@@ -80,31 +76,27 @@ impl NetworkPolicy {
             _ if self == NetworkPolicy::Loopback && listener.binds_all_interfaces() => "127.0.0.1",
             host => host.unwrap_or("0.0.0.0"),
         };
-        let voters = config
-            .quorum_voters
-            .iter()
-            .map(|(_, address)| ("controller.quorum.voters", &*address.host));
-        let servers = config
-            .quorum_bootstrap_servers
-            .iter()
-            .map(|address| ("controller.quorum.bootstrap.servers", &*address.host));
-        let advertised = config.advertised_listeners.iter().flatten();
-        let advertised = advertised
-            .filter_map(|listener| Some(("advertised.listeners", listener.host.as_deref()?)));
-        let mut hosts = [("listeners", host)]
-            .into_iter()
-            .chain(advertised)
-            .chain(voters)
-            .chain(servers);
-        match hosts.find(|(_, host)| {
-            self == NetworkPolicy::Loopback && loopback_addresses(host).is_empty()
-        }) {
-            Some((key, host)) => Err(LiveError::NotLoopback {
-                key,
-                host: host.escape_debug().to_string(),
-            }),
-            None => Ok(Address::new(host, port)),
+        self.check_host("listeners", host)?;
+        for listener in config.advertised_listeners.iter().flatten() {
+            if let Some(host) = &listener.host {
+                self.check_host("advertised.listeners", host)?;
+            }
         }
+        for (_, address) in &config.quorum_voters {
+            self.check_host("controller.quorum.voters", &address.host)?;
+        }
+        for address in &config.quorum_bootstrap_servers {
+            self.check_host("controller.quorum.bootstrap.servers", &address.host)?;
+        }
+        Ok(Address::new(host, port))
+    }
+
+    fn check_host(self, key: &'static str, host: &str) -> Result<(), LiveError> {
+        if self == NetworkPolicy::Loopback && loopback_addresses(host).is_empty() {
+            let host = host.escape_debug().to_string();
+            return Err(LiveError::NotLoopback { key, host });
+        }
+        Ok(())
     }
 }
 

@@ -122,11 +122,8 @@ impl IgnoredProperties {
         let is_secret = |key: &String| is_known_key(key) && may_be_secret(key);
         let has_secret = config.lines.keys().any(is_secret);
         let mut ignored = Self::default();
-        for (key, value) in config
-            .lines
-            .iter()
-            .filter(|(key, _)| !is_supported(config, key))
-        {
+        let lines = config.lines.iter();
+        for (key, value) in lines.filter(|(key, _)| !is_supported(config, key)) {
             let has_value = !value.trim_matches('=').is_empty();
             if may_print_key(key, has_secret || !has_value) {
                 ignored.names.push(key.clone());
@@ -179,33 +176,21 @@ mod tests {
 
     #[test]
     fn a_socket_limit_is_either_applied_or_reported() {
-        let lower = config(
-            Release::V4_4_0,
-            &[(MAX_BYTES_KEY, "100"), (IDLE_KEY, "3000")],
-        );
-        let limits = SocketLimits::from_config(&lower);
-        assert_eq!(
-            (limits.request_bytes, limits.idle_timeout.as_secs()),
-            (100, 3)
-        );
-        assert_eq!(
-            IgnoredProperties::from_config(&lower),
-            IgnoredProperties::default()
-        );
-        for idle_timeout in ["600001", "-1"] {
-            let higher = config(
+        let outcome = |bytes, idle_ms| {
+            let config = config(
                 Release::V4_4_0,
-                &[(MAX_BYTES_KEY, "104857600"), (IDLE_KEY, idle_timeout)],
+                &[(MAX_BYTES_KEY, bytes), (IDLE_KEY, idle_ms)],
             );
-            let limits = SocketLimits::from_config(&higher);
-            assert_eq!(
-                (limits.request_bytes, limits.idle_timeout),
-                (MAX_REQUEST_BYTES, MAX_IDLE)
-            );
-            assert_eq!(
-                IgnoredProperties::from_config(&higher).names,
-                [IDLE_KEY, MAX_BYTES_KEY]
-            );
+            let limits = SocketLimits::from_config(&config);
+            let ignored = IgnoredProperties::from_config(&config);
+            ((limits.request_bytes, limits.idle_timeout), ignored)
+        };
+        let applied = ((100, Duration::from_secs(3)), IgnoredProperties::default());
+        assert_eq!(outcome("100", "3000"), applied);
+        for idle_ms in ["600001", "-1"] {
+            let (limits, ignored) = outcome("104857600", idle_ms);
+            assert_eq!(limits, (MAX_REQUEST_BYTES, MAX_IDLE));
+            assert_eq!(ignored.names, [IDLE_KEY, MAX_BYTES_KEY]);
         }
     }
 

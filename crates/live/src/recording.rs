@@ -77,11 +77,9 @@ impl Start {
     fn read_files(&mut self, config: &ServerConfig, disk: &mut impl Disk) -> Result<(), LiveError> {
         let dir = &config.metadata_log_dir;
         let mut total_bytes = 0;
-        for directory in config
-            .all_directories()
-            .into_iter()
-            .chain([path::join(dir, METADATA_LOG_DIR_NAME)])
-        {
+        let mut directories = config.all_directories();
+        directories.push(path::join(dir, METADATA_LOG_DIR_NAME));
+        for directory in directories {
             for entry in disk.list(&directory)? {
                 let EntryKind::File { size } = entry.kind else {
                     continue;

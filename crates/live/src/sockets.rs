@@ -1,6 +1,7 @@
 //! Runs one task per TCP connection. The tasks exchange frames with the node's event loop.
 
 use std::io;
+use std::io::ErrorKind::{BrokenPipe, InvalidData, PermissionDenied};
 use std::sync::Arc;
 
 use crate::server::{Input, Rejection};
@@ -36,9 +37,7 @@ async fn read_frame(
 ) -> io::Result<Option<Bytes>> {
     loop {
         let frame = FrameLimit(limit).next_frame(buffer);
-        if let Some(frame) =
-            frame.map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?
-        {
+        if let Some(frame) = frame.map_err(|error| io::Error::new(InvalidData, error))? {
             return Ok(Some(frame));
         }
         buffer.reserve(4096);
@@ -70,7 +69,7 @@ pub(crate) async fn accept(
         let events = events.clone();
         tokio::spawn(async move {
             match serve(stream, limits, &events).await {
-                Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                Err(error) if error.kind() == InvalidData => {
                     warn!(%from, "closes a connection: {}", error.to_string().escape_debug());
                 }
                 Err(error) => debug!(%from, %error, "a connection was closed"),
@@ -88,13 +87,12 @@ async fn serve(
 ) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let mut buffer = BytesMut::new();
-    while timeout(
-        MAX_IDLE,
-        serve_request(&mut stream, &mut buffer, limits, events),
-    )
-    .await??
-    {}
-    Ok(())
+    loop {
+        let request = serve_request(&mut stream, &mut buffer, limits, events);
+        if !timeout(MAX_IDLE, request).await?? {
+            return Ok(());
+        }
+    }
 }
 
 /// Serves one request. Returns `false` if the peer has closed the connection.
@@ -112,12 +110,11 @@ async fn serve_request(
     events
         .send(Event::Request(request, responder))
         .await
-        .map_err(|_| io::ErrorKind::BrokenPipe)?;
+        .map_err(|_| BrokenPipe)?;
     let response = timeout(limits.idle_timeout, response)
         .await?
-        .map_err(|_| io::ErrorKind::BrokenPipe)?;
-    let response =
-        response.map_err(|rejection| io::Error::new(io::ErrorKind::InvalidData, rejection))?;
+        .map_err(|_| BrokenPipe)?;
+    let response = response.map_err(|rejection| io::Error::new(InvalidData, rejection))?;
     timeout(limits.idle_timeout, stream.write_all(&response)).await??;
     Ok(true)
 }
@@ -132,12 +129,7 @@ impl OutgoingConnection {
     pub(crate) async fn run(mut self, network: NetworkPolicy, to: Address) {
         let address = to.to_string();
         match self.exchange(network, &to).await {
-            Err(error)
-                if matches!(
-                    error.kind(),
-                    io::ErrorKind::PermissionDenied | io::ErrorKind::InvalidData
-                ) =>
-            {
+            Err(error) if matches!(error.kind(), PermissionDenied | InvalidData) => {
                 warn!("no connection to {}: {error}", address.escape_debug());
                 // Back off, because Raft retries every 20 ms and would flood the log with warnings.
                 sleep(Duration::from_secs(1)).await;
@@ -146,10 +138,8 @@ impl OutgoingConnection {
             Ok(()) => {}
         }
         // Sending fails only if the node has already stopped.
-        let _ = self
-            .events
-            .send(Event::Input(Input::Disconnected(self.id)))
-            .await;
+        let event = Event::Input(Input::Disconnected(self.id));
+        let _ = self.events.send(event).await;
     }
 
     async fn exchange(&mut self, network: NetworkPolicy, to: &Address) -> io::Result<()> {
@@ -165,7 +155,7 @@ impl OutgoingConnection {
                 response = read_frame(&mut stream, &mut buffer, MAX_RESPONSE_BYTES) => {
                     let frame = response?.ok_or(io::ErrorKind::UnexpectedEof)?;
                     let event = Event::Input(Input::Response(self.id, frame));
-                    self.events.send(event).await.map_err(|_| io::ErrorKind::BrokenPipe)?;
+                    self.events.send(event).await.map_err(|_| BrokenPipe)?;
                 }
             }
         }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 
-use bytes::Bytes;
+use bytes::{Buf as _, Bytes};
 use config::ServerConfig;
 use determinism::Time;
 use disk::{Disk as _, MemDisk};
@@ -146,16 +146,15 @@ impl Visitor for Fields {
 fn split_compact_bytes(frame: &Bytes, position: usize) -> (Bytes, Bytes) {
     let (mut reader, error_path) = (Reader::shared(frame, position), Path::Root("envelope"));
     let length = reader.uvarint(&error_path).unwrap().saturating_sub(1);
-    (
-        reader.take_bytes(&error_path, length.into()).unwrap(),
-        frame.slice(reader.position()..),
-    )
+    let value = reader.take_bytes(&error_path, length.into()).unwrap();
+    (value, frame.slice(reader.position()..))
 }
 
 fn forwarded_request(envelope: &Bytes) -> Bytes {
     let client_id_len = i16::from_be_bytes([envelope[8], envelope[9]]);
+    let tags_position = 10 + usize::try_from(client_id_len).unwrap_or(0);
     let (mut reader, error_path) = (
-        Reader::shared(envelope, 10 + usize::try_from(client_id_len).unwrap_or(0)),
+        Reader::shared(envelope, tags_position),
         Path::Root("header"),
     );
     for _ in 0..reader.uvarint(&error_path).unwrap() {
@@ -174,14 +173,15 @@ fn comparable_fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
         api_key, version, ..
     } = RequestPrefix::decode(request).unwrap();
     let mut values = match api_key {
-        ENVELOPE => match split_compact_bytes(response, 5) {
-            (inner, error) if inner.is_empty() => vec![format!("{error:?}")],
-            (inner, error) => [
-                comparable_fields(&forwarded_request(request), Some(&inner)),
-                vec![format!("{error:?}")],
-            ]
-            .concat(),
-        },
+        ENVELOPE => {
+            let (inner, error) = split_compact_bytes(response, 5);
+            let mut values = Vec::new();
+            if !inner.is_empty() {
+                values = comparable_fields(&forwarded_request(request), Some(&inner));
+            }
+            values.push(format!("{error:?}"));
+            values
+        }
         DESCRIBE_CLUSTER => vec![format!(
             "{:?}",
             (&response[4..11], split_compact_bytes(response, 11).1)
@@ -190,20 +190,13 @@ fn comparable_fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
             let api = Api::from_code(api_key).unwrap();
             let is_api_versions = api == Api::Raft(ApiKey::ApiVersions);
             let has_tags = !is_api_versions && version >= api.first_flexible_version();
-            let version = if is_api_versions && response[4..6] == UNSUPPORTED_VERSION.to_be_bytes()
-            {
-                0
-            } else {
-                version
-            };
-            let mut fields = Fields::default();
-            wire::visit(
-                api.response(),
-                version,
-                &response.slice(4 + usize::from(has_tags)..),
-                &mut fields,
-            )
-            .unwrap();
+            let is_refused = is_api_versions && response[4..6] == UNSUPPORTED_VERSION.to_be_bytes();
+            let version = if is_refused { 0 } else { version };
+            let (body, mut fields) = (
+                response.slice(4 + usize::from(has_tags)..),
+                Fields::default(),
+            );
+            wire::visit(api.response(), version, &body, &mut fields).unwrap();
             fields.values
         }
     };
@@ -297,12 +290,8 @@ impl Harness {
 
 fn decode_hex(hex: &Value) -> Option<Bytes> {
     let hex = hex.as_str()?;
-    Some(
-        (0..hex.len())
-            .step_by(2)
-            .map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap())
-            .collect(),
-    )
+    let byte = |at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap();
+    Some((0..hex.len()).step_by(2).map(byte).collect())
 }
 
 /// Maps the name of each request whose response or effect on leadership differs from Kafka's to a description of both results.
@@ -321,21 +310,15 @@ fn find_differences() -> BTreeMap<String, String> {
         .unwrap();
     // Locate the port from the end: only the rack, fenced flag, authorized operations and two tagged-field sections follow it.
     let describe_cluster = decode_hex(&describe_cluster["response"]).unwrap();
-    let port = i32::from_be_bytes(
-        *describe_cluster[describe_cluster.len() - 12..]
-            .first_chunk()
-            .unwrap(),
-    );
+    let port = (&describe_cluster[describe_cluster.len() - 12..]).get_i32();
     let mut harness = Harness::start(&lines[0], port);
     let mut differences = BTreeMap::new();
     for line in &lines[1..=1_370] {
         let name = line["name"].as_str().unwrap();
         let request = decode_hex(&line["request"]).unwrap();
         let epoch = harness.node.replica().epoch();
-        let responses = harness.run(
-            vec![Input::Request(0, request.clone())],
-            Time::from_secs(90),
-        );
+        let inputs = vec![Input::Request(0, request.clone())];
+        let responses = harness.run(inputs, Time::from_secs(90));
         assert_eq!(responses.len(), 1, "{name}");
         harness.run(Vec::new(), Time::from_millis(1));
         let resigns = !harness.node.is_active() || harness.node.replica().epoch() != epoch;
@@ -345,10 +328,8 @@ fn find_differences() -> BTreeMap<String, String> {
             line["resigns"] == true,
         );
         if actual != kafka {
-            differences.insert(
-                name.to_owned(),
-                format!("Kafka {kafka:?}, kraftsim {actual:?}"),
-            );
+            let difference = format!("Kafka {kafka:?}, kraftsim {actual:?}");
+            differences.insert(name.to_owned(), difference);
         }
     }
     differences

@@ -81,13 +81,10 @@ fn is_lambda(name: &str) -> bool {
 }
 
 impl Method {
-    pub(crate) fn is_lambda(&self) -> bool {
-        is_lambda(&self.name)
-    }
-
-    /// Whether the method only forwards calls to others, and has no source.
-    pub(crate) fn is_forwarder(&self) -> bool {
-        self.access & ACC_BRIDGE != 0 || self.name == "$deserializeLambda$"
+    /// Whether the method has source code of its own: it is no lambda, and does not just forward calls to others.
+    pub(crate) fn has_own_code(&self) -> bool {
+        let is_forwarder = self.access & ACC_BRIDGE != 0 || self.name == "$deserializeLambda$";
+        !self.code.is_empty() && !is_lambda(&self.name) && !is_forwarder
     }
 
     pub(crate) fn is_private_or_static(&self) -> bool {
@@ -107,10 +104,8 @@ impl Method {
             let class_end = element.find(';').filter(|_| element.starts_with('L'));
             let length = rest.len() - element.len() + class_end.unwrap_or(0) + 1;
             let (parameter, others) = rest.split_at_checked(length).unwrap_or((rest, ""));
-            slots.extend(std::iter::repeat_n(
-                parameter,
-                if matches!(parameter, "J" | "D") { 2 } else { 1 },
-            ));
+            let count = if matches!(parameter, "J" | "D") { 2 } else { 1 };
+            slots.extend(std::iter::repeat_n(parameter, count));
             rest = others;
         }
         slots
@@ -165,7 +160,7 @@ impl Members {
                     method.code = decoder.code(code)?;
                 }
             }
-            if !method.is_lambda() {
+            if !is_lambda(&method.name) {
                 let key = (method.name.clone(), method.descriptor.clone());
                 members.declare(key, method.access as u64, &info.attributes);
             }
@@ -192,12 +187,12 @@ struct Decoder<'a> {
 impl Decoder<'_> {
     fn code(&self, data: &CodeData) -> Option<Vec<Instruction>> {
         let bytecode = data.bytecode.as_ref()?;
-        let mut lines = BTreeMap::new();
+        let mut lines = BTreeMap::<usize, u16>::new();
         for attribute in &data.attributes {
             if let AttributeData::LineNumberTable(rows) = &attribute.data {
                 lines.extend(
                     rows.iter()
-                        .map(|row| (usize::from(row.start_pc), row.line_number)),
+                        .map(|row| (row.start_pc.into(), row.line_number)),
                 );
             }
         }
@@ -283,20 +278,12 @@ impl Decoder<'_> {
             _ => None,
         };
         let lambda = bootstrap.arguments.iter().find_map(lambda_of);
-        let others = bootstrap
-            .arguments
-            .iter()
-            .filter(|argument| lambda_of(argument).is_none());
+        let arguments = bootstrap.arguments.iter();
+        let others: Vec<_> = arguments.filter(|arg| lambda_of(arg).is_none()).collect();
         let NameAndType { name, descriptor } = &call.name_and_type;
         // The type of a lambda's call lists what it captures, which the preceding instructions show.
         let descriptor = lambda.is_none().then_some(descriptor);
-        let operation = hash(&(
-            &bootstrap.method,
-            others.collect::<Vec<_>>(),
-            name,
-            descriptor,
-        ));
-        Some((operation, lambda))
+        Some((hash(&(&bootstrap.method, others, name, descriptor)), lambda))
     }
 }
 

@@ -59,10 +59,8 @@ impl Build {
     }
 
     fn write_class(&self, directory: &str, name: &str, text: &str, debug_constants: u8) {
-        self.write(
-            &format!("{directory}/{name}.class"),
-            &class_bytes(name, text, debug_constants),
-        );
+        let content = class_bytes(name, text, debug_constants);
+        self.write(&format!("{directory}/{name}.class"), &content);
     }
 
     /// Reads the class path that consists of `entries`, which are relative paths separated by spaces.
@@ -83,11 +81,8 @@ fn equivalent_directory_paths_resolve_to_the_same_jars() {
         "kafka/libs/*.jar",
     ] {
         let class_path = build.read(spelling).unwrap();
-        assert_eq!(
-            (class_path.base, class_path.paths().count()),
-            (Release::V4_3_1, 4),
-            "{spelling}"
-        );
+        let actual = (class_path.base, class_path.paths().count());
+        assert_eq!(actual, (Release::V4_3_1, 4), "{spelling}");
     }
 }
 

@@ -107,9 +107,8 @@ impl Listing {
                 _ => return None,
             }
         }
-        listing
-            .versions
-            .iter()
+        let mut versions = listing.versions.iter();
+        versions
             .any(|info| info.version == latest_production)
             .then_some(listing)
     }
@@ -136,13 +135,12 @@ impl Listing {
         let features = self
             .features
             .iter()
-            .map(|&(name, latest_production, ref levels)| {
+            .map(|(name, latest_production, levels)| {
+                let known = published.feature(name);
                 let levels = levels.iter().map(|level| {
-                    let entry = published
-                        .feature(name)
-                        .filter(|feature| level.level <= feature.latest_production);
-                    let entry = entry.and_then(|feature| feature.level(level.level));
-                    let entry = entry
+                    let entry = known
+                        .filter(|feature| level.level <= feature.latest_production)
+                        .and_then(|feature| feature.level(level.level))
                         .filter(|entry| published.is_production(entry.bootstrap_metadata_version));
                     FeatureLevel {
                         ..*entry.unwrap_or(level)
@@ -150,7 +148,7 @@ impl Listing {
                 });
                 Feature {
                     name,
-                    latest_production,
+                    latest_production: *latest_production,
                     levels: levels.collect::<Vec<_>>().leak(),
                 }
             });

@@ -11,11 +11,12 @@ use std::sync::OnceLock;
 
 use listing::Listing;
 use node::external::DriverError;
+pub(crate) use notes::describe;
 use records::build::Build;
 use records::feature::ReleaseLine;
 
 use crate::cache;
-use crate::jdk::helper_command;
+use crate::jdk::{join_class_path, printed, run_helper};
 use crate::jvm::{NEEDS_JDK, failure_reason};
 use crate::launch::Launcher;
 
@@ -31,16 +32,15 @@ fn write_listing(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> 
     let classes = folder.join("classes");
     fs::write(&classes, launcher.class_path.kafka_class_files().join("\n"))
         .map_err(cache::write_error)?;
-    let output = helper_command(launcher.java_class_path(), "kraftsim.Versions")?
-        .arg(&classes)
-        .arg(folder.join(FILE_NAME))
-        .output();
-    let output = output
-        .map_err(|error| DriverError(format!("java does not start: {error}; {NEEDS_JDK}")))?;
+    let class_path = join_class_path(launcher.java_class_path())?;
+    let output = run_helper(
+        class_path,
+        "kraftsim.Versions",
+        &[&classes, &folder.join(FILE_NAME)],
+    )
+    .map_err(|error| DriverError(format!("java does not start: {error}; {NEEDS_JDK}")))?;
     if !output.status.success() {
-        let cause = failure_reason(&String::from_utf8_lossy(
-            &[output.stdout, output.stderr].concat(),
-        ));
+        let cause = failure_reason(&printed(&output));
         return Err(DriverError(format!(
             "the JVM cannot list the feature levels and records ({}): {cause}",
             output.status
@@ -78,11 +78,5 @@ impl Levels {
         self.builds[line as usize]
             .get_or_init(|| self.listing.register_build(line))
             .clone()
-    }
-
-    /// Describes each difference from `line` in a message for the user.
-    pub(crate) fn notes(&self, line: ReleaseLine) -> Result<Vec<String>, DriverError> {
-        let build = self.custom_build(line)?;
-        Ok(build.map_or_default(notes::describe))
     }
 }

@@ -10,20 +10,18 @@ pub(crate) fn describe(build: &Build) -> Vec<String> {
     let [all, published_all] =
         [actual, published].map(|table| table.supported_features(UnstableFeatureVersions::Enabled));
     let (line, mut notes) = (actual.line, Vec::new());
-    for (name, range) in stable
-        .iter()
-        .filter(|feature| !published_stable.contains(feature))
-    {
-        notes.push(format!(
-            "{name} has the production levels {} to {}, unlike in {line}",
-            range.min, range.max
-        ));
+    for feature @ (name, range) in &stable {
+        if !published_stable.contains(feature) {
+            let levels = format!("{} to {}", range.min, range.max);
+            notes.push(format!(
+                "{name} has the production levels {levels}, unlike in {line}"
+            ));
+        }
     }
-    for (name, _) in published_stable
-        .iter()
-        .filter(|(name, _)| stable.iter().all(|(other, _)| other != name))
-    {
-        notes.push(format!("{name} has no production level, unlike in {line}"));
+    for (name, _) in &published_stable {
+        if stable.iter().all(|(other, _)| other != name) {
+            notes.push(format!("{name} has no production level, unlike in {line}"));
+        }
     }
     // If the build has new records, report even the unstable levels that are published, because a new record may require one.
     let is_relevant = |feature| !published_all.contains(feature) || !build.records.is_empty();

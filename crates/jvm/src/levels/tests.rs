@@ -84,24 +84,20 @@ fn violates(invariants: &Invariants, id: &str) -> bool {
 /// Returns the invariant checker after node 1, formatted with `values[0]`, has committed all encoded records `values` on activation.
 fn activated_with(values: &[&[u8]]) -> Invariants {
     let written: Vec<_> = values.iter().map(|value| decode(value).unwrap()).collect();
-    let (source, formatted, batch) = (SourceKind::LegacyFile, written[..1].to_vec(), batch(values));
-    let (expected, end_offset) = (
-        vec![ExpectedBootstrap::new(source, formatted.clone())],
-        batch.next_offset(),
-    );
+    let (source, batch) = (SourceKind::LegacyFile, batch(values));
     let activation = ObservedActivation {
         epoch: 1,
         source,
-        expected,
-        formatted,
+        expected: vec![ExpectedBootstrap::new(source, written[..1].to_vec())],
+        formatted: written[..1].to_vec(),
         written,
-        end_offset,
+        end_offset: batch.next_offset(),
     };
     let mut invariants = Invariants::new();
     for event in [
         Observed::Activated(&activation),
         Observed::Appended(&batch),
-        Observed::HighWatermark(end_offset),
+        Observed::HighWatermark(batch.next_offset()),
     ] {
         observe(&mut invariants, 1, event);
     }
@@ -147,12 +143,8 @@ fn an_incomplete_listing_and_a_changed_field_are_refused() {
 #[test]
 fn a_record_of_a_new_type_keeps_its_bytes_and_offset() {
     let record = decode(NEW_TYPE).unwrap();
-    assert_eq!(
-        record
-            .as_opaque()
-            .map(|opaque| (opaque.type_name, opaque.bytes)),
-        Some(("NEW_RECORD", NEW_TYPE))
-    );
+    let opaque = record.as_opaque().unwrap();
+    assert_eq!((opaque.type_name, opaque.bytes), ("NEW_RECORD", NEW_TYPE));
     assert_eq!(decode(b"\x01\x4e\x00undeclared"), None);
     let mixed = batch(&[NO_OP, NEW_TYPE, NO_OP]);
     assert_eq!(
@@ -267,35 +259,23 @@ fn a_snapshot_may_contain_a_new_record_type_only_at_an_unpublished_level() {
 fn image_checks_resume_once_an_active_controller_shows_that_an_unknown_record_has_no_effect() {
     let (rules, version) = (prototype().rules(), feature_record(METADATA_VERSION, 35));
     let (mut correct_image, wrong_image) = (MetadataImage::empty(), MetadataImage::empty());
-    correct_image
-        .apply(
-            &decode(&version).unwrap(),
-            &Dialect::from_rules(&rules),
-            &mut Delta::default(),
-        )
-        .unwrap();
+    let (record, dialect) = (decode(&version).unwrap(), Dialect::from_rules(&rules));
+    let applied = correct_image.apply(&record, &dialect, &mut Delta::default());
+    applied.unwrap();
     // Only the first case proves that the unknown record has no effect: node 2 was never active, and offset 0 precedes the record.
     for (node_id, offset, is_checked) in [(1, 1, true), (2, 1, false), (1, 0, false)] {
         let mut invariants = activated_with(&[&version, NEW_TYPE, NO_OP]);
         for (node, offset, image) in [(node_id, offset, &correct_image), (3, 2, &wrong_image)] {
-            observe(
-                &mut invariants,
-                node,
-                Observed::Image(ObservedImage {
-                    offset,
-                    hash: image.hash(),
-                    image,
-                    rules: &rules,
-                }),
-            );
+            let observed = ObservedImage {
+                offset,
+                hash: image.hash(),
+                image,
+                rules: &rules,
+            };
+            observe(&mut invariants, node, Observed::Image(observed));
         }
         assert_eq!(violates(&invariants, "SNAP-3"), is_checked);
-        assert_eq!(
-            invariants
-                .check_summary()
-                .skipped
-                .contains(&Skip::UnknownEffect),
-            !is_checked
-        );
+        let skipped = invariants.check_summary().skipped;
+        assert_eq!(skipped.contains(&Skip::UnknownEffect), !is_checked);
     }
 }

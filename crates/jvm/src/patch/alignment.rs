@@ -1,8 +1,8 @@
 //! Pairs the instructions of two versions of a method.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
 
+use itertools::Itertools as _;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 use crate::class_file::{Instruction, Local, Method};
@@ -22,18 +22,11 @@ fn common<T: Ord + std::hash::Hash>(old: &[T], new: &[T]) -> Vec<(usize, usize)>
         .collect()
 }
 
-fn operations(code: &[Instruction]) -> Vec<u64> {
-    code.iter()
-        .map(|instruction| instruction.operation)
-        .collect()
-}
-
 /// The operations of each run of instructions with the same line number, and the indexes at which the runs begin and end.
 fn lines(code: &[Instruction]) -> (Vec<Vec<u64>>, Vec<usize>) {
-    let runs: Vec<_> = code
-        .chunk_by(|a, b| a.line == b.line)
-        .map(operations)
-        .collect();
+    let operations = |run: &[Instruction]| run.iter().map(|step| step.operation).collect_vec();
+    let runs = code.chunk_by(|a, b| a.line == b.line);
+    let runs = runs.map(operations).collect_vec();
     let mut bounds = vec![0];
     for run in &runs {
         bounds.push(bounds[bounds.len() - 1] + run.len());
@@ -50,18 +43,11 @@ impl Alignment {
         };
         let ((old_lines, old_bounds), (new_lines, new_bounds)) = (lines(old), lines(new));
         for hunk in capture_diff_slices(Algorithm::Myers, &old_lines, &new_lines) {
-            let widen =
-                |lines: Range<usize>, bounds: &[usize]| bounds[lines.start]..bounds[lines.end];
-            let (from, to) = (
-                widen(hunk.old_range(), &old_bounds),
-                widen(hunk.new_range(), &new_bounds),
-            );
-            for (old_at, new_at) in common(
-                &operations(&old[from.clone()]),
-                &operations(&new[to.clone()]),
-            ) {
-                alignment.new_of[from.start + old_at] = Some(to.start + new_at);
-                alignment.old_of[to.start + new_at] = Some(from.start + old_at);
+            let (from, to) = (hunk.old_range(), hunk.new_range());
+            let (old_start, new_start) = (old_bounds[from.start], new_bounds[to.start]);
+            for (old_at, new_at) in common(&old_lines[from].concat(), &new_lines[to].concat()) {
+                alignment.new_of[old_start + old_at] = Some(new_start + new_at);
+                alignment.old_of[new_start + new_at] = Some(old_start + old_at);
             }
         }
         alignment
@@ -69,10 +55,8 @@ impl Alignment {
 
     /// The old and the new index of each pair.
     pub(super) fn pairs(&self) -> impl Iterator<Item = (usize, usize)> {
-        self.new_of
-            .iter()
-            .enumerate()
-            .filter_map(|(old, new)| Some((old, (*new)?)))
+        let pairs = self.new_of.iter().enumerate();
+        pairs.filter_map(|(old, new)| Some((old, (*new)?)))
     }
 
     /// Whether two targets of jumps are the same place, apart from the code that was added or removed there.

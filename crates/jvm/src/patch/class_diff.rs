@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::method_diff::{Line, MethodDiff, Position};
 use super::{ChangedLine, PatchCoverage};
-use crate::class_file::{Flow, Members, Method};
+use crate::class_file::{Flow, Members, Method, class_name};
 
 /// A probe in a class file. The method and the instruction are indexes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,10 +49,7 @@ fn position_of(methods: &[Method], (name, descriptor): (&str, &str)) -> Option<u
 fn missing<'a>(methods: &'a [Method], others: &[Method]) -> Vec<&'a Method> {
     let is_missing = |method: &&Method| {
         let other = position_of(others, (&method.name, &method.descriptor));
-        !method.code.is_empty()
-            && !method.is_lambda()
-            && !method.is_forwarder()
-            && other.is_none_or(|at| others[at].code.is_empty())
+        method.has_own_code() && other.is_none_or(|at| others[at].code.is_empty())
     };
     methods.iter().filter(is_missing).collect()
 }
@@ -64,34 +61,25 @@ fn pair_methods<'a>(old: &'a [Method], new: &'a [Method]) -> Vec<Pair<'a>> {
         let mut named = methods.iter().filter(|method| method.name == name);
         named.next().copied().filter(|_| named.next().is_none())
     };
-    let methods = new.iter().enumerate().filter(|(_, method)| {
-        !method.code.is_empty() && !method.is_lambda() && !method.is_forwarder()
-    });
+    let methods = new
+        .iter()
+        .enumerate()
+        .filter(|(_, method)| method.has_own_code());
     let pair = |(index, method): (usize, &'a Method)| {
-        let same = position_of(old, (&method.name, &method.descriptor)).map(|at| &old[at]);
-        (
-            index,
-            same.or_else(|| only(&added, &method.name).and(only(&removed, &method.name))),
-            method.name.as_str(),
-        )
+        let name = method.name.as_str();
+        let same = position_of(old, (name, &method.descriptor)).map(|at| &old[at]);
+        let changed = || only(&added, name).and(only(&removed, name));
+        (index, same.or_else(changed), name)
     };
     methods.map(pair).collect()
 }
 
 /// The entries of a switch map, whose order depends on the compiler. Each is the five instructions before a goto.
 fn switch_cases(class: &Members) -> BTreeSet<Vec<u64>> {
-    let code = class
-        .methods
-        .iter()
-        .flat_map(|method| method.code.windows(6));
-    let entries = code.filter(|entry| entry[5].flow == Flow::Goto);
-    entries
-        .map(|entry| {
-            entry
-                .iter()
-                .map(|instruction| instruction.operation)
-                .collect()
-        })
+    let code = class.methods.iter().map(|method| &method.code);
+    code.flat_map(|code| code.windows(6))
+        .filter(|entry| entry[5].flow == Flow::Goto)
+        .map(|entry| entry.iter().map(|step| step.operation).collect())
         .collect()
 }
 
@@ -105,7 +93,7 @@ impl Patch {
 
     /// Adds the differences of one class. `old` is `None` if the baseline lacks it.
     pub(crate) fn add_class(&mut self, file: &str, old: Option<&[u8]>, new: Vec<u8>) {
-        let class = file.trim_end_matches(".class").replace('/', ".");
+        let class = class_name(file);
         // The name becomes a path in the cache, and a field of the plan.
         if file.contains(|c: char| c.is_control() || c == '\\')
             || file.starts_with('/')
@@ -133,7 +121,7 @@ impl Patch {
     }
 
     pub(super) fn add_members(&mut self, file: &str, old: &Members, new: &Members) {
-        let class = file.trim_end_matches(".class").replace('/', ".");
+        let class = class_name(file);
         if new.is_switch_map() {
             if switch_cases(old) != switch_cases(new) {
                 let outer = class.rsplit_once('$').map_or(&*class, |(outer, _)| outer);

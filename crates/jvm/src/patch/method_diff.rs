@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::chain;
+
 use super::alignment::Alignment;
 use crate::class_file::{Flow, Instruction, Method};
 
@@ -40,10 +42,6 @@ fn present(instruction: &Instruction) -> Line {
     }
 }
 
-fn falls_through(instruction: &Instruction) -> bool {
-    matches!(instruction.flow, Flow::Next | Flow::Conditional)
-}
-
 /// The instructions at which control can arrive other than from the preceding one.
 fn successors(instruction: &Instruction) -> impl Iterator<Item = usize> {
     let handlers = instruction.handlers.iter().map(|(_, handler)| *handler);
@@ -62,12 +60,7 @@ impl<'a> MethodDiff<'a> {
 
     pub(super) fn changes(&self) -> Changes {
         let mut changes = Changes::new();
-        let places = self
-            .edits()
-            .into_iter()
-            .chain(self.redirections())
-            .chain(self.removals());
-        for (line, place) in places {
+        for (line, place) in chain!(self.edits(), self.redirections(), self.removals()) {
             changes.entry(line).or_default().insert(place);
         }
         changes
@@ -116,11 +109,9 @@ impl<'a> MethodDiff<'a> {
                     }
                     _ => &[(at, Position::Before)],
                 };
-                places.extend(
-                    probes
-                        .iter()
-                        .map(|probe| (present(now), Place::from([*probe]))),
-                );
+                for probe in probes {
+                    places.push((present(now), Place::from([*probe])));
+                }
             }
         }
         places
@@ -135,25 +126,18 @@ impl<'a> MethodDiff<'a> {
         }
         for (from, instruction) in code.iter().enumerate() {
             let probe = |position| new_of[from].map(|at| (at, position));
-            if falls_through(instruction)
-                && new_of[from].is_some()
-                && new_of.get(from + 1) == Some(&None)
-            {
-                entries
-                    .entry(from + 1)
-                    .or_default()
-                    .extend(probe(Position::After));
+            let falls_through = matches!(instruction.flow, Flow::Next | Flow::Conditional);
+            if falls_through && new_of[from].is_some() && new_of.get(from + 1) == Some(&None) {
+                let place = entries.entry(from + 1).or_default();
+                place.extend(probe(Position::After));
             }
             for to in successors(instruction).filter(|to| new_of[*to].is_none()) {
-                let is_within_removal = new_of[from.min(to)..=from.max(to)]
-                    .iter()
-                    .all(Option::is_none);
-                let is_jump = instruction.flow != Flow::Switch && instruction.targets.contains(&to);
-                if !is_within_removal {
-                    entries
-                        .entry(to)
-                        .or_default()
-                        .extend(probe(Position::Taken).filter(|_| is_jump));
+                let span = &new_of[from.min(to)..=from.max(to)];
+                if span.iter().any(Option::is_some) {
+                    let place = entries.entry(to).or_default();
+                    if instruction.flow != Flow::Switch && instruction.targets.contains(&to) {
+                        place.extend(probe(Position::Taken));
+                    }
                 }
             }
         }
@@ -195,10 +179,8 @@ impl<'a> MethodDiff<'a> {
     fn line_of_removal(&self, at: usize) -> Line {
         let (code, new_of) = (&self.old.code, &self.alignment.new_of);
         let paired = |old: usize| Some((old, new_of[old]?));
-        let (before, after) = (
-            (0..at).rev().find_map(paired),
-            (at..code.len()).find_map(paired),
-        );
+        let before = (0..at).rev().find_map(paired);
+        let after = (at..code.len()).find_map(paired);
         let gap =
             before.map_or(0, |(_, new)| new + 1)..after.map_or(self.new.code.len(), |(_, new)| new);
         let is_first = before.map_or(0, |(old, _)| old + 1) == at;

@@ -1,6 +1,5 @@
 //! [`Probes`]: copies of the changed classes that record which changed lines they execute.
 
-use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -8,8 +7,9 @@ use std::sync::{Arc, Mutex};
 use determinism::Digest;
 use node::external::DriverError;
 
+use super::class_diff::Probe;
 use super::{Patch, PatchCoverage};
-use crate::jdk::{compile, helper_command};
+use crate::jdk::{compile, join_class_path, run_helper};
 use crate::jvm::failure_reason;
 use crate::jvm_logs::JvmLogs;
 use crate::process::lock;
@@ -82,16 +82,11 @@ fn instrument(patch: &Patch, bridge: &Path) -> Result<Vec<PathBuf>, DriverError>
     let tools = cache::get_or_create(&format!("probes-{:016x}", digest.value()), |folder| {
         compile(SOURCES, &[bridge, &asm], folder)
     })?;
-    let mut plan = String::new();
-    for probe in &patch.probes {
+    let line = |probe: &Probe| {
         let (file, method, instruction) = (&probe.file, probe.method, probe.instruction);
-        writeln!(
-            plan,
-            "{file}\t{method}\t{instruction}\t{:?}",
-            probe.position
-        )
-        .expect("a string can be written");
-    }
+        format!("{file}\t{method}\t{instruction}\t{:?}\n", probe.position)
+    };
+    let plan: String = patch.probes.iter().map(line).collect();
     digest.write_bytes(plan.as_bytes());
     for content in patch.files.values() {
         digest.write_bytes(content);
@@ -105,10 +100,8 @@ fn instrument(patch: &Patch, bridge: &Path) -> Result<Vec<PathBuf>, DriverError>
                     .and_then(|()| fs::write(file, content));
                 written.map_err(cache::write_error)?;
             }
-            let output = helper_command([tools.as_path(), &asm], "kraftsim.Instrument")?
-                .arg(folder)
-                .output();
-            let reason = match output {
+            let class_path = join_class_path([tools.as_path(), &asm])?;
+            let reason = match run_helper(class_path, "kraftsim.Instrument", &[folder]) {
                 Ok(output) if output.status.success() => return Ok(()),
                 Ok(output) => failure_reason(&String::from_utf8_lossy(&output.stderr)),
                 Err(error) => format!("java does not start: {error}"),

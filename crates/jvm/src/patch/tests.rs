@@ -43,11 +43,15 @@ fn method(name: &str, first_line: u16, text: &str) -> Method {
 }
 
 fn compare_classes(old: Vec<Method>, new: Vec<Method>) -> Patch {
+    compare_on(Side::Patched, old, new)
+}
+
+fn compare_on(side: Side, old: Vec<Method>, new: Vec<Method>) -> Patch {
     let class = |methods| Members {
         methods,
         ..Members::default()
     };
-    let mut patch = Patch::default();
+    let mut patch = Patch::new(side);
     patch.add_members("a/A.class", &class(old), &class(new));
     patch
 }
@@ -62,12 +66,11 @@ fn lines(patch: &Patch) -> Vec<u16> {
     lines.iter().filter_map(|line| line.line).collect()
 }
 
-fn probes(patch: &Patch) -> Vec<(usize, Position)> {
-    patch
-        .probes
-        .iter()
-        .map(|probe| (probe.instruction, probe.position))
-        .collect()
+/// The changed lines, and the instruction and position of each probe.
+fn measures(patch: &Patch) -> (Vec<u16>, Vec<(usize, Position)>) {
+    let probes = patch.probes.iter();
+    let probes = probes.map(|probe| (probe.instruction, probe.position));
+    (lines(patch), probes.collect())
 }
 
 #[test]
@@ -75,41 +78,29 @@ fn shifted_lines_jumps_and_slots_are_no_changes() {
     let old = "a store:3, load:3 if:5, b, load:3 return";
     assert!(lines(&compare(old, old)).is_empty());
     assert!(lines(&compare(old, "a, store:3 load:3 if:5 b, load:3, return")).is_empty());
-    assert_eq!(
-        lines(&compare(
-            old,
-            "c store:3, a store:4, load:4 if:7, b, load:4 return"
-        )),
-        [101]
-    );
+    let new = "c store:3, a store:4, load:4 if:7, b, load:4 return";
+    assert_eq!(lines(&compare(old, new)), [101]);
 }
 
 #[test]
 fn another_variable_is_a_change() {
-    assert_eq!(
-        lines(&compare("a, load:1 load:2 b", "a, load:2 load:1 b")),
-        [102]
-    );
-    assert_eq!(
-        lines(&compare("a store:1, load:1 b", "a store:2, load:1 b")),
-        [101]
-    );
-    assert_eq!(
-        lines(&compare(
+    for (old, new, expected) in [
+        ("a, load:1 load:2 b", "a, load:2 load:1 b", &[102][..]),
+        ("a store:1, load:1 b", "a store:2, load:1 b", &[101]),
+        (
             "a store:3, load:3 b",
-            "c store:3, a store:4, load:3 b"
-        )),
-        [101, 102, 103]
-    );
+            "c store:3, a store:4, load:3 b",
+            &[101, 102, 103],
+        ),
+    ] {
+        assert_eq!(lines(&compare(old, new)), expected);
+    }
 }
 
 #[test]
 fn only_the_changed_operand_of_a_condition_counts() {
     let patch = compare("a if:5 b if:5, c, return", "a if:5 d if:5, c, return");
-    assert_eq!(
-        (lines(&patch), probes(&patch)),
-        (vec![101], vec![(1, After), (2, Before)])
-    );
+    assert_eq!(measures(&patch), (vec![101], vec![(1, After), (2, Before)]));
     let reached = |hits: &[usize]| {
         patch.coverage(&hits.iter().copied().collect()).lines[0]
             .reached
@@ -121,29 +112,21 @@ fn only_the_changed_operand_of_a_condition_counts() {
 #[test]
 fn a_removal_is_measured_on_the_ways_into_it_and_not_at_the_next_line() {
     let at_end_of_block = compare("a if:4, b, check, c return", "a if:3, b, c return");
-    assert_eq!(
-        (lines(&at_end_of_block), probes(&at_end_of_block)),
-        (vec![3], vec![(2, After)])
-    );
-    let after_inner_block = compare(
+    assert_eq!(measures(&at_end_of_block), (vec![3], vec![(2, After)]));
+    let probes = |old, new| measures(&compare(old, new)).1;
+    let after_inner_block = probes(
         "a if:6, b if:5, c, check, return",
         "a if:5, b if:5, c, return",
     );
-    assert_eq!(probes(&after_inner_block), [(3, Taken), (4, After)]);
-    assert_eq!(probes(&compare("check, return", "return")), [(0, Before)]);
+    assert_eq!(after_inner_block, [(3, Taken), (4, After)]);
+    assert_eq!(probes("check, return", "return"), [(0, Before)]);
 }
 
 #[test]
 fn a_removed_guard_is_measured_on_the_baseline_where_its_condition_holds() {
     let guards = |old, new| {
-        let class = |method| Members {
-            methods: vec![method],
-            ..Members::default()
-        };
         let (old, new) = (method("run", 1, old), method("run", 101, new));
-        let mut patch = Patch::new(Side::Baseline);
-        patch.add_members("a/A.class", &class(old), &class(new));
-        (lines(&patch), probes(&patch))
+        measures(&compare_on(Side::Baseline, vec![old], vec![new]))
     };
     let early_exit = guards("a, bad if:4, throw, b return", "a, b return");
     assert_eq!(early_exit, (vec![2], vec![(2, After)]));
@@ -166,23 +149,15 @@ fn a_removed_case_is_not_measured() {
 #[test]
 fn a_jump_with_another_target_must_go_both_ways() {
     let patch = compare("a if:3, b, c, return", "a if:4, b, c, return");
-    assert_eq!(
-        (lines(&patch), probes(&patch)),
-        (vec![101], vec![(1, After), (1, Taken)])
-    );
+    assert_eq!(measures(&patch), (vec![101], vec![(1, After), (1, Taken)]));
 }
 
 #[test]
 fn a_new_exception_handler_changes_the_lines_that_it_covers() {
     let mut new = method("run", 101, "a, b, return");
     new.code[1].handlers.push((7, 2));
-    assert_eq!(
-        lines(&compare_classes(
-            vec![method("run", 1, "a, b, return")],
-            vec![new]
-        )),
-        [102]
-    );
+    let old = method("run", 1, "a, b, return");
+    assert_eq!(lines(&compare_classes(vec![old], vec![new])), [102]);
 }
 
 #[test]
@@ -240,12 +215,7 @@ fn a_switch_map_has_no_lines_and_no_order() {
         let coverage = patch.coverage(&BTreeSet::new());
         (coverage.lines.len(), coverage.unmeasured.len())
     };
-    assert_eq!(
-        changes("map B ordinal 2 put goto:0, map A ordinal 1 put goto:0"),
-        (0, 0)
-    );
-    assert_eq!(
-        changes("map B ordinal 1 put goto:0, map A ordinal 2 put goto:0"),
-        (0, 1)
-    );
+    let reordered = changes("map B ordinal 2 put goto:0, map A ordinal 1 put goto:0");
+    let renumbered = changes("map B ordinal 1 put goto:0, map A ordinal 2 put goto:0");
+    assert_eq!([reordered, renumbered], [(0, 0), (0, 1)]);
 }

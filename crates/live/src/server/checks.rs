@@ -170,10 +170,8 @@ fn acl_error(
             found: "UNKNOWN".to_owned(),
         }));
     }
-    Ok(Some((
-        Errors::SECURITY_DISABLED,
-        "this controller has no authorizer",
-    )))
+    let message = "this controller has no authorizer";
+    Ok(Some((Errors::SECURITY_DISABLED, message)))
 }
 
 /// The error for an invalid listener, if any. An unknown security protocol would crash every node that replays the registration.
@@ -188,8 +186,6 @@ fn listener_error(node: &Node, listeners: &[RegisteredListener]) -> Option<(Erro
     } else {
         Errors::NOT_CONTROLLER
     };
-    listeners.iter().any(is_bad).then_some((
-        error,
-        "a listener lacks its host, its port or a known security protocol",
-    ))
+    let message = "a listener lacks its host, its port or a known security protocol";
+    listeners.iter().any(is_bad).then_some((error, message))
 }

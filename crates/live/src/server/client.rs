@@ -54,11 +54,8 @@ struct PendingRequest {
 
 impl Client {
     pub(crate) fn next_timeout(&self) -> Time {
-        self.connections
-            .values()
-            .map(Connection::deadline)
-            .min()
-            .unwrap_or(Time::MAX)
+        let deadlines = self.connections.values().map(Connection::deadline);
+        deadlines.min().unwrap_or(Time::MAX)
     }
 
     pub(crate) fn send(
@@ -81,16 +78,11 @@ impl Client {
         } else {
             REGISTRATION_TIMEOUT
         };
-        let existing_id = self
-            .connections
-            .iter()
-            .find(|(_, connection)| connection.target == target)
-            .map(|(conn_id, _)| *conn_id);
-        let conn_id = existing_id.unwrap_or_else(|| self.connect(target, step));
-        let connection = self
-            .connections
-            .get_mut(&conn_id)
-            .expect("the connection was found or opened");
+        let mut connections = self.connections.iter_mut();
+        let (conn_id, connection) = match connections.find(|(_, open)| open.target == target) {
+            Some((conn_id, connection)) => (*conn_id, connection),
+            None => self.connect(target, step),
+        };
         connection.requests.push_back(PendingRequest {
             id,
             payload,
@@ -100,24 +92,20 @@ impl Client {
         connection.flush(node, now, conn_id, step);
     }
 
-    fn connect(&mut self, target: Target, step: &mut Step) -> u64 {
+    fn connect(&mut self, target: Target, step: &mut Step) -> (u64, &mut Connection) {
         self.last_conn_id += 1;
-        let handshake = Message::Request(Request::ApiVersions);
+        let (id, request) = (self.last_conn_id, Message::Request(Request::ApiVersions));
         let handshake =
-            transit::request_frame(ApiKey::ApiVersions.into(), HANDSHAKE_VERSION, 0, handshake);
-        step.outputs
-            .push(Output::Connect(self.last_conn_id, target.address.clone()));
-        step.outputs.push(Output::Send(
-            self.last_conn_id,
-            handshake.expect("the handshake has only constants"),
-        ));
+            transit::request_frame(ApiKey::ApiVersions.into(), HANDSHAKE_VERSION, 0, request)
+                .expect("the handshake has only constants");
+        let connect = Output::Connect(id, target.address.clone());
+        step.outputs.extend([connect, Output::Send(id, handshake)]);
         let connection = Connection {
             target,
             versions: None,
             requests: VecDeque::new(),
         };
-        self.connections.insert(self.last_conn_id, connection);
-        self.last_conn_id
+        (id, self.connections.entry(id).or_insert(connection))
     }
 
     /// Handles a response frame. An unexpected frame closes the connection.
@@ -138,23 +126,15 @@ impl Client {
                 return connection.flush(node, now, conn_id, step);
             }
         } else if let Some((response, version)) = connection.decode_response(frame) {
-            return step.deliver(
-                node,
-                now,
-                (connection.target.node, conn_id),
-                version,
-                response,
-            );
+            let sender = (connection.target.node, conn_id);
+            return step.deliver(node, now, sender, version, response);
         }
         self.close(node, now, conn_id, step);
     }
 
     pub(crate) fn expire(&mut self, node: &mut Node, now: Time, step: &mut Step) {
-        while let Some((&conn_id, _)) = self
-            .connections
-            .iter()
-            .find(|(_, connection)| connection.deadline() <= now)
-        {
+        let is_due = |(_, connection): &(&u64, &Connection)| connection.deadline() <= now;
+        while let Some((&conn_id, _)) = self.connections.iter().find(is_due) {
             self.close(node, now, conn_id, step);
         }
     }
@@ -179,11 +159,9 @@ fn resolve_target(node: &Node, to: &Destination) -> Option<Target> {
         }),
         Destination::Node(id) => {
             let listeners = node.replica().voters().listeners(*id);
-            let address = listeners
-                .address(&node.config().controller_listener())?
-                .clone();
+            let address = listeners.address(&node.config().controller_listener())?;
             Some(Target {
-                address,
+                address: address.clone(),
                 node: Some(*id),
                 is_raft: false,
             })

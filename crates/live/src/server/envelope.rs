@@ -42,10 +42,6 @@ message! {
     }
 }
 
-pub(crate) fn decode(frame: &Bytes) -> Result<EnvelopeRequest, Rejection> {
-    Ok(RequestPrefix::request(frame, Layout::for_version(0, 0))?)
-}
-
 impl EnvelopeRequest {
     /// Validates the envelope in the same order as Kafka, without parsing the body of the forwarded request.
     pub(crate) fn check(&self) -> Result<(), Errors> {

@@ -3,8 +3,11 @@
 //! Kafka ignores the bytes after the last field and the stated size of a known tagged field, and it replaces invalid UTF-8.
 
 use bytes::Bytes;
-use records::wire::{Encoding, Layout, Path, Reader};
+use protocol::wire::frame::RequestPrefix;
+use records::wire::{Encoding, Layout, Path, Reader, write_uvarint};
 use records::{FieldKind, FieldSchema, StructSchema};
+
+use crate::server::apis::request_schema;
 
 /// Size of the header's API key, version and correlation id.
 const PREFIX_BYTES: u64 = 8;
@@ -19,20 +22,17 @@ pub(crate) struct NormalizedRequest {
 }
 
 /// Normalizes a frame. If Kafka could not read it either, it is returned unchanged.
-pub(crate) fn normalize(frame: &Bytes, schema: &StructSchema, layout: Layout) -> NormalizedRequest {
-    let mut copier = Copier::new(frame, layout);
-    let is_valid = copier
-        .copy_header()
-        .and_then(|()| copier.copy_fields(schema))
-        .is_some();
-    NormalizedRequest {
-        frame: if is_valid {
-            copier.out.into()
-        } else {
-            frame.clone()
-        },
-        cluster_id: copier.cluster_id,
+pub(crate) fn normalize(prefix: RequestPrefix, frame: &Bytes) -> NormalizedRequest {
+    let (mut frame, mut cluster_id) = (frame.clone(), None);
+    if let Some((schema, layout)) = request_schema(prefix) {
+        let mut copier = Copier::new(&frame, layout);
+        let is_valid = copier.copy_header().is_some() && copier.copy_fields(schema).is_some();
+        cluster_id = copier.cluster_id;
+        if is_valid {
+            frame = copier.out.into();
+        }
     }
+    NormalizedRequest { frame, cluster_id }
 }
 
 pub(crate) fn has_header(frame: &Bytes, layout: Layout) -> bool {
@@ -71,13 +71,9 @@ impl<'a> Copier<'a> {
         self.copy_tagged_fields(&[])
     }
 
-    fn is_in_version(&self, field: &FieldSchema) -> bool {
-        (field.since..=field.until).contains(&self.layout.version)
-    }
-
     fn copy_fields(&mut self, schema: &StructSchema) -> Option<()> {
         for field in schema.fields {
-            if field.tag.is_none() && self.is_in_version(field) {
+            if field.tag.is_none() && field.is_in(self.layout.version) {
                 self.copy_field(field)?;
             }
         }
@@ -100,15 +96,14 @@ impl<'a> Copier<'a> {
             let tag = self.copy_varint()?;
             let size = self.input.uvarint(&ERROR_PATH).ok()?;
             let outer_bytes = std::mem::take(&mut self.out);
-            match fields
-                .iter()
-                .find(|field| field.tag == Some(tag) && self.is_in_version(field))
-            {
+            let is_known =
+                |field: &&FieldSchema| field.tag == Some(tag) && field.is_in(self.layout.version);
+            match fields.iter().find(is_known) {
                 Some(field) => self.copy_field(field)?,
                 None => self.copy_bytes(size.into())?,
             }
             let content = std::mem::replace(&mut self.out, outer_bytes);
-            self.write_varint(content.len().try_into().ok()?);
+            write_uvarint(&mut self.out, content.len().try_into().ok()?);
             self.out.extend(content);
         }
         Some(())
@@ -130,11 +125,9 @@ impl<'a> Copier<'a> {
             }
             FieldKind::Nullable(FieldKind::Struct(schema)) => {
                 self.copy_bytes(1)?;
-                let is_null = self.out.last()?.cast_signed() < 0;
-                if is_null {
-                    Some(())
-                } else {
-                    self.copy_fields(schema)
+                match self.out.last()?.cast_signed() {
+                    ..0 => Some(()), // null
+                    _ => self.copy_fields(schema),
                 }
             }
             FieldKind::Nullable(kind) => self.copy_value(*kind),
@@ -158,7 +151,7 @@ impl<'a> Copier<'a> {
             None => -1,
         };
         match encoding {
-            Encoding::Flexible => self.write_varint((i32::from(length) + 1).cast_unsigned()),
+            Encoding::Flexible => write_uvarint(&mut self.out, (i32::from(length) + 1) as u32),
             Encoding::Plain => self.out.extend(length.to_be_bytes()),
         }
         self.out.extend(text.as_deref().unwrap_or_default().bytes());
@@ -185,15 +178,7 @@ impl<'a> Copier<'a> {
 
     fn copy_varint(&mut self) -> Option<u32> {
         let value = self.input.uvarint(&ERROR_PATH).ok()?;
-        self.write_varint(value);
+        write_uvarint(&mut self.out, value);
         Some(value)
-    }
-
-    fn write_varint(&mut self, mut value: u32) {
-        while value >= 0x80 {
-            self.out.push(value as u8 | 0x80);
-            value >>= 7;
-        }
-        self.out.push(value as u8);
     }
 }

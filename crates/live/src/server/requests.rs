@@ -11,25 +11,17 @@ use protocol::wire::controller_rpc::ControllerMessage;
 use protocol::wire::frame::{Frame, RequestHeader, RequestPrefix};
 use protocol::wire::{Api, Message};
 use records::NodeId;
+use records::wire::Layout;
 
 use crate::server::envelope::EnvelopeRequest;
 use crate::server::io::{Output, Rejection, Step};
+use crate::server::lenient::normalize;
 use crate::server::{apis, checks, cluster, envelope, lenient};
 
 /// The incoming requests that await a response from the node, by request id.
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
     pending: BTreeMap<u64, PendingRequest>,
-}
-
-fn normalize(prefix: RequestPrefix, frame: &Bytes) -> lenient::NormalizedRequest {
-    match apis::request_schema(prefix) {
-        Some((schema, layout)) => lenient::normalize(frame, schema, layout),
-        None => lenient::NormalizedRequest {
-            frame: frame.clone(),
-            cluster_id: None,
-        },
-    }
 }
 
 #[derive(Debug)]
@@ -90,8 +82,11 @@ fn route(node: &Node, frame: &Bytes) -> Result<Route, Rejection> {
     match prefix.api_key {
         cluster::API_KEY => cluster::describe(node, prefix, &request.frame).map(Route::Respond),
         // The broker shares its connection among all clients, so a bad request inside an envelope must not close it.
-        envelope::API_KEY => route_envelope(node, prefix, &envelope::decode(&request.frame)?)
-            .or_else(|error| envelope::encode_response(prefix, Err(error)).map(Route::Respond)),
+        envelope::API_KEY => {
+            let envelope = RequestPrefix::request(&request.frame, Layout::flexible(0))?;
+            route_envelope(node, prefix, &envelope)
+                .or_else(|error| envelope::encode_response(prefix, Err(error)).map(Route::Respond))
+        }
         _ => route_request(node, prefix, None, &request),
     }
 }
@@ -133,24 +128,21 @@ fn route_request(
         controller_request,
         peer: sender(&message),
     };
+    let refuse = |error, text: &str| pending.error_response(error, text).map(Route::Respond);
     if let Some(ControllerMessage::BrokerRegistrationRequest(body)) = &pending.controller_request
         && body.cluster_id != *node.replica().config().cluster_id
     {
-        return pending
-            .error_response(Errors::INCONSISTENT_CLUSTER_ID, "")
-            .map(Route::Respond);
+        return refuse(Errors::INCONSISTENT_CLUSTER_ID, "");
     }
     if let Some((error, text)) = checks::validation_error(node, &message)? {
-        return pending.error_response(error, text).map(Route::Respond);
+        return refuse(error, text);
     }
     match transit::from_wire_message(prefix.correlation_id, message) {
         Ok(payload) => Ok(Route::ToNode(Box::new((pending, payload)))),
         Err(unmodelled) => {
             tracing::warn!(api_key = prefix.api_key, "refuses a request: {unmodelled}");
             let text = format!("kraftsim live: {unmodelled}");
-            pending
-                .error_response(Errors::INVALID_REQUEST, &text)
-                .map(Route::Respond)
+            refuse(Errors::INVALID_REQUEST, &text)
         }
     }
 }
@@ -173,9 +165,8 @@ fn sender(request: &Message) -> Option<NodeId> {
 
 impl PendingRequest {
     fn response(&self, payload: &Payload) -> Result<Bytes, Rejection> {
-        if let Some(envelope_prefix) = self
-            .envelope
-            .filter(|_| envelope::is_not_controller(payload))
+        if let Some(envelope_prefix) = self.envelope
+            && envelope::is_not_controller(payload)
         {
             return envelope::encode_response(envelope_prefix, Err(Errors::NOT_CONTROLLER));
         }
