@@ -24,10 +24,11 @@ pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
         let problem = Problem::new(at..at + 1, "the lines of this file end with CR alone");
         return Err(problem.with_suggestion("save it with LF or CRLF line endings"));
     }
-    check_version(text)?;
+    let version = check_version(text)?;
     let mut reader = Reader {
         lines: source_lines(text).into_iter().peekable(),
         parameters: Parameters::of(text)?,
+        version,
         end: 0,
     };
     let lines = reader.body(&[])?;
@@ -37,7 +38,8 @@ pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
 /// Parses one command, as written on a line of a scenario.
 pub fn parse_command(text: &str) -> Result<Command, Problem> {
     let (start, end) = (0, text.len());
-    match parse_line(&SourceLine { text, start, end }, &Parameters::default())? {
+    let line = SourceLine { text, start, end };
+    match parse_line(&line, &Parameters::default(), VERSION)? {
         // Reject a `try` or `refused` prefix: it sets the statement's expected outcome (`demand`), which a `Command` cannot hold.
         ParsedLine::Statement(statement)
             if statement.expected_outcome() == ExpectedOutcome::Effect =>
@@ -86,6 +88,7 @@ enum ParsedLine {
 struct Reader<'a> {
     lines: Peekable<vec::IntoIter<SourceLine<'a>>>,
     parameters: Parameters,
+    version: u32,
     /// The byte offset after the last line that was consumed.
     end: usize,
 }
@@ -97,7 +100,7 @@ impl Reader<'_> {
         while let Some(line) = self.lines.next() {
             self.end = line.end;
             let error = |message| Problem::new(line.start..line.start + line.text.len(), message);
-            body.push(match parse_line(&line, &self.parameters)? {
+            body.push(match parse_line(&line, &self.parameters, self.version)? {
                 ParsedLine::Other(line) => line,
                 ParsedLine::Output => return Err(error("there is no command above this output")),
                 ParsedLine::End if !open_repeats.is_empty() => return Ok(body),
@@ -136,7 +139,11 @@ impl Reader<'_> {
     }
 }
 
-fn parse_line(line: &SourceLine<'_>, parameters: &Parameters) -> Result<ParsedLine, Problem> {
+fn parse_line(
+    line: &SourceLine<'_>,
+    parameters: &Parameters,
+    version: u32,
+) -> Result<ParsedLine, Problem> {
     let text = line.text.trim_start();
     if line.output().is_some() {
         return Ok(ParsedLine::Output);
@@ -154,6 +161,7 @@ fn parse_line(line: &SourceLine<'_>, parameters: &Parameters) -> Result<ParsedLi
     }
     let mut lexed = tokenize(line.text, line.start)?;
     lexed.tokens = parameters.substitute(lexed.tokens);
+    crate::old::convert_tokens(&mut lexed.tokens, version);
     let (Some(first), Some(last)) = (lexed.tokens.first(), lexed.tokens.last()) else {
         let comment = lexed.comment.map(ScenarioLine::Comment);
         return Ok(ParsedLine::Other(comment.unwrap_or(ScenarioLine::Blank)));
@@ -185,15 +193,19 @@ fn parse_line(line: &SourceLine<'_>, parameters: &Parameters) -> Result<ParsedLi
     }
 }
 
-/// Rejects a newer format version. The check precedes parsing, because a newer file can have unknown commands anywhere.
-fn check_version(text: &str) -> Result<(), Problem> {
+/// Returns the format version, and rejects a newer one. The check precedes parsing, because a newer file can have unknown commands anywhere.
+fn check_version(text: &str) -> Result<u32, Problem> {
+    let mut declared = None;
     for (text, start) in lines(text) {
         let command = text.split('#').next().unwrap_or_default();
         let mut words = command.split_whitespace();
         if words.next() == Some("version")
             && let Some(version) = words.next().and_then(|word| word.parse::<u128>().ok())
-            && version > u128::from(VERSION)
         {
+            if version <= u128::from(VERSION) {
+                declared = declared.or(u32::try_from(version).ok());
+                continue;
+            }
             let message = format!(
                 "this scenario has version {version}, and this kraftsim reads up to version {VERSION}"
             );
@@ -201,5 +213,5 @@ fn check_version(text: &str) -> Result<(), Problem> {
                 .with_suggestion("use a newer kraftsim"));
         }
     }
-    Ok(())
+    Ok(declared.unwrap_or(VERSION))
 }

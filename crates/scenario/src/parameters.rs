@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
-use crate::token::{Token, TokenKind, lines, tokenize, word_or_quoted};
+use crate::token::{Token, TokenKind, lines, stray_quote, tokenize, word_or_quoted};
 use crate::{Problem, Span, Spanned};
 
 pub(crate) const KEYWORD: &str = "parameter";
@@ -125,7 +125,9 @@ impl Parameters {
         let tokens = if is_node_list(&text) {
             let numbers = text.split(' ').map(str::to_owned);
             numbers.map(TokenKind::Word).collect()
-        } else if word_or_quoted(&text) == text {
+        } else if word_or_quoted(&text) == text
+            || (token.has_stray_quote() && stray_quote(&text).is_some())
+        {
             vec![TokenKind::Word(text)]
         } else {
             vec![TokenKind::Text(text)]

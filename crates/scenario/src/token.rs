@@ -37,13 +37,19 @@ impl Token {
         matches!(&self.kind, TokenKind::Word(word) if word.starts_with("'SCRAM-") && !word.ends_with('\''))
     }
 
+    pub(crate) fn has_stray_quote(&self) -> bool {
+        matches!(&self.kind, TokenKind::Word(word) if stray_quote(word).is_some())
+    }
+
     /// The error for a word that is set in other quotes than straight double ones. It does not repeat the word, which may be a secret.
     pub(crate) fn foreign_quote_problem(&self) -> Option<Problem> {
         let TokenKind::Word(word) = &self.kind else {
             return None;
         };
-        let (offset, quote) = foreign_quote(word)?;
-        let start = self.span.start + offset;
+        let (start, quote) = match stray_quote(word) {
+            Some(quote) => (self.span.end - quote.len_utf8(), quote),
+            None => foreign_quote(word).map(|(offset, quote)| (self.span.start + offset, quote))?,
+        };
         let message = "this is not a quote in a scenario, and would be part of the text";
         let advice =
             "remove these quotes, or use straight double quotes (\") around the whole text";
@@ -61,6 +67,12 @@ fn foreign_quote(word: &str) -> Option<(usize, char)> {
     let (before, after) = (&word[..offset], &word[offset + quote.len_utf8()..]);
     let encloses_part = before.ends_with([':', '=']) && after.ends_with(is_quote);
     (before.is_empty() || encloses_part).then_some((offset, quote))
+}
+
+/// The last character of a word such as `a'`, if it is a quote that none has opened.
+pub(crate) fn stray_quote(word: &str) -> Option<char> {
+    let last = word.chars().last()?;
+    (FOREIGN_QUOTES.contains(last) && foreign_quote(word).is_none()).then_some(last)
 }
 
 /// Each line of a text without its terminator, and its position.
@@ -180,6 +192,7 @@ pub(crate) fn word_or_quoted(text: &str) -> String {
     let bare = !text.is_empty()
         && !text.starts_with('#')
         && foreign_quote(text).is_none()
+        && stray_quote(text).is_none()
         && !text
             .chars()
             .any(|c| c.is_whitespace() || matches!(c, '"' | '|') || needs_escape(c));

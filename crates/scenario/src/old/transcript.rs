@@ -4,6 +4,7 @@
 
 use super::earlier_version;
 use crate::Scenario;
+use crate::token::stray_quote;
 
 const VIOLATION: &str = "VIOLATION of ";
 
@@ -75,6 +76,10 @@ pub fn comparable_line(version: u32, line: &str) -> Option<String> {
         _ => (RENAMED_UP_TO_4.iter())
             .fold(event.to_owned(), |text, (old, new)| text.replace(old, new)),
     };
+    // A name that ends in a quote was printed without double quotes.
+    for name in line.split('"').filter(|part| stray_quote(part).is_some()) {
+        event = event.replace(&format!("\"{name}\""), name);
+    }
     if version < 4 {
         event = without_details(&event, time.is_some())?;
     }

@@ -47,6 +47,13 @@ fn conditions_get_their_quantifiers_and_standard_names_and_comments_stay() {
 }
 
 #[test]
+fn a_quote_at_the_end_of_a_name_stays_a_part_of_it() {
+    let new = converted("version 4;controllers 1;never scram-user alice'");
+    assert!(new.ends_with(";never scram-user \"alice'\""), "{new}");
+    assert!(agree(4, "`create-topic a'`", "`create-topic \"a'\"`"));
+}
+
+#[test]
 fn a_file_without_a_version_is_current_unless_it_is_marked() {
     let text = "# a\r\ncontrollers 1\r\ncrash 1";
     assert_eq!(earlier_version(&parse(text).unwrap()), None);

@@ -141,6 +141,9 @@ fn other_quotes_than_straight_double_ones_are_refused() {
         ("expect no topic `orders`", 17),
         ("expect no topic 'orders", 17),
         ("never scram-user ‘alice’", 18),
+        ("never scram-user alice'", 23),
+        ("format 1 scram alice”", 21),
+        ("never scram-user $user'\nparameter user bob", 23),
         ("never scram-user „alice b“", 18),
         ("never acl allow User:'alice' read topic t", 22),
         ("never config topic t retention.ms='1'", 35),
@@ -165,6 +168,7 @@ fn apostrophes_values_of_set_and_the_quotes_of_scram_are_valid() {
         "format 1 scram 'SCRAM-SHA-256=[name=a,password=b c]'",
         "format 1 scram SCRAM-SHA-256=[name=a,password='b']",
         "never scram-user o'brien",
+        "never scram-user \"alice'\"",
         "never scram-user \"'alice'\"",
     ] {
         let scenario = parse(&format!("controllers 1\n{line}\n")).expect(line);
