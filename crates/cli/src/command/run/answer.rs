@@ -91,7 +91,7 @@ impl Answer<'_> {
                 summary.extend(bootstrap_loss(report, &report.outcome.bootstrap));
             }
             summary.extend(measurements::blocks(report));
-        } else if states.is_none() {
+        } else if states.is_none() && !reports.is_empty() {
             summary.push(table(reports, rows));
             add_details(&mut summary, reports);
         }

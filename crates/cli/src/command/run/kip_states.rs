@@ -95,7 +95,7 @@ impl<'a> KipStates<'a> {
             Some((key(report).filter(|_| is_plain)?, (index, report)))
         });
         let runs: BTreeMap<_, _> = runs.collect::<Option<_>>()?;
-        (runs.len() == reports.len()).then_some(KipStates(runs))
+        (!runs.is_empty() && runs.len() == reports.len()).then_some(KipStates(runs))
     }
 
     /// Which releases lose records, and in which states; `None` if none does.
@@ -169,5 +169,13 @@ impl<'a> KipStates<'a> {
             ));
         }
         blocks
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn no_scenarios_show_no_states() {
+        assert!(super::KipStates::of(&[]).is_none());
     }
 }
