@@ -17,20 +17,12 @@ const CANDIDATES_PER_JOB: usize = 4;
 /// A pool of worker threads (jobs) that run simulations.
 pub struct Jobs {
     pool: ThreadPool,
-    interrupt: Option<Interrupt>,
+    interrupt: Interrupt,
 }
 
 impl Jobs {
     /// Creates `count` jobs, or one per processor by default. From now on, Ctrl-C stops their runs instead of the program.
     pub fn new(count: Option<u16>) -> Result<Self, Diagnosis> {
-        Ok(Jobs {
-            interrupt: Some(Interrupt::install()),
-            ..Jobs::without_interrupt_handler(count)?
-        })
-    }
-
-    /// Like [`Self::new`], for work that has no partial result. Ctrl-C still terminates the program.
-    pub fn without_interrupt_handler(count: Option<u16>) -> Result<Self, Diagnosis> {
         let mut pool = rayon::ThreadPoolBuilder::new();
         if let Some(count) = count {
             pool = pool.num_threads(usize::from(count));
@@ -40,7 +32,7 @@ impl Jobs {
             .map_err(|error| Diagnosis::new(format!("the jobs cannot be started: {error}")))?;
         Ok(Jobs {
             pool,
-            interrupt: None,
+            interrupt: Interrupt::install(),
         })
     }
 
@@ -50,7 +42,7 @@ impl Jobs {
 
     /// Whether Ctrl-C was pressed.
     pub fn interrupted(&self) -> bool {
-        self.interrupt.is_some_and(Interrupt::is_received)
+        self.interrupt.is_received()
     }
 
     /// Applies `run` to each item and returns the results in order. An item that Ctrl-C interrupted or skipped yields `None`.

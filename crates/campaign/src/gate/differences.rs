@@ -131,7 +131,7 @@ mod tests {
             };
             summary.merge(Summary::of(&result)).unwrap();
         }
-        let jobs = Jobs::without_interrupt_handler(Some(1)).unwrap();
+        let jobs = Jobs::new(Some(1)).unwrap();
         Differences::find(&summary, &jobs, &|| true, |seed, _| examine(seed))
     }
 

@@ -110,7 +110,7 @@ impl Scripted {
 
     fn compare(&self, deadline: Option<Instant>) -> Summary {
         let mut summary = summary_of((0..self.seeds.len() as u64).map(|seed| self.result(seed)));
-        let jobs = Jobs::without_interrupt_handler(Some(1)).unwrap();
+        let jobs = Jobs::new(Some(1)).unwrap();
         Comparison::new(self, &jobs, deadline).conclude(&mut summary);
         summary
     }

@@ -14,6 +14,7 @@ use std::path::PathBuf;
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
+use engine::judge::Batch;
 
 use releases::{Release, RuleChange};
 use terminal::{CommandError, Console, Diagnosis, Exit, with_progress};
@@ -26,7 +27,7 @@ use super::run::html::HtmlOptions;
 use crate::accept::AcceptArgs;
 use crate::builds::{self, Builds};
 use crate::release_args::release_or_jars_parser;
-use crate::verdict::{CommandOutcome, VerdictArgs, exit_status};
+use crate::verdict::{CommandOutcome, VerdictArgs, exit_status, headline};
 
 const AFTER_HELP: &str = "\
 Each cell is judged as `kraftsim run` judges its scenario. An exit that Kafka makes by design is as expected.
@@ -62,7 +63,7 @@ pub struct MatrixArgs {
 
 /// Runs the command.
 pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let (jobs, command_line) = (Jobs::without_interrupt_handler(args.jobs)?, &console.typed);
+    let (jobs, command_line) = (Jobs::new(args.jobs)?, &console.typed);
     let mut args = args.clone();
     let builds = Builds::unify(&mut args.kafka);
     if !builds.is_empty() && !args.rules.is_empty() {
@@ -92,6 +93,9 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
         0 => unused_rules(&matrix, requested.clone(), &jobs),
         _ => Vec::new(),
     };
+    if jobs.interrupted() {
+        return give_interrupted(&args, console);
+    }
     batch.doubts.extend(outcomes::doubts(&unused, &requested));
     let mut summary = answer::answer(&matrix, &batch);
     if !builds.is_empty() {
@@ -114,6 +118,19 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     args.output.give(console, &verdict, || {
         document::document(&matrix, builds.caveats().as_ref())
     })
+}
+
+/// A part of the cells would read as a smaller matrix, so none is shown.
+fn give_interrupted(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let mut batch = Batch::default();
+    batch.is_incomplete = true;
+    let summary = headline(&batch, "interrupted before all cells were judged");
+    if args.csv {
+        console.print_aside(&summary, args.output.detail())?;
+        return Ok(exit_status(&batch));
+    }
+    let verdict = CommandOutcome::new("matrix", &batch, &summary);
+    args.output.give(console, &verdict, serde_json::Map::new)
 }
 
 impl MatrixArgs {

@@ -24,6 +24,8 @@ pub(crate) mod table;
 mod timed_faults;
 mod varied;
 
+use std::path::Path;
+
 use campaign::jobs::Jobs;
 use engine::judge::{Doubt, FailureKey, RunKind};
 use engine::playback::{Options, States};
@@ -33,7 +35,7 @@ use files::scenarios;
 use files::scenarios::ScenarioText;
 use releases::Release;
 use terminal::{
-    CommandError, Console, Diagnosis, Exit, catch_interrupt, progress_bar, with_progress,
+    CommandError, Console, Diagnosis, Exit, Interrupt, catch_interrupt, progress_bar, with_progress,
 };
 use viewer::summary::Summary;
 
@@ -68,6 +70,7 @@ pub(crate) fn run_sources(
         return varied::run(args, &options, sources, console);
     }
     let (mut reports, unreadable_count) = run_each(args, &options, sources, console)?;
+    let unfinished_count = sources.len() - reports.len() - unreadable_count;
     if let Some(seeds) = args.seeds {
         let template = "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left";
         let progress = progress_bar(seeds.count() * reports.len() as u64, template);
@@ -88,7 +91,8 @@ pub(crate) fn run_sources(
         } else {
             injected
         };
-        catch_interrupt(|| seeds::unused_changes(&reports, args.seeds, bugs))
+        (unfinished_count == 0)
+            .then(|| catch_interrupt(|| seeds::unused_changes(&reports, args.seeds, bugs)))?
     });
     let (is_interrupted, unused_rules) = (unused_rules.is_none(), unused_rules.unwrap_or_default());
     builds.check()?;
@@ -101,14 +105,8 @@ pub(crate) fn run_sources(
         bless(&mut reports, console)?;
     }
     // Write errors are returned only after the results have been printed.
-    let keep = |dir| keep::save_directories(&reports, dir);
-    let keep_result = args.keep.as_deref().map_or(Ok(()), keep);
-    let is_private = |report| keep::access(report) == Access::OwnerOnly;
-    if let (Some(dir), Ok(())) = (&args.keep, &keep_result)
-        && reports.iter().any(is_private)
-    {
-        Access::OwnerOnly.warn(dir, console);
-    }
+    let keep_result =
+        (args.keep.as_deref()).map_or(Ok(()), |dir| save_kept(&reports, dir, console));
     let mut batch = batch_of(&reports);
     batch.is_incomplete |= is_interrupted;
     let doubts = outcomes::doubts(&unused_rules, &outcomes::requested_rules(&options));
@@ -121,6 +119,7 @@ pub(crate) fn run_sources(
     let answer = Answer {
         reports: &reports,
         unreadable_count,
+        unfinished_count,
         unused_rules: &unused_rules,
         batch: &batch,
     };
@@ -133,7 +132,7 @@ pub(crate) fn run_sources(
     Ok(exit)
 }
 
-/// Runs each scenario. Returns the reports, and the number of scenarios that could not run.
+/// Runs each scenario, until Ctrl-C. Returns the reports, and the number of scenarios that could not run.
 fn run_each(
     args: &RunArgs,
     options: &Options,
@@ -142,10 +141,15 @@ fn run_each(
 ) -> Result<(Vec<RunReport>, usize), CommandError> {
     let (mut reports, mut unreadable_count) = (Vec::new(), 0);
     let progress = progress_bar(sources.len() as u64, "{pos}/{len} scenarios, {elapsed}");
+    let interrupt = Interrupt::install();
     for source in sources {
-        let report = args.first_run(options, &args.vary.only(source)?)?;
+        let variant = args.vary.only(source)?;
+        let report = catch_interrupt(|| args.first_run(options, &variant));
+        let Some(report) = report.filter(|_| !interrupt.is_received()) else {
+            return Ok((reports, unreadable_count));
+        };
         progress.inc(1);
-        match report {
+        match report? {
             Ok(mut report) => {
                 let has_outputs = report.outcome.judgement.check_summary().outputs.is_some();
                 if let Some(baseline) = args.baseline.filter(|_| has_outputs) {
@@ -195,6 +199,15 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
     })
 }
 
+fn save_kept(reports: &[RunReport], dir: &Path, console: &mut Console) -> Result<(), CommandError> {
+    keep::save_directories(reports, dir)?;
+    let is_private = |report| keep::access(report) == Access::OwnerOnly;
+    if reports.iter().any(is_private) {
+        Access::OwnerOnly.warn(dir, console);
+    }
+    Ok(())
+}
+
 fn save_html(
     args: &RunArgs,
     options: &Options,
@@ -205,11 +218,15 @@ fn save_html(
         return Ok(());
     };
     // Write no partial report: it would look complete.
-    if answer.exit() == Exit::BadInput {
+    if answer.exit() == Exit::BadInput || answer.unfinished_count > 0 {
+        let reason = match answer.unfinished_count {
+            0 => "a scenario cannot be read",
+            _ => "the command was interrupted",
+        };
         let earlier = crate::report_file::exists(file).then_some("; the earlier report remains");
         writeln!(
             console.err,
-            "--report is not written, because a scenario cannot be read{}",
+            "--report is not written, because {reason}{}",
             earlier.unwrap_or_default()
         )?;
         return Ok(());

@@ -28,6 +28,8 @@ const MAX_ROWS: usize = 30;
 pub(super) struct Answer<'a> {
     pub(super) reports: &'a [RunReport],
     pub(super) unreadable_count: usize,
+    /// The scenarios that have no report because of Ctrl-C.
+    pub(super) unfinished_count: usize,
     pub(super) unused_rules: &'a [String],
     pub(super) batch: &'a Batch,
 }
@@ -129,6 +131,11 @@ impl Answer<'_> {
         if self.unreadable_count > 0 {
             let scenarios = counted(self.unreadable_count as u64, "scenario");
             parts.push(format!("{scenarios} cannot run"));
+        }
+        if self.unfinished_count > 0 {
+            let finished = reports.len() + self.unreadable_count;
+            let all = counted((finished + self.unfinished_count) as u64, "scenario");
+            parts.insert(0, format!("interrupted after {finished} of {all}"));
         }
         parts.extend(outcomes::describe_unused(self.unused_rules));
         let warning_count: usize = reports.iter().map(RunReport::warning_count).sum();

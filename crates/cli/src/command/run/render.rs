@@ -35,7 +35,7 @@ pub(super) fn print(
         print_trace(console, report)?;
     }
     // The error says all about scenarios that cannot be read.
-    if reports.is_empty() && !output.has_other_forms() {
+    if reports.is_empty() && answer.unfinished_count == 0 && !output.has_other_forms() {
         return Ok(answer.exit());
     }
     let verdict = CommandOutcome {
