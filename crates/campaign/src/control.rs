@@ -10,7 +10,7 @@ use crate::result::SeedResult;
 /// A campaign without one injected bug or changed rule. Seeds also run in it, until one of them differs.
 #[derive(Debug)]
 pub struct Control {
-    id: &'static str,
+    pub id: &'static str,
     campaign: Campaign,
     has_differed: AtomicBool,
 }
@@ -23,11 +23,6 @@ impl Control {
             campaign,
             has_differed: AtomicBool::new(false),
         }
-    }
-
-    /// The id of the bug or the rule change.
-    pub fn id(&self) -> &'static str {
-        self.id
     }
 
     /// Whether this seed, and every other one so far, has the same run in the control.

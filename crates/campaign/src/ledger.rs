@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use engine::judge::{Batch, RunKind};
+use engine::judge::RunKind;
 use terminal::Diagnosis;
 
 use crate::counts::Counts;
 use crate::coverage::CoverageFile;
 use crate::result::{CoveragePoint, SeedResult};
-use crate::resume::{ForeignSearch, ResumeFile, add_seed};
+use crate::resume::{ResumeFile, add_seed};
 use crate::seeds::Seeds;
 
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
@@ -30,7 +30,8 @@ pub struct LedgerFiles {
 
 /// The resume and coverage files, and the updates that have not been written to them yet.
 pub struct Ledger {
-    resume_file: Option<ResumeFile>,
+    resume_file: ResumeFile,
+    resumes: bool,
     coverage: Option<(PathBuf, CoverageFile)>,
     coverage_targets: BTreeSet<CoveragePoint>,
     pending: Updates,
@@ -61,7 +62,8 @@ impl Ledger {
             .map(|path| CoverageFile::read(&path).map(|file| (path, file)));
         let mut ledger = Ledger {
             defers_failed_seeds,
-            resume_file: resume_file.transpose()?,
+            resumes: resume_file.is_some(),
+            resume_file: resume_file.transpose()?.unwrap_or_default(),
             coverage: coverage.transpose()?,
             coverage_targets,
             pending: Updates::default(),
@@ -72,30 +74,9 @@ impl Ledger {
         Ok(ledger)
     }
 
-    /// The subranges of `seeds` that no earlier `--resume` run has completed.
-    pub fn remaining(&self, seeds: Seeds) -> Vec<Seeds> {
-        match &self.resume_file {
-            Some(resume_file) => resume_file.remaining(seeds),
-            None => vec![seeds],
-        }
-    }
-
-    /// The seeds that failed in an earlier run with `--resume`.
-    pub fn previously_failed(&self, seeds: Seeds) -> Vec<Seeds> {
-        let resume_file = self.resume_file.as_ref();
-        resume_file.map_or(Vec::new(), |resume_file| resume_file.failed_in(seeds))
-    }
-
-    /// The verdicts of those of `seeds` that an earlier run with `--resume` has completed.
-    pub fn earlier_verdicts(&self, seeds: Seeds) -> Result<Batch<u64>, Diagnosis> {
-        let resume_file = self.resume_file.as_ref();
-        resume_file.map_or(Ok(Batch::default()), |file| file.batch(seeds))
-    }
-
-    /// The searches in the resume file that another revision ran.
-    pub fn foreign_searches(&self) -> Vec<ForeignSearch> {
-        let resume_file = self.resume_file.as_ref();
-        resume_file.map_or(Vec::new(), ResumeFile::foreign_searches)
+    /// What earlier runs with `--resume` have completed. Without that option, it is empty.
+    pub fn resume_file(&self) -> &ResumeFile {
+        &self.resume_file
     }
 
     /// Records the result of a seed. If the files cannot be written now, the next write includes it.
@@ -134,8 +115,8 @@ impl Ledger {
     /// Writes the seeds first: if the process is killed between the two writes, nothing is counted twice.
     fn write(&mut self) -> Result<(), Diagnosis> {
         self.last_write = Instant::now();
-        if let Some(resume_file) = &self.resume_file {
-            resume_file.add(&self.pending.seeds)?;
+        if self.resumes {
+            self.resume_file.add(&self.pending.seeds)?;
         }
         self.pending.seeds.clear();
         if let Some((path, file)) = &mut self.coverage {

@@ -38,7 +38,7 @@ mod replay;
 mod result;
 mod resume;
 mod runner;
-pub mod runs_hash;
+mod runs_hash;
 mod seeds;
 pub mod shard;
 mod stored_checks;
@@ -61,8 +61,9 @@ pub use path_result::{PathEvent, PathFailure, PathOutcome, PathResult, Transitio
 pub use profile::{ProfileKind, bundled_recipe};
 pub use replay::Replay;
 pub use result::{CoveragePoint, SeedResult, ViolationRecord};
-pub use resume::ForeignSearch;
+pub use resume::{ForeignSearch, ResumeFile};
 pub use runner::{Runner, StopReason};
+pub use runs_hash::runs_hash;
 pub use seeds::{ParseSeedsError, Seeds, UNBOUNDED};
 pub use summary::{DistinctFailure, Overlap, Summary};
 

@@ -33,7 +33,8 @@ pub struct ForeignSearch {
 }
 
 /// A file in the `--failures` directory that lists the seeds that have run, for each combination of exploration options.
-pub(super) struct ResumeFile {
+#[derive(Default)]
+pub struct ResumeFile {
     path: PathBuf,
     /// The current exploration's key in `ranges`: its options without the seeds, and the revision.
     key: String,
@@ -50,7 +51,7 @@ impl ResumeFile {
     }
 
     /// The searches of other revisions. Their lines are kept, and count for no seed.
-    pub(super) fn foreign_searches(&self) -> Vec<ForeignSearch> {
+    pub fn foreign_searches(&self) -> Vec<ForeignSearch> {
         let all = self.ranges.iter();
         let searches =
             all.filter(|(key, _)| !key.starts_with(FAILED_PREFIX) && !key.starts_with(KIND_PREFIX));
@@ -76,7 +77,7 @@ impl ResumeFile {
     }
 
     /// The seeds that have not run, in order.
-    pub(super) fn remaining(&self, seeds: Seeds) -> Vec<Seeds> {
+    pub fn remaining(&self, seeds: Seeds) -> Vec<Seeds> {
         let ranges = self.ranges.get(&self.key).map_or(&[][..], Vec::as_slice);
         let (mut rest, mut from) = (Vec::new(), seeds.from);
         for range in ranges {
@@ -104,7 +105,8 @@ impl ResumeFile {
             .collect()
     }
 
-    pub(super) fn failed_in(&self, seeds: Seeds) -> Vec<Seeds> {
+    /// Those of `seeds` that have failed.
+    pub fn failed_in(&self, seeds: Seeds) -> Vec<Seeds> {
         self.listed(&failed_key(&self.key), seeds)
     }
 
@@ -113,7 +115,7 @@ impl ResumeFile {
     }
 
     /// The verdicts of those of `seeds` that have run.
-    pub(super) fn batch(&self, seeds: Seeds) -> Result<Batch<u64>, Diagnosis> {
+    pub fn batch(&self, seeds: Seeds) -> Result<Batch<u64>, Diagnosis> {
         let (mut batch, prefix) = (Batch::default(), self.kind_prefix());
         let count = |ranges: &[Seeds]| ranges.iter().map(|range| range.count()).sum::<u64>();
         for key in self.ranges.keys() {
@@ -194,10 +196,7 @@ fn read_ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
 pub(super) fn add_seed(ranges: &mut Vec<Seeds>, seed: u64) {
     match ranges.last_mut() {
         Some(range) if range.to == seed => range.to += 1,
-        _ => ranges.push(Seeds {
-            from: seed,
-            to: seed + 1,
-        }),
+        _ => ranges.push(Seeds::only(seed)),
     }
 }
 
@@ -215,7 +214,7 @@ fn merge_ranges(ranges: &mut Vec<Seeds>, seeds: &[Seeds]) {
 
 #[cfg(test)]
 mod tests {
-    use super::{BTreeMap, PathBuf, ResumeFile, Seeds, add_seed, merge_ranges};
+    use super::{BTreeMap, ResumeFile, Seeds, add_seed, merge_ranges};
 
     fn resume_file(completed: &[&str]) -> ResumeFile {
         let mut ranges = Vec::new();
@@ -223,9 +222,8 @@ mod tests {
             merge_ranges(&mut ranges, &[range.parse().unwrap()]);
         }
         ResumeFile {
-            path: PathBuf::new(),
-            key: String::new(),
             ranges: BTreeMap::from([(String::new(), ranges)]),
+            ..ResumeFile::default()
         }
     }
 

@@ -154,7 +154,7 @@ impl Runner {
                 let mut result = campaign.run_seed(seed, &uncovered_rules);
                 let controls = self.controls.iter();
                 let agreeing = controls.filter(|control| control.agrees_with(&result));
-                result.without_effect = agreeing.map(|control| control.id().to_owned()).collect();
+                result.without_effect = agreeing.map(|control| control.id.to_owned()).collect();
                 if let Some(gate) = &self.gate {
                     gate.run_baseline(&mut result);
                 }

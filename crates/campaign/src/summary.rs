@@ -12,7 +12,7 @@ use crate::counts::Counts;
 use crate::differences::Differences;
 use crate::path_result::{PathEvent, PathFailure, PathOutcome, Transition};
 use crate::result::{CoveragePoint, SeedResult, ViolationRecord};
-use crate::runs_hash::RunsHash;
+use crate::runs_hash::runs_hash;
 use crate::stored_checks::StoredChecks;
 
 const MAX_LISTED_SEEDS: usize = 10;
@@ -419,11 +419,7 @@ impl Summary {
 
     /// A digest of the hashes of all runs, in seed order; for a single run, its own hash.
     pub fn hash(&self) -> u64 {
-        let mut combined = RunsHash::default();
-        for hash in self.hashes.values().flatten() {
-            combined.add(*hash);
-        }
-        combined.value()
+        runs_hash(self.hashes.values().flatten().copied())
     }
 }
 

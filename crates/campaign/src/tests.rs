@@ -35,13 +35,10 @@ fn coverage_is_saturated_when_the_second_half_of_the_seeds_adds_no_point() {
 
 #[test]
 fn a_seed_cannot_be_merged_twice() {
-    let of = |seed| {
-        Summary::of(&SeedResult {
-            seed,
-            ..SeedResult::default()
-        })
+    let result = |seed| SeedResult {
+        seed,
+        ..SeedResult::default()
     };
-    let mut summary = of(3);
-    summary.merge(of(4)).unwrap();
-    assert_eq!(summary.merge(of(3)), Err(Overlap(3)));
+    let merged = summary_of([3, 4].map(result)).merge(Summary::of(&result(3)));
+    assert_eq!(merged, Err(Overlap(3)));
 }

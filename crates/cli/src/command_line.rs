@@ -40,7 +40,7 @@ where
         }
     };
     let root = help::customize_subcommands(cli::Cli::command());
-    let matches = help::grouped(root, help::Listing::requested(&args)).try_get_matches_from(args);
+    let matches = help::grouped(root, &args).try_get_matches_from(args);
     match matches.and_then(|matches| cli::Cli::from_arg_matches(&matches)) {
         // `collect` writes a binary archive, so it bypasses the `Guard`, which escapes control characters and ignores a closed pipe.
         Ok(cli) if matches!(cli.command, cli::CliCommand::Collect(_)) => {
@@ -135,21 +135,8 @@ mod tests {
 
     use super::*;
 
-    struct FailingWriter(io::ErrorKind);
-
-    impl Write for FailingWriter {
-        fn write(&mut self, _: &[u8]) -> io::Result<usize> {
-            Err(self.0.into())
-        }
-
-        fn flush(&mut self) -> io::Result<()> {
-            Err(self.0.into())
-        }
-    }
-
-    fn run_help_with_write_error(kind: io::ErrorKind) -> (Exit, String) {
+    fn print_help_to(mut out: impl Write) -> (Exit, String) {
         let mut err = Vec::new();
-        let mut out = FailingWriter(kind);
         let exit = run(
             ["kraftsim", "--help"],
             &mut Console::new(&mut out, &mut err, Style::Plain),
@@ -159,15 +146,13 @@ mod tests {
 
     #[test]
     fn a_closed_pipe_is_not_a_failure() {
-        assert_eq!(
-            run_help_with_write_error(io::ErrorKind::BrokenPipe),
-            (Exit::Success, String::new())
-        );
+        let (_, closed_pipe) = io::pipe().unwrap();
+        assert_eq!(print_help_to(closed_pipe), (Exit::Success, String::new()));
     }
 
     #[test]
     fn a_write_error_is_a_failure() {
-        let (exit, message) = run_help_with_write_error(io::ErrorKind::StorageFull);
+        let (exit, message) = print_help_to(io::Cursor::new([0; 0]));
         assert_eq!(exit, Exit::BadInput);
         assert!(
             message.starts_with("error: cannot write the output: "),

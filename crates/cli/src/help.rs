@@ -80,23 +80,6 @@ const EXAMPLES: &str = "  kraftsim examples run kip-1170
 /// The only command that needs the WebAssembly build of the simulator.
 const PLAYGROUND: &str = "playground";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Listing {
-    Main,
-    All,
-}
-
-impl Listing {
-    /// Detects `--help-all`. Only the first argument matters, because every top-level option exits.
-    pub(crate) fn requested(args: &[OsString]) -> Self {
-        if args.get(1).is_some_and(|first| first == "--help-all") {
-            Listing::All
-        } else {
-            Listing::Main
-        }
-    }
-}
-
 /// The `--help-all` flag. clap treats it like `--help`, and [`grouped`] selects the longer template.
 pub(crate) fn help_all_flag() -> Arg {
     // clap gives this display order to `--help` and `--version`.
@@ -135,12 +118,14 @@ pub(crate) fn without_hidden(root: &Command) -> Command {
 }
 
 /// Sets a help template that lists the subcommands in groups, which clap does not support natively.
-pub(crate) fn grouped(root: Command, listing: Listing) -> Command {
+pub(crate) fn grouped(root: Command, args: &[OsString]) -> Command {
+    // Only the first argument matters, because every top-level option exits.
+    let lists_all = args.get(1).is_some_and(|first| first == "--help-all");
     let style = *root.get_styles().get_header();
     let mut template = "{about}\n\n{usage-heading} {usage}\n".to_owned();
     let groups = GROUPS
         .each_ref()
-        .map(|group| (group, group.commands(&root, listing)));
+        .map(|group| (group, group.commands(&root, lists_all)));
     let listed_commands = groups.iter().flat_map(|(_, commands)| commands);
     let name_width = listed_commands
         .map(|command| command.get_name().len())
@@ -163,9 +148,10 @@ pub(crate) fn grouped(root: Command, listing: Listing) -> Command {
         writeln!(template, "\n{style}{}:{style:#}\n{lines}", group.heading)
             .expect("writing to a string does not fail");
     }
-    let hint = match listing {
-        Listing::Main => "`kraftsim --help-all` lists all commands.\n",
-        Listing::All => "",
+    let hint = if lists_all {
+        ""
+    } else {
+        "`kraftsim --help-all` lists all commands.\n"
     };
     root.help_template(format!(
         "{template}\n{style}Options:{style:#}\n{{options}}\n\n{style}Examples:{style:#}\n{EXAMPLES}\n\n\
@@ -174,8 +160,8 @@ pub(crate) fn grouped(root: Command, listing: Listing) -> Command {
 }
 
 impl Group {
-    fn commands<'a>(&self, root: &'a Command, listing: Listing) -> Vec<&'a Command> {
-        let advanced = self.advanced.iter().filter(|_| listing == Listing::All);
+    fn commands<'a>(&self, root: &'a Command, lists_all: bool) -> Vec<&'a Command> {
+        let advanced = self.advanced.iter().filter(|_| lists_all);
         let names = self.main.iter().chain(advanced);
         names
             .map(|name| {
@@ -189,6 +175,8 @@ impl Group {
 
 #[cfg(test)]
 mod tests {
+    use itertools::{assert_equal, sorted};
+
     use clap::CommandFactory as _;
 
     use super::*;
@@ -218,14 +206,11 @@ mod tests {
     #[test]
     fn every_command_is_in_one_group() {
         let root = Cli::command();
-        let mut all: Vec<&str> = root.get_subcommands().map(Command::get_name).collect();
-        let mut grouped: Vec<&str> = GROUPS
+        let all = root.get_subcommands().map(Command::get_name);
+        let grouped = GROUPS
             .iter()
-            .flat_map(|group| [group.main, group.advanced].concat())
-            .collect();
-        all.sort_unstable();
-        grouped.sort_unstable();
-        assert_eq!(grouped, all);
+            .flat_map(|group| [group.main, group.advanced].concat());
+        assert_equal(sorted(grouped), sorted(all));
     }
 
     #[test]
@@ -276,10 +261,7 @@ mod tests {
     #[test]
     fn the_longer_help_lists_every_command_that_works() {
         let help = output(&["--help-all"]);
-        let (mut actual, mut expected) = (listed_commands(&help), available_commands());
-        actual.sort_unstable();
-        expected.sort_unstable();
-        assert_eq!(actual, expected);
+        assert_equal(sorted(listed_commands(&help)), sorted(available_commands()));
     }
 
     #[test]

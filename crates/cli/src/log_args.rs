@@ -119,8 +119,6 @@ where
 
 #[cfg(test)]
 mod tests {
-    use std::sync::{Arc, Mutex};
-
     use clap::Parser;
     use engine::playback::{Options, run};
     use scenario::parse;
@@ -133,31 +131,16 @@ mod tests {
         log: LogArgs,
     }
 
-    #[derive(Clone, Default)]
-    struct SharedBuffer(Arc<Mutex<Vec<u8>>>);
-
-    impl io::Write for SharedBuffer {
-        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-            self.0.lock().unwrap().write(bytes)
-        }
-
-        fn flush(&mut self) -> io::Result<()> {
-            Ok(())
-        }
-    }
-
     /// The log output of a run with one controller, and the hash of the run.
     fn run_with_log(log: &str) -> (String, u64) {
         let text = "title \"One controller\"\ncontrollers 1\nrelease 4.4.0\nformat 1 standalone\nstart 1\nrun 1s\n";
         let scenario = parse(text).unwrap();
         let cli = TestCli::try_parse_from(["kraftsim", "--log", log]).unwrap();
-        let lines = SharedBuffer::default();
-        let writer = lines.clone();
-        let guard = cli.log.install_subscriber(move || writer.clone());
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let guard = cli.log.install_subscriber(file.reopen().unwrap());
         let outcome = run(&scenario, &Options::default(), &mut |_| unreachable!());
         drop(guard);
-        let lines = std::mem::take(&mut *lines.0.lock().unwrap());
-        (String::from_utf8(lines).unwrap(), outcome.unwrap().hash)
+        (io::read_to_string(file).unwrap(), outcome.unwrap().hash)
     }
 
     #[test]

@@ -208,15 +208,12 @@ impl VerdictArgs {
                 result: verdict.result(),
                 ..BatchDocument::of(verdict.batch)
             };
-            let own = document();
-            files::json::print(
-                console,
-                &Document {
-                    own,
-                    batch,
-                    unused_accept,
-                },
-            )?;
+            let document = Document {
+                own: document(),
+                batch,
+                unused_accept,
+            };
+            files::json::print(console, &document)?;
         } else if self.junit == Some(None) {
             write!(console.out, "{}", xml())?;
         } else if self.markdown == Some(None) {

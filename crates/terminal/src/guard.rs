@@ -208,25 +208,13 @@ mod tests {
         assert_eq!(whole, "é\u{1b}[31m日\\u001b[2J\\u009b.");
     }
 
-    struct FailingWriter(io::ErrorKind);
-
-    impl Write for FailingWriter {
-        fn write(&mut self, _: &[u8]) -> io::Result<usize> {
-            Err(self.0.into())
-        }
-
-        fn flush(&mut self) -> io::Result<()> {
-            Err(self.0.into())
-        }
-    }
-
     #[test]
     fn a_closed_pipe_is_not_an_error() {
-        let mut broken_pipe = FailingWriter(io::ErrorKind::BrokenPipe);
+        let (_, mut broken_pipe) = io::pipe().unwrap();
         let mut guard = Guard::new(&mut broken_pipe, Stream::Results, Style::Plain);
         assert!(guard.write_all(b"x").is_ok() && guard.flush().is_ok());
         assert!(guard.is_closed);
-        let mut full_disk = FailingWriter(io::ErrorKind::StorageFull);
+        let mut full_disk = io::Cursor::new([0; 0]);
         let mut guard = Guard::new(&mut full_disk, Stream::Results, Style::Plain);
         assert!(guard.write_all(b"x").is_err());
         let mut guard = Guard::new(&mut full_disk, Stream::Diagnostics, Style::Plain);

@@ -48,7 +48,9 @@ pub struct Gate {
     pub(crate) baseline: Campaign,
     replacements: Vec<Replacement>,
     cache: Cache,
-    compares_every_seed: bool,
+    /// Whether every seed runs on the baseline at once. Otherwise only the failing seeds and a sample do, and [`Self::conclude`] runs
+    /// what else it needs. A shard must not leave that work to the one machine that merges.
+    pub compares_every_seed: bool,
 }
 
 impl Gate {
@@ -61,12 +63,6 @@ impl Gate {
             cache: cache.map_or_default(Cache::open),
             compares_every_seed: false,
         }
-    }
-
-    /// Runs every seed on the baseline at once. Otherwise only the failing seeds and a sample do, and [`Self::conclude`] runs what
-    /// else it needs. A shard must not leave that work to the one machine that merges.
-    pub fn compare_every_seed(&mut self) {
-        self.compares_every_seed = true;
     }
 
     /// Attaches the baseline's run of the seed to `result`, for [`Self::conclude`], if the seed has failed, is sampled or is cached.

@@ -101,6 +101,11 @@ fn run(signatures: &str) -> BuildRun {
     }
 }
 
+/// The summary of one seed, as it is read from a file.
+fn stored(result: &SeedResult) -> Summary {
+    serde_json::from_str(&serde_json::to_string(&Summary::of(result)).unwrap()).unwrap()
+}
+
 /// The result of a seed with these violations on the patched build and on the baseline.
 fn compared(seed: u64, patched: &str, baseline: &str) -> SeedResult {
     SeedResult {
@@ -114,14 +119,10 @@ fn compared(seed: u64, patched: &str, baseline: &str) -> SeedResult {
 #[test]
 fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
     let mut summary = Summary::default();
-    for ((patched, other), seed) in [("ab", ""), ("", "a"), ("ac", "a"), ("c", ""), ("", "")]
-        .into_iter()
-        .zip(1..)
-    {
-        let result = compared(seed, patched, other);
-        let stored = serde_json::to_string(&Summary::of(&result)).unwrap();
+    let seeds = [("ab", ""), ("", "a"), ("ac", "a"), ("c", ""), ("", "")];
+    for (seed, (patched, other)) in (1..).zip(seeds) {
         summary
-            .merge(serde_json::from_str(&stored).unwrap())
+            .merge(stored(&compared(seed, patched, other)))
             .unwrap();
     }
     let mut failures = tally(summary.pending.iter());
@@ -212,8 +213,7 @@ fn a_logged_fault_is_a_warning_unless_it_is_introduced() {
     result.violations = run("a").violations;
     (result.violations, result.baseline) = (result.comparable_failures(), Some(run("a")));
     for (change, failed) in [(Change::Shared, 0), (Change::Introduced, 1)] {
-        let stored = serde_json::to_string(&Summary::of(&result)).unwrap();
-        let mut summary: Summary = serde_json::from_str(&stored).unwrap();
+        let mut summary = stored(&result);
         let mut failures = tally(summary.pending.iter());
         assert_eq!(
             (&*failures[1].signature, &failures[1].follows),

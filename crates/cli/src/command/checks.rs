@@ -32,9 +32,7 @@ fn skipped_parts(checks: &Checks, id: &str) -> Vec<Value> {
 }
 
 /// The value of the key `checks` in JSON output: the result of each invariant, by its id.
-pub(crate) type Document = Value;
-
-pub(crate) fn document(checks: &Checks) -> Document {
+pub(crate) fn document(checks: &Checks) -> Value {
     let entries = checks.results().into_iter().map(|(id, result)| {
         // `reasons` says why the invariant was skipped, entirely or in part.
         let mut check = match result {

@@ -25,8 +25,8 @@ use terminal::{CommandError, Console, Exit, catch_interrupt, progress_bar};
 use self::reproduce::Reproducer;
 use self::results::{Limit, ScenarioChanges, SearchSummary};
 use super::bench::process::peak_rss_bytes;
-use super::outcomes;
 use super::run::render::print_search_warnings;
+use super::{observe, outcomes};
 use crate::accept::AcceptArgs;
 use crate::output::{check_output_file, reject};
 use crate::release_args::{OverrideArgs, release_parser};
@@ -61,7 +61,7 @@ pub struct ExhaustArgs {
     #[command(flatten)]
     vary: crate::vary::VaryArgs,
     #[command(flatten)]
-    observe: crate::command::observe::ObserveArgs,
+    observe: observe::ObserveArgs,
     /// Maximum number of process crashes per path: before any disk operation, or after a write or a send
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = count_parser())]
     pub crashes: u32,
@@ -162,11 +162,12 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         }
         None => start::choose(&scenario, |start| search_from(start, &options)),
     };
-    let reproducer = Reproducer {
+    let mut reproducer = Reproducer {
         source: &source,
         scenario: &scenario,
         options: &options,
         flags,
+        expect_line: None,
     };
     let mut search = match search {
         None => return Ok(Exit::Interrupted),
@@ -183,12 +184,15 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let from_line = start::line_number(&source, &scenario, start);
     summary.changes =
         ScenarioChanges::of(&search, &source.text, from_line, args.from_line.is_some());
-    let expect_line = summary.changes.moved_lines.first().copied();
-    let repeat = |end: &_, commands: &_| {
-        reproducer.command(summary.results.scripts.get(end), (expect_line, commands))
-    };
+    reproducer.expect_line = summary.changes.moved_lines.first().copied();
+    let repeat =
+        |end: &_, commands: &_| reproducer.command(summary.results.scripts.get(end), commands);
     summary.rows = results::rows(&summary.results, &source.masked_text(), repeat);
-    summary.observed = results::observed(&summary.results, &options, repeat);
+    let ends = summary.results.outcomes.iter();
+    let paths = ends.map(|(end, (count, commands))| (&end.answers, *count, (end, &commands[..])));
+    summary.observed = observe::groups(&options.questions, paths, |(end, commands)| {
+        repeat(end, commands)
+    });
     let changes = outcomes::scenario_rule_changes(&source.text, &options);
     let additions = (changes, &options.bug_overrides().with[..]);
     let search_without = |id: &str| search_from(start, &outcomes::revert_rule(&options, id))?.ok();
@@ -205,8 +209,7 @@ fn output_results(
     (reproducer, inputs): (&Reproducer<'_>, &InputFiles),
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let expect_line = search.changes.moved_lines.first().copied();
-    let failing_text = reproducer.failing_text(&search.results, expect_line)?;
+    let failing_text = reproducer.failing_text(&search.results)?;
     let written = args.write.as_deref().zip(failing_text);
     let write_result = written.map(|(file, text)| reproducer.write(file, &text, inputs));
     let written = (write_result.as_ref()).and_then(|result| result.as_deref().ok());

@@ -127,12 +127,11 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     if args.table {
         return table::run(args, runner, console);
     }
-    let releases = args.kafka_releases();
-    let campaign = args.campaign(&releases, &args.selection())?;
+    let campaign = args.campaign()?;
     args.measure_patch();
     runner.gate = args.gate()?;
-    runner.controls = args.controls(&releases, &args.selection())?;
-    for bug in args.redundant_bugs(&releases) {
+    runner.controls = args.controls()?;
+    for bug in args.redundant_bugs() {
         writeln!(
             console.err,
             "warning: the selected releases already have {bug}, so --with does not change their behaviour"
@@ -172,13 +171,13 @@ fn explore(
     mut ledger: Ledger,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let seeds = ledger.remaining(args.seeds);
-    let failed_earlier = ledger.previously_failed(args.seeds);
-    for search in ledger.foreign_searches() {
+    let seeds = ledger.resume_file().remaining(args.seeds);
+    let failed_earlier = ledger.resume_file().failed_in(args.seeds);
+    for search in ledger.resume_file().foreign_searches() {
         render::note_foreign_search(console, &search)?;
     }
     print_earlier_results(console, args, &seeds, &failed_earlier)?;
-    let earlier = (ledger.earlier_verdicts(args.seeds)?, failed_earlier);
+    let earlier = (ledger.resume_file().batch(args.seeds)?, failed_earlier);
     let progress = render::progress(runner, seeds.iter().map(|range| range.count()).sum());
     let (mut summary, stop_reason) = runner.run(campaign, &seeds, |result, summary_so_far| {
         if args.check_jars().is_err() {

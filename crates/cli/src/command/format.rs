@@ -99,16 +99,11 @@ impl FromStr for DirectoryId {
     type Err = records::ParseUuidError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        match text.rsplit_once('=') {
-            Some((path, id)) if !id.is_empty() => Ok(DirectoryId {
-                path: Some(path.to_owned()),
-                id: id.parse()?,
-            }),
-            _ => Ok(DirectoryId {
-                path: None,
-                id: text.parse()?,
-            }),
-        }
+        let (path, id) = match text.rsplit_once('=') {
+            Some((path, id)) if !id.is_empty() => (Some(path.to_owned()), id.parse()?),
+            _ => (None, text.parse()?),
+        };
+        Ok(DirectoryId { path, id })
     }
 }
 

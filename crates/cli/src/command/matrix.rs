@@ -15,6 +15,7 @@ use std::path::PathBuf;
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use engine::judge::Batch;
+use itertools::Itertools as _;
 
 use releases::{Release, RuleChange};
 use terminal::{CommandError, Console, Diagnosis, Exit, with_progress};
@@ -148,11 +149,9 @@ impl MatrixArgs {
             let changed = release
                 .with_rules(&self.rules)
                 .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))?;
-            for variant in [*release, changed] {
-                selected.extend((!selected.contains(&variant)).then_some(variant));
-            }
+            selected.extend([*release, changed]);
         }
-        Ok(selected)
+        Ok(selected.into_iter().unique().collect())
     }
 }
 

@@ -151,13 +151,8 @@ impl RunTrace {
             trace: true,
             transcript: false,
         };
-        let reports = [report];
-        let document = document(&reports, 0, Vec::new(), include);
-        let document = serde_json::to_value(&document).expect("a report can be written as JSON");
-        let recorded: Recording =
-            serde_json::from_value(document).expect("a report has what is compared");
-        let mut runs = recorded.scenarios.into_iter();
-        runs.next().expect("there is one report")
+        let document = serde_json::json!(document(&[report], 0, Vec::new(), include));
+        RunTrace::deserialize(&document["scenarios"][0]).expect("a report has what is compared")
     }
 }
 
@@ -227,17 +222,13 @@ fn compare(
             .filter(|problem| !first.iter().any(|old| matches(old, problem)));
         added.cloned().collect()
     };
-    let releases = release_differences(&first.trace[..common], &second.trace[..common]);
-    let warnings = added(&first.warnings, &second.warnings);
-    let failures = added(&first.failures, &second.failures);
-    let exit = Exit::failed_if(u64::from(!identical));
     let comparison = Comparison {
         identical,
         common_event_count: common,
-        release_differences: releases,
+        release_differences: release_differences(&first.trace[..common], &second.trace[..common]),
         difference: (!identical).then_some([left, right]),
-        without_effect: warnings,
-        failures,
+        without_effect: added(&first.warnings, &second.warnings),
+        failures: added(&first.failures, &second.failures),
     };
     match args.output.format() {
         OutputFormat::Json => files::json::print(console, &comparison)?,
@@ -245,9 +236,8 @@ fn compare(
             console.print(&comparison.summary(first, args), args.output.detail())?;
         }
     }
-    Ok(exit)
+    Ok(Exit::failed_if(u64::from(!identical)))
 }
-
 const EARLIER_RECORDING: &str = "An earlier release made this recording. If it ran in `lan`, it did not model connections: record it again.";
 
 impl Comparison<'_> {

@@ -27,24 +27,14 @@ const PATIENCE: Time = Time::from_secs(60);
 const CONTROL: &str = "run 5s";
 const STABLE: &str = "run until stable";
 
-/// Why a line fails, and what to do about it.
-struct Advice {
-    cause: String,
-    fix: Option<String>,
-}
+/// The steps that say why a line fails, and what to do about it.
+type Advice = Vec<Block>;
 
-impl Advice {
-    fn without_fix(cause: impl Into<String>) -> Self {
-        Advice {
-            cause: cause.into(),
-            fix: None,
-        }
-    }
-
-    fn steps(self) -> impl Iterator<Item = Block> {
-        let fix = self.fix.map(|fix| Block::step("to fix", sentence(&fix)));
-        std::iter::once(Block::step("cause", sentence(&self.cause))).chain(fix)
-    }
+fn advice(cause: &str, fix: Option<&str>) -> Advice {
+    let fix = fix.map(|fix| Block::step("to fix", sentence(fix)));
+    std::iter::once(Block::step("cause", sentence(cause)))
+        .chain(fix)
+        .collect()
 }
 
 /// A possible cause that the run shows, and the commands that remove it.
@@ -106,10 +96,11 @@ impl FailedLine<'_> {
             ""
         };
         let cluster = Block::step("cluster", format!("{activity}{safety}."));
+        let account = account.map(|text| Block::step("time", text));
         advice
             .into_iter()
-            .flat_map(Advice::steps)
-            .chain(account.map(|text| Block::step("time", text)))
+            .flatten()
+            .chain(account)
             .chain([cluster])
             .collect()
     }
@@ -144,18 +135,17 @@ impl FailedLine<'_> {
     fn lateness(&self, index: usize, condition: &Condition, time: Time) -> Advice {
         let needed = duration::print(Time::from_millis(time.as_micros().div_ceil(1000).max(1)));
         if let Some(cause) = self.repeated_hindrance(index, condition) {
-            return Advice::without_fix(format!(
-                "it holds only once the faults have stopped, {needed} later. {cause}"
-            ));
+            let cause =
+                format!("it holds only once the faults have stopped, {needed} later. {cause}");
+            return advice(&cause, None);
         }
         let limit = duration::print(Time::from_secs(time.as_millis() * 2 / 1000 + 1));
-        Advice {
-            cause: format!("it is only late: with more time, it holds after {needed}"),
-            fix: Some(format!(
-                "write `run until {} within {limit}`",
-                condition.without_secrets()
-            )),
-        }
+        let cause = format!("it is only late: with more time, it holds after {needed}");
+        let fix = format!(
+            "write `run until {} within {limit}`",
+            condition.without_secrets()
+        );
+        advice(&cause, Some(&fix))
     }
 
     /// Describes the repeated command before the line, if the condition would have come to hold long before without it.
@@ -258,11 +248,7 @@ impl FailedLine<'_> {
                 }
                 _ => None,
             });
-        advice
-            .into_iter()
-            .flat_map(Advice::steps)
-            .chain(response)
-            .collect()
+        advice.into_iter().flatten().chain(response).collect()
     }
 
     fn is_failed(&self, statement: &Statement) -> bool {
@@ -336,17 +322,13 @@ impl FailedLine<'_> {
             } else {
                 ", and wait for the condition"
             };
-            return Some(Advice {
-                cause: remedy.cause.clone(),
-                fix: Some(format!(
-                    "add {lines} before this line{wait}. That was tried, and works"
-                )),
-            });
+            let fix = format!("add {lines} before this line{wait}. That was tried, and works");
+            return Some(advice(&remedy.cause, Some(&fix)));
         }
         remedies
             .into_iter()
             .find(|remedy| remedy.is_certain)
-            .map(|remedy| Advice::without_fix(remedy.cause))
+            .map(|remedy| advice(&remedy.cause, None))
     }
 
     fn stalled_node(&self) -> Option<&StalledNode> {
@@ -371,16 +353,10 @@ impl FailedLine<'_> {
         let stalled = self.stalled_node()?;
         let (node, error) = (stalled.node, stalled.last_error.error);
         if error == Errors::INCONSISTENT_CLUSTER_ID {
-            return Some(Advice {
-                cause: format!(
-                    "node {node} has another cluster id than node {}",
-                    stalled.last_error.from
-                ),
-                fix: Some(
-                    "wipe the node that has the wrong id, and format it with that of the cluster"
-                        .to_owned(),
-                ),
-            });
+            let other = stalled.last_error.from;
+            let cause = format!("node {node} has another cluster id than node {other}");
+            let fix = "wipe the node that has the wrong id, and format it with that of the cluster";
+            return Some(advice(&cause, Some(fix)));
         }
         // These errors only show that a node looks for the leader.
         let is_routine = [
@@ -393,10 +369,8 @@ impl FailedLine<'_> {
             .iter()
             .find(|symptom| symptom.code == Some(error.0));
         let meaning = symptom.filter(|_| !is_routine)?.meaning;
-        Some(Advice::without_fix(format!(
-            "{meaning}; see `kraftsim explain {}`",
-            error.name()
-        )))
+        let cause = format!("{meaning}; see `kraftsim explain {}`", error.name());
+        Some(advice(&cause, None))
     }
 }
 

@@ -90,16 +90,8 @@ pub(super) fn exit_remedy(breach: &Breach) -> Option<&'static str> {
 mod tests {
     #[test]
     fn each_invariant_has_one_impact() {
-        let mut listed: Vec<&str> = super::IMPACTS
-            .iter()
-            .flat_map(|row| row.0)
-            .copied()
-            .collect();
-        listed.sort_unstable();
+        let listed = itertools::sorted(super::IMPACTS.iter().flat_map(|row| row.0));
         let catalogue = invariants::Invariants::catalogue();
-        assert_eq!(
-            listed,
-            catalogue.iter().map(|row| row.0).collect::<Vec<_>>()
-        );
+        itertools::assert_equal(listed, catalogue.iter().map(|row| &row.0));
     }
 }

@@ -4,6 +4,7 @@ use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use terminal::Exit;
 use tui_input::backend::crossterm::EventHandler as _;
 
+use super::replay::Replay;
 use super::stepper::{Mode, Prompt, Stepper};
 
 const KEY_HELP: &[(&str, &str)] = &[
@@ -63,35 +64,21 @@ pub(super) fn handle_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
     }
     match &mut stepper.mode {
         Mode::Main => return handle_main_view_key(stepper, key),
-        Mode::Pager { lines, scroll, .. } => {
-            let last = lines.len().saturating_sub(1);
-            match key.code {
-                KeyCode::Up => *scroll = scroll.saturating_sub(1),
-                KeyCode::Down => *scroll = (*scroll + 1).min(last),
-                KeyCode::PageUp => *scroll = scroll.saturating_sub(10),
-                KeyCode::PageDown => *scroll = (*scroll + 10).min(last),
+        Mode::Pager { lines, scroll, .. } => match scrolled(*scroll, lines.len(), key.code) {
+            Some(line) => *scroll = line,
+            None => stepper.mode = Mode::Main,
+        },
+        &mut Mode::Source { line } => {
+            let count = stepper.replay.text.lines().count();
+            match (scrolled(line, count, key.code), key.code) {
+                (Some(line), _) => stepper.mode = Mode::Source { line },
+                (_, KeyCode::Char('e')) => stepper.open_prompt(Prompt::Line(line)),
+                (_, KeyCode::Enter) => {
+                    stepper.go_to_line(line);
+                    stepper.mode = Mode::Main;
+                }
                 _ => stepper.mode = Mode::Main,
             }
-        }
-        Mode::Source { line } => {
-            let line = *line;
-            let last = stepper.replay.text.lines().count().saturating_sub(1);
-            let select = |line| Mode::Source { line };
-            stepper.mode = match key.code {
-                KeyCode::Up => select(line.saturating_sub(1)),
-                KeyCode::Down => select((line + 1).min(last)),
-                KeyCode::PageUp => select(line.saturating_sub(10)),
-                KeyCode::PageDown => select((line + 10).min(last)),
-                KeyCode::Enter => {
-                    stepper.go_to_line(line);
-                    Mode::Main
-                }
-                KeyCode::Char('e') => {
-                    stepper.open_prompt(Prompt::Line(line));
-                    return None;
-                }
-                _ => Mode::Main,
-            };
         }
         Mode::Prompt(prompt, input) => match key.code {
             KeyCode::Esc => stepper.mode = Mode::Main,
@@ -105,6 +92,21 @@ pub(super) fn handle_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         },
     }
     None
+}
+
+/// The line to which `key` moves among `count` lines; `None` if it is no key for scrolling.
+fn scrolled(line: usize, count: usize, key: KeyCode) -> Option<usize> {
+    let distance = match key {
+        KeyCode::Up => -1,
+        KeyCode::Down => 1,
+        KeyCode::PageUp => -10,
+        KeyCode::PageDown => 10,
+        _ => return None,
+    };
+    Some(
+        line.saturating_add_signed(distance)
+            .min(count.saturating_sub(1)),
+    )
 }
 
 fn handle_main_view_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
@@ -134,11 +136,12 @@ fn handle_main_view_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
 
 fn handle_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exit> {
     let line = stepper.replay.line_index(stepper.cursor);
+    let is_role_change = |replay: &Replay, stop| replay.lanes.any_state_changes_at(stop);
     match letter {
         'n' => (0..times).for_each(|_| stepper.go_to_next_node_event()),
         'N' => (0..times).for_each(|_| stepper.go_to_previous_node_event()),
-        'r' => (0..times).for_each(|_| stepper.go_to_next_role_change()),
-        'v' => stepper.go_to_next_violation(),
+        'r' => (0..times).for_each(|_| stepper.go_to_next("role change", is_role_change)),
+        'v' => stepper.go_to_next("violation", Replay::has_violation),
         'm' => stepper.shows_network_messages = !stepper.shows_network_messages,
         'u' => stepper.open_prompt(Prompt::Condition),
         ':' => stepper.open_prompt(Prompt::Command),

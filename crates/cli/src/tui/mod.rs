@@ -44,9 +44,7 @@ pub fn run(
     let mut stepper = match Stepper::new(source, secrets) {
         Ok(stepper) => stepper,
         Err(problem) => {
-            let rendered = LocatedProblem::new(source, problem).render(console.style);
-            write!(console.err, "{rendered}")?;
-            return Ok(Exit::BadInput);
+            return crate::output::reject(console, &LocatedProblem::new(source, problem));
         }
     };
     // `try_init` also installs a panic hook that restores the terminal.

@@ -138,10 +138,10 @@ impl Stepper {
 
     pub(super) fn go_to_next_node_event(&mut self) {
         let node = self.selected_node();
-        let target = self
-            .later_stops()
-            .find(|stop| self.replay.involves_node(*stop, node));
-        self.jump_to(target, &format!("later event of node {node}"));
+        let description = format!("event of node {node}");
+        self.go_to_next(&description, |replay, stop| {
+            replay.involves_node(stop, node)
+        });
     }
 
     pub(super) fn go_to_previous_node_event(&mut self) {
@@ -152,18 +152,9 @@ impl Stepper {
         self.jump_to(target, &format!("earlier event of node {node}"));
     }
 
-    pub(super) fn go_to_next_role_change(&mut self) {
-        let target = self
-            .later_stops()
-            .find(|stop| self.replay.lanes.any_state_changes_at(*stop));
-        self.jump_to(target, "later role change");
-    }
-
-    pub(super) fn go_to_next_violation(&mut self) {
-        let target = self
-            .later_stops()
-            .find(|stop| self.replay.has_violation(*stop));
-        self.jump_to(target, "later violation");
+    pub(super) fn go_to_next(&mut self, description: &str, is_it: impl Fn(&Replay, usize) -> bool) {
+        let target = self.later_stops().find(|stop| is_it(&self.replay, *stop));
+        self.jump_to(target, &format!("later {description}"));
     }
 
     fn jump_to(&mut self, target: Option<usize>, description: &str) {

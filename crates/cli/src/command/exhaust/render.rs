@@ -45,19 +45,11 @@ pub(super) fn summary(
 }
 
 fn findings(search: &SearchSummary, reproducer: &Reproducer<'_>) -> Findings {
-    let expect_line = search.changes.moved_lines.first().copied();
-    let first = search
-        .results
-        .counterexample
-        .as_ref()
-        .map(Counterexample::to_example);
-    let mut paths: Vec<_> = first
-        .iter()
-        .chain(search.results.examples.values())
-        .collect();
-    paths.sort_by_key(|path| path.deviations.len());
+    let results = &search.results;
+    let first = (results.counterexample.as_ref()).map(Counterexample::to_example);
+    let paths = first.iter().chain(results.examples.values());
     let mut findings = Findings::default();
-    for path in paths {
+    for path in paths.sorted_by_key(|path| path.deviations.len()) {
         let found = Finding::all_of(&path.judgement, reproducer.source);
         findings.add(found, path.count, || Trigger {
             faults: path.deviations.iter().map(describe_fault).collect(),
@@ -65,7 +57,7 @@ fn findings(search: &SearchSummary, reproducer: &Reproducer<'_>) -> Findings {
             repeat_command: if path.commands.is_empty() {
                 reproducer.plain_command()
             } else {
-                reproducer.short_command(path.script.as_ref(), (expect_line, &path.commands))
+                reproducer.short_command(path.script.as_ref(), &path.commands)
             },
         });
     }

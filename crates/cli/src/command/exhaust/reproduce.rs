@@ -34,6 +34,8 @@ pub(super) struct Reproducer<'a> {
     pub(super) options: &'a Options,
     /// The flags of printed commands, besides those for the options.
     pub(super) flags: String,
+    /// The first of the `expect` lines that end the scenario.
+    pub(super) expect_line: Option<usize>,
 }
 
 impl Reproducer<'_> {
@@ -43,28 +45,20 @@ impl Reproducer<'_> {
 
     /// The command that runs the scenario as it is.
     pub(super) fn plain_command(&self) -> String {
-        format!(
-            "kraftsim run {}{}",
-            shell::path(&self.source.path),
-            self.all_flags()
-        )
+        self.command_of(&self.source.path)
+    }
+
+    fn command_of(&self, file: &Path) -> String {
+        format!("kraftsim run {}{}", shell::path(file), self.all_flags())
     }
 
     /// The command that repeats a path. Without a `script`, the path's commands precede `expect_line`.
-    pub(super) fn command(
-        &self,
-        script: Option<&PathScript>,
-        added: (Option<usize>, &[Command]),
-    ) -> String {
+    pub(super) fn command(&self, script: Option<&PathScript>, added: &[Command]) -> String {
         self.command_for(self.insertions(script, added).as_deref())
     }
 
     /// Like [`Self::command`], but without the last waits for the recovery, if a run without them has the same violations.
-    pub(super) fn short_command(
-        &self,
-        script: Option<&PathScript>,
-        added: (Option<usize>, &[Command]),
-    ) -> String {
+    pub(super) fn short_command(&self, script: Option<&PathScript>, added: &[Command]) -> String {
         let all = self.insertions(script, added);
         self.command_for(all.as_deref().map(|all| self.shortest_prefix(all)))
     }
@@ -109,15 +103,11 @@ impl Reproducer<'_> {
     fn insertions(
         &self,
         script: Option<&PathScript>,
-        (expect_line, commands): (Option<usize>, &[Command]),
+        commands: &[Command],
     ) -> Option<Vec<Insertion>> {
         let Some(script) = script else {
-            return Some(
-                commands
-                    .iter()
-                    .map(|command| (expect_line, command.clone()))
-                    .collect(),
-            );
+            let before_expect = |command: &Command| (self.expect_line, command.clone());
+            return Some(commands.iter().map(before_expect).collect());
         };
         let text = &self.source.text;
         let line_at = |position: Option<usize>| {
@@ -141,13 +131,9 @@ impl Reproducer<'_> {
     }
 
     /// The scenario of the counterexample, or else of a path on which a line fails; `None` if there is neither.
-    pub(super) fn failing_text(
-        &self,
-        results: &SearchResult,
-        expect_line: Option<usize>,
-    ) -> Result<Option<String>, Diagnosis> {
+    pub(super) fn failing_text(&self, results: &SearchResult) -> Result<Option<String>, Diagnosis> {
         if let Some(example) = &results.counterexample {
-            return self.counterexample_text(example, expect_line).map(Some);
+            return self.counterexample_text(example).map(Some);
         }
         let mut outcomes = results.outcomes.iter();
         let Some((end, (_, commands))) = outcomes.find(|(end, _)| !end.failed_lines.is_empty())
@@ -158,7 +144,7 @@ impl Reproducer<'_> {
             return Ok(Some(format!("{}\n{}", self.heading(), script.scenario)));
         }
         let mut lines: Vec<String> = self.source.text.lines().map(str::to_owned).collect();
-        let at = expect_line.map_or(lines.len(), |line| line - 1);
+        let at = self.expect_line.map_or(lines.len(), |line| line - 1);
         lines.splice(at..at, strings(commands));
         Ok(Some(lines.join("\n") + "\n"))
     }
@@ -171,11 +157,7 @@ impl Reproducer<'_> {
     }
 
     /// Also checks that the scenario repeats the counterexample.
-    fn counterexample_text(
-        &self,
-        example: &Counterexample,
-        expect_line: Option<usize>,
-    ) -> Result<String, Diagnosis> {
+    fn counterexample_text(&self, example: &Counterexample) -> Result<String, Diagnosis> {
         let (heading, commands) = (self.heading(), strings(&example.commands));
         let text = if let Some(script) = &example.script {
             format!("{heading}\n{}", script.scenario)
@@ -183,7 +165,7 @@ impl Reproducer<'_> {
             // Omit the final `expect` lines: the counterexample stops at its violation, before they apply.
             let lines = self.source.text.lines();
             let prefix: Vec<&str> = lines
-                .take(expect_line.map_or(usize::MAX, |line| line - 1))
+                .take(self.expect_line.map_or(usize::MAX, |line| line - 1))
                 .collect();
             format!(
                 "{}\n\n{heading}\n{}\n",
@@ -229,10 +211,6 @@ impl Reproducer<'_> {
         };
         let text = scenarios::rebase_paths(&text, &self.source.path, file)?;
         scenarios::write_new(file, &text, "--write")?;
-        Ok(format!(
-            "kraftsim run {}{}",
-            shell::path(file),
-            self.all_flags()
-        ))
+        Ok(self.command_of(file))
     }
 }

@@ -9,7 +9,7 @@ use scenario::{Command, LineColumn, Scenario};
 use search::exhaust::{ExhaustiveSearch, PathEnd, SearchResult};
 use serde::Serialize;
 
-use crate::command::observe::{self, Group};
+use crate::command::observe::Group;
 use crate::command::outcomes::{self, Row};
 
 /// The limit that stopped a search before all its paths had run.
@@ -104,18 +104,6 @@ impl SearchSummary {
             .filter(|(state, _)| !state.failed_lines.is_empty());
         failed.map(|(_, (count, _))| count).sum()
     }
-}
-
-pub(super) fn observed(
-    results: &SearchResult,
-    options: &Options,
-    repeat_command: impl Fn(&PathEnd, &[Command]) -> String,
-) -> Vec<Group> {
-    let ends = results.outcomes.iter();
-    let paths = ends.map(|(end, (count, commands))| (&end.answers, *count, (end, commands)));
-    observe::groups(&options.questions, paths, |(end, commands)| {
-        repeat_command(end, commands)
-    })
 }
 
 pub(super) fn rows(

@@ -1,5 +1,6 @@
 //! Explains the commands of scenarios, from the tables of `docs/scenarios.md`.
 
+use itertools::Itertools as _;
 use serde::Serialize;
 use viewer::summary::{Block, Summary, Table};
 
@@ -103,10 +104,8 @@ fn plain(markdown: &str) -> String {
 }
 
 fn keywords_of<'a>(commands: impl IntoIterator<Item = &'a Command>) -> Vec<&'static str> {
-    let mut names: Vec<&str> = commands.into_iter().flat_map(Command::keywords).collect();
-    names.sort_unstable();
-    names.dedup();
-    names
+    let names = commands.into_iter().flat_map(Command::keywords);
+    names.sorted().dedup().collect()
 }
 
 pub(super) fn names() -> Vec<&'static str> {

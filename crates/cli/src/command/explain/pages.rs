@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use engine::describe::counted;
 use invariants::Invariants;
+use itertools::Itertools as _;
 use releases::{KNOWN_BUGS, KnownBug, Release, RuleRow, history};
 use viewer::summary::{Block, Summary, Table};
 
@@ -17,9 +18,7 @@ use crate::problems::{impact, sentence};
 /// The harm of each bug, the most severe first.
 pub(super) fn harm_table<'a>(names: impl Iterator<Item = &'a str>) -> Table {
     let harms = names.filter_map(|name| Some((name, releases::harm(name)?)));
-    let mut harms: Vec<_> = harms.collect();
-    harms.sort_by_key(|(_, harm)| Reverse(harm.severity));
-    let rows = harms.into_iter();
+    let rows = harms.sorted_by_key(|(_, harm)| Reverse(harm.severity));
     let rows = rows.map(|(name, harm)| [name, harm.severity.name(), harm.sentence]);
     Table::new(["known bug", "severity", "harm"], rows)
 }

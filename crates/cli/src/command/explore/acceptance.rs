@@ -29,20 +29,11 @@ impl ExploreArgs {
             StopReason::Time => !self.seeds.is_unbounded(),
             _ => false,
         };
-        let lists = self.upgrade.sources_and_targets().into_iter();
-        let releases = lists
-            .flat_map(|(from, to)| [from.0, to.0].concat())
-            .chain(self.kafka_releases());
-        let overrides = self.overrides.overrides().unwrap_or_default();
-        let requested = outcomes::changed_rules(releases, &overrides);
-        batch
-            .doubts
-            .extend(outcomes::doubts(&summary.without_effect, &requested));
-        batch.doubts.extend(
-            jars::check_jars_ran(self, summary)
-                .err()
-                .map(|_| Doubt::Unchecked),
-        );
+        let unused = outcomes::doubts(&summary.without_effect, &self.changed_rules());
+        batch.doubts.extend(unused);
+        if jars::check_jars_ran(self, summary).is_err() {
+            batch.doubts.insert(Doubt::Unchecked);
+        }
         batch
     }
 

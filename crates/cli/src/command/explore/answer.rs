@@ -133,12 +133,7 @@ impl Findings<'_> {
             let (ran, requested) = (summary.seed_count(), counted(args.seeds.count(), unit));
             parts.push(format!("{stop} after {ran} of {requested}"));
         }
-        let off = summary
-            .switched_off
-            .iter()
-            .map(|(_, count)| count.times)
-            .max();
-        let off = off.filter(|_| !args.new_only);
+        let off = self.switched_off_seeds();
         parts.extend(off.map(|seeds| format!("{seeds} ran without some known bugs")));
         parts.extend(describe_unused(&summary.without_effect).filter(|_| summary.failed == 0));
         let text = format!("{subject}: {}", parts.join("; "));
@@ -200,11 +195,21 @@ impl Findings<'_> {
             .then(|| format!("{count} occurred{own}{losses}."))
     }
 
-    /// Names the known bugs that the profile has fixed in some seeds, unless `--new-only` asks for that.
+    /// In how many seeds the profile has fixed a known bug; `None` if in none, or if `--new-only` asks for that.
+    fn switched_off_seeds(&self) -> Option<u64> {
+        let counts = self
+            .summary
+            .switched_off
+            .iter()
+            .map(|(_, count)| count.times);
+        counts.max().filter(|_| !self.args.new_only)
+    }
+
     fn switched_off_note(&self) -> Option<Block> {
-        let bugs = &self.summary.switched_off;
-        let seeds = bugs.iter().map(|(_, count)| count.times).max();
-        let seeds = counted(seeds.filter(|_| !self.args.new_only)?, "seed");
+        let (bugs, seeds) = (
+            &self.summary.switched_off,
+            counted(self.switched_off_seeds()?, "seed"),
+        );
         let names = join(bugs.iter().map(|(name, _)| name), ", ");
         Some(Block::note(format!(
             "{seeds} ran with these known bugs switched off, so that they hide no others: {names}."

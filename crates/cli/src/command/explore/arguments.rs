@@ -11,11 +11,12 @@ use clap::builder::ArgPredicate;
 use determinism::Digest;
 use engine::describe::shell;
 use itertools::join;
-use search::explore::{QuorumKind, Selection, Situation};
+use search::explore::{QuorumKind, Situation};
 use upgrade::Generator;
 
 use super::profile_parser::ProfileParser;
 use super::release_set::ReleaseSet;
+use crate::command::outcomes;
 use crate::command::shrink::EffortArgs;
 use crate::given_args::one_of;
 use crate::log_args::LogArgs;
@@ -308,17 +309,16 @@ impl ExploreArgs {
         Ok(args)
     }
 
-    /// The cluster parameters that the options pin instead of leaving them random.
-    pub(super) fn selection(&self) -> Selection {
-        Selection {
-            situations: self.situations.clone(),
-            voters: self.voters,
-            quorum: self.quorum,
-        }
-    }
-
     pub(super) fn kafka_releases(&self) -> Vec<releases::Release> {
         self.kafka.iter().flat_map(|set| set.0.clone()).collect()
+    }
+
+    /// The rules that the options and their releases change.
+    pub(super) fn changed_rules(&self) -> Vec<releases::RuleChange> {
+        let lists = self.upgrade.sources_and_targets().into_iter();
+        let of_paths = lists.flat_map(|(from, to)| [from.0, to.0].concat());
+        let overrides = self.overrides.overrides().unwrap_or_default();
+        outcomes::changed_rules(of_paths.chain(self.kafka_releases()), &overrides)
     }
 
     pub(super) fn kafka_argument(&self) -> String {
@@ -332,7 +332,7 @@ impl ExploreArgs {
     /// The key of this campaign in a resume file: the options without the seeds, and a digest of the profile.
     pub(super) fn resume_key(&self) -> String {
         let rules = self.counting.rules.then(|| "--rules".to_owned());
-        let options = self.command(&self.kafka_argument(), &self.selection(), rules);
+        let options = self.command(rules);
         let mut profile_digest = Digest::new();
         profile_digest.write_bytes(format!("{:?}", self.profile).as_bytes());
         format!("{options} # profile {:016x}", profile_digest.value())
@@ -340,17 +340,7 @@ impl ExploreArgs {
 
     /// The shell command that reruns `seed` with the same options.
     pub(super) fn repeat_command(&self, seed: u64) -> String {
-        self.repeat_command_on(&self.kafka_argument(), &self.selection(), seed)
-    }
-
-    /// Like [`Self::repeat_command`], for one cell of `--table`.
-    pub(super) fn repeat_command_on(
-        &self,
-        releases: &str,
-        selection: &Selection,
-        seed: u64,
-    ) -> String {
-        self.command(releases, selection, Some(format!("--seed {seed}")))
+        self.command(Some(format!("--seed {seed}")))
     }
 
     /// The command that runs the same seeds, and fails only for a new failure.
@@ -367,15 +357,10 @@ impl ExploreArgs {
             (_, 1) => format!("--seed {}", self.seeds),
             _ => format!("--seeds {}", self.seeds),
         };
-        args.command(&self.kafka_argument(), &self.selection(), Some(seeds))
+        args.command(Some(seeds))
     }
 
-    fn command(
-        &self,
-        releases: &str,
-        selection: &Selection,
-        extra_option: Option<String>,
-    ) -> String {
+    fn command(&self, extra_option: Option<String>) -> String {
         let mut parts = vec![match self.upgrade.sources_and_targets() {
             Some((from, to)) => format!(
                 "kraftsim explore --from {} --to {}",
@@ -387,17 +372,17 @@ impl ExploreArgs {
                 shell::path(self.profile.name())
             ),
         }];
-        if !selection.situations.is_empty() {
-            let names = selection.situations.iter().map(|kind| kind.name());
-            parts.push(format!("--situation {}", join(names, ",")));
+        if !self.situations.is_empty() {
+            parts.push(format!("--situation {}", self.situation_names().join(",")));
         }
-        parts.extend(selection.voters.map(|voters| format!("--voters {voters}")));
-        let quorum = selection.quorum.map(QuorumKind::name);
+        parts.extend(self.voters.map(|voters| format!("--voters {voters}")));
+        let quorum = self.quorum.map(QuorumKind::name);
         parts.extend(quorum.map(|quorum| format!("--quorum {quorum}")));
         parts.extend(extra_option);
+        let releases = self.kafka_argument();
         if !releases.is_empty() {
-            let quoted = self.has_jars().then(|| shell::path(releases));
-            parts.push(format!("--kafka {}", quoted.as_deref().unwrap_or(releases)));
+            let quoted = self.has_jars().then(|| shell::path(&releases));
+            parts.push(format!("--kafka {}", quoted.unwrap_or(releases)));
         }
         let baseline = self.baseline.and_then(jvm::Jars::for_release);
         parts.extend(baseline.map(|jars| format!("--baseline {}", shell::path(jars.path()))));

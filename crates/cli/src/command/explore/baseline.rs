@@ -45,15 +45,12 @@ impl ExploreArgs {
             .into_iter()
             .zip(baseline_args.jars())
             .map(|(patched, original)| Replacement::new(patched, original, bind));
-        let releases = baseline_args.kafka_releases();
-        let campaign = baseline_args.campaign(&releases, &baseline_args.selection())?;
+        let campaign = baseline_args.campaign()?;
         let cache = cache_path(&encode_options(&baseline_args)?.to_string());
         let removes_guard = self.removes_guard();
         let cache = cache.filter(|_| !removes_guard);
         let mut gate = Gate::new(campaign, replacements.collect(), cache.as_deref());
-        if self.shard.is_some() || removes_guard {
-            gate.compare_every_seed();
-        }
+        gate.compares_every_seed = self.shard.is_some() || removes_guard;
         Ok(Some(gate))
     }
 }

@@ -11,20 +11,17 @@ use upgrade::{Brokers, Error, Generator};
 use super::arguments::ExploreArgs;
 
 impl ExploreArgs {
-    pub(super) fn campaign(
-        &self,
-        releases: &[Release],
-        selection: &Selection,
-    ) -> Result<Campaign, Diagnosis> {
+    pub(super) fn campaign(&self) -> Result<Campaign, Diagnosis> {
         let accepted = self
             .accepted()?
             .or(self.new_only.then_some(AcceptedBugs::All));
-        let campaign = self.base_campaign(releases, selection)?;
+        let campaign = self.base_campaign()?;
         Ok(accepted.into_iter().fold(campaign, Campaign::accepting))
     }
 
-    /// The `--with` bugs that all `releases` already have. Empty with `--new-only`, which removes known bugs unless `--with` names them.
-    pub(super) fn redundant_bugs(&self, releases: &[Release]) -> Vec<&'static str> {
+    /// The `--with` bugs that all releases already have. Empty with `--new-only`, which removes known bugs unless `--with` names them.
+    pub(super) fn redundant_bugs(&self) -> Vec<&'static str> {
+        let releases = self.kafka_releases();
         if self.new_only || releases.is_empty() {
             return Vec::new();
         }
@@ -35,14 +32,16 @@ impl ExploreArgs {
             .collect()
     }
 
-    fn base_campaign(
-        &self,
-        releases: &[Release],
-        selection: &Selection,
-    ) -> Result<Campaign, Diagnosis> {
+    fn base_campaign(&self) -> Result<Campaign, Diagnosis> {
         if let Some((from, to)) = self.upgrade.sources_and_targets() {
             return self.path_campaign(from.0, to.0);
         }
+        let releases = &self.kafka_releases();
+        let selection = &Selection {
+            situations: self.situations.clone(),
+            voters: self.voters,
+            quorum: self.quorum,
+        };
         let overrides = self.bug_overrides(releases)?;
         let exploration = |profile: &ProfileKind| {
             check_quorum_kind(profile, releases, selection)?;

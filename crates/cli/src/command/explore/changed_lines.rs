@@ -80,12 +80,9 @@ pub(super) fn blocks(summary: &Summary) -> Vec<Block> {
         (Executed::Partly, "Changed, and only partly executed"),
         (Executed::Yes, "Changed, and executed"),
     ] {
-        let mut selected: Vec<_> = changes
-            .lines
-            .iter()
-            .filter(|line| line.executed() == executed)
-            .collect();
         let method = |line: &ChangedLine| (line.build, line.class.clone(), line.method.clone());
+        let mut selected = Vec::from_iter(&changes.lines);
+        selected.retain(|line| line.executed() == executed);
         selected.sort_by_cached_key(|line| method(line));
         let entries = selected
             .chunk_by(|a, b| method(a) == method(b))

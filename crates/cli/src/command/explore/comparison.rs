@@ -2,7 +2,7 @@
 
 use campaign::{Change, ComparedFailure, Summary};
 use engine::describe::counted;
-use itertools::join;
+use itertools::{Itertools, join};
 use viewer::summary::{Block, Tone};
 
 use super::arguments::ExploreArgs;
@@ -74,14 +74,11 @@ fn is_listed_under_cause(summary: &Summary, failure: &ComparedFailure) -> bool {
 
 /// The compared failures, without those whose evidence is among `shown`. Those that may be the patch's come first.
 pub(super) fn blocks(args: &ExploreArgs, summary: &Summary, shown: &[Block]) -> Vec<Block> {
-    let mut failures: Vec<_> = summary
+    let entries = summary
         .compared
         .iter()
         .filter(|failure| !is_listed_under_cause(summary, failure))
-        .collect();
-    failures.sort_by_key(|failure| (!failure.is_possible_regression(), failure.result));
-    let entries = failures
-        .into_iter()
+        .sorted_by_key(|failure| (!failure.is_possible_regression(), failure.result))
         .map(|failure| entry(args, summary, failure));
     let unmatched = args.accept.iter().filter(|name| {
         let mut excused = summary.excused.iter();

@@ -224,9 +224,9 @@ fn shrink_failure(
             crate::command::shrink::filter_for(violation, &replay.violations)
         };
         let shrunk = shrinker.run(&replay.scenario, &InputFiles::new(), (stop_at, &bugs));
-        shrunk.ok()
+        shrunk.ok()?
     });
-    let shrunk = shrunk.flatten().ok_or_else(|| {
+    let (shrunk, _) = shrunk.ok_or_else(|| {
         Diagnosis::new(format!("seed {} does not fail as a scenario", replay.seed))
             .advice("this is a bug in kraftsim: please report it with the command that you ran")
     })?;

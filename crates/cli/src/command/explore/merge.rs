@@ -70,10 +70,9 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     if args.writes_failures() {
         check_folder(&args.failures, "--failures")?;
     }
-    let releases = args.kafka_releases();
-    let campaign = args.campaign(&releases, &args.selection())?;
+    let campaign = args.campaign()?;
     let mut runner = Runner::new(merge.jobs, None)?;
-    runner.controls = args.controls(&releases, &args.selection())?;
+    runner.controls = args.controls()?;
     runner.gate = args.gate()?;
     let build_matches = runner.jobs.map(files.iter().collect(), |(_, file)| {
         file.matches_current_build(&campaign)
@@ -85,15 +84,11 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     if !build_matches.contains(&Some(true)) {
         return old::report(merge, files, console);
     }
-    let files_of_other_builds = files
-        .iter()
-        .zip(build_matches)
-        .filter(|(_, is_same)| *is_same != Some(true));
-    let problems: Vec<_> = files_of_other_builds
-        .map(|((path, _), _)| {
-            ShardProblem::Foreign(path.clone(), "runs of another build".to_owned())
-        })
-        .collect();
+    let mut problems = Vec::new();
+    for ((path, _), is_same) in files.iter().zip(build_matches) {
+        let foreign = || ShardProblem::Foreign(path.clone(), "runs of another build".to_owned());
+        problems.extend((is_same != Some(true)).then(foreign));
+    }
     if !problems.is_empty() {
         return report_problems(&problems, console);
     }

@@ -183,7 +183,7 @@ fn json_results(findings: &Findings<'_>) -> Value {
     });
     let failures = json!({
         "failed_earlier": findings.earlier_failures,
-        "other_revisions": ledger.foreign_searches(),
+        "other_revisions": ledger.resume_file().foreign_searches(),
         "distinct": distinct,
         "coverage": coverage::document(summary, ledger.coverage_targets()),
     });

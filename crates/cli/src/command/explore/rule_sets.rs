@@ -54,27 +54,14 @@ pub(super) fn warn(
 }
 
 impl ExploreArgs {
-    /// The campaign on `releases` without each injected bug and changed rule.
-    pub(super) fn controls(
-        &self,
-        releases: &[releases::Release],
-        selection: &search::explore::Selection,
-    ) -> Result<Vec<Control>, Diagnosis> {
-        let overrides = self.overrides.overrides()?;
-        let lists = self.upgrade.sources_and_targets().into_iter();
-        let path_releases = lists.flat_map(|(from, to)| [from.0, to.0].concat());
-        let changes =
-            outcomes::changed_rules(releases.iter().copied().chain(path_releases), &overrides);
-        let controls = outcomes::revertible_ids(changes, &overrides.with)
-            .into_iter()
-            .filter_map(|id| {
-                let mut reverted = self.clone();
-                reverted.revert(id);
-                Some(Control::new(
-                    id,
-                    reverted.campaign(releases, selection).ok()?,
-                ))
-            });
+    /// The campaign without each injected bug and changed rule.
+    pub(super) fn controls(&self) -> Result<Vec<Control>, Diagnosis> {
+        let ids = outcomes::revertible_ids(self.changed_rules(), &self.overrides.overrides()?.with);
+        let controls = ids.into_iter().filter_map(|id| {
+            let mut reverted = self.clone();
+            reverted.revert(id);
+            Some(Control::new(id, reverted.campaign().ok()?))
+        });
         Ok(controls.collect())
     }
 }

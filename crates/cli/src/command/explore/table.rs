@@ -8,7 +8,7 @@ use engine::describe::counted;
 use engine::judge::Batch;
 use itertools::iproduct;
 use releases::Release;
-use search::explore::{QuorumKind, Selection, Situation};
+use search::explore::{QuorumKind, Situation};
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Exit};
 use viewer::summary::{Block, Table};
@@ -25,18 +25,12 @@ use crate::verdict::{CommandOutcome, headline};
 const DEFAULT_VOTER_COUNTS: [u64; 2] = [3, 5];
 
 struct Cell {
-    releases: ReleaseSet,
     voters: u64,
     quorum: QuorumKind,
     situation: Situation,
-    selection: Selection,
+    /// The options that run this cell alone.
+    args: ExploreArgs,
     campaign: Campaign,
-}
-
-impl Cell {
-    fn command(&self, args: &ExploreArgs, seed: u64) -> String {
-        args.repeat_command_on(&self.releases.to_string(), &self.selection, seed)
-    }
 }
 
 struct Row {
@@ -65,8 +59,8 @@ pub(super) fn run(
             rows.iter()
                 .all(|row| row.summary.without_effect.iter().any(|other| other == id))
         };
-        runner.controls = args.controls(&cell.releases.0, &cell.selection)?;
-        runner.controls.retain(|control| is_open(control.id()));
+        runner.controls = cell.args.controls()?;
+        runner.controls.retain(|control| is_open(control.id));
         let started_at = Instant::now();
         let (summary, stop_reason) = runner.run(&cell.campaign, &[args.seeds], |result, so_far| {
             render::advance(&progress, result, so_far);
@@ -106,18 +100,19 @@ fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
     };
     let mut cells = Vec::new();
     for (releases, voters, quorum, situation) in iproduct!(sets, voters, quorums, situations) {
-        let selection = Selection {
+        let args = ExploreArgs {
+            kafka: vec![releases],
             situations: vec![situation],
             voters: Some(voters),
             quorum: Some(quorum),
+            ..args.clone()
         };
         cells.push(Cell {
-            campaign: args.campaign(&releases.0, &selection)?,
-            releases,
+            campaign: args.campaign()?,
             voters,
             quorum,
             situation,
-            selection,
+            args,
         });
     }
     Ok(cells)
@@ -176,7 +171,7 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> viewer::summary::S
     let mut bugs = BTreeMap::new();
     for Row { cell, summary, .. } in rows {
         for (name, count) in summary.excused.iter() {
-            let first = (0, cell.command(args, count.first_seed));
+            let first = (0, cell.args.repeat_command(count.first_seed));
             bugs.entry(name).or_insert(first).0 += count.times;
         }
     }
@@ -185,7 +180,7 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> viewer::summary::S
         bugs.map(|(name, (seeds, command))| Entry::of_bug("accepted bug", name, seeds, command));
     let ran = rows.iter().filter(|row| row.summary.seed_count() > 0);
     let cells = ran.map(|Row { cell, summary, .. }| {
-        let setup = [cell.releases.to_string(), cell.voters.to_string()];
+        let setup = [cell.args.kafka_argument(), cell.voters.to_string()];
         let kinds = [cell.quorum.name(), cell.situation.name()].map(str::to_owned);
         let results = summary.results;
         let counts = [summary.seed_count(), results.known_bug, results.failed];
@@ -216,7 +211,7 @@ fn failures(args: &ExploreArgs, rows: &[Row]) -> Vec<Failure> {
         for group in summary.groups() {
             let first = &group.failures[0].violation;
             let (causes, symptom) = (&first.known_bugs, (&first.id, &first.symptom, &first.exit));
-            let repeat = Block::command("repeat", cell.command(args, group.worst.earliest));
+            let repeat = Block::command("repeat", cell.args.repeat_command(group.worst.earliest));
             failures
                 .entry((causes, causes.is_empty().then_some(symptom)))
                 .and_modify(|failure: &mut Failure| failure.seeds += group.seeds)
@@ -235,11 +230,11 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total, elapsed: Duration) 
                 "seed": result.seed,
                 "result": result.result(),
                 "violations": ids.collect::<Value>(),
-                "command": cell.command(args, result.seed),
+                "command": cell.args.repeat_command( result.seed),
             })
         });
         json!({
-            "kafka": cell.releases.0.iter().copied().map(Release::name).collect::<Value>(),
+            "kafka": cell.args.kafka_releases().into_iter().map(Release::name).collect::<Value>(),
             "voters": cell.voters,
             "quorum": cell.quorum.name(),
             "situation": cell.situation.name(),

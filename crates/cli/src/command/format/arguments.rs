@@ -12,8 +12,13 @@ struct ToolOption {
     long: &'static str,
     short: char,
     value: ValueMode,
+}
+
+impl ToolOption {
     /// Whether this is one of the mutually exclusive options that choose the initial voters.
-    is_quorum_option: bool,
+    fn is_quorum_option(&self) -> bool {
+        matches!(self.short, 's' | 'N' | 'I')
+    }
 }
 
 /// Which values of an option are kept: it takes none, the last occurrence wins, or all occurrences accumulate.
@@ -24,32 +29,21 @@ enum ValueMode {
     All,
 }
 
-const OPTIONS: [ToolOption; 9] = [
+const OPTIONS: [ToolOption; 10] = [
     option("--config", 'c', ValueMode::Last),
     option("--cluster-id", 't', ValueMode::Last),
     option("--add-scram", 'S', ValueMode::All),
     option("--ignore-formatted", 'g', ValueMode::None),
     option("--release-version", 'r', ValueMode::Last),
     option("--feature", 'f', ValueMode::All),
-    quorum_option("--standalone", 's', ValueMode::None),
-    quorum_option("--no-initial-controllers", 'N', ValueMode::None),
-    quorum_option("--initial-controllers", 'I', ValueMode::Last),
+    option("--standalone", 's', ValueMode::None),
+    option("--no-initial-controllers", 'N', ValueMode::None),
+    option("--initial-controllers", 'I', ValueMode::Last),
+    option("--help", 'h', ValueMode::None),
 ];
 
 const fn option(long: &'static str, short: char, value: ValueMode) -> ToolOption {
-    ToolOption {
-        long,
-        short,
-        value,
-        is_quorum_option: false,
-    }
-}
-
-const fn quorum_option(long: &'static str, short: char, value: ValueMode) -> ToolOption {
-    ToolOption {
-        is_quorum_option: true,
-        ..option(long, short, value)
-    }
+    ToolOption { long, short, value }
 }
 
 /// The options that only kraftsim has and that take a value. `KRAFTSIM_FLAGS` lists those that take none.
@@ -147,11 +141,9 @@ impl Parser {
             None => (token.as_str(), None),
         };
         match match_option(flag)? {
-            OptionMatch::Help => self.wants_help = true,
-            OptionMatch::Option(option) => self.parse_option(option, inline_value)?,
-            OptionMatch::Unknown => self.parse_short_options(&token)?,
+            Some(option) => self.parse_option(option, inline_value),
+            None => self.parse_short_options(&token),
         }
-        Ok(())
     }
 
     /// The error for unknown arguments. It redacts values, because one may be part of a credential that contains a space.
@@ -180,9 +172,8 @@ impl Parser {
             return unknown(self);
         };
         for (at, letter) in letters.char_indices() {
-            if letter == 'h' {
-                self.wants_help = true;
-                return Ok(());
+            if self.wants_help {
+                break;
             }
             let Some(option) = OPTIONS.iter().find(|option| option.short == letter) else {
                 return unknown(self);
@@ -202,9 +193,16 @@ impl Parser {
         option: &'static ToolOption,
         inline_value: Option<String>,
     ) -> Result<(), String> {
+        if option.long == "--help" {
+            self.wants_help = true;
+            return Ok(());
+        }
         let error = |reason: &str| format!("argument {}: {reason}", option.long);
-        let earlier = self.parsed.iter().find(|(other, _)| other.is_quorum_option);
-        if let Some((other, _)) = earlier.filter(|_| option.is_quorum_option)
+        let earlier = self
+            .parsed
+            .iter()
+            .find(|(other, _)| other.is_quorum_option());
+        if let Some((other, _)) = earlier.filter(|_| option.is_quorum_option())
             && other.long != option.long
         {
             return Err(error(&format!("not allowed with argument {}", other.long)));
@@ -270,35 +268,18 @@ impl Parser {
     }
 }
 
-enum OptionMatch {
-    Option(&'static ToolOption),
-    Help,
-    Unknown,
-}
-
 /// Finds the option that `flag` matches, either exactly or as a prefix. Fails if the prefix is ambiguous.
-fn match_option(flag: &str) -> Result<OptionMatch, String> {
-    let options = OPTIONS.iter().flat_map(|option| {
-        [option.long.to_owned(), format!("-{}", option.short)]
-            .map(|name| (name, OptionMatch::Option(option)))
+fn match_option(flag: &str) -> Result<Option<&'static ToolOption>, String> {
+    let names = OPTIONS.iter().flat_map(|option| {
+        [option.long.to_owned(), format!("-{}", option.short)].map(|name| (name, option))
     });
-    let help = ["--help", "-h"].map(|name| (name.to_owned(), OptionMatch::Help));
-    let mut candidates: Vec<_> = options.chain(help).collect();
-    candidates.retain(|(name, _)| name.starts_with(flag));
-    if let Some(exact) = candidates.iter().position(|(name, _)| name == flag) {
-        return Ok(candidates.remove(exact).1);
+    let candidates: Vec<_> = names.filter(|(name, _)| name.starts_with(flag)).collect();
+    let exact = candidates.iter().find(|(name, _)| name == flag);
+    if exact.is_none() && candidates.len() > 1 {
+        let names = candidates.iter().map(|(name, _)| name).join(", ");
+        return Err(format!("ambiguous option: {flag} could match {names}"));
     }
-    match candidates.len() {
-        0 => Ok(OptionMatch::Unknown),
-        1 => Ok(candidates.remove(0).1),
-        _ => {
-            let names: Vec<String> = candidates.into_iter().map(|(name, _)| name).collect();
-            Err(format!(
-                "ambiguous option: {flag} could match {}",
-                names.join(", ")
-            ))
-        }
-    }
+    Ok(exact.or(candidates.first()).map(|(_, option)| *option))
 }
 
 fn is_negative_number(text: &str) -> bool {

@@ -9,6 +9,7 @@ use engine::judge::{
     explain_exit,
 };
 use engine::playback::Options;
+use itertools::Itertools as _;
 use releases::Release;
 use scenario::action::QuorumKind;
 use terminal::Diagnosis;
@@ -27,10 +28,9 @@ pub(super) struct CellVerdict {
 impl CellVerdict {
     /// The result with the violated invariants, such as `known bug: BOOT-4`; `None` if there is no violation that the cell does not expect.
     pub(super) fn note(&self) -> Option<String> {
-        let mut ids: Vec<_> = self.violations().map(|entry| entry.violation.id).collect();
-        ids.sort_unstable();
-        ids.dedup();
-        (!ids.is_empty()).then(|| format!("{}: {}", self.judgement.result(), ids.join(", ")))
+        let ids = self.violations().map(|entry| entry.violation.id);
+        let ids = ids.sorted().dedup().join(", ");
+        (!ids.is_empty()).then(|| format!("{}: {ids}", self.judgement.result()))
     }
 
     fn violations(&self) -> impl Iterator<Item = &JudgedViolation> {

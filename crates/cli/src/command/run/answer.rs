@@ -3,7 +3,7 @@
 use campaign::ResultCounts;
 use engine::describe::{counted, nodes};
 use engine::judge::{Batch, Checks, KnownBugsHit, RunResult, stop_warnings};
-use itertools::join;
+use itertools::{Itertools as _, join};
 use terminal::Exit;
 use viewer::summary::{Block, Cell, Summary, Table, Tone, whole};
 
@@ -295,15 +295,9 @@ fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
         let judgement = &report.outcome.judgement;
         let expected = judgement.violations();
         let expected = expected.filter(|entry| judgement.result_of(entry) == RunResult::AsExpected);
-        for meaning in expected.map(|entry| impact(entry.violation.id).1) {
-            if !parts.contains(&meaning) {
-                parts.push(meaning);
-            }
-        }
-        let loss = impact("BOOT-4").1;
-        if bootstrap_loss(report, &report.outcome.bootstrap).is_some() && !parts.contains(&loss) {
-            parts.push(loss);
-        }
+        let loss = bootstrap_loss(report, &report.outcome.bootstrap).map(|_| "BOOT-4");
+        let ids = expected.map(|entry| entry.violation.id).chain(loss);
+        parts.extend(ids.map(|id| impact(id).1).unique());
     }
     parts.extend(report.change.map(|change| match change {
         Change::Introduced => "introduced: the baseline does not have this failure",
@@ -311,18 +305,12 @@ fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
         Change::Shared => "shared: the baseline fails too",
     }));
     let is_model = !report.jar_releases().is_empty() && !report.has_real_node();
-    let conditions = [
-        (
-            report.has_denied_warnings(),
-            "it fails because of --deny-warnings",
-        ),
-        (is_model, "only the model has run"),
-    ];
     parts.extend(
-        conditions
-            .into_iter()
-            .filter_map(|(holds, text)| holds.then_some(text)),
+        report
+            .has_denied_warnings()
+            .then_some("it fails because of --deny-warnings"),
     );
+    parts.extend(is_model.then_some("only the model has run"));
     let outage = outage(report).filter(|_| is_quiet);
     parts.into_iter().map(str::to_owned).chain(outage).collect()
 }

@@ -282,7 +282,7 @@ struct SeedRunsDocument<'a> {
     results: ResultCounts,
     /// For each line of a fault, the number of seeds in which it met nothing.
     missed_faults: BTreeMap<usize, u64>,
-    checks: checks::Document,
+    checks: Value,
     outcomes: Vec<outcomes::Row>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     observed: Vec<crate::command::observe::Group>,

@@ -8,6 +8,7 @@ use engine::judge::Status;
 use engine::observer::{BootstrapOutcome, Difference, EventData, JournalEvent};
 use engine::playback::Mismatch;
 use invariants::Violation;
+use itertools::Itertools as _;
 use releases::{Severity, harm};
 use scenario::condition::{Clause, Entity, Fact};
 use scenario::{Command, LineColumn, Span, old};
@@ -198,13 +199,9 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
     });
     let failures = failures.into_iter().enumerate();
     all.extend(failures.map(|(at, failure)| failed_line(report, &text, failure, at == 0)));
-    let mut mismatches: Vec<&Mismatch> = outcome.mismatches.iter().collect();
-    mismatches.sort_by_key(|mismatch| mismatch.expected.is_empty());
-    all.extend(
-        mismatches
-            .into_iter()
-            .map(|mismatch| difference(report, &text, mismatch)),
-    );
+    let mismatches = outcome.mismatches.iter();
+    let mismatches = mismatches.sorted_by_key(|mismatch| mismatch.expected.is_empty());
+    all.extend(mismatches.map(|mismatch| difference(report, &text, mismatch)));
     all.sort_by_key(|finding| finding.rank);
     let of_loss = all
         .iter()

@@ -98,33 +98,23 @@ mod tests {
 
     #[test]
     fn a_verdict_is_not_green_if_the_builds_differ() {
-        let mark = |tone, label, all: &[Likeness]| {
+        use Likeness::{NotCompared, OtherTiming, Same};
+        let differs = "passed, but differs from the baseline";
+        let not_compared = "passed, but not compared with the baseline";
+        let (passed, failed) = ((Tone::Good, "passed"), (Tone::Bad, "failed"));
+        for ((tone, label), all, expected) in [
+            (passed, vec![Same, OtherTiming], passed),
+            (
+                passed,
+                vec![different(), NotCompared],
+                (Tone::Warning, differs),
+            ),
+            (passed, vec![NotCompared], (Tone::Warning, not_compared)),
+            (failed, vec![different()], failed),
+        ] {
             let mut verdict = Summary::new(tone, label, "");
-            Likeness::mark(&mut verdict, all);
-            (verdict.tone, verdict.label)
-        };
-        let passed = |all: &[Likeness]| mark(Tone::Good, "passed", all);
-        assert_eq!(
-            passed(&[Likeness::Same, Likeness::OtherTiming]),
-            (Tone::Good, "passed".to_owned())
-        );
-        assert_eq!(
-            passed(&[different(), Likeness::NotCompared]),
-            (
-                Tone::Warning,
-                "passed, but differs from the baseline".to_owned()
-            )
-        );
-        assert_eq!(
-            passed(&[Likeness::NotCompared]),
-            (
-                Tone::Warning,
-                "passed, but not compared with the baseline".to_owned()
-            )
-        );
-        assert_eq!(
-            mark(Tone::Bad, "failed", &[different()]),
-            (Tone::Bad, "failed".to_owned())
-        );
+            Likeness::mark(&mut verdict, &all);
+            assert_eq!((verdict.tone, &*verdict.label), expected);
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use campaign::runs_hash::RunsHash;
+use campaign::runs_hash;
 use engine::describe::{escape_unprintable, shell};
 use engine::judge::{Batch, Checks, Conclusion, FailureKey, KnownBugsHit, RunKind, RunResult};
 use engine::observer::JournalEntry;
@@ -221,11 +221,8 @@ impl RunReport {
 
     /// The number of warnings in this run and in those of `--seeds`.
     pub(crate) fn warning_count(&self) -> usize {
-        self.outcome.warnings.len()
-            + self
-                .seed_runs
-                .as_ref()
-                .map_or(0, |seeds| seeds.warning_count)
+        let seeds = self.seed_runs.as_ref();
+        self.outcome.warnings.len() + seeds.map_or(0, |seeds| seeds.warning_count)
     }
 
     /// The scenario text, with secrets masked unless they are shown. Masking preserves byte positions.
@@ -346,11 +343,7 @@ pub(crate) fn batch_of(reports: &[RunReport]) -> Batch {
 }
 
 pub(crate) fn hash(reports: &[RunReport]) -> u64 {
-    let mut hash = RunsHash::default();
-    for report in reports {
-        hash.add(report.outcome.hash);
-    }
-    hash.value()
+    runs_hash(reports.iter().map(|report| report.outcome.hash))
 }
 
 /// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. A rejected admin request fails it, because that may be the failure.

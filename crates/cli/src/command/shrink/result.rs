@@ -128,7 +128,7 @@ fn judge_and_shrink(
     let bugs = target.causes.clone().unwrap_or_default();
     let violations = judgement.violations().map(|entry| &entry.violation);
     let filter = filter_for(&target.violation, violations);
-    let shrunk = shrinker.run_within_budget(&scenario, &loaded, (filter, &bugs));
+    let shrunk = shrinker.run(&scenario, &loaded, (filter, &bugs));
     let mut target = target.clone();
     Ok(shrunk.map_err(locate)?.map(|(shrunk, is_cut_short)| {
         target.violation = shrunk.violation.clone();

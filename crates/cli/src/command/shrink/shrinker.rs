@@ -58,18 +58,8 @@ impl Shrinker<'_> {
 
     /// Shrinks `scenario` while preserving the violation `target`. Returns the original if the shrunk one's causes differ from `bugs`.
     /// That comparison takes many runs, so Ctrl-C skips it.
+    /// The flag says whether a larger budget could help.
     pub(crate) fn run(
-        &self,
-        scenario: &Scenario,
-        loaded: &InputFiles,
-        target: (ViolationFilter, &[&str]),
-    ) -> Result<Option<ShrunkScenario>, Problem> {
-        let result = self.run_within_budget(scenario, loaded, target)?;
-        Ok(result.map(|(shrunk, _)| shrunk))
-    }
-
-    /// Like [`Self::run`], but also returns whether a larger budget could help.
-    pub(super) fn run_within_budget(
         &self,
         scenario: &Scenario,
         loaded: &InputFiles,

@@ -1,11 +1,13 @@
 //! Runs a scenario once for each fault injection point, and groups the results.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use campaign::jobs::Jobs;
 use engine::describe::shell;
 use engine::judge::{Batch, Doubt, FailureKey, RunKind, RunResult};
 use files::scenarios::ScenarioText;
+use itertools::Itertools;
 use releases::Release;
 use scenario::{LineColumn, Problem, Scenario, Span};
 use search::{Sweep, SweepOutcome, SweepPoint, SweepTrial};
@@ -57,6 +59,14 @@ impl Group<'_> {
         self.batch.results().total()
     }
 
+    fn merge(&mut self, run: &Self) {
+        self.batch.merge(run.batch.clone());
+        self.lost_requests.extend(&run.lost_requests);
+        for line in run.unjudged_lines.keys() {
+            *self.unjudged_lines.entry(*line).or_default() += 1;
+        }
+    }
+
     /// The result, and its reason.
     pub(super) fn description(&self) -> String {
         let (result, text) = (self.result(), &self.trial.run.text);
@@ -70,40 +80,6 @@ impl Group<'_> {
             None if self.is_unacknowledged() => text.clone(),
             None => result.to_string(),
         }
-    }
-}
-
-/// Groups of runs with the same outcome, the same known causes, and the same `Detail`.
-struct Groups<'a, Detail>(BTreeMap<(SweepOutcome, Vec<&'static str>, Detail), Group<'a>>);
-
-impl<'a, Detail: Ord> Groups<'a, Detail> {
-    fn add(&mut self, detail: Detail, run: &Group<'a>) {
-        let outcome = run.trial.run.outcome().clone();
-        let key = (outcome, run.causes.clone(), detail);
-        let merge = |group: &mut Group<'a>| {
-            group.batch.merge(run.batch.clone());
-            group.lost_requests.extend(&run.lost_requests);
-            for line in run.unjudged_lines.keys() {
-                *group.unjudged_lines.entry(*line).or_default() += 1;
-            }
-        };
-        self.0
-            .entry(key)
-            .and_modify(merge)
-            .or_insert_with(|| run.clone());
-    }
-
-    /// The passing groups and then the failing groups, each in descending order of size.
-    fn into_sorted(self) -> Vec<Group<'a>> {
-        let mut groups: Vec<_> = self.0.into_values().collect();
-        groups.sort_by_key(|group| {
-            (
-                group.has_failed(),
-                group.is_unacknowledged(),
-                std::cmp::Reverse(group.count()),
-            )
-        });
-        groups
     }
 }
 
@@ -180,7 +156,7 @@ impl<'a> Results<'a> {
         results.findings.add(own, 0, || trigger.clone());
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
         let progress = progress_bar(points.len() as u64, template);
-        let mut groups = Groups(BTreeMap::new());
+        let mut groups = BTreeMap::<_, Group<'a>>::new();
         for chunk in points.chunks(RUNS_PER_JOB * jobs.count()) {
             let trials = jobs.map(chunk.to_vec(), |point| sweep.judge(point));
             for (point, trial) in chunk.iter().zip(trials) {
@@ -193,15 +169,25 @@ impl<'a> Results<'a> {
                         usize::from(added.iter().any(|(_, command)| command.is_request()));
                 }
                 let bugs = group.batch.known_bugs();
-                let bugs = bugs.iter().map(|(name, _)| name.to_owned());
-                let detail = (group.result(), bugs.collect::<Vec<_>>());
-                groups.add(detail, &group);
+                let bugs = Vec::from_iter(bugs.iter().map(|(name, _)| name.to_owned()));
+                let outcome = group.trial.run.outcome().clone();
+                let entry = groups.entry((outcome, group.causes.clone(), group.result(), bugs));
+                entry
+                    .and_modify(|known| known.merge(&group))
+                    .or_insert(group);
             }
             progress.inc(chunk.len() as u64);
         }
         progress.finish_and_clear();
         results.batch.is_incomplete = results.batch.results().total() < results.planned;
-        results.groups = groups.into_sorted();
+        let rank = |group: &Group<'_>| {
+            (
+                group.has_failed(),
+                group.is_unacknowledged(),
+                Reverse(group.count()),
+            )
+        };
+        results.groups = groups.into_values().sorted_by_key(rank).collect();
         results
     }
 
