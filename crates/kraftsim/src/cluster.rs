@@ -52,7 +52,6 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// ```
 pub struct Cluster {
     pub(crate) session: Session<'static, 'static>,
-    quorum: QuorumKind,
 }
 
 impl Cluster {
@@ -105,8 +104,7 @@ impl Cluster {
         };
         let reject_load = Box::leak(Box::new(reject_load));
         let session = Session::begin(&header, reject_load)?;
-        let quorum = session.run().spec().quorum;
-        Ok(Cluster { session, quorum })
+        Ok(Cluster { session })
     }
 
     // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -148,7 +146,7 @@ impl Cluster {
     /// If there are no such nodes, or they are running.
     pub fn format(&mut self, nodes: &str, tool: Release) -> Result<Vec<String>, Problem> {
         self.bind(tool)?;
-        let voters = match self.quorum {
+        let voters = match self.session.run().spec().quorum {
             QuorumKind::Static => "",
             QuorumKind::Dynamic => " initial-controllers",
         };
@@ -284,7 +282,7 @@ impl Cluster {
 
     /// The node whose controller is active, or `None` if no controller is active.
     pub fn active(&self) -> Option<NodeId> {
-        self.session.active()
+        self.session.run().active()
     }
 
     /// The leader with the highest epoch, or `None` if no node is a leader.

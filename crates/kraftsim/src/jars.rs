@@ -30,7 +30,8 @@ pub struct Jars {
 }
 
 /// The error returned by [`Jars::open`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 #[non_exhaustive]
 pub struct JarsError(DriverError);
 
@@ -105,11 +106,3 @@ impl fmt::Debug for Jars {
             .finish()
     }
 }
-
-impl fmt::Display for JarsError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
-impl std::error::Error for JarsError {}

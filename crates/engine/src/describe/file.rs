@@ -4,7 +4,7 @@ use raft_log::batch::{Batch, RecordView, read_batches};
 use raft_log::log::{check_offsets, offset_in_name};
 use records::control::ControlRecord;
 
-use super::batch::batch_lines;
+use super::batch_lines;
 
 const MAX_LISTED_RECORDS: usize = 8;
 /// The order in which `meta.properties` is shown. That in the file depends on the version of Java, which must not change a transcript.

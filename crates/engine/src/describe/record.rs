@@ -1,9 +1,70 @@
+//! Describes batches, records and feature levels.
+
 use determinism::escape_unprintable;
-use invariants::one_line::{OneLineFormatter, joined};
+use invariants::one_line::OneLineFormatter;
+use itertools::Itertools as _;
+use raft_log::batch::{Batch, RecordView};
+use records::build::{Build, Schemas};
 use records::control::ControlRecord;
 use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use scenario::is_secret;
+
+/// One record of a batch, as text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RecordLine {
+    pub offset: i64,
+    pub text: String,
+}
+
+/// Describes the records of a batch. If a record cannot be read, the last line contains the error.
+pub fn batch_lines(batch: &Batch) -> Vec<RecordLine> {
+    let mut offset = batch.base_offset();
+    let lines = batch.records().map(|result| {
+        let text = match result {
+            Ok(view) => {
+                offset = view.offset;
+                describe_view(batch, &view)
+            }
+            Err(error) => format!("unreadable: {error}"),
+        };
+        RecordLine { offset, text }
+    });
+    lines.collect()
+}
+
+fn describe_view(batch: &Batch, view: &RecordView) -> String {
+    let value = view.value.as_deref().unwrap_or_default();
+    let decoded = if batch.is_control() {
+        ControlRecord::decode(view.key.as_deref().unwrap_or_default(), value)
+            .map(|decoded| control_record(&decoded))
+    } else {
+        Schemas::Declared
+            .decode(value)
+            .map(|decoded| record(&decoded))
+    };
+    decoded.unwrap_or_else(|error| escape_unprintable(&format!("unreadable: {error}")).into_owned())
+}
+
+/// The name of a metadata.version, such as `4.4-IV2`, from the newest release line that defines the level. If a custom
+/// Kafka build adds the level or promotes it to production, the name comes from that build.
+pub fn version_name(version: MetadataVersion) -> String {
+    let from_release = |line: &ReleaseLine| FeatureTable::for_line(*line).metadata_version(version);
+    let from_custom_build = |build: &Build| build.features.metadata_version(version);
+    let is_promoted = |build: &&Build| {
+        build.features.is_production(version)
+            && !FeatureTable::for_line(build.features.line).is_production(version)
+    };
+    let info = Build::all()
+        .filter(is_promoted)
+        .find_map(from_custom_build)
+        .or_else(|| ReleaseLine::ALL.iter().rev().find_map(from_release))
+        .or_else(|| Build::all().find_map(from_custom_build));
+    info.map_or_else(
+        || format!("level {}", version.0),
+        |info| info.name.to_owned(),
+    )
+}
 
 /// Describes a feature level, such as `metadata.version 33 (4.4-IV2)` or `group.version 1`.
 pub fn feature_level(name: &str, level: i16) -> String {
@@ -121,9 +182,7 @@ pub fn control_record(record: &ControlRecord) -> String {
 }
 
 fn format_id_set(ids: impl Iterator<Item = i32>) -> String {
-    let mut ids: Vec<i32> = ids.collect();
-    ids.sort_unstable();
-    format!("{{{}}}", joined(ids))
+    format!("{{{}}}", ids.sorted().join(", "))
 }
 
 #[cfg(test)]

@@ -98,10 +98,7 @@ impl Judgement {
         }
         let line = self.failed_lines().next();
         failures.extend(line.map(|line| FailureKey::of_line(line.span.start)));
-        let has_other_failure = self.driver_failure().is_some()
-            || self.output_mismatches().next().is_some()
-            || self.has_denied_warnings();
-        failures.extend(has_other_failure.then(FailureKey::default));
+        failures.extend(self.has_other_failure().then(FailureKey::default));
         RunKind {
             result: self.result(),
             failures,

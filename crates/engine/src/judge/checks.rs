@@ -91,10 +91,8 @@ impl Checks {
 
     /// What `skip` has left out, and when. Empty if it concerns whole runs, and for the stored results of `explore`.
     pub fn skipped_parts(&self, skip: Skip) -> impl Iterator<Item = (&Subject, Period)> {
-        let parts = self
-            .skipped_parts
-            .iter()
-            .filter(move |((other, _), _)| *other == skip);
+        let all = self.skipped_parts.iter();
+        let parts = all.filter(move |((other, _), _)| *other == skip);
         parts.map(|((_, subject), period)| (subject, *period))
     }
 

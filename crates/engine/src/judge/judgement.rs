@@ -103,19 +103,19 @@ impl Judgement {
 
     /// What the run has shown, whatever the policy accepts. A violation that has not been [attributed](Self::attribute) is no known bug.
     pub fn result(&self) -> RunResult {
-        if self.driver_failure().is_some()
-            || self
-                .failed_lines()
-                .chain(self.output_mismatches())
-                .next()
-                .is_some()
-            || self.has_denied_warnings()
-        {
+        if self.failed_lines().next().is_some() || self.has_other_failure() {
             return RunResult::Failed;
         }
         let results = self.violations().map(|entry| self.result_of(entry));
         let doubt = self.stopped_checks().next().map(|_| RunResult::NoVerdict);
         results.chain(doubt).max().unwrap_or_default()
+    }
+
+    /// Whether the run fails for a reason that is neither a violation nor a line.
+    pub(super) fn has_other_failure(&self) -> bool {
+        self.driver_failure().is_some()
+            || self.output_mismatches().next().is_some()
+            || self.has_denied_warnings()
     }
 
     /// The result that a run would have with only this violation or exit.
@@ -149,8 +149,7 @@ impl Judgement {
     /// Whether nothing fails the run, which gives exit status 0. It may have accepted or expected violations: see [`Self::result`].
     pub fn passed(&self) -> bool {
         self.assertions_hold()
-            && self.output_mismatches().next().is_none()
-            && !self.has_denied_warnings()
+            && !self.has_other_failure()
             && self.stopped_checks().next().is_none()
     }
 
@@ -229,20 +228,18 @@ impl Judgement {
 
     /// The assertions, waits and commands that fail the run.
     pub fn failed_lines(&self) -> impl Iterator<Item = &Problem> {
-        let failed = self
-            .failed_lines
-            .iter()
-            .filter(|line| self.policy.fails(line));
-        failed.map(|line| &line.problem)
+        self.failing_lines().map(|line| &line.problem)
+    }
+
+    fn failing_lines(&self) -> impl Iterator<Item = &FailedLine> {
+        let lines = self.failed_lines.iter();
+        lines.filter(|line| self.policy.fails(line))
     }
 
     /// The [`Self::failed_lines`] that are neither assertions nor waits.
     pub fn failed_commands(&self) -> impl Iterator<Item = &Problem> {
-        let failed = self
-            .failed_lines
-            .iter()
-            .filter(|line| line.requirement.is_some() && self.policy.fails(line));
-        failed.map(|line| &line.problem)
+        let lines = self.failing_lines();
+        lines.filter_map(|line| line.requirement.map(|_| &line.problem))
     }
 
     /// The requests without a definite response, with or without `try`.
@@ -262,11 +259,8 @@ impl Judgement {
             !(is_undecided && lost.contains(&line.problem.span))
         });
         let dependent = self.failed_lines.extract_if(.., |line| {
-            self.policy.fails(line)
-                && reference
-                    .failed_lines
-                    .iter()
-                    .any(|other| line.is_part_of(other))
+            let mut others = reference.failed_lines.iter();
+            self.policy.fails(line) && others.any(|other| line.is_part_of(other))
         });
         dependent.map(|line| line.problem.span).collect()
     }
@@ -305,15 +299,11 @@ impl Judgement {
 
     /// The known causes of the failures. Empty if any failure has no known cause.
     pub fn causes(&self) -> BTreeSet<&'static str> {
-        if self
-            .failures()
-            .any(|entry| entry.causes.as_ref().is_none_or(Vec::is_empty))
-        {
+        let causes = || self.failures().map(|entry| self.causes_of(entry));
+        if causes().any(|causes| causes.is_empty()) {
             return BTreeSet::new();
         }
-        self.failures()
-            .flat_map(|entry| entry.causes.iter().flatten().copied())
-            .collect()
+        causes().flatten().collect()
     }
 
     pub fn checks(&self) -> Checks {
@@ -397,11 +387,8 @@ impl fmt::Display for Judgement {
         }
         for (name, _) in self.known_bugs().iter() {
             if let Some(harm) = releases::harm(name) {
-                write!(
-                    f,
-                    "\n{name} (severity {}): {}",
-                    harm.severity, harm.sentence
-                )?;
+                let (severity, sentence) = (harm.severity, harm.sentence);
+                write!(f, "\n{name} (severity {severity}): {sentence}")?;
             }
         }
         for skip in self.stopped_checks() {

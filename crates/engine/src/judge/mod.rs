@@ -11,7 +11,6 @@ mod evidence;
 mod judgement;
 mod policy;
 mod result;
-mod result_counts;
 mod skip_notes;
 #[cfg(test)]
 mod tests;
@@ -24,6 +23,5 @@ pub use evidence::UnacknowledgedRequest;
 pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement};
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript, canonical_name};
-pub use result::{Acceptance, KnownBugsHit, RunResult};
-pub use result_counts::ResultCounts;
+pub use result::{Acceptance, KnownBugsHit, ResultCounts, RunResult};
 pub use skip_notes::{omission_notes, skip_notes, stop_warnings};

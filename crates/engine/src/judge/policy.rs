@@ -88,16 +88,14 @@ impl AcceptedBugs {
 
 /// The spelling in results of a known bug's name, which may have any letter case.
 pub fn canonical_name(name: &str) -> Option<&'static str> {
-    let findings = findings()
+    let mut findings = findings()
         .map(|(name, _)| name)
         .chain(invariants::bugs_of_real_nodes());
     let bug = KnownBug::named(name).ok().map(|bug| bug.id);
     // A bug can have a finding whose name differs only in letter case, and results name the bug.
     let is_of_no_bug =
         |other: &&str| KnownFailure::named(other).is_none_or(|row| row.bug.is_none());
-    let finding = findings
-        .into_iter()
-        .find(|other| other.eq_ignore_ascii_case(name));
+    let finding = findings.find(|other| other.eq_ignore_ascii_case(name));
     finding.filter(is_of_no_bug).or(bug).or(finding)
 }
 
@@ -166,13 +164,11 @@ impl Default for Policy {
 impl Policy {
     /// The policy of a scenario with its `accept` lines.
     pub fn of(scenario: &Scenario) -> Self {
-        let declared =
-            scenario
-                .statements()
-                .filter_map(|statement| match &statement.command.value {
-                    Command::Declaration(Declaration::Accept(names)) => Some(names),
-                    _ => None,
-                });
+        let statements = scenario.statements();
+        let declared = statements.filter_map(|statement| match &statement.command.value {
+            Command::Declaration(Declaration::Accept(names)) => Some(names),
+            _ => None,
+        });
         let (mut policy, mut bugs) = (Policy::default(), Vec::new());
         for name in declared.flatten().map(|name| &*name.value) {
             match stops().find(|skip| skip.name() == name) {

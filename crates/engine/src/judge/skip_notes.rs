@@ -2,6 +2,7 @@
 
 use determinism::escape_unprintable;
 use invariants::{Skip, SkipKind};
+use itertools::Itertools as _;
 
 use super::{CheckResult, Checks, NotChecked};
 
@@ -22,16 +23,11 @@ pub fn stop_warnings(checks: &Checks) -> impl Iterator<Item = String> {
         .skipped()
         .filter(|skip| skip.kind() == SkipKind::Stopped);
     stopped.map(|skip| {
-        let first = checks
-            .skipped_parts(skip)
-            .map(|(_, period)| period.from)
-            .min();
+        let parts = checks.skipped_parts(skip);
+        let first = parts.map(|(_, period)| period.from).min();
         let time = first.map_or(String::new(), |at| format!(" after {at}"));
-        format!(
-            "a safety check stopped{time}: {}. {}",
-            describe(checks, skip),
-            skip.reason()
-        )
+        let (name, reason) = (describe(checks, skip), skip.reason());
+        format!("a safety check stopped{time}: {name}. {reason}")
     })
 }
 
@@ -40,17 +36,13 @@ pub fn omission_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
     let omitted = checks
         .skipped()
         .filter(|skip| skip.kind() == SkipKind::Omitted);
-    let omitted: Vec<String> = omitted.map(|skip| describe(checks, skip)).collect();
-    let mut lines = Vec::from_iter(
-        (!omitted.is_empty())
-            .then(|| format!("not checked: {} (see {details_flag})", omitted.join("; "))),
-    );
+    let omitted = omitted.map(|skip| describe(checks, skip)).join("; ");
+    let mut lines = Vec::new();
+    if !omitted.is_empty() {
+        lines.push(format!("not checked: {omitted} (see {details_flag})"));
+    }
     let needs_strict = CheckResult::NotChecked(NotChecked::NotStrict);
-    if checks
-        .results()
-        .values()
-        .any(|result| *result == needs_strict)
-    {
+    if checks.results().values().contains(&needs_strict) {
         lines.push("some invariants are checked only in scenarios and searches".to_owned());
     }
     lines

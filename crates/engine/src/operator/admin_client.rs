@@ -159,10 +159,8 @@ impl<H: Host> Operator<'_, H> {
             self.host.run_mut().abandon_awaited_request();
         }
         let run = self.host.run_mut();
-        let code = run
-            .requests
-            .awaited_response()
-            .unwrap_or(ResponseCode::DISCONNECTED);
+        let response = run.requests.awaited_response();
+        let code = response.unwrap_or(ResponseCode::DISCONNECTED);
         if RETRIABLE.contains(&code.name) {
             earlier.get_or_insert(this_attempt);
             return Ok(None);

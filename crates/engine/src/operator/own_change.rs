@@ -111,11 +111,8 @@ impl Subject {
     /// Whether the subject was changed from `before` by an earlier attempt, and is refused for that reason. `None` if the change may
     /// be there, but is not committed yet.
     fn is_own_change(&self, before: Option<i64>, run: &Run, code: ResponseCode) -> Option<bool> {
-        let mut rivals = run
-            .requests
-            .rivals()
-            .flat_map(ClientAction::items)
-            .filter_map(Subject::of);
+        let items = run.requests.rivals().flat_map(ClientAction::items);
+        let mut rivals = items.filter_map(Subject::of);
         if !self.errors.contains(&code.name) || rivals.any(|rival| rival.part == self.part) {
             return Some(false);
         }

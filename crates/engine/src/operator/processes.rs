@@ -34,12 +34,8 @@ impl<H: Host> Operator<'_, H> {
         self.stop_at_once(&Nodes::from_ids(brokers), kill_after)?;
         rest.retain(|id| self.host.run().is_up(*id));
         // A scenario reports that it cannot stop these.
-        let is_named = |id: &NodeId| {
-            nodes
-                .0
-                .iter()
-                .any(|selector| selector.value == NodeSelector::Number(*id))
-        };
+        let named = || nodes.0.iter().map(|selector| selector.value);
+        let is_named = |id: &NodeId| named().any(|selector| selector == NodeSelector::Number(*id));
         rest.extend(down.into_iter().filter(is_named));
         self.stop_at_once(&Nodes::from_ids(rest), kill_after)?;
         Ok(running)
@@ -63,10 +59,8 @@ impl<H: Host> Operator<'_, H> {
             self.host.perform(stop.into())?;
         }
         if running.iter().any(|id| self.host.run().is_up(*id)) {
-            let (down, timeout) = (
-                Fact::Down(stopping).into(),
-                self.host.run().after_starts(self.pacing.shutdown_timeout),
-            );
+            let down = Fact::Down(stopping).into();
+            let timeout = self.host.run().after_starts(self.pacing.shutdown_timeout);
             self.host.wait(&down, timeout, Purpose::Shutdown)?;
         }
         if !running.is_empty() {

@@ -2,12 +2,13 @@
 
 use determinism::Fingerprint;
 use invariants::Violation;
-use scenario::check::check;
 use scenario::verbs::assertion::Assertion;
 use scenario::{Command, Condition, Problem, Scenario, Span, Spanned, Statement};
 
-use super::executor::{Executor, LoadFiles, Options, coverage_warnings};
+use super::executor::{Executor, LoadFiles, Options};
+use super::finish::StatementOutput;
 use super::outcome::ScenarioOutcome;
+use super::pitfalls::coverage_warnings;
 use super::scenario_agent::ScenarioAgent;
 use crate::judge::{AddedFaults, JudgedViolation, Judgement, Policy, Status};
 use crate::run::{CrashOverlaps, Run};
@@ -15,10 +16,15 @@ use crate::run::{CrashOverlaps, Run};
 /// A scenario in the middle of its run, to which the caller adds commands.
 pub struct Continuation<'e, 'l, 's> {
     pub(super) executor: &'e mut Executor<'l, 's>,
-    pub(super) commands: Vec<Command>,
+    commands: Vec<Command>,
 }
 
-impl Continuation<'_, '_, '_> {
+impl<'e, 'l, 's> Continuation<'e, 'l, 's> {
+    pub(super) fn new(executor: &'e mut Executor<'l, 's>) -> Self {
+        let commands = Vec::new();
+        Continuation { executor, commands }
+    }
+
     pub fn run(&self) -> &Run {
         &self.executor.run
     }
@@ -63,33 +69,24 @@ pub fn run_continued(
     overlaps: &mut CrashOverlaps,
     mut add_commands: impl FnMut(&mut Continuation<'_, '_, '_>) -> Result<(), Problem>,
 ) -> Result<(ScenarioOutcome, Vec<Command>), Problem> {
-    check(scenario)?;
-    let mut executor = Executor::new(scenario, options, load)?;
-    executor.agent.policy = policy.clone();
+    let mut executor = Executor::checked(scenario, (options, policy), load)?;
     executor.run.effects.overlaps.clone_from(overlaps);
-    let (mut journal_starts, mut printed, mut added) = (Vec::new(), Vec::new(), Vec::new());
-    for statement in scenario.statements() {
-        journal_starts.push(executor.run.observer().journal().len());
-        let result = executor.execute(statement);
-        result.inspect_err(|_| overlaps.clone_from(&executor.run.effects.overlaps))?;
-        if journal_starts.len() == statement_count {
-            let mut continuation = Continuation {
-                executor: &mut executor,
-                commands: Vec::new(),
-            };
-            let result = add_commands(&mut continuation);
+    let (mut output, mut added) = (StatementOutput::default(), Vec::new());
+    let result = scenario.statements().try_for_each(|statement| {
+        let journal = executor.run.observer().journal();
+        output.journal_starts.push(journal.len());
+        executor.execute(statement)?;
+        if output.journal_starts.len() == statement_count {
+            let mut continuation = Continuation::new(&mut executor);
+            add_commands(&mut continuation)?;
             added = continuation.commands;
-            result.inspect_err(|_| overlaps.clone_from(&executor.run.effects.overlaps))?;
         }
-        printed.push(executor.agent.take_printed());
-    }
+        output.printed.push(executor.agent.take_printed());
+        Ok(())
+    });
     *overlaps = std::mem::take(&mut executor.run.effects.overlaps);
-    Ok((
-        executor
-            .agent
-            .finish(executor.run, scenario, options, journal_starts, printed),
-        added,
-    ))
+    let Executor { run, agent, .. } = executor;
+    result.map(|()| (agent.finish(run, scenario, options, output), added))
 }
 
 /// The checks still pending after a scenario's last command: `never` assertions, open requests and scheduled faults.
@@ -109,9 +106,7 @@ impl PendingChecks {
         load: &mut LoadFiles<'_>,
         attribute: impl FnOnce(&mut Judgement, u64),
     ) -> Result<(Run, Self, Vec<Problem>), Problem> {
-        check(scenario)?;
-        let mut executor = Executor::new(scenario, options, load)?;
-        executor.agent.policy = policy.clone();
+        let mut executor = Executor::checked(scenario, (options, policy), load)?;
         let mut end_times = Vec::new();
         for statement in scenario.statements() {
             executor.execute(statement)?;
@@ -137,10 +132,8 @@ impl PendingChecks {
             return Err(Problem::new(statement.map_or(0..0, |(_, span)| span), message)
                 .with_suggestion("`kraftsim run` shows how; if a last line expects this, search with --from-line, or put `run 0s` after an expected exit"));
         }
-        let untriggered = agent
-            .deferred
-            .first()
-            .map(|waiting| waiting.never_triggered_error(&run));
+        let waiting = agent.deferred.first();
+        let untriggered = waiting.map(|waiting| waiting.never_triggered_error(&run));
         if let Some(problem) = agent.failures.first().cloned().or(untriggered) {
             return Err(problem);
         }

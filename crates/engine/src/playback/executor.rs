@@ -3,21 +3,21 @@
 use disk::SharedFiles;
 use releases::{Release, Variation};
 use scenario::action::{
-    Action, ClientAction, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind,
+    Action, ClientAction, Declaration, DiskAction, Format, FormatVoters, ProcessAction, QuorumKind,
 };
 use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement, statements};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::inspection::Inspection;
 use scenario::verbs::time::Timing;
-use scenario::{Problem, Span};
+use scenario::{Problem, Span, Spanned};
 use world::{TraceOptions, Wire};
 
 use super::abridgement::Abridgement;
-use super::broker_sessions::session_warning;
 use super::recorder::Recorder;
 use super::saver::SavePoint;
 use super::scenario_agent::ScenarioAgent;
+use crate::judge::Policy;
 use crate::run::{BugOverrides, ClusterSpec, Echo, Files, Run};
 
 /// Reads the path of a `load` command: a directory or a tar archive. The error is a description for the user.
@@ -95,14 +95,13 @@ impl<'l, 's> Executor<'l, 's> {
         load: &'l mut LoadFiles<'s>,
     ) -> Result<Self, Problem> {
         let mut run = Run::new(cluster_spec(scenario, options))?;
-        let prints_log_progress = |statement: &&Statement| {
-            let command = &statement.command.value;
+        let prints_journal = commands(scenario).any(|command| {
+            let inspection = command.value.as_inspection();
             matches!(
-                command.as_inspection(),
+                inspection,
                 Some(Inspection::Callbacks(_) | Inspection::Timeline)
             )
-        };
-        let prints_journal = scenario.all_statements().iter().any(prints_log_progress);
+        });
         run.record_trace(TraceOptions {
             progress: options.detail.progress || prints_journal,
             ..options.detail
@@ -110,9 +109,9 @@ impl<'l, 's> Executor<'l, 's> {
         run.observer_mut().keep_details();
         run.effects.is_tracked = true;
         run.shared_files = options.shared_files.clone();
-        run.set_echo(options.echo);
+        run.spec.echo = options.echo;
         let mut agent = ScenarioAgent::default();
-        agent.policy = crate::judge::Policy::of(scenario);
+        agent.policy = Policy::of(scenario);
         agent.waits = options.is_timed.then(Vec::new);
         agent.recorder = (options.states != States::Ignored).then(Box::<Recorder>::default);
         // These commands print the journal, and their output must not depend on the report.
@@ -127,20 +126,30 @@ impl<'l, 's> Executor<'l, 's> {
         })
     }
 
+    /// Like [`Self::new`], but first checks the scenario, and judges its run by `policy`.
+    pub(super) fn checked(
+        scenario: &Scenario,
+        (options, policy): (&Options, &Policy),
+        load: &'l mut LoadFiles<'s>,
+    ) -> Result<Self, Problem> {
+        scenario::check(scenario)?;
+        let mut executor = Executor::new(scenario, options, load)?;
+        executor.agent.policy = policy.clone();
+        Ok(executor)
+    }
+
     /// The first command that was refused before a line that cannot be executed, or else that line's `error`. The refusal is the likely
     /// reason, as that of a `format` is for a missing file.
     pub(super) fn earlier_refusal(&self, error: Problem) -> Problem {
         let mut unmet = self.agent.requirements.unmet.iter();
-        match unmet.find(|command| command.is_refusal() && command.problem.span != error.span) {
-            Some(first) => {
-                let advice = format!(
-                    "correct this first; a later line cannot run: {}",
-                    error.message
-                );
-                first.problem.clone().with_suggestion(advice)
-            }
-            None => error,
-        }
+        let Some(first) =
+            unmet.find(|command| command.is_refusal() && command.problem.span != error.span)
+        else {
+            return error;
+        };
+        let later = error.message;
+        let advice = format!("correct this first; a later line cannot run: {later}");
+        first.problem.clone().with_suggestion(advice)
     }
 
     pub(super) fn execute(&mut self, statement: &Statement) -> Result<(), Problem> {
@@ -161,17 +170,14 @@ impl<'l, 's> Executor<'l, 's> {
             Command::Action(_) => SavePoint::Action,
         };
         self.agent.save_state(&mut self.run, point);
-        self.run
-            .check_drivers()
-            .and(result)
-            .and_then(|()| self.agent.check_limits())
-            .map_err(|problem| match problem.span.end {
-                0 => Problem {
-                    span: span.clone(),
-                    ..problem
-                },
-                _ => problem,
-            })
+        let result = self.run.check_drivers().and(result);
+        let result = result.and(self.agent.check_limits());
+        result.map_err(|mut problem| {
+            if problem.span.end == 0 {
+                problem.span = span.clone();
+            }
+            problem
+        })
     }
 
     pub(super) fn execute_lines(&mut self, lines: &[ScenarioLine]) -> Result<(), Problem> {
@@ -190,22 +196,18 @@ impl<'l, 's> Executor<'l, 's> {
             self.agent.fail(&self.run, span, &why);
         }
         match command {
-            Command::Timing(timing) => {
-                self.execute_timing(timing, span)?;
-                self.agent.print_journal(&self.run);
-                Ok(())
-            }
+            Command::Timing(timing) => self.execute_timing(timing, span)?,
             Command::Action(Action::Process(ProcessAction::Stop(nodes, limit))) => {
                 self.stop(nodes, *limit, span)?;
-                self.agent.print_journal(&self.run);
-                Ok(())
             }
             other => {
                 self.load_input_files(other)?;
                 self.agent.execute(&mut self.run, other, span)?;
-                self.agent.end_step(&mut self.run)
+                return self.agent.end_step(&mut self.run);
             }
         }
+        self.agent.print_journal(&self.run);
+        Ok(())
     }
 
     fn execute_declaration(
@@ -224,11 +226,9 @@ impl<'l, 's> Executor<'l, 's> {
             }
             return Ok(());
         }
-        let properties = |run: &Run| {
-            let nodes = run.spec().nodes().into_iter();
-            nodes
-                .map(|id| run.spec().properties_of(id))
-                .collect::<Vec<_>>()
+        let properties = |run: &Run| -> Vec<_> {
+            let nodes = run.spec.nodes().into_iter();
+            nodes.map(|id| run.spec.properties_of(id)).collect()
         };
         let old_config = properties(&self.run);
         self.run.declare_for_next_start(declaration, span)?;
@@ -252,7 +252,7 @@ fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
     let mut spec = ClusterSpec::default();
     spec.quorum = implied_quorum(scenario);
     if let Some(release) = options.release {
-        spec.set_default_release(release);
+        spec.release = release;
     }
     for statement in scenario.statements() {
         let Command::Declaration(declaration) = &statement.command.value else {
@@ -266,21 +266,30 @@ fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
     if let Some(release) = options.release {
         spec.force_release(release);
     }
-    spec.override_bugs(options.bug_overrides());
+    spec.forced_bugs = options.quirks.clone();
     spec.variation = options.variation.clone();
     spec
 }
 
+/// The commands of a scenario, including those inside a `repeat`.
+pub(super) fn commands(scenario: &Scenario) -> impl DoubleEndedIterator<Item = &Spanned<Command>> {
+    let statements = scenario.all_statements().into_iter();
+    statements.map(|statement| &statement.command)
+}
+
+pub(super) fn as_format(command: &Command) -> Option<&Format> {
+    match command {
+        Command::Action(Action::Disk(DiskAction::Format(format))) => Some(format),
+        _ => None,
+    }
+}
+
 /// Whether the scenario has `start-broker`, or is only the header of an interactive session, whose commands come later.
 fn may_start_brokers(scenario: &Scenario) -> bool {
-    let statements = scenario.all_statements().into_iter();
-    let mut commands = statements.map(|statement| &statement.command.value);
-    commands
-        .clone()
-        .all(|command| matches!(command, Command::Declaration(_)))
-        || commands.any(|command| {
+    commands(scenario).all(|command| matches!(command.value, Command::Declaration(_)))
+        || commands(scenario).any(|command| {
             matches!(
-                command.deferred().unwrap_or(command),
+                command.value.deferred().unwrap_or(&command.value),
                 Command::Action(Action::Client(ClientAction::StartBroker(..)))
             )
         })
@@ -288,13 +297,8 @@ fn may_start_brokers(scenario: &Scenario) -> bool {
 
 /// Without a `quorum` declaration, the quorum is dynamic if some directory is formatted for a dynamic quorum.
 fn implied_quorum(scenario: &Scenario) -> QuorumKind {
-    let statements = scenario.all_statements().into_iter();
-    let formats: Vec<Option<FormatVoters>> = statements
-        .filter_map(|statement| match &statement.command.value {
-            Command::Action(Action::Disk(DiskAction::Format(format))) => Some(format.voters),
-            _ => None,
-        })
-        .collect();
+    let formats = commands(scenario).filter_map(|command| as_format(&command.value));
+    let formats: Vec<Option<FormatVoters>> = formats.map(|format| format.voters).collect();
     let dynamic = formats.iter().flatten().any(|voters| match voters {
         FormatVoters::Standalone | FormatVoters::InitialControllers => true,
         // In a static quorum, the tool would refuse the option instead of the mistake in it.
@@ -306,19 +310,4 @@ fn implied_quorum(scenario: &Scenario) -> QuorumKind {
     } else {
         QuorumKind::Static
     }
-}
-
-pub(super) fn coverage_warnings(
-    scenario: &Scenario,
-    run: &Run,
-) -> impl Iterator<Item = Problem> + use<> {
-    // The summary names these requests anyway. A `strict` line asks for a warning too, which `--deny-warnings` turns into a failure.
-    let strict = Command::Declaration(Declaration::Strict);
-    let mut statements = scenario.statements();
-    run.lin3_coverage_warning()
-        .filter(|_| statements.any(|statement| statement.command.value == strict))
-        .into_iter()
-        .chain(session_warning(scenario, run))
-        .chain(super::pitfalls::constant_condition_warnings(scenario, run))
-        .chain(super::pitfalls::ignored_setting_warnings(scenario, run))
 }

@@ -3,24 +3,23 @@
 use invariants::{Invariants, Violation};
 use records::NodeId;
 use scenario::action::Nodes;
-use scenario::condition::{Fact, Polarity};
+use scenario::condition::Fact;
 use scenario::{Condition, Span};
 
 use super::scenario_agent::ScenarioAgent;
 use super::violation_filter::ViolationFilter;
-use crate::run::Run;
+use crate::run::{Run, positive_facts};
 
 impl ScenarioAgent {
     /// Marks the process exits that a satisfied condition refers to as expected, so that they do not fail the run.
     pub(super) fn expect_exits(&mut self, run: &Run, condition: &Condition) {
-        for clause in &condition.clauses {
-            if let (Polarity::Positive, Fact::Exited(nodes, text)) =
-                (clause.polarity(), clause.fact.unquantified())
-            {
-                for id in run.select_all(nodes) {
-                    if run.holds(&Fact::Exited(Nodes::single(id), text.clone()).into()) {
-                        self.expect_last_exit(run, id);
-                    }
+        for fact in positive_facts(condition) {
+            let Fact::Exited(nodes, text) = fact else {
+                continue;
+            };
+            for id in run.select_all(nodes) {
+                if run.holds(&Fact::Exited(Nodes::single(id), text.clone()).into()) {
+                    self.expect_last_exit(run, id);
                 }
             }
         }
@@ -51,20 +50,17 @@ impl ScenarioAgent {
     /// Executes `expect violation`. `id` names an invariant, or a known bug, which matches any of the invariants that it violates.
     pub(super) fn expect_violation(&mut self, run: &Run, id: &str, span: &Span) {
         let ids = Invariants::resolve_id(id);
-        if !self
-            .violations(run)
-            .any(|(violation, _)| ids.contains(&violation.id))
-        {
+        let is_expected = |violation: &Violation| ids.contains(&violation.id);
+        if !self.violations(run).any(|(found, _)| is_expected(found)) {
             let message = format!("expected a violation of {id}; there was none");
             self.fail(run, span, &message);
         }
         for exit in run.observer().invariants().process_exits() {
-            if ids.contains(&exit.violation.id) {
+            if is_expected(&exit.violation) {
                 self.expected.add_exit(&exit.violation);
             }
         }
-        self.expected
-            .invariants
-            .extend(ids.into_iter().map(str::to_owned));
+        let ids = ids.into_iter().map(str::to_owned);
+        self.expected.invariants.extend(ids);
     }
 }

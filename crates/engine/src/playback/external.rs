@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
+use itertools::Itertools as _;
 use node::{Node, NodeStart, Termination};
 use records::NodeId;
 use world::{Machine, SimDisk, TraceEvent, World};
@@ -94,9 +95,8 @@ impl ExternalRun {
         events: u64,
     ) -> ScenarioOutcome {
         if let Some(termination) = termination {
-            self.record(JournalEvent::Ended(world::DownReason::Ended(
-                termination.clone(),
-            )));
+            let reason = world::DownReason::Ended(termination.clone());
+            self.record(JournalEvent::Ended(reason));
         }
         self.peers.insert(self.id);
         self.peers.remove(&world::ADMINISTRATOR);
@@ -115,28 +115,12 @@ impl ExternalRun {
         let bootstrap = self.run.observer().bootstrap_outcome().clone();
         let (mut journal, (mut changes, _)) = (self.run.into_journal(), self.recorder.finish());
         let is_violation = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Violation(_));
-        let violation_indexes: Vec<usize> = (0..journal.len())
-            .filter(|at| is_violation(&journal[*at]))
-            .collect();
+        let violation_indexes: Vec<usize> = journal.iter().positions(is_violation).collect();
         journal.retain(|entry| !is_violation(entry));
         for change in &mut changes {
             change.entries -= violation_indexes.partition_point(|at| *at < change.entries);
         }
         ScenarioOutcome {
-            omitted_events: 0,
-            measurements: crate::Measurements::default(),
-            answers: Vec::new(),
-            title: None,
-            stalled_nodes: Vec::new(),
-            printed: Vec::new(),
-            began: Vec::new(),
-            mismatches: Vec::new(),
-            failures: Vec::new(),
-            warnings: Vec::new(),
-            ineffective: Vec::new(),
-            violations: Vec::new(),
-            expected_violations: Vec::new(),
-            judgement: crate::judge::Judgement::default(),
             activations,
             journal,
             hash,
@@ -147,7 +131,7 @@ impl ExternalRun {
             simulated,
             left: final_states.collect(),
             changes,
-            steps: Vec::new(),
+            ..ScenarioOutcome::default()
         }
     }
 }

@@ -5,13 +5,21 @@ use scenario::secrets::output_without_secrets;
 use scenario::{Problem, Span};
 use world::Machine;
 
-use super::executor::{Options, coverage_warnings};
+use super::executor::Options;
 use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
+use super::pitfalls::{bootstrap_warning, coverage_warnings, unfinished_start_warning};
 use super::real_output::{self, matches_line_by_line};
 use super::requirements::IneffectiveCommand;
 use super::scenario_agent::ScenarioAgent;
 use crate::judge::{Judgement, stop_warnings};
 use crate::run::{Echo, Effect, Run};
+
+/// For each executed statement: the length of the journal before it, and what it has printed.
+#[derive(Debug, Default)]
+pub(super) struct StatementOutput {
+    pub(super) journal_starts: Vec<usize>,
+    pub(super) printed: Vec<Vec<String>>,
+}
 
 impl ScenarioAgent {
     /// Finishes all pending assertions and commands, and returns the commands that were refused or had no effect.
@@ -30,10 +38,9 @@ impl ScenarioAgent {
         }
         for deferred in std::mem::take(&mut self.deferred) {
             self.warn_if_unevaluated(&deferred.command, &deferred.span);
-            self.failures.extend(
-                self.requirements
-                    .record_effect(Effect::None, deferred.never_triggered_error(run)),
-            );
+            let problem = deferred.never_triggered_error(run);
+            let failure = self.requirements.record_effect(Effect::None, problem);
+            self.failures.extend(failure);
         }
         self.requirements.take_unmet()
     }
@@ -53,50 +60,33 @@ impl ScenarioAgent {
         judgement.notes.clone_from(&self.notes);
         judgement
     }
-}
 
-/// A warning for each fault that a real node has logged.
-pub(super) fn logged_faults(judgement: &Judgement) -> Vec<Problem> {
-    let faults = judgement.logged_faults().iter();
-    faults
-        .map(|fault| Problem::new(0..0, fault.to_string()))
-        .collect()
-}
-
-impl ScenarioAgent {
     pub(super) fn finish(
         mut self,
         mut run: Run,
         scenario: &Scenario,
         options: &Options,
-        journal_starts: Vec<usize>,
-        printed: Vec<Vec<String>>,
+        output: StatementOutput,
     ) -> ScenarioOutcome {
         let measurements = crate::Measurements {
             waits: self.waits.take().unwrap_or_default(),
             ..run.measurements()
         };
         let ineffective = self.finish_pending_commands(&mut run);
-        let checks_output = options.has_no_overrides() && scenario.has_transcript();
-        let mismatches = if checks_output {
-            mismatches(scenario, &printed, &run)
-        } else {
-            Vec::new()
-        };
+        let mut mismatches = Vec::new();
+        if options.has_no_overrides() && scenario.has_transcript() {
+            mismatches = find_mismatches(scenario, &output.printed, &run);
+        }
         let mut judgement = self.judge(&run, &ineffective);
-        judgement.mismatches = mismatches
-            .iter()
-            .map(|mismatch| {
-                (
-                    output_mismatch(&mismatch.span, &mismatch.printed),
-                    !mismatch.expected.is_empty(),
-                )
-            })
-            .collect();
+        for mismatch in &mismatches {
+            let problem = output_mismatch(&mismatch.span, &mismatch.printed);
+            let has_expected_output = !mismatch.expected.is_empty();
+            judgement.mismatches.push((problem, has_expected_output));
+        }
         let mut warnings = self.warnings;
         warnings.extend(coverage_warnings(scenario, &run));
-        warnings.extend(super::pitfalls::bootstrap_warning(scenario, &run));
-        warnings.extend(super::pitfalls::unfinished_start_warning(&run));
+        warnings.extend(bootstrap_warning(scenario, &run));
+        warnings.extend(unfinished_start_warning(&run));
         warnings
             .extend(stop_warnings(&judgement.checks()).map(|message| Problem::new(0..0, message)));
         judgement.warnings.clone_from(&warnings);
@@ -114,8 +104,8 @@ impl ScenarioAgent {
             title: self.title,
             omitted_events: observer.omitted_events(),
             mismatches,
-            printed,
-            began: journal_starts,
+            printed: output.printed,
+            began: output.journal_starts,
             failures: judgement.failed_lines().cloned().collect(),
             stalled_nodes: self.stalled_nodes,
             warnings,
@@ -144,6 +134,12 @@ impl ScenarioAgent {
     }
 }
 
+/// A warning for each fault that a real node has logged.
+pub(super) fn logged_faults(judgement: &Judgement) -> impl Iterator<Item = Problem> {
+    let faults = judgement.logged_faults().iter();
+    faults.map(|fault| Problem::new(0..0, fault.to_string()))
+}
+
 fn final_states(run: &Run) -> Vec<FinalNodeState> {
     let final_state = |machine: &Machine| {
         let mut disk = machine.disk().clone();
@@ -164,27 +160,21 @@ pub(super) fn output_mismatch(span: &Span, printed: &[String]) -> Problem {
     Problem::new(span.clone(), message)
 }
 
-fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mismatch> {
-    let echo = run.spec().echo;
-    let has_used_jars = run.has_used_jars();
-    let mask = |line: &String| {
-        if echo == Echo::Verbatim {
-            line.clone()
-        } else {
-            output_without_secrets(line)
-        }
+fn find_mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mismatch> {
+    let mask = |line: &String| match run.spec.echo {
+        Echo::Verbatim => line.clone(),
+        Echo::Masked => output_without_secrets(line),
     };
     let differs = |(statement, [expected, printed]): (&Statement, [Vec<String>; 2])| {
         let is_same = matches_line_by_line(&expected, &printed)
-            || has_used_jars && real_output::matches_normalized(&expected, &printed);
+            || run.has_used_jars() && real_output::matches_normalized(&expected, &printed);
         (!is_same).then(|| Mismatch {
             span: statement.command.span.clone(),
             expected: expected.iter().map(mask).collect(),
             printed,
         })
     };
-    let statements = scenario
-        .statements()
-        .zip(scenario::old::comparable_output(scenario, printed));
+    let outputs = scenario::old::comparable_output(scenario, printed);
+    let statements = scenario.statements().zip(outputs);
     statements.filter_map(differs).collect()
 }

@@ -8,7 +8,6 @@ use world::TraceOptions;
 use super::executor::{Executor, LoadFiles, Options};
 use super::outcome::ScenarioOutcome;
 use super::saver::{SavedState, StateSaver, Stop};
-use super::scenario_agent::ScenarioAgent;
 use super::trial::StopRule;
 use crate::run::{Echo, Run};
 
@@ -29,7 +28,7 @@ use crate::run::{Echo, Run};
 pub struct History {
     outcome: ScenarioOutcome,
     stops: Vec<Stop>,
-    saved: Vec<SavedState<ScenarioAgent>>,
+    saved: Vec<SavedState>,
 }
 
 impl History {
@@ -134,18 +133,16 @@ impl History {
         None
     }
 
-    fn preceding_saved_state(&self, stop: usize) -> SavedState<ScenarioAgent> {
+    fn preceding_saved_state(&self, stop: usize) -> SavedState {
         let saved = self.saved.partition_point(|saved| saved.next_stop <= stop);
         self.saved[saved - 1].clone()
     }
 }
 
-impl SavedState<ScenarioAgent> {
+impl SavedState {
     fn replay_to(&mut self, stop: &Stop) {
-        let has_reached_stop = |run: &Run| run.iterations() >= stop.iterations;
-        let result = self
-            .run
-            .advance(Time::MAX, &mut self.agent, has_reached_stop);
+        let is_at_stop = |run: &Run| run.iterations >= stop.iterations;
+        let result = self.run.advance(Time::MAX, &mut self.agent, is_at_stop);
         assert!(result.is_ok(), "the first run had no problem here");
     }
 }

@@ -94,13 +94,6 @@ fn quorum(run: &Run) -> Vec<String> {
             table.row([id.as_str(), &release, "down", "", "", "", "", &why]);
             continue;
         };
-        let leader = node
-            .leader_and_epoch()
-            .leader
-            .map_or("-".to_owned(), |id| id.to_string());
-        let committed = node
-            .high_watermark()
-            .map_or("-".to_owned(), |end| end.to_string());
         let controller = if is_active(node) { "active" } else { "standby" };
         let paused = if machine.is_paused() { ", paused" } else { "" };
         table.row([
@@ -108,15 +101,19 @@ fn quorum(run: &Run) -> Vec<String> {
             node.rules().release.to_string(),
             node.role().name().to_owned(),
             node.epoch().to_string(),
-            leader,
+            or_dash(node.leader_and_epoch().leader),
             node.log_end_offset().to_string(),
-            committed,
+            or_dash(node.high_watermark()),
             format!("{controller}{paused}"),
         ]);
     }
     let mut lines = table.lines();
     lines.extend(voters(run));
     lines
+}
+
+fn or_dash(value: Option<impl ToString>) -> String {
+    value.map_or("-".to_owned(), |value| value.to_string())
 }
 
 /// The voters and Raft observers according to the running nodes; a single line if all nodes agree.
@@ -205,10 +202,8 @@ fn timeline(run: &Run) -> Vec<String> {
     let journal = run.observer().journal();
     for entry in journal.iter().filter(|entry| !is_report_only(entry)) {
         let detailed = detailed_line(run, entry).map(|_| entry.description());
-        table.row([
-            entry.at.to_string(),
-            detailed.unwrap_or_else(|| entry.to_string()),
-        ]);
+        let text = detailed.unwrap_or_else(|| entry.to_string());
+        table.row([entry.at.to_string(), text]);
     }
     table.lines()
 }
@@ -226,11 +221,7 @@ fn versions(node: NodeView<'_>) -> Vec<String> {
             other => finalized.metadata_version().map(|_| finalized.level(other)),
         };
         let level = level.map_or_else(|| "unknown".to_owned(), |level| level.to_string());
-        table.row([
-            name.to_owned(),
-            format!("{} to {}", range.min, range.max),
-            level,
-        ]);
+        table.row([name, &format!("{} to {}", range.min, range.max), &level]);
     }
     table.lines()
 }

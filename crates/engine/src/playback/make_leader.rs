@@ -8,10 +8,11 @@ use raft::Role;
 use records::NodeId;
 use scenario::action::{MessageKind, NodeSelector, Nodes, ProcessAction};
 use scenario::{Problem, Span, Spanned, duration};
-use world::{Direction, Machine};
+use world::Direction;
 
 use super::executor::Executor;
-use crate::run::Run;
+use crate::describe;
+use crate::run::{Run, links_between};
 
 /// How long a resumed leader gets to notice that it has lost its followers.
 const RESIGNATION_TIME: Time = Time::from_secs(1);
@@ -24,7 +25,8 @@ impl Executor<'_, '_> {
         within: Time,
         span: &Span,
     ) -> Result<(), Problem> {
-        let Some(id) = self.run.select_one(node, span) else {
+        self.run.effects.begin(span);
+        let Some(id) = self.run.select_one(node) else {
             self.agent.print_output(&mut self.run);
             return Ok(());
         };
@@ -73,9 +75,8 @@ impl Executor<'_, '_> {
             let ends = [leader, id].map(|node| run.process(node).and_then(NodeView::log_end));
             caught_up_at = (ends[0] == ends[1]).then(|| caught_up_at.unwrap_or(run.now()));
             // A fetch that is still on its way would convince the resumed leader that it has a follower.
-            let fetched_at = run
-                .machine(leader)
-                .and_then(|machine| machine.last_fetch_of(id));
+            let machine = run.machine(leader);
+            let fetched_at = machine.and_then(|machine| machine.last_fetch_of(id));
             rival_leader(run, id) != Some(leader)
                 || caught_up_at.is_some() && fetched_at > caught_up_at
         })?;
@@ -85,16 +86,14 @@ impl Executor<'_, '_> {
         let links = controller_links(&self.run, |link| link.to == leader);
         let rules = self.run.begin_dropping(MessageKind::FetchRequest, links);
         // A leader resigns after 1.5 fetch timeouts without fetches.
-        let quorum = self
-            .run
-            .process(leader)
-            .map(|node| node.config().server().quorum.fetch_timeout_ms);
-        let silence = Time::from_millis(2 * u64::from(quorum.unwrap_or(0).unsigned_abs()));
+        let process = self.run.process(leader);
+        let timeout_ms = process.map(|node| node.config().server().quorum.fetch_timeout_ms);
+        let silence = Time::from_millis(2 * u64::from(timeout_ms.unwrap_or(0).unsigned_abs()));
         self.perform(ProcessAction::Pause(Nodes::single(leader), None), span)?;
         let until = deadline.min(self.run.now() + silence);
         self.run
             .advance(until, &mut self.agent, |run| run.active() == Some(id))?;
-        if self.run.machine(leader).is_some_and(Machine::is_paused) {
+        if self.run.is_paused(leader) {
             self.perform(ProcessAction::Resume(Nodes::single(leader)), span)?;
         }
         let until = deadline.min(self.run.now() + RESIGNATION_TIME);
@@ -114,17 +113,8 @@ impl Executor<'_, '_> {
 
 fn controller_links(run: &Run, is_selected: impl Fn(&Direction) -> bool) -> Vec<Direction> {
     let ids = run.select(NodeSelector::Controllers);
-    let links = ids
-        .iter()
-        .flat_map(|&from| ids.iter().map(move |&to| Direction { from, to }));
-    links
-        .filter(|link| link.from != link.to && is_selected(link))
-        .collect()
-}
-
-fn unpaused_processes(run: &Run) -> impl Iterator<Item = NodeView<'_>> {
-    let machines = run.machines().filter(|machine| !machine.is_paused());
-    machines.filter_map(Machine::process)
+    let links = links_between(&ids, &ids).into_iter();
+    links.filter(is_selected).collect()
 }
 
 /// Whether the node is active, and no voter that it can reach is about to depose it with a higher epoch.
@@ -133,7 +123,7 @@ fn has_taken_over(run: &Run, id: NodeId) -> bool {
         return false;
     };
     leader.role() == Role::Leader
-        && unpaused_processes(run).all(|node| {
+        && run.unpaused_processes().all(|node| {
             node.leader_and_epoch() == leader.leader_and_epoch()
                 || leader.voters().voter(node.id()).is_none()
                 || !run.world().can_fetch(node, leader)
@@ -143,7 +133,7 @@ fn has_taken_over(run: &Run, id: NodeId) -> bool {
 /// The working leader that `id` can follow. One that is paused or cut off loses its followers anyway.
 fn rival_leader(run: &Run, id: NodeId) -> Option<NodeId> {
     let chosen = run.process(id)?;
-    let mut others = unpaused_processes(run).filter(|node| node.id() != id);
+    let mut others = run.unpaused_processes().filter(|node| node.id() != id);
     let leader = others.find(|node| {
         node.role() == Role::Leader
             && node.epoch() >= chosen.epoch()
@@ -161,16 +151,13 @@ fn why_ineligible(run: &Run, id: NodeId) -> Option<&'static str> {
     if view.voters().voter(id).is_none() {
         return Some("it is no voter");
     }
-    let is_paused = run.machine(id).is_some_and(Machine::is_paused);
-    (is_paused && !run.world().will_resume(id)).then_some("it is paused")
+    (run.is_paused(id) && !run.world().will_resume(id)).then_some("it is paused")
 }
 
 fn why_not_elected(run: &Run, id: NodeId) -> String {
-    let Some(node) = run
-        .process(id)
-        .filter(|_| why_ineligible(run, id).is_none())
-    else {
-        return why_ineligible(run, id).unwrap_or_default().to_owned();
+    let why = why_ineligible(run, id);
+    let (Some(node), None) = (run.process(id), why) else {
+        return why.unwrap_or_default().to_owned();
     };
     let total = node.voters().voter_ids().count();
     let is_reachable = |other: &NodeView<'_>| {
@@ -179,21 +166,16 @@ fn why_not_elected(run: &Run, id: NodeId) -> String {
             && arrives(id, other.id(), "vote-request")
             && arrives(other.id(), id, "vote-response")
     };
-    let voters: Vec<_> = unpaused_processes(run).filter(is_reachable).collect();
+    let voters: Vec<_> = run.unpaused_processes().filter(is_reachable).collect();
     let ahead = voters
         .iter()
         .filter(|other| other.log_end() > node.log_end());
     let ahead: Vec<NodeId> = ahead.map(|other| other.id()).collect();
-    if voters.len() <= total / 2 {
-        format!(
-            "it reaches only {} of {total} voters, itself included",
-            voters.len()
-        )
-    } else if voters.len() - ahead.len() <= total / 2 {
-        format!(
-            "its log is behind that of {}",
-            crate::describe::nodes(&ahead)
-        )
+    let reached = voters.len();
+    if reached <= total / 2 {
+        format!("it reaches only {reached} of {total} voters, itself included")
+    } else if reached - ahead.len() <= total / 2 {
+        format!("its log is behind that of {}", describe::nodes(&ahead))
     } else {
         format!("it is {} in epoch {}", node.role().name(), node.epoch())
     }

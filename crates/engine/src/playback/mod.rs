@@ -8,7 +8,6 @@
 //! (stepping back through a run); `recorder` (files and metadata for HTML reports); [`Session`] (a scenario that is built as it runs).
 
 mod abridgement;
-mod broker_sessions;
 pub(crate) mod continued;
 pub(crate) mod convert;
 #[cfg(test)]
@@ -39,7 +38,6 @@ mod real_output;
 mod real_timing;
 mod recorder;
 mod requirements;
-mod roll_order;
 mod saver;
 mod scenario_agent;
 mod session;

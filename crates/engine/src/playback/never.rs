@@ -7,7 +7,7 @@ use scenario::{Condition, Problem, Span, duration};
 
 use super::exact_counts::SkippedCount;
 use super::pitfalls::weak_assertion_warning;
-use crate::run::{Run, Truth};
+use crate::run::{Run, Truth, positive_facts};
 
 #[derive(Clone, Debug)]
 pub(super) struct NeverAssertion {
@@ -91,11 +91,8 @@ impl NeverAssertion {
     /// The warning to report at the end of the run, if the condition was unknown for part of the time.
     pub(super) fn warning(&self) -> Option<Problem> {
         let (unknown_for, why) = self.unknown_time_and_reason;
-        let message = format!(
-            "`{}` could not be evaluated for {}: {why}",
-            self.text,
-            duration::print(unknown_for)
-        );
+        let (text, length) = (&self.text, duration::print(unknown_for));
+        let message = format!("`{text}` could not be evaluated for {length}: {why}");
         (self.was_known && unknown_for > Time::ZERO)
             .then(|| Problem::new(self.span.clone(), message))
     }
@@ -123,9 +120,8 @@ fn fencing_hint(run: &Run, condition: &Condition) -> &'static str {
         run.brokers()
             .any(|broker| broker.id() == id && broker.state() < BrokerState::Running)
     };
-    for clause in &condition.clauses {
-        if let (Polarity::Positive, Fact::Fenced(nodes)) =
-            (clause.polarity(), clause.fact.unquantified())
+    for fact in positive_facts(condition) {
+        if let Fact::Fenced(nodes) = fact
             && run.select_all(nodes).into_iter().any(is_starting)
         {
             return "; a starting broker is fenced until it has caught up";

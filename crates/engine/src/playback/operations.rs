@@ -1,9 +1,11 @@
 //! Executes the commands that an [`Operator`] carries out: `stop`, `roll` and `admin`, and the parts of `restart` and `upgrade`.
 
+use config::ProcessRole;
 use determinism::Time;
+use itertools::Itertools as _;
 use records::NodeId;
 use releases::Release;
-use scenario::action::{Action, ClientAction, Nodes};
+use scenario::action::{Action, ClientAction, NodeSelector, Nodes};
 use scenario::verbs::time::{Roll, Timing};
 use scenario::{Condition, Problem, Span};
 
@@ -162,4 +164,56 @@ impl Host for Line<'_, '_, '_> {
         self.executor.end_step()?;
         self.executor.advance(length, None).map(drop)
     }
+}
+
+impl Executor<'_, '_> {
+    /// The running nodes in the order of their restarts. Reports the others.
+    fn nodes_to_roll(&mut self, roll: &Roll, span: &Span) -> Vec<NodeId> {
+        let nodes = &roll.nodes;
+        self.run.effects.begin(span);
+        let running = self.run.select_running(nodes);
+        let named: Vec<_> = nodes.0.iter().map(|selector| selector.value).collect();
+        let is_repeated = |(at, selector): &(usize, &NodeSelector)| named[..*at].contains(selector);
+        if let Some((_, repeated)) = named.iter().enumerate().find(is_repeated) {
+            let message = format!("the roll names {repeated} twice, and restarts it once");
+            self.note(span, message);
+        }
+        self.agent.print_output(&mut self.run);
+        let mut skipped = self.run.select_all(nodes);
+        skipped.retain(|id| !running.contains(id));
+        if !skipped.is_empty() {
+            let verb = if skipped.len() == 1 { "is" } else { "are" };
+            let skipped = crate::describe::nodes(&skipped);
+            let message = format!("the roll skips {skipped}, which {verb} down");
+            self.agent.print(&self.run, &message);
+            self.note(span, message);
+        }
+        if roll.is_leader_last {
+            default_order(&self.run, running)
+        } else {
+            written_order(&self.run, nodes)
+        }
+    }
+
+    /// A line in a `repeat` gets only its first note.
+    fn note(&mut self, span: &Span, message: String) {
+        if self.agent.notes.iter().all(|note| note.span != *span) {
+            self.agent.notes.push(Problem::new(span.clone(), message));
+        }
+    }
+}
+
+/// The followers, the leader, and then the nodes that are only brokers.
+fn default_order(run: &Run, mut ids: Vec<NodeId>) -> Vec<NodeId> {
+    let is_controller = |id| run.has_role(id, ProcessRole::Controller);
+    let order = Pacing::SCENARIO.order;
+    order.sort(&mut ids, run.leader(), is_controller);
+    ids
+}
+
+/// The running nodes in the order of the words. Those of one role have the default order.
+fn written_order(run: &Run, nodes: &Nodes) -> Vec<NodeId> {
+    let selectors = nodes.0.iter();
+    let ids = selectors.flat_map(|selector| default_order(run, run.select(selector.value)));
+    ids.filter(|id| run.is_up(*id)).unique().collect()
 }

@@ -13,7 +13,7 @@ use crate::judge::{Judgement, Policy, Transcript};
 use crate::observer::{ActivationRow, JournalEntry};
 
 /// The output, failures and final state of a scenario run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 #[must_use = "failed expectations and violations are in the outcome, and are no error"]
 pub struct ScenarioOutcome {
     pub title: Option<String>,

@@ -2,13 +2,13 @@
 
 use determinism::Time;
 use records::NodeId;
-use scenario::check::check;
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Condition, Problem, Scenario, Statement};
 use world::TraceOptions;
 
 use super::continued::Continuation;
 use super::executor::{Executor, LoadFiles, Options};
+use super::finish::StatementOutput;
 use super::outcome::ScenarioOutcome;
 use super::scenario_agent::{ScenarioAgent, Trigger};
 use super::supervisor::{InstantActivity, Recording, Restart, Supervisor};
@@ -35,9 +35,7 @@ impl PausedRun {
         load: &mut LoadFiles<'_>,
         statement_count: usize,
     ) -> Result<Self, Problem> {
-        check(scenario)?;
-        let mut executor = Executor::new(scenario, options, load)?;
-        executor.agent.policy = policy.clone();
+        let mut executor = Executor::checked(scenario, (options, policy), load)?;
         for statement in scenario.statements().take(statement_count) {
             executor.execute(statement)?;
             executor.agent.take_printed();
@@ -50,16 +48,6 @@ impl PausedRun {
             run: executor.run,
             agent: executor.agent,
             in_preamble: executor.in_preamble,
-        }
-    }
-
-    fn into_executor<'l, 's>(self, load: &'l mut LoadFiles<'s>) -> Executor<'l, 's> {
-        Executor {
-            fails_at_once: false,
-            run: self.run,
-            agent: self.agent,
-            load,
-            in_preamble: self.in_preamble,
         }
     }
 
@@ -78,11 +66,14 @@ impl PausedRun {
         load: &mut LoadFiles<'_>,
         commands: impl FnOnce(&mut Continuation<'_, '_, '_>) -> R,
     ) -> (Self, R) {
-        let mut executor = self.into_executor(load);
-        let result = commands(&mut Continuation {
-            executor: &mut executor,
-            commands: Vec::new(),
-        });
+        let mut executor = Executor {
+            run: self.run,
+            agent: self.agent,
+            load,
+            in_preamble: self.in_preamble,
+            fails_at_once: false,
+        };
+        let result = commands(&mut Continuation::new(&mut executor));
         executor.agent.take_printed();
         (Self::of(executor), result)
     }
@@ -90,8 +81,8 @@ impl PausedRun {
     /// Ends the run as `kraftsim run` does, but compares no transcript. Commands without a source position need not have an effect.
     pub fn finish(mut self, scenario: &Scenario, options: &Options) -> ScenarioOutcome {
         self.agent.requirements.allow_unspanned();
-        self.agent
-            .finish(self.run, scenario, options, Vec::new(), Vec::new())
+        let output = StatementOutput::default();
+        self.agent.finish(self.run, scenario, options, output)
     }
 }
 
@@ -110,7 +101,7 @@ impl Continuation<'_, '_, '_> {
             let command = &unmet[*index];
             command.is_definite_refusal() && command.problem.span == statement.command.span
         });
-        if let Some(index) = refusal.filter(|_| allows_refusal) {
+        if allows_refusal && let Some(index) = refusal {
             unmet.remove(index);
         }
         Ok(refusal.is_some())

@@ -5,22 +5,44 @@ use image::parts::configs::TOPIC;
 use records::NodeId;
 use releases::topic_configs::TopicConfig;
 use releases::{Release, is_known_key};
-use scenario::action::{Action, DiskAction, NodeSelector, Nodes};
+use scenario::action::{Declaration, NodeSelector, Nodes};
 use scenario::condition::{Entity, Fact, Polarity, Quantifier};
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, ExpectedOutcome, Problem, Scenario, Span, quantifier};
 
 use super::exact_counts::exceeded_count_warning;
+use super::executor::{as_format, commands};
 use crate::run::Run;
 
-/// The conditions of a command, including those of the command that it defers.
-pub(super) fn conditions(command: &Command) -> impl Iterator<Item = &Condition> {
+/// The facts in the conditions of a command, and of the command that it defers.
+fn facts(command: &Command) -> impl Iterator<Item = &Fact> {
     let commands = [Some(command), command.deferred()].into_iter().flatten();
-    commands.filter_map(Command::condition)
+    let conditions = commands.filter_map(Command::condition);
+    conditions.flat_map(|condition| condition.clauses.iter().map(|clause| &clause.fact))
+}
+
+/// The warnings about a whole scenario whose run has checked less than it seems to.
+pub(super) fn coverage_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
+    // The summary names these requests anyway. A `strict` line asks for a warning too, which `--deny-warnings` turns into a failure.
+    let strict = Command::Declaration(Declaration::Strict);
+    let mut warnings = Vec::new();
+    if scenario
+        .statements()
+        .any(|line| line.command.value == strict)
+    {
+        warnings.extend(run.lin3_coverage_warning());
+    }
+    warnings.extend(session_warning(scenario, run));
+    warnings.extend(commands(scenario).filter_map(|command| {
+        let why = constant_condition_warning(&command.value, run)?;
+        Some(Problem::new(command.span.clone(), why))
+    }));
+    warnings.extend(ignored_setting_warnings(scenario, run));
+    warnings
 }
 
 /// Warns of settings that had no effect and lack a `try` prefix.
-pub(super) fn ignored_setting_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
+fn ignored_setting_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let statements = scenario.all_statements();
     let requires_effect = |problem: &Problem| {
         statements.iter().any(|statement| {
@@ -31,30 +53,17 @@ pub(super) fn ignored_setting_warnings(scenario: &Scenario, run: &Run) -> Vec<Pr
     run.tolerated_settings().filter(requires_effect).collect()
 }
 
-/// Warns of the lines whose result is probably the same in every run.
-pub(super) fn constant_condition_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
-    let constant_reason = |command: &Command| {
-        if matches!(command, Command::Timing(Timing::Repeat(0, _))) {
-            return Some("`repeat 0` runs and checks nothing".to_owned());
-        }
-        let mut clauses = conditions(command).flat_map(|condition| &condition.clauses);
-        clauses.find_map(|clause| unknown_name_warning(&clause.fact, run))
-    };
-    let commands = scenario.all_statements().into_iter();
-    commands
-        .filter_map(|statement| {
-            Some(Problem::new(
-                statement.command.span.clone(),
-                constant_reason(&statement.command.value)?,
-            ))
-        })
-        .collect()
+/// Warns of a line whose result is probably the same in every run.
+fn constant_condition_warning(command: &Command, run: &Run) -> Option<String> {
+    if matches!(command, Command::Timing(Timing::Repeat(0, _))) {
+        return Some("`repeat 0` runs and checks nothing".to_owned());
+    }
+    facts(command).find_map(|fact| unknown_name_warning(fact, run))
 }
 
 /// Why a condition of this command has the same value in every run; `None` if all of them can change.
 pub(super) fn constant_condition(command: &Command, run: &Run) -> Option<String> {
-    let mut clauses = conditions(command).flat_map(|condition| &condition.clauses);
-    clauses.find_map(|clause| why_constant(&clause.fact, run))
+    facts(command).find_map(|fact| why_constant(fact, run))
 }
 
 fn is_broker(run: &Run, id: NodeId) -> bool {
@@ -105,15 +114,11 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
         }
         Fact::Down(nodes) | Fact::Exited(nodes, _) => {
             use NodeSelector::{Active, Follower, Followers, Leader, Running};
-            let role = nodes.0.iter().find(|selector| {
-                matches!(
-                    selector.value,
-                    Active | Follower | Followers | Leader | Running
-                )
-            })?;
+            let mut selectors = nodes.0.iter().map(|selector| selector.value);
+            let role = selectors
+                .find(|role| matches!(role, Active | Follower | Followers | Leader | Running))?;
             Some(format!(
-                "`{}` means only running nodes, so this is never true; name the nodes by id",
-                role.value
+                "`{role}` means only running nodes, so this is never true; name the nodes by id"
             ))
         }
         Fact::Fenced(nodes) | Fact::Unfenced(nodes) | Fact::InIsr(nodes) => {
@@ -140,10 +145,8 @@ pub(super) fn weak_assertion_warning(
     forbidden: Polarity,
     span: &Span,
 ) -> Option<Problem> {
-    let checks_writable = condition
-        .clauses
-        .iter()
-        .any(|clause| clause.fact == Fact::Writable);
+    let mut clauses = condition.clauses.iter();
+    let checks_writable = clauses.any(|clause| clause.fact == Fact::Writable);
     let message = condition.clauses.iter().find_map(|clause| {
         trimmed_log_warning(run, &clause.fact).or_else(|| {
             if clause.polarity() == forbidden {
@@ -215,38 +218,52 @@ fn trimmed_log_warning(run: &Run, fact: &Fact) -> Option<String> {
 
 /// Lists how the bootstrap records of a release with modified rules differ from the storage tool's. BOOT-4 names only the first lost one.
 pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
+    let mut machines = run.machines();
     let mut activations = run.observer().activations().iter();
     let is_modified = activations.any(|activation| !activation.release.changes().is_empty())
-        || run
-            .machines()
-            .any(|machine| !machine.rules().release.changes().is_empty());
+        || machines.any(|machine| !machine.rules().release.changes().is_empty());
     let differences = run.observer().bootstrap_outcome().describe_differences();
-    let last_format = scenario.all_statements().into_iter().rfind(|statement| {
-        matches!(
-            statement.command.value,
-            Command::Action(Action::Disk(DiskAction::Format(_)))
-        )
-    });
+    let last_format = commands(scenario).rfind(|command| as_format(&command.value).is_some());
+    let span = last_format.map_or(0..0, |command| command.span.clone());
     let message = format!(
         "under this rule set, the committed records are not the formatted ones; {}",
         differences.join("; ")
     );
-    (is_modified && !differences.is_empty()).then(|| {
-        Problem::new(
-            last_format.map_or(0..0, |statement| statement.command.span.clone()),
-            message,
-        )
-    })
+    (is_modified && !differences.is_empty()).then(|| Problem::new(span, message))
 }
 
 /// A process that would exit as soon as it runs has not done so yet.
 pub(super) fn unfinished_start_warning(run: &Run) -> Option<Problem> {
-    let starting = run
-        .machines()
-        .find(|machine| machine.is_starting(run.now()))?;
-    let message = format!(
-        "node {} is still starting at the end, so nothing shows that it can run",
-        starting.id()
-    );
+    let mut machines = run.machines();
+    let id = machines
+        .find(|machine| machine.is_starting(run.now()))?
+        .id();
+    let message =
+        format!("node {id} is still starting at the end, so nothing shows that it can run");
     Some(Problem::new(0..0, message).with_suggestion("end with `run until stable`"))
+}
+
+/// Warns at the first condition about partitions if Kafka would fence a broker that this run leaves unfenced.
+fn session_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
+    if !run.spec().brokers.is_empty() {
+        return None;
+    }
+    let first = commands(scenario).find(|command| is_about_partitions(&command.value))?;
+    let is_running = |id| run.brokers().any(|broker| broker.id().0 == id);
+    let stale_broker = run
+        .last_processes()
+        .flat_map(|node| node.image().cluster().brokers())
+        .find(|record| !record.fenced && !is_running(record.broker_id))?;
+    let message = format!(
+        "sessions expire only in a cluster with `brokers`: broker {} stays unfenced without heartbeats, and keeps its partitions",
+        stale_broker.broker_id
+    );
+    Some(Problem::new(first.span.clone(), message))
+}
+
+fn is_about_partitions(command: &Command) -> bool {
+    facts(command).any(|fact| match fact.unquantified() {
+        Fact::Exists(entity, _) => matches!(**entity, Entity::Partition { .. }),
+        other => matches!(other, Fact::Partitions(..)),
+    })
 }

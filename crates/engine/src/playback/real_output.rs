@@ -2,6 +2,7 @@
 //!
 //! A transcript is the expected output in a scenario file. It has no structure, so the comparison parses its lines.
 
+use itertools::Itertools as _;
 use scenario::secrets::is_same_output;
 
 /// Marks a line that reports a fault from Kafka's own log. The model has no such line.
@@ -52,22 +53,17 @@ pub(super) fn normalize(lines: &[String]) -> Vec<String> {
     for violations in lines.chunk_by_mut(|line, next| is_violation(line) && is_violation(next)) {
         violations.sort_by_key(|line| line.split(':').next());
     }
-    let normalize_line = |line: &&String| {
-        without_error_message(line)
-            .split_whitespace()
-            .collect::<Vec<_>>()
-            .join(" ")
-    };
-    lines.iter().map(normalize_line).collect()
+    let lines = lines.iter().map(|line| without_error_message(line));
+    lines
+        .map(|line| line.split_whitespace().join(" "))
+        .collect()
 }
 
 /// Like [`normalize`], but first replaces each printed line about a process exit with the line of `expected` for the same exit, if any.
 pub(super) fn normalize_like(expected: &[String], printed: &[String]) -> Vec<String> {
     let lines = printed.iter().map(|line| {
-        expected
-            .iter()
-            .find(|model| is_same_exit(model, line, printed))
-            .unwrap_or(line)
+        let is_same = |model: &&String| is_same_exit(model, line, printed);
+        expected.iter().find(is_same).unwrap_or(line)
     });
     normalize(&lines.cloned().collect::<Vec<_>>())
 }
@@ -101,23 +97,16 @@ fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
         return real.starts_with(&format!("{node}{EXIT_MARKER}"))
             && real.contains(&format!(": fatal fault in {thread}:"));
     }
-    let faults_of = |node: &str| -> Vec<&str> {
-        let logged = format!("{node}{LOG_MARKER}");
-        let lines = printed.iter();
-        lines
-            .filter_map(|line| line.strip_prefix(&logged))
-            .collect()
-    };
     // The controller and the loader can both fail at the same record, and either can be first.
     let Some((node, rest)) = model.split_once(EXIT_MARKER) else {
         return false;
     };
-    let faults = faults_of(node);
+    let logged = format!("{node}{LOG_MARKER}");
+    let faults = printed.iter().filter_map(|line| line.strip_prefix(&logged));
+    let mut classes = faults.map(|fault| fault.split([' ', ':']).next());
     real.starts_with(&format!("{node}{EXIT_MARKER}"))
-        && faults.len() > 1
-        && faults
-            .iter()
-            .any(|fault| fault.split([' ', ':']).next() == rest.split(':').next())
+        && classes.clone().count() > 1
+        && classes.contains(&rest.split(':').next())
 }
 
 fn without_error_message(line: &str) -> &str {

@@ -4,6 +4,7 @@
 //! A schedule is an interleaving of events. Real nodes draw other random numbers, so theirs differs. Only schedules in which all
 //! assertions hold are used, so a scenario that expects a bug is compared with runs that hit it.
 
+use itertools::Itertools as _;
 use scenario::action::Declaration;
 use scenario::{Command, Scenario, ScenarioLine};
 
@@ -47,10 +48,8 @@ impl ScenarioOutcome {
                 continue;
             };
             for (statement, printed) in rescheduled.statements().zip(&outcome.printed) {
-                if let Some(difference) = unexplained
-                    .iter_mut()
-                    .find(|diff| diff.position == statement.command.span.end)
-                {
+                let end = statement.command.span.end;
+                if let Some(difference) = unexplained.iter_mut().find(|diff| diff.position == end) {
                     difference.other_outputs.push(normalize(printed));
                 }
             }
@@ -109,15 +108,11 @@ impl Difference {
                 .any(|lines| count(lines, line) <= count(&self.printed, line))
         };
         let printed = shapes(&self.printed);
-        self.other_outputs
-            .iter()
-            .any(|lines| *lines != self.expected)
+        let (mut others, mut lines) = (self.other_outputs.iter(), self.printed.iter());
+        others.any(|output| *output != self.expected)
             && self.model_outputs().any(|lines| shapes(lines) == printed)
             && self.expected.iter().all(is_printed_often_enough)
-            && self
-                .printed
-                .iter()
-                .all(|line| self.matches_constant_numbers(line))
+            && lines.all(|line| self.matches_constant_numbers(line))
     }
 
     /// Whether `line` matches every number that is constant across the model's lines with the same [`shape`].
@@ -149,7 +144,5 @@ fn shape(line: &str) -> Vec<&str> {
 }
 
 fn shapes(lines: &[String]) -> Vec<Vec<&str>> {
-    let mut shapes: Vec<_> = lines.iter().map(|line| shape(line)).collect();
-    shapes.sort_unstable();
-    shapes
+    lines.iter().map(|line| shape(line)).sorted().collect()
 }

@@ -108,23 +108,27 @@ impl Recorder {
             let entries_at_write =
                 self.journal_len + new_entries.iter().position(is_log_write).unwrap_or(0) + 1;
             let entries_at_write = entries_at_write.min(journal.len());
-            let files = state.update_files(machine, point).into_iter();
-            let files = files.map(|what| (entries_at_write, what));
-            let others = state.update_image(machine, run).into_iter();
-            let others = others.chain(state.update_paused(machine));
-            let others = others.chain(state.update_queue(machine));
-            let others = others.chain(
-                has_command
-                    .then(|| state.update_unreachable(node, run))
-                    .flatten(),
-            );
-            let others = others.map(|what| (journal.len(), what));
-            self.changes
-                .extend(files.chain(others).map(|(entries, what)| StateChange {
+            let mut push = |entries, what| {
+                self.changes.push(StateChange {
                     entries,
                     node,
                     what,
-                }));
+                });
+            };
+            for what in state.update_files(machine, point) {
+                push(entries_at_write, what);
+            }
+            let others = [
+                state.update_image(machine, run),
+                state.update_paused(machine),
+                state.update_queue(machine),
+            ];
+            for what in others.into_iter().flatten() {
+                push(journal.len(), what);
+            }
+            if has_command && let Some(what) = state.update_unreachable(node, run) {
+                push(journal.len(), what);
+            }
         }
         self.journal_len = journal.len();
     }
@@ -163,14 +167,11 @@ impl RecordedNode {
                 mut skipped,
                 mut parts,
             } = previous.unwrap_or_default();
-            let old_size = skipped + total_size(&parts);
+            let old_size = skipped + parts.iter().map(|part| part.len() as u64).sum::<u64>();
+            let is_segment = kind == FileKind::Segment;
             // A process only appends to a segment, or truncates it.
-            let is_append_only = is_process_event && kind == FileKind::Segment && size >= old_size;
-            let base_size = if kind == FileKind::Segment {
-                old_size
-            } else {
-                0
-            };
+            let is_append_only = is_process_event && is_segment && size >= old_size;
+            let base_size = if is_segment { old_size } else { 0 };
             if size < skipped || size > base_size + MAX_RECORDED_BYTES {
                 skipped = if size > MAX_RECORDED_BYTES { size } else { 0 };
                 parts.clear();
@@ -195,10 +196,8 @@ impl RecordedNode {
             }
             self.files.insert(name, RecordedFile { skipped, parts });
         }
-        let removed = old_files
-            .into_keys()
-            .map(|path| StateDelta::Removed { path });
-        deltas.extend(removed);
+        let removed = old_files.into_keys();
+        deltas.extend(removed.map(|path| StateDelta::Removed { path }));
         deltas
     }
 
@@ -228,10 +227,7 @@ impl RecordedNode {
             return None;
         }
         self.queue = (events().collect(), offsets().collect());
-        Some(StateDelta::Queue(
-            self.queue.0.clone(),
-            self.queue.1.clone(),
-        ))
+        Some(StateDelta::Queue(events().collect(), offsets().collect()))
     }
 
     fn update_image(&mut self, machine: &Machine, run: &Run) -> Option<StateDelta> {
@@ -257,10 +253,6 @@ impl RecordedNode {
 /// Whether a file belongs to a topic partition of a combined broker and controller. No controller reads those.
 fn is_topic_data(name: &str) -> bool {
     !name.starts_with(METADATA_LOG_DIR_NAME) && name.contains('/')
-}
-
-fn total_size(parts: &[Bytes]) -> u64 {
-    parts.iter().map(|part| part.len() as u64).sum()
 }
 
 /// Truncates `parts` at the first one that differs from the new content. Returns the size of the remaining parts.

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use scenario::condition::{Fact, Polarity};
+use scenario::condition::Fact;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, ExpectedOutcome, Problem, Span, Statement};
+use world::DownReason;
 
 use crate::judge::{FailedLine, UnacknowledgedRequest, UnmetRequirement};
-use crate::run::{Effect, Refusal, Run};
+use crate::run::{Effect, Refusal, Run, positive_facts};
 
 /// A command that was refused or had no effect, although its statement does not allow that.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -118,10 +119,8 @@ impl Requirements {
             effect: command.effect,
         };
         let failed = failures.iter().enumerate().map(|(index, problem)| {
-            let command = self
-                .not_refused
-                .iter()
-                .find(|command| command.problem == *problem);
+            let mut not_refused = self.not_refused.iter();
+            let command = not_refused.find(|command| command.problem == *problem);
             FailedLine {
                 problem: problem.clone(),
                 requirement: command.map(|command| requirement(command, true)),
@@ -138,9 +137,9 @@ impl Requirements {
 
     pub(super) fn begin(&mut self, statement: &Statement) {
         let position = statement.command.span.start;
-        self.requests
-            .extend(statement.command.value.is_request().then_some(position));
         let command = &statement.command.value;
+        self.requests
+            .extend(command.is_request().then_some(position));
         if command.is_request() && !matches!(command, Command::Timing(Timing::Admin(_))) {
             self.request_times.entry(position).or_default();
         }
@@ -189,34 +188,20 @@ impl Requirements {
 
     /// Removes from `unmet` the refusals that a satisfied `response` or `exited` condition asserts, because the scenario expects them.
     pub(super) fn accept_refusals(&mut self, run: &Run, condition: &Condition) {
-        for clause in condition
-            .clauses
-            .iter()
-            .filter(|clause| clause.polarity() == Polarity::Positive)
-        {
-            let refusals = match clause.fact.unquantified() {
+        for fact in positive_facts(condition) {
+            let refusals = match fact {
                 Fact::Response(_) => Vec::from_iter(run.last_refusal()),
-                Fact::Exited(nodes, _) => run
-                    .select_all(nodes)
-                    .into_iter()
-                    .map(Refusal::Start)
-                    .collect(),
+                Fact::Exited(nodes, _) => {
+                    let mut ids = run.select_all(nodes);
+                    ids.retain(|id| matches!(run.down_reason(*id), Some(DownReason::Refused(_))));
+                    ids.into_iter().map(Refusal::Start).collect()
+                }
                 _ => continue,
             };
             for refusal in refusals {
-                let is_still_refused = match refusal {
-                    Refusal::Start(id) => matches!(
-                        run.machine(id).and_then(world::Machine::down_reason),
-                        Some(world::DownReason::Refused(_))
-                    ),
-                    _ => true,
-                };
-                let last = self.unmet.iter().rposition(|unmet| {
-                    is_still_refused
-                        && [Effect::Refused(refusal), Effect::Undecided(refusal)]
-                            .contains(&unmet.effect)
-                });
-                if let Some(at) = last {
+                let effects = [Effect::Refused(refusal), Effect::Undecided(refusal)];
+                let mut unmet = self.unmet.iter();
+                if let Some(at) = unmet.rposition(|unmet| effects.contains(&unmet.effect)) {
                     self.unmet.remove(at);
                 }
             }

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use determinism::Time;
 
+use super::scenario_agent::ScenarioAgent;
 use crate::run::Run;
 
 /// The number of event loop iterations between two saved states.
@@ -42,20 +43,20 @@ pub(super) enum SavePoint {
 
 /// A saved state from which the run can be replayed, up to the next change made outside the event loop.
 #[derive(Clone, Debug)]
-pub(super) struct SavedState<S> {
+pub(super) struct SavedState {
     /// The first stop that can be reached from this state.
     pub(super) next_stop: usize,
     pub(super) run: Run,
-    pub(super) agent: S,
+    pub(super) agent: ScenarioAgent,
     /// Whether the event loop alone leads to this state from the previous one.
     pub(super) is_periodic: bool,
 }
 
-/// Saves periodic copies of a run for replay. `S` is the state of the agent that drives the run.
+/// Saves periodic copies of a run for replay.
 #[derive(Clone, Debug)]
-pub(super) struct StateSaver<S> {
+pub(super) struct StateSaver {
     pub(super) stops: Vec<Stop>,
-    pub(super) saved: Vec<SavedState<S>>,
+    pub(super) saved: Vec<SavedState>,
     /// The index of the command that is being executed.
     pub(super) statement: usize,
     /// The length of the journal at the last stop.
@@ -63,7 +64,7 @@ pub(super) struct StateSaver<S> {
     save_interval: u64,
 }
 
-impl<S: Clone> StateSaver<S> {
+impl StateSaver {
     pub(super) fn new() -> Self {
         StateSaver {
             stops: Vec::new(),
@@ -74,7 +75,7 @@ impl<S: Clone> StateSaver<S> {
         }
     }
 
-    pub(super) fn observe(&mut self, run: &mut Run, agent: &S, step: u64, point: SavePoint) {
+    pub(super) fn observe(&mut self, run: &mut Run, agent: &ScenarioAgent, point: SavePoint) {
         let journal_len = run.observer().journal().len();
         let has_new_entries = journal_len > self.journal_len;
         let is_stop = has_new_entries || matches!(point, SavePoint::Inspection | SavePoint::Action);
@@ -84,16 +85,16 @@ impl<S: Clone> StateSaver<S> {
                 at: run.now(),
                 statement: self.statement,
                 entries: self.journal_len..journal_len,
-                step,
-                iterations: run.iterations(),
+                step: agent.steps(run),
+                iterations: run.iterations,
             });
             self.journal_len = journal_len;
         }
         let is_periodic = point == SavePoint::Iteration;
-        let last_saved_iteration = self.saved.last().map_or(0, |saved| saved.run.iterations());
+        let last_saved_iteration = self.saved.last().map_or(0, |saved| saved.run.iterations);
         // A state that the event loop can reach from the last saved one is saved only to speed up replay.
         let is_needed = match point {
-            SavePoint::Iteration => run.iterations() - last_saved_iteration >= self.save_interval,
+            SavePoint::Iteration => run.iterations - last_saved_iteration >= self.save_interval,
             SavePoint::Wait | SavePoint::Inspection => has_new_entries || self.saved.is_empty(),
             SavePoint::Action | SavePoint::PartOfAction => true,
         };
@@ -101,7 +102,7 @@ impl<S: Clone> StateSaver<S> {
             return;
         }
         // This state replaces the last one if both have the same next stop and neither is periodic.
-        let is_replaced = |saved: &mut SavedState<S>| {
+        let is_replaced = |saved: &mut SavedState| {
             saved.next_stop == next_stop && !is_periodic && !saved.is_periodic
         };
         self.saved.pop_if(is_replaced);

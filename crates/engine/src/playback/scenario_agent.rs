@@ -44,10 +44,9 @@ pub(super) enum Trigger {
 impl DeferredCommand {
     pub(super) fn never_triggered_error(&self, run: &Run) -> Problem {
         let command = run.spec().echo(&self.command);
-        Problem::new(
-            self.span.clone(),
-            format!("the run ended before the condition or time for `{command}` was reached"),
-        )
+        let message =
+            format!("the run ended before the condition or time for `{command}` was reached");
+        Problem::new(self.span.clone(), message)
     }
 }
 
@@ -72,7 +71,7 @@ pub(super) struct ScenarioAgent {
     /// Set for a trial (a run that stops at a violation): its stop condition and its maximum number of events.
     pub(super) trial: Option<(ViolationFilter, u64)>,
     /// Saves states of the run for replay, if enabled.
-    pub(super) saver: Option<Box<StateSaver<ScenarioAgent>>>,
+    pub(super) saver: Option<Box<StateSaver>>,
     /// Records the changes of files and metadata for an HTML report, if enabled.
     pub(super) recorder: Option<Box<Recorder>>,
     pub(super) abridgement: Option<Abridgement>,
@@ -87,23 +86,19 @@ pub(super) struct ScenarioAgent {
 
 impl Agent for ScenarioAgent {
     fn next_at(&self) -> Option<Time> {
-        let times = self
-            .deferred
-            .iter()
-            .filter_map(|deferred| match deferred.trigger {
-                Trigger::At(at) => Some(at),
-                Trigger::After(_) | Trigger::When(_) => None,
-            });
+        let deferred = self.deferred.iter();
+        let times = deferred.filter_map(|deferred| match deferred.trigger {
+            Trigger::At(at) => Some(at),
+            Trigger::After(_) | Trigger::When(_) => None,
+        });
         times.min()
     }
 
     fn woken(&mut self, run: &mut Run) -> Result<(), Problem> {
         let next = self.next_at();
-        let is_due = |deferred: &DeferredCommand| matches!(deferred.trigger, Trigger::At(at) if Some(at) == next);
-        if let Some(at) = self.deferred.iter().position(is_due) {
-            let DeferredCommand { command, span, .. } = self.deferred.remove(at);
-            self.print_journal(run);
-            self.execute(run, &command, &span)?;
+        let is_due = |trigger: &Trigger| matches!(trigger, Trigger::At(at) if Some(*at) == next);
+        if let Some(due) = self.take_due(is_due) {
+            self.fire(run, &due)?;
             self.end_step(run)?;
         }
         self.save_state(run, SavePoint::Iteration);
@@ -118,14 +113,12 @@ impl Agent for ScenarioAgent {
             return Err(Problem::new(0..0, "the trial has ended"));
         }
         if run.world().events() > MAX_EVENTS {
-            return Err(limit_error(format!(
-                "a scenario has at most {MAX_EVENTS} events"
-            )));
+            return limit_error(format!("a scenario has at most {MAX_EVENTS} events"));
         }
-        if run.trace_event_count() > MAX_TRACE_EVENTS {
-            return Err(limit_error(format!(
+        if run.trace_events > MAX_TRACE_EVENTS {
+            return limit_error(format!(
                 "a trace shows at most {MAX_TRACE_EVENTS} messages and disk operations"
-            )));
+            ));
         }
         // Check `never` first, because a deferred command may undo the state that this event produced.
         if !self.deferred.is_empty() {
@@ -150,21 +143,21 @@ fn kind_of(action: &Action) -> CommandKind {
 }
 
 /// The error for an exceeded limit. The executor adds the position of the current command.
-fn limit_error(message: String) -> Problem {
-    Problem::new(0..0, message).with_suggestion("docs/limits.md lists the main limits")
+fn limit_error(message: String) -> Result<(), Problem> {
+    Err(Problem::new(0..0, message).with_suggestion("docs/limits.md lists the main limits"))
 }
 
 impl ScenarioAgent {
     pub(super) fn check_limits(&self) -> Result<(), Problem> {
         if self.printed_bytes > MAX_PRINTED_BYTES {
-            return Err(limit_error(format!(
+            return limit_error(format!(
                 "a scenario prints at most {MAX_PRINTED_BYTES} bytes"
-            )));
+            ));
         }
         if self.deferred.len() + self.never.len() > MAX_WAITING {
-            return Err(limit_error(format!(
+            return limit_error(format!(
                 "at most {MAX_WAITING} commands with `at`, `when` and `never` wait at a time"
-            )));
+            ));
         }
         Ok(())
     }
@@ -172,18 +165,15 @@ impl ScenarioAgent {
     /// Passes the state of the run to the recorder and to the state saver, if there are any.
     pub(super) fn save_state(&mut self, run: &mut Run, point: SavePoint) {
         if let Some(recorder) = &mut self.recorder {
-            let omits = self
-                .abridgement
-                .as_ref()
-                .is_some_and(|limit| limit.omits_now(run));
+            let abridgement = self.abridgement.as_ref();
+            let omits = abridgement.is_some_and(|limit| limit.omits_now(run));
             run.observer_mut().omit_routine_events(omits);
             if !omits || point != SavePoint::Iteration {
                 recorder.observe(run, point);
             }
         }
         if let Some(mut saver) = self.saver.take() {
-            let step = self.steps(run);
-            saver.observe(run, self, step, point);
+            saver.observe(run, self, point);
             self.saver = Some(saver);
         }
     }
@@ -191,10 +181,8 @@ impl ScenarioAgent {
     /// Warns about a deferred assertion that was never evaluated, if its `try` prefix suppresses the failure.
     pub(super) fn warn_if_unevaluated(&mut self, command: &Command, span: &Span) {
         if command.as_assertion().is_some() && self.requirements.allows_anything(span) {
-            self.warnings.push(Problem::new(
-                span.clone(),
-                "this assertion was never evaluated",
-            ));
+            let message = "this assertion was never evaluated";
+            self.warnings.push(Problem::new(span.clone(), message));
         }
     }
 
@@ -248,10 +236,7 @@ impl ScenarioAgent {
         if let Action::Client(ClientAction::UpdateFeature { feature, .. }) = action
             && feature.value != RELEASE_VERSION
             && let Err(unknown) = scenario::check_feature(&feature.value, &feature.span)
-            && self
-                .warnings
-                .iter()
-                .all(|warning| warning.span != unknown.span)
+            && !self.warnings.iter().any(|old| old.span == unknown.span)
         {
             // A warning prints only its message, so append the suggestion to it.
             let hint = unknown
@@ -271,22 +256,35 @@ impl ScenarioAgent {
         run.world().events() + self.action_count
     }
 
+    fn take_due(&mut self, is_due: impl Fn(&Trigger) -> bool) -> Option<DeferredCommand> {
+        let mut deferred = self.deferred.iter();
+        let at = deferred.position(|deferred| is_due(&deferred.trigger))?;
+        Some(self.deferred.remove(at))
+    }
+
+    fn fire(&mut self, run: &mut Run, due: &DeferredCommand) -> Result<(), Problem> {
+        self.print_journal(run);
+        if let Trigger::When(condition) = &due.trigger {
+            self.expect_exits(run, condition);
+            self.print(run, &format!("when: {}", run.spec().echo(&due.command)));
+        }
+        self.execute(run, &due.command, &due.span)
+    }
+
     /// Executes the `after step` commands that are due.
     pub(super) fn end_step(&mut self, run: &mut Run) -> Result<(), Problem> {
         loop {
             let steps = self.steps(run);
-            run.effects.overlaps.on_step_end(steps);
+            run.effects.overlaps.completed_steps = steps;
             if let Some(recorder) = &mut self.recorder {
                 recorder.observe_step(run, steps);
             }
             self.supervise(run);
-            let is_due = |deferred: &DeferredCommand| matches!(deferred.trigger, Trigger::After(step) if step <= steps);
-            let Some(at) = self.deferred.iter().position(is_due) else {
+            let is_due = |trigger: &Trigger| matches!(trigger, Trigger::After(at) if *at <= steps);
+            let Some(due) = self.take_due(is_due) else {
                 return Ok(());
             };
-            let DeferredCommand { command, span, .. } = self.deferred.remove(at);
-            self.print_journal(run);
-            self.execute(run, &command, &span)?;
+            self.fire(run, &due)?;
         }
     }
 
@@ -308,20 +306,10 @@ impl ScenarioAgent {
     }
 
     pub(super) fn fire_triggers(&mut self, run: &mut Run) -> Result<(), Problem> {
-        while let Some(at) = self.deferred.iter().position(
-            |deferred| matches!(&deferred.trigger, Trigger::When(condition) if run.holds(condition)),
-        ) {
-            let DeferredCommand {
-                command,
-                span,
-                trigger,
-            } = self.deferred.remove(at);
-            if let Trigger::When(condition) = &trigger {
-                self.expect_exits(run, condition);
-            }
-            self.print_journal(run);
-            self.print(run, &format!("when: {}", run.spec().echo(&command)));
-            self.execute(run, &command, &span)?;
+        while let Some(due) = self
+            .take_due(|trigger| matches!(trigger, Trigger::When(condition) if run.holds(condition)))
+        {
+            self.fire(run, &due)?;
             self.end_step(run)?;
         }
         self.check_never(run);
@@ -443,8 +431,9 @@ impl ScenarioAgent {
     }
 
     /// Reports that a command has no effect.
-    pub(super) fn warn(&mut self, run: &mut Run, span: &Span, why: String) {
-        run.warn(span, why);
+    pub(super) fn warn(&mut self, run: &mut Run, span: &Span, why: impl Into<String>) {
+        run.effects.begin(span);
+        run.effects.no_effect(why);
         self.print_output(run);
     }
 

@@ -84,10 +84,8 @@ impl<'l, 's> Session<'l, 's> {
                 Declaration::Controllers(_) | Declaration::Version(_)
             )
         {
-            let problem = Problem::new(
-                statement.command.span.clone(),
-                "this describes the cluster, which exists already",
-            );
+            let message = "this describes the cluster, which exists already";
+            let problem = Problem::new(statement.command.span.clone(), message);
             return Err(problem.with_suggestion(
                 "declare it where the cluster is created, for example in `Cluster::described`",
             ));
@@ -193,11 +191,6 @@ impl<'l, 's> Session<'l, 's> {
     /// The leader of the highest epoch that has one.
     pub fn leader(&self) -> Option<NodeId> {
         self.executor.run.leader()
-    }
-
-    /// The node with the active controller of the highest epoch.
-    pub fn active(&self) -> Option<NodeId> {
-        self.executor.run.active()
     }
 
     /// All events so far, in order.

@@ -1,9 +1,9 @@
 //! Finds out whether Kafka can set up the cluster of a scenario at all.
 
-use scenario::action::{Action, DiskAction, ProcessAction};
+use scenario::action::{Action, ProcessAction};
 use scenario::{Command, Problem, Scenario, ScenarioLine};
 
-use super::executor::{Executor, LoadFiles, Options};
+use super::executor::{Executor, LoadFiles, Options, as_format};
 
 /// What Kafka refuses before any process starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,16 +26,15 @@ pub fn set_up_refusal(
         let ScenarioLine::Statement(statement) = line else {
             continue;
         };
-        let is_format = match statement.command.value {
-            Command::Timing(_) | Command::Action(Action::Process(ProcessAction::Start(..))) => {
-                break;
-            }
-            Command::Action(Action::Disk(DiskAction::Format(_))) => true,
-            _ => false,
-        };
+        let command = &statement.command.value;
+        if let Command::Timing(_) | Command::Action(Action::Process(ProcessAction::Start(..))) =
+            command
+        {
+            break;
+        }
         // The storage tool reads the configuration by the rules of its own release.
         if let Err(problem) = executor.execute_lines(std::slice::from_ref(line)) {
-            return is_format.then_some(SetUpRefusal::Configuration(problem));
+            return as_format(command).map(|_| SetUpRefusal::Configuration(problem));
         }
     }
     let mut refused = executor.agent.finish_pending_commands(&mut executor.run);

@@ -88,10 +88,7 @@ impl Victim {
         let is_by_fault = |reason: &DownReason| {
             reason.was_killed() && reason.crashed_at_disk() == self.is_at_disk
         };
-        machine
-            .down_reason()
-            .is_some_and(is_by_fault)
-            .then(|| machine.starts())
+        is_by_fault(machine.down_reason()?).then(|| machine.starts())
     }
 }
 
@@ -129,10 +126,8 @@ impl Supervisor {
         if let Some(recording) = &mut self.recording {
             recording.observe(run);
         }
-        self.done.extend(
-            self.pending
-                .extract_if(.., |restart| !is_deferred(*restart)),
-        );
+        let is_done = |restart: &mut Restart| !is_deferred(*restart);
+        self.done.extend(self.pending.extract_if(.., is_done));
         let is_started = |restart: &mut Restart| {
             run.machine(restart.node).map(Machine::starts) != Some(restart.process)
         };

@@ -1,3 +1,5 @@
+use itertools::Itertools as _;
+
 /// A table whose columns are as wide as their widest cells.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Table {
@@ -8,14 +10,12 @@ pub(super) struct Table {
 impl Table {
     /// A table with these headings. If a heading ends in `>`, its column is aligned to the right.
     pub(super) fn new(headings: &[&str]) -> Self {
-        let right_aligned = (0..headings.len())
-            .filter(|column| headings[*column].ends_with('>'))
-            .collect();
+        let right_aligned = headings.iter().positions(|name| name.ends_with('>'));
         let names = headings
             .iter()
             .map(|heading| heading.trim_end_matches('>').to_owned());
         Table {
-            right_aligned,
+            right_aligned: right_aligned.collect(),
             rows: vec![names.collect()],
         }
     }
@@ -36,18 +36,15 @@ impl Table {
         let columns = self.rows.iter().map(Vec::len).max().unwrap_or(0);
         let widths: Vec<usize> = (0..columns).map(|column| self.width(column)).collect();
         let line = |row: &Vec<String>| {
-            let cells = row
-                .iter()
-                .zip(&widths)
-                .enumerate()
-                .map(|(column, (cell, width))| {
-                    if self.right_aligned.contains(&column) {
-                        format!("{cell:>width$}")
-                    } else {
-                        format!("{cell:<width$}")
-                    }
-                });
-            cells.collect::<Vec<_>>().join("  ").trim_end().to_owned()
+            let cells = row.iter().zip(&widths).enumerate();
+            let mut cells = cells.map(|(column, (cell, width))| {
+                if self.right_aligned.contains(&column) {
+                    format!("{cell:>width$}")
+                } else {
+                    format!("{cell:<width$}")
+                }
+            });
+            cells.join("  ").trim_end().to_owned()
         };
         self.rows.iter().map(line).collect()
     }

@@ -12,15 +12,19 @@ use super::scenario_agent::Trigger;
 impl Executor<'_, '_> {
     pub(super) fn execute_timing(&mut self, timing: &Timing, span: &Span) -> Result<(), Problem> {
         self.check_time(timing, span)?;
+        if let Timing::At(_, command) | Timing::After(_, command) | Timing::When(_, command) =
+            timing
+        {
+            self.load_input_files(command)?;
+        }
         match timing {
-            Timing::RunFor(length) => self.advance(*length, None).map(|_| ()),
+            Timing::RunFor(length) => _ = self.advance(*length, None)?,
             Timing::RunUntil(condition, within, invariant) => {
                 let id = invariant.as_ref().map(|id| id.value.as_str());
                 let is_default = condition.default_timeout() == Some(*within);
                 let within = self.allow_for_starts(*within, is_default);
                 let result = self.run.wait(condition, within, id, &mut self.agent)?;
                 self.finish_wait(result, condition, invariant, span);
-                Ok(())
             }
             Timing::RunWhile(condition, length, invariant) => {
                 let id = invariant.as_ref().map(|id| id.value.as_str());
@@ -28,10 +32,8 @@ impl Executor<'_, '_> {
                     .run
                     .run_while(condition, *length, id, &mut self.agent)?;
                 self.finish_wait(result, condition, invariant, span);
-                Ok(())
             }
             Timing::At(at, command) => {
-                self.load_input_files(command)?;
                 let now = self.run.now();
                 if *at < now {
                     let why = format!("this time has passed: it is already {now}");
@@ -40,28 +42,26 @@ impl Executor<'_, '_> {
                 } else {
                     self.agent.defer(Trigger::At(*at), command, span);
                 }
-                Ok(())
             }
             Timing::After(step, command) => {
-                self.load_input_files(command)?;
                 self.agent
                     .defer(Trigger::After((*step).into()), command, span);
-                self.agent.end_step(&mut self.run)
+                self.agent.end_step(&mut self.run)?;
             }
             Timing::When(condition, command) => {
-                self.load_input_files(command)?;
                 let trigger = Trigger::When(condition.clone());
                 self.agent.defer(trigger, command, span);
-                self.agent.fire_triggers(&mut self.run)
+                self.agent.fire_triggers(&mut self.run)?;
             }
-            Timing::Repeat(times, body) => (0..*times).try_for_each(|_| self.execute_lines(body)),
+            Timing::Repeat(times, body) => {
+                (0..*times).try_for_each(|_| self.execute_lines(body))?;
+            }
             Timing::Restart(nodes, release) => {
                 for id in self.stop(nodes, None, span)? {
                     let machine = self.run.machine(id);
                     let last_release = machine.map(|machine| machine.rules().release);
                     self.start(&Nodes::single(id), release.or(last_release), span)?;
                 }
-                Ok(())
             }
             Timing::Upgrade(nodes, release) => {
                 let selected = self.run.select_all(nodes);
@@ -73,27 +73,22 @@ impl Executor<'_, '_> {
                 unmet.extend(
                     added.filter(|unmet| unmet.problem.span != *span || selected.is_empty()),
                 );
-                self.start(&Nodes::from_ids(selected), Some(*release), span)
+                self.start(&Nodes::from_ids(selected), Some(*release), span)?;
             }
-            Timing::Roll(roll) => self.roll(roll, span),
-            Timing::Admin(request) => self.admin(request, span),
+            Timing::Roll(roll) => self.roll(roll, span)?,
+            Timing::Admin(request) => self.admin(request, span)?,
             Timing::MakeLeader(node, within) => {
                 let within = self.allow_for_starts(*within, *within == ELECTION_TIMEOUT);
-                self.make_leader(node, within, span)
+                self.make_leader(node, within, span)?;
             }
             Timing::MarkLeader => {
-                self.mark_leader(span);
-                Ok(())
+                if !self.run.mark_leader() {
+                    self.agent.warn(&mut self.run, span, "there is no leader");
+                }
             }
-            Timing::Write { path, until } => self.write(path, *until, span),
+            Timing::Write { path, until } => self.write(path, *until, span)?,
         }
-    }
-
-    fn mark_leader(&mut self, span: &Span) {
-        if !self.run.mark_leader() {
-            self.agent
-                .warn(&mut self.run, span, "there is no leader".to_owned());
-        }
+        Ok(())
     }
 
     /// A limit that the user has not written counts from the end of the starts.

@@ -6,7 +6,8 @@ use scenario::verbs::time::Timing;
 use scenario::{Command, Problem, Scenario, Span};
 
 use super::abridgement::Abridgement;
-use super::executor::{Executor, LoadFiles, Options};
+use super::executor::{Executor, LoadFiles, Options, commands};
+use super::finish::StatementOutput;
 use super::outcome::ScenarioOutcome;
 use super::requirements::IneffectiveCommand;
 use super::scenario_agent::ScenarioAgent;
@@ -41,8 +42,7 @@ pub struct Trial {
     /// The `admin` lines that got an error which no later line expects.
     pub failed_requests: Vec<Problem>,
     pub(super) agent: ScenarioAgent,
-    journal_starts: Vec<usize>,
-    printed: Vec<Vec<String>>,
+    output: StatementOutput,
 }
 
 /// Runs a scenario until `stop` ends it.
@@ -82,9 +82,8 @@ pub fn run(
     drop(outcome);
     let mut executor = Executor::new(scenario, options, load)?;
     executor.agent.abridgement = Some(abridgement);
-    Ok(executor
-        .execute_until(scenario, StopRule::End)?
-        .into_outcome(scenario, options))
+    let trial = executor.execute_until(scenario, StopRule::End)?;
+    Ok(trial.into_outcome(scenario, options))
 }
 
 impl Executor<'_, '_> {
@@ -96,7 +95,7 @@ impl Executor<'_, '_> {
         if let StopRule::Violation(filter, max_events) = stop {
             self.agent.trial = Some((filter, max_events));
         }
-        let (mut began, mut journal_starts, mut printed) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut began, mut output) = (Vec::new(), StatementOutput::default());
         let mut early_timeouts = 0;
         for (number, statement) in scenario.statements().enumerate() {
             if let StopRule::Stuck(patience) = stop {
@@ -111,14 +110,15 @@ impl Executor<'_, '_> {
                 saver.statement = number;
             }
             began.push(self.run.now());
-            journal_starts.push(self.run.observer().journal().len());
+            let journal = self.run.observer().journal();
+            output.journal_starts.push(journal.len());
             match (self.execute(statement), stop) {
                 (_, StopRule::Violation(filter, _))
                     if self.agent.meets_stop_condition(filter, &self.run) =>
                 {
                     break;
                 }
-                (Ok(()), _) => printed.push(self.agent.take_printed()),
+                (Ok(()), _) => output.printed.push(self.agent.take_printed()),
                 (Err(error), StopRule::End) => return Err(self.earlier_refusal(error)),
                 (Err(error), StopRule::Violation(..)) => return Err(error),
                 (Err(_), StopRule::InvalidCommand | StopRule::Stuck(_)) => break,
@@ -133,23 +133,19 @@ impl Executor<'_, '_> {
             failed_requests: self.failed_requests(scenario),
             run: self.run,
             began,
-            is_complete: printed.len() == scenario.statements().count(),
+            is_complete: output.printed.len() == scenario.statements().count(),
             agent: self.agent,
-            journal_starts,
-            printed,
+            output,
         })
     }
 
     fn failed_requests(&self, scenario: &Scenario) -> Vec<Problem> {
-        let statements = scenario.all_statements();
-        let is_admin = |span: &Span| {
-            let mut commands = statements.iter().map(|statement| &statement.command);
-            commands.any(|command| {
-                command.span == *span && matches!(command.value, Command::Timing(Timing::Admin(_)))
-            })
-        };
+        let admin_spans: Vec<&Span> = commands(scenario)
+            .filter(|command| matches!(command.value, Command::Timing(Timing::Admin(_))))
+            .map(|command| &command.span)
+            .collect();
         let unmet = self.agent.requirements.unmet.iter();
-        let requests = unmet.filter(|unmet| is_admin(&unmet.problem.span));
+        let requests = unmet.filter(|unmet| admin_spans.contains(&&unmet.problem.span));
         requests.map(IneffectiveCommand::failure).collect()
     }
 }
@@ -166,12 +162,6 @@ impl Trial {
     }
 
     pub(super) fn into_outcome(self, scenario: &Scenario, options: &Options) -> ScenarioOutcome {
-        self.agent.finish(
-            self.run,
-            scenario,
-            options,
-            self.journal_starts,
-            self.printed,
-        )
+        self.agent.finish(self.run, scenario, options, self.output)
     }
 }

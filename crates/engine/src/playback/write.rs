@@ -29,7 +29,7 @@ impl Executor<'_, '_> {
     ) -> Result<(), Problem> {
         let Some(active) = self.run.active() else {
             let why = "no controller is active, so no node can write it";
-            self.agent.warn(&mut self.run, span, why.to_owned());
+            self.agent.warn(&mut self.run, span, why);
             return Ok(());
         };
         let problem =
@@ -69,11 +69,8 @@ impl Executor<'_, '_> {
         records: Vec<VersionedRecord>,
         until: WriteUntil,
     ) -> Result<bool, Problem> {
-        if self
-            .run
-            .process(active)
-            .is_some_and(|node| node.model().is_none())
-        {
+        let process = self.run.process(active);
+        if process.is_some_and(|node| node.model().is_none()) {
             return Err(crate::run::model_only_error("`write`", &(0..0)));
         }
         let end = self.log_end_offset(active) + records.len() as i64;

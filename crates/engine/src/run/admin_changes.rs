@@ -58,13 +58,10 @@ pub(super) fn single_change(admin_request: &AdminRequest) -> Option<(AdminChange
 /// Converts a config change. `None` for a deletion, a `Set` without a value, or a resource that is not a topic.
 fn config_change(resource: &ConfigResource, change: &ConfigChange) -> Option<AdminChange> {
     let (topic, key) = (resource.name.clone(), change.name.clone());
+    let value = change.value.clone();
     match change.operation {
         _ if resource.kind != ResourceKind::Topic => None,
-        ConfigOperation::Set => Some(AdminChange::SetTopicConfig(
-            topic,
-            key,
-            change.value.clone()?,
-        )),
+        ConfigOperation::Set => Some(AdminChange::SetTopicConfig(topic, key, value?)),
         ConfigOperation::Delete => None,
         _ => Some(AdminChange::EditTopicConfig(topic, key)),
     }
@@ -78,11 +75,10 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
             updates,
             execution: Execution::Apply,
         }) if updates.len() > 1 => {
-            changes.extend(
-                updates
-                    .iter()
-                    .map(|update| AdminChange::SetFeature(update.feature.clone(), update.level)),
-            );
+            for update in updates {
+                let name = update.feature.clone();
+                changes.push(AdminChange::SetFeature(name, update.level));
+            }
         }
         AdminRequest::Controller(ControllerRequest::CreateConfiguredTopics(request))
             if request.execution == Execution::Apply =>
@@ -90,24 +86,18 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
             for new_topic in &request.topics {
                 let name = &new_topic.topic.name;
                 changes.push(AdminChange::CreateTopic(name.clone()));
-                changes.extend(new_topic.configs.iter().filter_map(|(key, value)| {
-                    Some(AdminChange::SetTopicConfig(
-                        name.clone(),
-                        key.clone(),
-                        value.clone()?,
-                    ))
-                }));
+                for (key, value) in new_topic.configs.clone() {
+                    let set = |value| AdminChange::SetTopicConfig(name.clone(), key, value);
+                    changes.extend(value.map(set));
+                }
             }
         }
         AdminRequest::Controller(ControllerRequest::AlterConfigs(request))
             if request.execution == Execution::Apply =>
         {
             for (resource, edits) in &request.resources {
-                changes.extend(
-                    edits
-                        .iter()
-                        .filter_map(|change| config_change(resource, change)),
-                );
+                let convert = |change| config_change(resource, change);
+                changes.extend(edits.iter().filter_map(convert));
             }
         }
         AdminRequest::Controller(ControllerRequest::DeleteTopics(names)) => {

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use image::MetadataImage;
 use invariants::admin_model::{self as model, Server};
-use quorum_controller::ControllerRequest;
 use quorum_controller::request::{BrokerRegistration, Execution, UpgradeType};
+use quorum_controller::{ControllerRequest, UpdateFeatures};
 use raft::message::{DescribeQuorumResponse, Errors, Request, Response};
 use records::feature::KRAFT_VERSION;
 use records::{NodeId, ReplicaKey};
@@ -65,16 +65,11 @@ impl Run {
 
 /// Whether a registration has directories, each with an ordinary id that occurs nowhere else. Only LIN-3 judges other registrations.
 fn has_own_directories(broker: &BrokerRegistration, image: &MetadataImage) -> bool {
-    let others = image
-        .cluster()
-        .brokers()
-        .filter(|other| other.broker_id != broker.broker_id.0);
+    let brokers = image.cluster().brokers();
+    let others = brokers.filter(|other| other.broker_id != broker.broker_id.0);
     let mut taken: BTreeSet<_> = others.flat_map(|other| &other.log_dirs).collect();
-    !broker.log_dirs.is_empty()
-        && broker
-            .log_dirs
-            .iter()
-            .all(|id| !id.is_reserved() && taken.insert(id))
+    let is_own = |id| taken.insert(id) && !id.is_reserved();
+    !broker.log_dirs.is_empty() && broker.log_dirs.iter().all(is_own)
 }
 
 fn convert_request(admin_request: &AdminRequest) -> Option<model::Request> {
@@ -86,18 +81,17 @@ fn convert_request(admin_request: &AdminRequest) -> Option<model::Request> {
             ReplicaKey::new(NodeId(remove.voter_id), remove.voter_directory_id),
         ),
         AdminRequest::Raft(Request::DescribeQuorum) => model::Request::DescribeQuorum,
-        AdminRequest::UpdateFeatures(update) => model::Request::UpdateFeatures {
-            levels: update
-                .updates
+        AdminRequest::UpdateFeatures(UpdateFeatures { updates, execution }) => {
+            let levels = updates
                 .iter()
-                .map(|update| (update.feature.clone(), update.level))
-                .collect(),
-            is_upgrade: update
-                .updates
-                .iter()
-                .all(|update| update.upgrade_type == UpgradeType::Upgrade),
-            is_dry_run: update.execution == Execution::ValidateOnly,
-        },
+                .map(|update| (update.feature.clone(), update.level));
+            let mut types = updates.iter().map(|update| update.upgrade_type);
+            model::Request::UpdateFeatures {
+                levels: levels.collect(),
+                is_upgrade: types.all(|kind| kind == UpgradeType::Upgrade),
+                is_dry_run: *execution == Execution::ValidateOnly,
+            }
+        }
         AdminRequest::Controller(request) => return convert_controller_request(request),
         AdminRequest::Raft(_) | AdminRequest::Features => return None,
     })
@@ -114,11 +108,7 @@ fn convert_controller_request(request: &ControllerRequest) -> Option<model::Requ
         }
         ControllerRequest::RegisterBroker(broker) => model::Request::RegisterBroker {
             id: broker.broker_id,
-            features: broker
-                .features
-                .iter()
-                .map(|(name, range)| (name.clone(), *range))
-                .collect(),
+            features: broker.features.iter().cloned().collect(),
         },
         ControllerRequest::BrokerHeartbeat(heartbeat) => model::Request::Heartbeat {
             id: heartbeat.broker_id,

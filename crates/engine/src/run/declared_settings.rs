@@ -55,10 +55,8 @@ impl DeclaredSettings {
             Set { .. } | Unset { .. } | With(_) | Without(_)
         ) {
             // A line that a `repeat` executes several times keeps a single entry.
-            let repeated = self
-                .lines
-                .iter()
-                .position(|line| line.span == *span && line.declaration == *declaration);
+            let is_same = |line: &Line| line.span == *span && line.declaration == *declaration;
+            let repeated = self.lines.iter().position(is_same);
             let line = repeated.map(|at| self.lines.remove(at));
             self.lines.push(line.unwrap_or_else(|| Line {
                 declaration: declaration.clone(),
@@ -80,12 +78,11 @@ impl DeclaredSettings {
         for (id, release) in std::mem::take(&mut self.readers) {
             self.mark_effective_properties(spec, id, release);
             let down = world.machine(id).and_then(world::Machine::down_reason);
-            match down {
-                None | Some(DownReason::Refused(_)) => {
-                    self.mark_effective_bug_overrides(release, differs_for_process);
-                }
-                _ => self.mark_effective_bug_overrides(release, differs_for_storage_tool),
-            }
+            let differs = match down {
+                None | Some(DownReason::Refused(_)) => differs_for_process,
+                _ => differs_for_storage_tool,
+            };
+            self.mark_effective_bug_overrides(release, differs);
         }
     }
 

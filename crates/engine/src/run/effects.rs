@@ -128,19 +128,23 @@ pub(crate) struct Effects {
 
 impl Effects {
     /// Starts a new group, for a command or for a part of a command that must have an effect by itself.
-    pub(super) fn begin(&mut self, span: &Span) {
+    pub(crate) fn begin(&mut self, span: &Span) {
         (self.span, self.group) = (span.clone(), self.group + 1);
     }
 
-    pub(super) fn record(&mut self, effect: Effect, why: impl FnOnce() -> String) {
+    /// A problem at the position of the current command.
+    pub(super) fn problem(&self, message: impl Into<String>) -> Problem {
+        Problem::new(self.span.clone(), message)
+    }
+
+    pub(super) fn record(&mut self, effect: Effect, why: impl Into<String>) {
         if self.is_tracked {
-            self.results
-                .push((effect, Problem::new(self.span.clone(), why())));
+            self.results.push((effect, self.problem(why)));
         }
     }
 
-    pub(super) fn no_effect(&mut self, why: &str) {
-        self.record(Effect::None, || String::from(why));
+    pub(crate) fn no_effect(&mut self, why: impl Into<String>) {
+        self.record(Effect::None, why);
     }
 
     pub(super) fn add_pending(&mut self, expected: Expectation) {
@@ -175,14 +179,14 @@ impl Effects {
                 && !open_groups.contains(&pending.group)
                 && !self.effective.contains(&pending.group)
         });
-        self.results
-            .extend(failed.iter().map(|pending| match pending.expected {
-                Expectation::Response(_) => (Effect::Unanswered, pending.no_effect_problem()),
-                Expectation::Pause(..) | Expectation::Drift(..) => {
-                    (Effect::NoTime, pending.no_effect_problem())
-                }
-                _ => (Effect::None, pending.no_effect_problem()),
-            }));
+        for pending in failed {
+            let effect = match pending.expected {
+                Expectation::Response(_) => Effect::Unanswered,
+                Expectation::Pause(..) | Expectation::Drift(..) => Effect::NoTime,
+                _ => Effect::None,
+            };
+            self.results.push((effect, pending.no_effect_problem()));
+        }
         self.effective.retain(|group| open_groups.contains(group));
     }
 
@@ -242,29 +246,27 @@ impl Effects {
             return false;
         };
         let is_injected = matches!(self.pending[at].expected, Expectation::InjectedError(_));
+        let (name, refusal) = (code.name, Refusal::Request(Some(number)));
         let (effect, why) = match code {
-            _ if is_injected && code.name == "UNKNOWN_SERVER_ERROR" => {
+            _ if is_injected && name == "UNKNOWN_SERVER_ERROR" => {
                 (Effect::Succeeded, "the error was raised".to_owned())
             }
             _ if is_injected => (
                 Effect::None,
-                format!("the controller did not raise the error: {}", code.name),
+                format!("the controller did not raise the error: {name}"),
             ),
             ResponseCode::NONE => (Effect::Succeeded, "the request was granted".to_owned()),
             ResponseCode::DISCONNECTED => (
                 Effect::Unanswered,
                 "the connection was closed before a response".to_owned(),
             ),
-            _ if AMBIGUOUS_ERRORS.contains(&code.name) => (
-                Effect::Undecided(Refusal::Request(Some(number))),
-                format!(
-                    "the response is {}, after which a change can still be committed",
-                    code.name
-                ),
+            _ if AMBIGUOUS_ERRORS.contains(&name) => (
+                Effect::Undecided(refusal),
+                format!("the response is {name}, after which a change can still be committed"),
             ),
             _ => (
-                Effect::Refused(Refusal::Request(Some(number))),
-                format!("the request was refused with {}", code.name),
+                Effect::Refused(refusal),
+                format!("the request was refused with {name}"),
             ),
         };
         self.results
@@ -280,32 +282,30 @@ pub(super) fn is_bit_flip(fault: &DiskFault) -> bool {
 impl PendingEffect {
     pub(super) fn no_effect_problem(&self) -> Problem {
         let why = match &self.expected {
-            Expectation::Fault(id, fault) if is_bit_flip(fault) => format!(
+            Expectation::Fault(id, fault) if is_bit_flip(fault) => &format!(
                 "node {id} never read the content of such a file; it reads its log at a start"
             ),
-            Expectation::Fault(id, _) => format!("node {id} never did this operation"),
+            Expectation::Fault(id, _) => &format!("node {id} never did this operation"),
             Expectation::DiskState(id, _) => {
-                format!("node {id} did no disk operation that this state changes")
+                &format!("node {id} did no disk operation that this state changes")
             }
             Expectation::Link(.., true) => {
-                "replication between brokers is not simulated, so these links are unused".to_owned()
+                "replication between brokers is not simulated, so these links are unused"
             }
-            Expectation::Link(..) => "no message used these links during the fault".to_owned(),
-            Expectation::Rule(_) => "no message matched".to_owned(),
+            Expectation::Link(..) => "no message used these links during the fault",
+            Expectation::Rule(_) => "no message matched",
             Expectation::DefaultRelease => {
                 "no format or first start has taken this release; a node keeps its last one"
-                    .to_owned()
             }
-            Expectation::Bug(_) => "no process has started since".to_owned(),
+            Expectation::Bug(_) => "no process has started since",
             Expectation::Property(_, key) => {
-                format!("no process that reads {key} has started with this value")
+                &format!("no process that reads {key} has started with this value")
             }
             Expectation::Pause(..) | Expectation::Drift(..) => {
-                "no time has passed while this was in force".to_owned()
+                "no time has passed while this was in force"
             }
             Expectation::Response(_) | Expectation::InjectedError(_) => {
                 "the run ended before the response; `run until requests-completed` waits for it"
-                    .to_owned()
             }
         };
         let problem = Problem::new(self.span.clone(), why);

@@ -9,11 +9,11 @@ use records::feature::METADATA_VERSION;
 use records::metadata::MetadataRecord;
 use records::{NodeId, ReplicaKey};
 use releases::raft::{ElectionBackoff, ObserverFetchTimeout, PreVote, ZeroCheckpointOffer};
-use scenario::condition::{Clause, Condition, Entity, Fact, Polarity};
+use scenario::condition::{Clause, Condition, Entity, Fact};
 use scenario::{Problem, duration};
 use world::Machine;
 
-use super::{Agent, Run};
+use super::{Agent, Run, facts_of, positive_facts};
 use crate::observer::EventData;
 
 /// On the slowest links of random runs, about one split vote in 100 lasts for three minutes.
@@ -21,6 +21,12 @@ const MAX_SPLIT_VOTE: Time = Time::from_secs(900);
 
 /// How far back to look for an exit when detecting a crash loop. The window exceeds the delay before an automatic restart.
 const CRASH_LOOP_WINDOW: Time = Time::from_secs(5);
+
+/// What holds if [`Run::offers_zero_checkpoint`] does.
+pub(super) const ZERO_CHECKPOINT_PRECONDITIONS: [Precondition; 2] = [
+    Precondition::OlderThanTool,
+    Precondition::MisreadZeroCheckpoint,
+];
 
 fn is_about_partitions(fact: &Fact) -> bool {
     match fact {
@@ -78,12 +84,9 @@ impl Run {
         if is_met {
             return Ok(());
         }
-        let text = condition.without_secrets();
+        let (text, within) = (condition.without_secrets(), duration::print(within));
         let actual = self.explain(condition);
-        let message = format!(
-            "`{text}` did not hold within {}: {actual}",
-            duration::print(within)
-        );
+        let message = format!("`{text}` did not hold within {within}: {actual}");
         Err(self.report_violation(invariant, condition, message))
     }
 
@@ -105,11 +108,8 @@ impl Run {
         if !self.advance(deadline, agent, |run| !run.holds(condition))? {
             return Ok(Ok(()));
         }
-        let unmet = format!(
-            "`{}` stopped holding: {}",
-            condition.without_secrets(),
-            self.explain(condition)
-        );
+        let (text, actual) = (condition.without_secrets(), self.explain(condition));
+        let unmet = format!("`{text}` stopped holding: {actual}");
         let is_about_leader =
             |clause: &Clause| matches!(clause.fact, Fact::Leads(..) | Fact::LeaderUnchanged);
         match invariant {
@@ -133,26 +133,20 @@ impl Run {
         }
         let text = condition.without_secrets();
         let (actual, hint) = (self.explain(condition), self.exited_hint(condition));
-        Err(self.report_violation(
-            invariant,
-            condition,
-            format!("expected {text}; {actual}{hint}"),
-        ))
+        let message = format!("expected {text}; {actual}{hint}");
+        Err(self.report_violation(invariant, condition, message))
     }
 
     /// A hint for a failed `exited` condition that probably should be `down`; otherwise empty.
     pub(crate) fn exited_hint(&self, condition: &Condition) -> &'static str {
-        let was_stopped = |id| {
-            let down = self.machine(id).and_then(Machine::down_reason);
-            down.is_some_and(|down| !down.is_error_exit())
+        let was_stopped = |machine: &Machine| {
+            machine
+                .down_reason()
+                .is_some_and(|down| !down.is_error_exit())
         };
-        let suggests_down = condition.clauses.iter().any(|clause| {
-            match (clause.polarity(), clause.fact.unquantified()) {
-                (Polarity::Positive, Fact::Exited(nodes, _)) => {
-                    self.select_all(nodes).into_iter().any(was_stopped)
-                }
-                _ => false,
-            }
+        let suggests_down = positive_facts(condition).any(|fact| match fact {
+            Fact::Exited(nodes, _) => self.select_machines(nodes).any(was_stopped),
+            _ => false,
         });
         if suggests_down {
             "; `exited` excludes injected crashes and clean stops, and `down` includes them"
@@ -170,8 +164,7 @@ impl Run {
     ) -> String {
         if let Some(id) = id {
             let (now, breach) = (self.now(), self.classify_stall(condition, message.clone()));
-            for clause in &condition.clauses {
-                let fact = clause.fact.unquantified();
+            for fact in facts_of(condition) {
                 if self.is_blocked_by_retired_controller(fact) {
                     self.observer
                         .record_precondition(now, Precondition::RetiredController);
@@ -191,46 +184,39 @@ impl Run {
 
     /// The preconditions of known bugs that currently hold for the processes.
     fn preconditions_of_processes(&self) -> Vec<Precondition> {
-        let processes = self.processes();
-        let preconditions = processes
-            .filter(|node| node.has_controller())
-            .filter_map(|node| {
-                let id = node.id();
-                if node.leader()? == id && node.voters().voter_keys().all(|voter| voter.id != id) {
-                    return Some(Precondition::RemovedLeader);
-                }
-                let is_unregistered = node.registration_state() == node::RegistrationState::Pending;
-                (is_unregistered && !node.rules().release.retries_registration())
-                    .then_some(Precondition::UnregisteredController)
-            });
-        let candidate = self
-            .has_removed_candidate()
-            .then_some(Precondition::RemovedCandidate);
-        let split_vote = self
-            .has_passing_split_vote()
-            .then_some(Precondition::PassingSplitVote);
-        let withheld_vote = self
-            .lacks_vote_of_removed_voter()
-            .then_some(Precondition::RemovedVoterWithholdsVote);
-        let download = self
-            .has_stuck_download()
-            .then_some(Precondition::PartialDownload);
-        let zero_checkpoint = self.offers_zero_checkpoint().then_some([
-            Precondition::OlderThanTool,
-            Precondition::MisreadZeroCheckpoint,
-        ]);
+        let controllers = self.processes().filter(|node| node.has_controller());
+        let preconditions = controllers.filter_map(|node| {
+            let id = node.id();
+            if node.leader()? == id && node.voters().voter_keys().all(|voter| voter.id != id) {
+                return Some(Precondition::RemovedLeader);
+            }
+            let is_unregistered = node.registration_state() == node::RegistrationState::Pending;
+            (is_unregistered && !node.rules().release.retries_registration())
+                .then_some(Precondition::UnregisteredController)
+        });
+        let mut preconditions: Vec<_> = preconditions.collect();
+        if self.has_removed_candidate() {
+            preconditions.push(Precondition::RemovedCandidate);
+        }
+        if self.has_passing_split_vote() {
+            preconditions.push(Precondition::PassingSplitVote);
+        }
+        if self.lacks_vote_of_removed_voter() {
+            preconditions.push(Precondition::RemovedVoterWithholdsVote);
+        }
+        if self.has_stuck_download() {
+            preconditions.push(Precondition::PartialDownload);
+        }
+        if self.offers_zero_checkpoint() {
+            preconditions.extend(ZERO_CHECKPOINT_PRECONDITIONS);
+        }
         let held = self.check_summary().preconditions_at(self.now(), None);
-        let lost_voter = (held.contains(&Precondition::KRaftVersionUpgrade)
-            && (self.active_process().is_some() || self.lacks_majority_of_directories()))
-        .then_some(Precondition::LostVoterBlocks);
+        if held.contains(&Precondition::KRaftVersionUpgrade)
+            && (self.active_process().is_some() || self.lacks_majority_of_directories())
+        {
+            preconditions.push(Precondition::LostVoterBlocks);
+        }
         preconditions
-            .chain(candidate)
-            .chain(split_vote)
-            .chain(withheld_vote)
-            .chain(download)
-            .chain(zero_checkpoint.into_iter().flatten())
-            .chain(lost_voter)
-            .collect()
     }
 
     /// Such a leader sends every empty replica back to the zero checkpoint, so nothing is committed and no listener loads it.
@@ -244,14 +230,15 @@ impl Run {
         })
     }
 
+    /// The process of a voter, if it runs with the listed directory.
+    fn voter(&self, key: ReplicaKey) -> Option<NodeView<'_>> {
+        let node = self.process(key.id)?;
+        (key.directory_id.is_none_or(|id| id == node.directory_id())).then_some(node)
+    }
+
     /// Whether a controller has a voter set of which no majority can vote with the listed directory.
     fn lacks_majority_of_directories(&self) -> bool {
-        let can_vote = |key: &ReplicaKey| {
-            let machine = self.machine(key.id).filter(|machine| !machine.is_paused());
-            machine
-                .and_then(Machine::process)
-                .is_some_and(|node| key.directory_id.is_none_or(|id| id == node.directory_id()))
-        };
+        let can_vote = |key: &ReplicaKey| !self.is_paused(key.id) && self.voter(*key).is_some();
         // A fault of the network can take any voter away.
         !self.world.network().is_healthy()
             || self.processes().any(|node| {
@@ -268,10 +255,8 @@ impl Run {
         let log_end = |node: NodeView<'_>| node.log_end().map(|end| (end.epoch, end.offset));
         // Whether a candidate wins, and whether it would with the votes of the removed voters.
         let election = |candidate: NodeView<'_>| {
-            let voters = candidate.voters().voter_keys().filter_map(|key| {
-                let node = self.process(key.id)?;
-                (key.directory_id.is_none_or(|id| id == node.directory_id())).then_some(node)
-            });
+            let keys = candidate.voters().voter_keys();
+            let voters = keys.filter_map(|key| self.voter(key));
             let (granting, refusing): (Vec<_>, Vec<_>) =
                 voters.partition(|node| log_end(*node) <= log_end(candidate));
             let removed = refusing
@@ -344,22 +329,16 @@ impl Run {
         let Some(active) = self.active_process() else {
             return false;
         };
-        let partitions = active
-            .image()
-            .topics()
-            .iter()
-            .flat_map(image::parts::topics::TopicImage::partitions);
+        let topics = active.image().topics().iter();
+        let partitions = topics.flat_map(image::parts::topics::TopicImage::partitions);
         let under_replicated: Vec<_> = partitions
             .filter(|partition| partition.isr.len() < partition.replicas.len())
             .collect();
         let mut records = self.committed_records();
         !under_replicated.is_empty()
             && under_replicated.iter().all(|partition| {
-                partition.isr.is_empty()
-                    && partition
-                        .eligible_leader_replicas
-                        .as_ref()
-                        .is_none_or(Vec::is_empty)
+                let eligible = partition.eligible_leader_replicas.as_ref();
+                partition.isr.is_empty() && eligible.is_none_or(Vec::is_empty)
             })
             && records.any(|entry| matches!(entry.record, MetadataRecord::ClearElr(_)))
     }
@@ -392,20 +371,16 @@ impl Run {
     }
 
     fn classify_stall(&self, condition: &Condition, unmet: String) -> Breach {
-        let awaits = |predicate: fn(&Fact) -> bool| {
-            condition
-                .clauses
-                .iter()
-                .any(|clause| predicate(clause.fact.unquantified()))
-        };
+        use Fact::{NonVoter, NonVoters, Voter, VoterAt, Voters};
+        let awaits = |predicate: fn(&Fact) -> bool| facts_of(condition).any(predicate);
         // Shrinking a scenario can remove a start or a write. The resulting timeouts must not be classified as real stalls.
-        let needs_stopped_node = |clause: &Clause| match clause.fact.unquantified() {
+        let needs_stopped_node = |fact: &Fact| match fact {
             Fact::CaughtUp(nodes) | Fact::Unfenced(nodes) => {
                 !self.holds(&Fact::Running(nodes.clone()).into())
             }
             _ => false,
         };
-        let needs_new_records = |clause: &Clause| match clause.fact.unquantified() {
+        let needs_new_records = |fact: &Fact| match fact {
             Fact::Committed(count, _) => !self.holds(&Fact::Committed(*count, None).into()),
             _ => false,
         };
@@ -420,20 +395,16 @@ impl Run {
             Breach::NoActiveController { unmet }
         } else if !self.holds(&Fact::Ready.into()) {
             Breach::NoVersionCommitted { unmet }
-        } else if condition.clauses.iter().any(needs_stopped_node) {
+        } else if facts_of(condition).any(needs_stopped_node) {
             Breach::NodeStopped { unmet }
         } else if awaits(|fact| matches!(fact, Fact::CaughtUp(_)))
-            && !condition.clauses.iter().any(needs_new_records)
+            && !facts_of(condition).any(needs_new_records)
         {
             Breach::NodeBehind { unmet }
         } else if awaits(|fact| {
             matches!(
                 fact,
-                Fact::Voter(_)
-                    | Fact::VoterAt(..)
-                    | Fact::NonVoter(_)
-                    | Fact::Voters(_)
-                    | Fact::NonVoters(_)
+                Voter(_) | VoterAt(..) | NonVoter(_) | Voters(_) | NonVoters(_)
             )
         }) {
             Breach::VoterChangePending { unmet }

@@ -117,16 +117,11 @@ pub(super) fn is_modelled(
         && lines
             .get(TIERED_STORAGE)
             .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
+    let has_prefix = |prefixes: &[&str]| prefixes.iter().any(|prefix| key.starts_with(prefix));
     if UNTYPED_KEYS.contains(&key)
-        || has_tiered_topics
-            && TIERED_TOPIC_PREFIXES
-                .iter()
-                .any(|prefix| key.starts_with(prefix))
+        || has_tiered_topics && has_prefix(TIERED_TOPIC_PREFIXES)
         || may_reject(&config) && SECURITY_KEYS.contains(&split_listener_prefix(key).1)
-        || runs_on_jars
-            && REAL_NODE_PREFIXES
-                .iter()
-                .any(|prefix| key.starts_with(prefix))
+        || runs_on_jars && has_prefix(REAL_NODE_PREFIXES)
     {
         return true;
     }

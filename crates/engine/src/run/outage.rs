@@ -14,7 +14,6 @@ impl Run {
     /// Records the brokers that cannot reach a quorum now. Called before each command, which may end an outage, and at each process exit.
     pub(super) fn record_outages(&mut self) {
         let machines = self
-            .world
             .machines()
             .filter(|machine| machine.has_role(ProcessRole::Broker) && machine.starts() > 0);
         let brokers = machines
@@ -54,11 +53,8 @@ impl Run {
         let is_faulty = |direction| has_message_fault || network.is_impaired(direction);
         let is_reachable = |id: NodeId| {
             let directions = [(id, leader), (leader, id)].map(|(from, to)| Direction { from, to });
-            !self
-                .world
-                .machine(id)
-                .is_some_and(|machine| self.is_stalled(machine))
-                && !directions.into_iter().any(is_faulty)
+            let is_stalled = |machine| self.is_stalled(machine);
+            !self.machine(id).is_some_and(is_stalled) && !directions.into_iter().any(is_faulty)
         };
         let voters = active.voters();
         let reachable_voters = voters

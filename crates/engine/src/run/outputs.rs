@@ -1,19 +1,52 @@
 //! Collects the [`Outputs`] of a run: the files of the storage tool, the committed records and the responses.
 
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
 use config::meta_properties::FILE_NAME as META_PROPERTIES;
 use determinism::Time;
 use invariants::one_line::joined;
 use invariants::outputs::{Nature, Output, Outputs, RecordOutputs};
+use itertools::Itertools as _;
 use raft_log::batch::read_batches;
 use records::NodeId;
 use scenario::action::{DiskAction, Format};
 use world::{AdminResponse, EPOCH_MS};
 
 use super::effects::{AMBIGUOUS_ERRORS, Effect};
-use super::output_log::ToolRun;
 use super::responses::response_code;
 use super::{RefusedItem, Run};
 use crate::observer::ResponseCode;
+
+/// What the outputs of a run need, and the rest of a run does not keep.
+#[derive(Clone, Debug, Default)]
+pub(super) struct OutputLog {
+    tool_runs: Vec<ToolRun>,
+    /// When each request was sent. With its response, also when that came, and its index in [`Run::responses`].
+    requests: BTreeMap<u32, (Time, Option<(Time, usize)>)>,
+}
+
+#[derive(Clone, Debug)]
+struct ToolRun {
+    at: Time,
+    node: NodeId,
+    format: Format,
+    effect: Effect,
+    /// The new content of each changed file; `None` if it was deleted.
+    files: Vec<(String, Option<Bytes>)>,
+}
+
+impl OutputLog {
+    pub(super) fn on_request(&mut self, number: u32, now: Time) {
+        self.requests.insert(number, (now, None));
+    }
+
+    pub(super) fn on_response(&mut self, number: u32, now: Time, index: usize) {
+        if let Some((_, response)) = self.requests.get_mut(&number) {
+            *response = Some((now, index));
+        }
+    }
+}
 
 impl Run {
     /// Whether the run can be compared with another: it uses jars, or it is forced onto a release, as the model is for a comparison with
@@ -66,22 +99,17 @@ impl Run {
             ));
             outputs.records.extend(records.of(at, batch));
         }
-        let requests = self.output_log.requests.iter();
-        outputs
-            .responses
-            .extend(requests.filter_map(|(number, (sent, response))| {
-                let Some((at, index)) = *response else {
-                    let mut output =
-                        Output::of_command(*sent, self.now(), &self.requests.open.get(number)?.1);
-                    output.nature = Nature::Undecided;
-                    return Some(output);
-                };
+        for (number, (sent, response)) in &self.output_log.requests {
+            if let Some((at, index)) = *response {
                 let (command, response) = &self.responses()[index];
-                Some(with_response(
-                    Output::of_command(*sent, at, command),
-                    response,
-                ))
-            }));
+                let output = Output::of_command(*sent, at, command);
+                outputs.responses.push(with_response(output, response));
+            } else if let Some((_, command, _)) = self.requests.open.get(number) {
+                let mut output = Output::of_command(*sent, self.now(), command);
+                output.nature = Nature::Undecided;
+                outputs.responses.push(output);
+            }
+        }
         outputs
     }
 }
@@ -91,9 +119,8 @@ fn with_response(mut output: Output, response: &AdminResponse) -> Output {
     output.values.push(("the result", code.name.to_owned()));
     let refused = RefusedItem::all_of(response);
     if refused.len() > 1 {
-        let mut codes: Vec<_> = refused.iter().map(|item| item.code().name).collect();
-        codes.sort_unstable();
-        output.values.push(("the errors", joined(codes)));
+        let codes = refused.iter().map(|item| item.code().name);
+        output.values.push(("the errors", joined(codes.sorted())));
     }
     // An unexpected exception comes from the request, whatever its timing.
     let is_ambiguous = AMBIGUOUS_ERRORS.contains(&code.name) && code.code >= 0;
@@ -133,13 +160,10 @@ impl ToolRun {
             } else if content.is_empty() {
                 file.values.push(("the size", "0".to_owned()));
             } else {
-                let (mut reader, batches) =
-                    (RecordOutputs::default(), read_batches(name, &content, 0));
-                records.extend(
-                    batches
-                        .map_while(Result::ok)
-                        .flat_map(|batch| reader.of(at, &batch)),
-                );
+                let mut reader = RecordOutputs::default();
+                for batch in read_batches(name, &content, 0).map_while(Result::ok) {
+                    records.extend(reader.of(at, &batch));
+                }
             }
             outputs.push(file);
             records.retain(|record| record.nature != Nature::Clock);
@@ -157,12 +181,9 @@ impl ToolRun {
 fn without_directory_id(content: &[u8]) -> String {
     let text = String::from_utf8_lossy(content);
     let lines = text.lines().filter(|line| !line.starts_with('#'));
-    let mut lines: Vec<_> = lines
-        .map(|line| match line.split_once('=') {
-            Some((key @ "directory.id", _)) => key,
-            _ => line,
-        })
-        .collect();
-    lines.sort_unstable();
-    joined(lines)
+    let lines = lines.map(|line| match line.split_once('=') {
+        Some((key @ "directory.id", _)) => key,
+        _ => line,
+    });
+    joined(lines.sorted())
 }

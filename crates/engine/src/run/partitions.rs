@@ -28,11 +28,8 @@ impl<'a> PartitionStates<'a> {
         let image = self.node.image();
         for topic in image.topics().iter() {
             for partition in topic.partitions() {
-                let in_sync_count = partition
-                    .isr
-                    .iter()
-                    .filter(|id| !down.contains(&NodeId(**id)))
-                    .count();
+                let isr = partition.isr.iter();
+                let in_sync_count = isr.filter(|id| !down.contains(&NodeId(**id))).count();
                 let state = if partition.leader < 0 || in_sync_count == 0 {
                     PartitionState::Offline
                 } else if in_sync_count >= partition.replicas.len() {
@@ -65,14 +62,11 @@ impl<'a> PartitionStates<'a> {
             .get(TOPIC, topic, MIN_ISR)
             .or_else(|| configs.get(BROKER, &leader.to_string(), MIN_ISR))
             .or_else(|| configs.get(BROKER, "", MIN_ISR));
-        dynamic
-            .and_then(|value| value.trim().parse().ok())
-            .unwrap_or_else(|| {
-                let config = self
-                    .run
-                    .machine(leader)
-                    .map_or(self.node.config(), world::Machine::config);
-                config.server().min_insync_replicas.unsigned_abs() as usize
-            })
+        let dynamic = dynamic.and_then(|value| value.trim().parse().ok());
+        dynamic.unwrap_or_else(|| {
+            let machine = self.run.machine(leader);
+            let config = machine.map_or(self.node.config(), world::Machine::config);
+            config.server().min_insync_replicas.unsigned_abs() as usize
+        })
     }
 }

@@ -3,10 +3,10 @@
 use records::NodeId;
 use scenario::action::{Declaration, NodeSelector, Nodes};
 use scenario::{Problem, Span};
-use world::{DiskFault, DiskState, Machine, SimDisk};
+use world::{DiskFault, DiskState, SimDisk};
 
 use super::Run;
-use super::effects::{Effect, Expectation, is_bit_flip};
+use super::effects::{Expectation, is_bit_flip};
 use crate::observer::ResponseCode;
 
 /// The errors that a request can get because a node has not yet registered, reported its levels, or been unfenced.
@@ -42,26 +42,19 @@ impl Run {
         let mut armed = self
             .machine(id)
             .map_or(&[][..], |machine| machine.disk().armed_faults());
-        let faults =
-            self.effects
-                .pending
-                .iter()
-                .rev()
-                .filter_map(|pending| match &pending.expected {
-                    Expectation::Fault(node, fault) if *node == id => Some(fault),
-                    _ => None,
-                });
+        let newest_first = self.effects.pending.iter().rev();
+        let faults = newest_first.filter_map(|pending| match &pending.expected {
+            Expectation::Fault(node, fault) if *node == id => Some(fault),
+            _ => None,
+        });
         let is_armed = |fault: &DiskFault| {
             let is_same_fault = |other: &DiskFault| {
                 (other.operation, &other.name, &other.effect)
                     == (fault.operation, &fault.name, &fault.effect)
                     && other.after <= fault.after
             };
-            armed
-                .iter()
-                .rposition(is_same_fault)
-                .inspect(|at| armed = &armed[..*at])
-                .is_some()
+            let position = armed.iter().rposition(is_same_fault);
+            position.inspect(|at| armed = &armed[..*at]).is_some()
         };
         let mut armed_flags: Vec<bool> = faults.map(is_armed).collect();
         armed_flags.reverse();
@@ -74,10 +67,8 @@ impl Run {
         if armed.len() == 0 {
             return;
         }
-        let mut ineffective_flips = self
-            .world
-            .disk_mut(id)
-            .map_or(0, SimDisk::take_ineffective_flips);
+        let disk = self.world.disk_mut(id);
+        let mut ineffective_flips = disk.map_or(0, SimDisk::take_ineffective_flips);
         self.effects.settle(|expected| match expected {
             Expectation::Fault(node, fault) if *node == id => {
                 let has_fired = !armed.next()?;
@@ -141,10 +132,8 @@ impl Run {
                     .no_effect("it does not change the configuration");
             }
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
-                for id in node
-                    .as_ref()
-                    .map_or_else(|| self.spec.nodes(), |node| vec![node.value])
-                {
+                let selected = node.as_ref().map(|node| vec![node.value]);
+                for id in selected.unwrap_or_else(|| self.spec.nodes()) {
                     self.effects
                         .supersede(Expectation::Property(id, key.value.clone()));
                 }
@@ -159,10 +148,8 @@ impl Run {
 
     /// Checks newly read settings, and pauses and clock drifts, which have an effect only if time passes. Runs around each action.
     pub(super) fn check_pending_effects(&mut self) {
-        let mut settings = std::mem::take(&mut self.effects.settings);
-        settings.mark_effective(self.spec(), &self.world);
-        self.effects.settings = settings;
         let (world, now) = (&self.world, self.world.now());
+        self.effects.settings.mark_effective(&self.spec, world);
         self.effects.settle(|expected| match *expected {
             Expectation::Pause(_, since) | Expectation::Drift(_, since) if now > since => {
                 Some(true)
@@ -176,7 +163,7 @@ impl Run {
     }
 
     pub(crate) fn finish_pending_effects(&mut self) {
-        for id in self.machines().map(Machine::id).collect::<Vec<_>>() {
+        for id in self.all_nodes() {
             self.check_pending_disk_faults(id);
             self.check_pending_disk_state(id);
         }
@@ -187,7 +174,7 @@ impl Run {
         let failing = ignored.filter(|(declaration, _)| self.must_have_effect(declaration));
         for problem in failing.map(|(_, problem)| problem).collect::<Vec<_>>() {
             self.effects.begin(&problem.span);
-            self.effects.record(Effect::None, || problem.message);
+            self.effects.no_effect(problem.message);
         }
     }
 
@@ -216,17 +203,12 @@ impl Run {
                 .filter(|(_, is_armed)| *is_armed)
                 .map(|(pending, _)| pending.no_effect_problem())
         };
-        self.machines()
-            .map(Machine::id)
-            .flat_map(unfired_on)
-            .collect()
+        self.all_nodes().into_iter().flat_map(unfired_on).collect()
     }
 
     /// Identifies the last request, so that `expect response` can permit its refusal, if it was refused. `None` if there is no request.
     pub(crate) fn last_refusal(&self) -> Option<super::Refusal> {
-        self.requests
-            .last
-            .map(|last| super::Refusal::Request(last.number))
+        Some(super::Refusal::Request(self.requests.last?.number))
     }
 
     pub(super) fn record_response_code(&mut self, number: u32, code: ResponseCode) {

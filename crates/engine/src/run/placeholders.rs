@@ -32,12 +32,8 @@ impl IdPlaceholders {
         }
         let (first, numbered_prefix) = (format!("<{label}>"), format!("<{label}, "));
         let has_label = |name: &String| *name == first || name.starts_with(&numbered_prefix);
-        let same_label_count = self
-            .entries
-            .iter()
-            .filter(|(_, name)| has_label(name))
-            .count();
-        let name = match same_label_count {
+        let same_label = self.entries.iter().filter(|(_, name)| has_label(name));
+        let name = match same_label.count() {
             0 => first,
             n => format!("<{label}, {}>", n + 1),
         };
@@ -46,10 +42,8 @@ impl IdPlaceholders {
 
     /// The id for a placeholder such as `<dir 1>`.
     pub fn id_of(&self, placeholder: &str) -> Option<&str> {
-        let mut entries = self.entries.iter();
-        entries
-            .find(|(_, name)| name == placeholder)
-            .map(|(id, _)| id.as_str())
+        let (id, _) = self.entries.iter().find(|(_, name)| name == placeholder)?;
+        Some(id)
     }
 
     /// Replaces every added id in `text` by its placeholder.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools as _;
 use records::NodeId;
 use scenario::action::QuorumKind;
 
@@ -20,10 +21,8 @@ pub fn properties(
     controllers: &[NodeId],
     quorum: QuorumKind,
 ) -> BTreeMap<String, String> {
-    let list_voters = |format: fn(NodeId) -> String| {
-        let voters: Vec<String> = controllers.iter().map(|id| format(*id)).collect();
-        voters.join(",")
-    };
+    let list_voters =
+        |format: fn(NodeId) -> String| controllers.iter().copied().map(format).join(",");
     let (voters_key, voters) = match quorum {
         QuorumKind::Static => (
             "controller.quorum.voters",

@@ -78,18 +78,13 @@ impl Run {
             (Question::Voters, Some(node)) => Answer::Voters(node.voters().voter_ids().collect()),
             (Question::Features, Some(node)) => {
                 let features = node.image().features();
-                let version =
-                    (features.metadata_version()).map(|version| (METADATA_VERSION, version.0));
-                let levels = features
-                    .levels()
-                    .filter(|(_, level)| *level > 0)
-                    .chain(version);
-                let levels = levels.chain([(KRAFT_VERSION, node.kraft_version())]);
-                Answer::Features(
-                    levels
-                        .map(|(name, level)| (name.to_owned(), level))
-                        .collect(),
-                )
+                let mut levels: Vec<_> =
+                    features.levels().filter(|(_, level)| *level > 0).collect();
+                let version = features.metadata_version();
+                levels.extend(version.map(|version| (METADATA_VERSION, version.0)));
+                levels.push((KRAFT_VERSION, node.kraft_version()));
+                let owned = |(name, level): (&str, i16)| (name.to_owned(), level);
+                Answer::Features(levels.into_iter().map(owned).collect())
             }
         };
         questions.iter().map(answer).collect()

@@ -7,9 +7,9 @@ use node::external::{DriverError, ExternalNode, Runner};
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Action, ClientAction, DiskAction, DiskPoint, ProcessAction};
-use scenario::condition::Fact;
+use scenario::condition::{Clause, Fact};
 use scenario::{Condition, Problem, Span};
-use world::Machine;
+use world::{DownReason, Machine};
 
 use super::Run;
 
@@ -38,28 +38,18 @@ impl Run {
         condition: &Condition,
         span: &Span,
     ) -> Result<(), Problem> {
-        let quotes_model_text = |fact: &Fact| {
-            let Fact::Exited(nodes, Some(text)) = fact else {
-                return false;
-            };
-            let mut machines = self
-                .select_all(nodes)
-                .into_iter()
-                .filter_map(|id| self.machine(id));
+        let is_real_exit = |machine: &Machine| {
+            is_real(machine) && machine.down_reason().is_some_and(DownReason::is_error_exit)
+        };
+        let quotes_model_text = |clause: &Clause| match &clause.fact {
             // A single word may be the name of an exception class, which real nodes report too.
-            text.contains(' ')
-                && machines.any(|machine| {
-                    is_real(machine)
-                        && machine
-                            .down_reason()
-                            .is_some_and(world::DownReason::is_error_exit)
-                })
+            Fact::Exited(nodes, Some(text)) => {
+                text.contains(' ') && self.select_machines(nodes).any(is_real_exit)
+            }
+            _ => false,
         };
         if self.has_used_jars()
-            && condition
-                .clauses
-                .iter()
-                .any(|clause| quotes_model_text(&clause.fact))
+            && condition.clauses.iter().any(quotes_model_text)
             && !self.holds(condition)
         {
             let problem = model_only_error("the description of an exit", span);
@@ -78,34 +68,32 @@ impl Run {
         looping_machines.any(is_real) && !self.observer.invariants().violations().is_empty()
     }
 
-    pub(super) fn release_at_start(
-        &self,
-        id: NodeId,
-        explicit_release: Option<Release>,
-    ) -> Release {
+    /// The release of a node's last process; `None` before its first start.
+    pub(super) fn previous_release(&self, id: NodeId) -> Option<Release> {
         let started = self.machine(id).filter(|machine| machine.starts() > 0);
+        started.map(|machine| machine.rules().release)
+    }
+
+    pub(super) fn release_at_start(&self, id: NodeId, explicit: Option<Release>) -> Release {
         self.spec
-            .process_release(explicit_release.or(started.map(|machine| machine.rules().release)))
+            .process_release(explicit.or(self.previous_release(id)))
     }
 
     /// Describes the part of `action` that a real node cannot perform; `None` if there is no such part, or no real node is involved.
     #[doc(hidden)]
     pub fn needs_model(&self, action: &Action) -> Option<&'static str> {
-        let any_real =
-            |ids: Vec<NodeId>| ids.iter().filter_map(|id| self.machine(*id)).any(is_real);
+        let any_real = |nodes| self.select_machines(nodes).any(is_real);
         match action {
-            Action::Process(ProcessAction::Flip { nodes, .. })
-                if any_real(self.select_all(nodes)) =>
-            {
+            Action::Process(ProcessAction::Flip { nodes, .. }) if any_real(nodes) => {
                 Some("a flipped bit in a read")
             }
             Action::Process(
                 ProcessAction::FailAt(nodes, point)
                 | ProcessAction::CrashAt(nodes, point)
                 | ProcessAction::Ignore(nodes, point),
-            ) if is_read(point) && any_real(self.select_all(nodes)) => Some("a fault at a read"),
+            ) if is_read(point) && any_real(nodes) => Some("a fault at a read"),
             Action::Client(ClientAction::InjectException)
-                if any_real(self.leader().into_iter().collect()) =>
+                if is_real(self.machine(self.leader()?)?) =>
             {
                 Some("an injected error of the controller")
             }
@@ -135,12 +123,8 @@ impl Run {
         } else if spec.brokers.contains(&id) {
             Some("a combined node")
         } else {
-            machine
-                .disk()
-                .armed_faults()
-                .iter()
-                .any(is_read_fault)
-                .then_some("a fault at a read")
+            let mut faults = machine.disk().armed_faults().iter();
+            faults.any(is_read_fault).then_some("a fault at a read")
         }
     }
 
@@ -169,15 +153,10 @@ impl Run {
     #[doc(hidden)]
     pub fn require_same_as(&self, original: &Run) {
         if self.hash() != original.hash() && !self.is_stopped() {
-            for driver in self
-                .used_jars
-                .iter()
-                .copied()
-                .filter_map(Runner::for_release)
-            {
-                driver.fail(DriverError(
-                    "the same seed has given two different runs".to_owned(),
-                ));
+            let why = "the same seed has given two different runs";
+            let releases = self.used_jars.iter().copied();
+            for driver in releases.filter_map(Runner::for_release) {
+                driver.fail(DriverError(why.to_owned()));
             }
         }
     }
@@ -186,16 +165,14 @@ impl Run {
     #[doc(hidden)]
     pub fn check_drivers(&self) -> Result<(), Problem> {
         self.driver_failure().map_or(Ok(()), |error| {
-            Err(Problem::new(
-                0..0,
-                format!("the jars cannot be driven, so there is no verdict: {error}"),
-            ))
+            let message = format!("the jars cannot be driven, so there is no verdict: {error}");
+            Err(Problem::new(0..0, message))
         })
     }
 
     /// Rejects an action that needs missing jars or a model-only feature. Adds the action's jars to `used_jars`.
     pub(super) fn check_real_nodes(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
-        let releases = match action {
+        let mut releases = match action {
             Action::Disk(DiskAction::Format(format)) => {
                 vec![self.spec.tool_release(format.release)]
             }
@@ -206,10 +183,8 @@ impl Run {
             }
             _ => Vec::new(),
         };
-        for release in releases
-            .into_iter()
-            .filter(|release| release.runs_on_jars())
-        {
+        releases.retain(|release| release.runs_on_jars());
+        for release in releases {
             if Runner::for_release(release).is_none() {
                 return Err(missing_jars_error(release, span));
             }
@@ -230,9 +205,6 @@ fn missing_jars_error(release: Release, span: &Span) -> Problem {
 }
 
 pub(crate) fn model_only_error(feature: &str, span: &Span) -> Problem {
-    Problem::new(
-        span.clone(),
-        format!("this scenario cannot run on real nodes: {feature} needs the model"),
-    )
-    .with_suggestion("run it without jars")
+    let message = format!("this scenario cannot run on real nodes: {feature} needs the model");
+    Problem::new(span.clone(), message).with_suggestion("run it without jars")
 }

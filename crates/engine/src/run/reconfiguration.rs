@@ -17,12 +17,9 @@ impl Run {
     ) -> Result<(), Problem> {
         self.spec.apply(declaration, span);
         self.spec.configure_starts(&mut self.world);
-        if !matches!(
-            declaration,
-            Declaration::Set { .. } | Declaration::Unset { .. }
-        ) {
+        let (Declaration::Set { .. } | Declaration::Unset { .. }) = declaration else {
             return Ok(());
-        }
+        };
         for id in self.spec.nodes() {
             if let Err(problem) = self.configure(id, self.last_release(id)) {
                 if self.has_invalid_value(id) {
@@ -37,11 +34,9 @@ impl Run {
     /// Whether every release refuses the value of a property, whatever the other properties are.
     fn has_invalid_value(&self, id: NodeId) -> bool {
         Release::ALL.iter().all(|release| {
-            let parsed = self
-                .spec
-                .parse_config(*release, self.spec.properties_of(id));
+            let properties = self.spec.properties_of(id);
             matches!(
-                parsed,
+                self.spec.parse_config(*release, properties),
                 Err(ConfigError::Value { .. } | ConfigError::DuplicateRole { .. })
             )
         })

@@ -4,6 +4,7 @@ use invariants::Observed;
 use invariants::controller_model::ControllerState;
 use invariants::inspection::{ActiveController, Inspection, ObservedResponse};
 use invariants::observation::{AdminChange, AdminOutcome};
+use itertools::Itertools as _;
 use node::{NodeView, Payload, Thread};
 use quorum_controller::ControllerRequest;
 use quorum_controller::request::Execution;
@@ -57,10 +58,8 @@ impl Run {
             .map(|change| (change, Some(AdminOutcome::Inconclusive)));
         // A validate-only change must never be applied, so it is reported to the invariants as refused.
         let single = single.iter().map(|(change, execution)| {
-            (
-                change,
-                (*execution == Execution::ValidateOnly).then_some(AdminOutcome::Refused),
-            )
+            let is_dry_run = *execution == Execution::ValidateOnly;
+            (change, is_dry_run.then_some(AdminOutcome::Refused))
         });
         for (change, known_outcome) in possible.chain(single) {
             self.observer
@@ -93,16 +92,13 @@ impl Run {
             return self.world.send_admin_request(id, admin_request);
         }
         let request = match &admin_request {
+            // The sequential model does not cover injected errors and controller unregistrations.
+            AdminRequest::Controller(
+                ControllerRequest::MeetBug | ControllerRequest::UnregisterController(_),
+            ) => None,
             AdminRequest::Controller(request) => Some(request),
             _ => None,
         };
-        // The sequential model does not cover injected errors and controller unregistrations.
-        let request = request.filter(|request| {
-            !matches!(
-                request,
-                ControllerRequest::MeetBug | ControllerRequest::UnregisterController(_)
-            )
-        });
         let (now, number) = (self.now(), self.world.next_request_number());
         self.observer
             .inspect(now, id, &Inspection::Sent { number, request });
@@ -135,18 +131,15 @@ impl Run {
                 _ => return,
             };
             let (number, has_rival) = (admin_number(sender, number), index > 0);
-            self.observer.inspect(
+            let arrived = Inspection::Arrived {
+                number,
+                node,
+                request,
+                token,
+                has_rival,
                 now,
-                id,
-                &Inspection::Arrived {
-                    number,
-                    node,
-                    request,
-                    token,
-                    has_rival,
-                    now,
-                },
-            );
+            };
+            self.observer.inspect(now, id, &arrived);
         } else if self.world.touched_thread() == Some(Thread::Controller)
             && let Some((processed, (sender, number))) = node.processed_request()
         {
@@ -154,20 +147,13 @@ impl Run {
             let has_changes =
                 !self.spec.changes.is_empty() || !self.spec.variation.varied.is_empty();
             let unchanged = has_changes.then(|| self.spec.rules_with_bugs(node.rules().release));
-            let (number, rules) = (
-                admin_number(sender, number),
-                unchanged.as_ref().unwrap_or(node.rules()),
-            );
-            self.observer.inspect(
-                now,
-                id,
-                &Inspection::Processed {
-                    number,
-                    node,
-                    processed,
-                    rules,
-                },
-            );
+            let inspection = Inspection::Processed {
+                number: admin_number(sender, number),
+                node,
+                processed,
+                rules: unchanged.as_ref().unwrap_or(node.rules()),
+            };
+            self.observer.inspect(now, id, &inspection);
         }
     }
 
@@ -236,18 +222,13 @@ impl Run {
     pub(super) fn report_controller_messages(&mut self) {
         for message in self.world.take_controller_messages() {
             let key = message.key;
-            let arrival = message
-                .request
-                .as_ref()
-                .map(|request| Inspection::RequestArrived { key, request });
-            let response = message
-                .response
-                .as_ref()
-                .map(|outcome| Inspection::ResponseSent { key, outcome });
-            if let Some(inspection) = arrival.or(response) {
-                self.observer
-                    .inspect(self.world.now(), message.node, &inspection);
-            }
+            let inspection = match (&message.request, &message.response) {
+                (Some(request), _) => Inspection::RequestArrived { key, request },
+                (None, Some(outcome)) => Inspection::ResponseSent { key, outcome },
+                (None, None) => continue,
+            };
+            self.observer
+                .inspect(self.world.now(), message.node, &inspection);
         }
     }
 
@@ -260,13 +241,11 @@ impl Run {
     pub(crate) fn lin3_coverage_warning(&self) -> Option<Problem> {
         let span = self.requests.first_change.clone()?;
         let unchecked = self.observer.invariants().unchecked_requests();
-        let reasons = unchecked
+        let reasons: String = unchecked
             .iter()
-            .map(|(skip, count)| format!(" {count} for {}: {}", skip.name(), skip.reason()));
-        let message = format!(
-            "LIN-3 could not check some requests.{}",
-            reasons.collect::<Vec<_>>().concat()
-        );
+            .map(|(skip, count)| format!(" {count} for {}: {}", skip.name(), skip.reason()))
+            .join("");
+        let message = format!("LIN-3 could not check some requests.{reasons}");
         (!unchecked.is_empty()).then(|| Problem::new(span, message))
     }
 }

@@ -10,15 +10,15 @@ use scenario::{Problem, Span};
 use world::{AdminRequest, AdminResponse, Machine, TraceOptions, World};
 
 use super::admin_requests::AdminRequests;
-use super::effects::{Effect, Effects};
-use super::event_stats::EventStats;
-use super::measurements::Availability;
-use super::output_log::OutputLog;
+use super::audits::SnapshotReaders;
+use super::availability::Availability;
+use super::busy_loop::EventStats;
+use super::effects::Effects;
+use super::outputs::OutputLog;
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{describe, kraft_version_detail, response_code};
 use super::setting::ClusterSpec;
-use super::snapshot_readers::SnapshotReaders;
 use crate::observer::{EventDetail, JournalEntry, JournalEvent, Observer, ResponseCode};
 
 /// The files of a directory, with their relative paths.
@@ -34,7 +34,7 @@ pub type Files = Vec<(String, Bytes)>;
 pub struct Run {
     pub(super) world: World,
     pub(super) observer: Observer,
-    pub(super) spec: ClusterSpec,
+    pub(crate) spec: ClusterSpec,
     pub(super) readers: SnapshotReaders,
     /// The nodes whose declared properties are not valid yet. Their machines keep the last valid configuration.
     pub(super) unconfigured: BTreeSet<NodeId>,
@@ -49,9 +49,10 @@ pub struct Run {
     /// When the last fault of the network, a disk or a clock was injected, or the last pause began.
     pub(super) last_fault_at: Time,
     pub(super) output_log: OutputLog,
-    output: Vec<String>,
-    trace_events: u64,
-    pub(super) iterations: u64,
+    pub(super) output: Vec<String>,
+    /// The number of messages and disk operations in the journal.
+    pub(crate) trace_events: u64,
+    pub(crate) iterations: u64,
     pub(super) interruption: Interruption,
     pub(super) machineless_brokers: RegisteredBrokers,
     pub(super) event_stats: EventStats,
@@ -180,22 +181,18 @@ impl Run {
 
     fn dispatch(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
         match action {
-            Action::Disk(disk) => self.change_disks(disk, span),
+            Action::Disk(disk) => self.change_disks(disk)?,
             Action::Process(process) => {
-                self.perform_process(process, span);
-                let mut started = self.world.machines().filter(|machine| machine.starts() > 0);
-                started.try_for_each(|machine| self.spec.check_rules(machine.rules().release, span))
+                self.perform_process(process);
+                for machine in self.machines().filter(|machine| machine.starts() > 0) {
+                    self.spec.check_rules(machine.rules().release, span)?;
+                }
             }
-            Action::Network(network) => {
-                self.perform_network(network, span);
-                Ok(())
-            }
-            Action::Machine(machine) => {
-                self.perform_machine(machine, span);
-                Ok(())
-            }
-            Action::Client(client) => self.perform_client(client, span),
+            Action::Network(network) => self.perform_network(network),
+            Action::Machine(machine) => self.perform_machine(machine),
+            Action::Client(client) => self.perform_client(client)?,
         }
+        Ok(())
     }
 
     /// Applies a declaration to the cluster specification. Running processes keep their configuration until they restart.
@@ -298,6 +295,7 @@ impl Run {
     }
 
     pub(super) fn record_responses(&mut self) {
+        let now = self.world.now();
         for (number, response) in self.world.take_admin_responses() {
             if let Some((node, command, kind)) = self.requests.open.remove(&number) {
                 self.report_completion(number, Some((node, &command)), &response);
@@ -305,26 +303,18 @@ impl Run {
                 self.record_response_code(number, response_code(&response));
                 self.requests.record_refused_items(number, &response);
                 let outcome = (describe(&response), response_code(&response));
-                self.observer.record_response(
-                    self.world.now(),
-                    node,
-                    (command.clone(), kind),
-                    outcome,
-                );
+                self.observer
+                    .record_response(now, node, (command.clone(), kind), outcome);
                 self.observer.add_detail(|| {
                     kraft_version_detail(self.world.machine(node)?, number, &response)
                 });
-                self.output_log.on_response(
-                    number,
-                    self.world.now(),
-                    self.requests.responses.len(),
-                );
+                let index = self.requests.responses.len();
+                self.output_log.on_response(number, now, index);
                 self.requests.responses.push((command, response));
-            } else if !self.machineless_brokers.deliver_response(
-                self.world.now(),
-                number,
-                &response,
-            ) {
+            } else if !self
+                .machineless_brokers
+                .deliver_response(now, number, &response)
+            {
                 self.report_completion(number, None, &response);
                 self.requests.unrecorded_responses.push(response);
             }
@@ -368,19 +358,6 @@ impl Run {
         &self.requests.responses
     }
 
-    /// Number of messages and disk operations in the journal.
-    pub fn trace_event_count(&self) -> u64 {
-        self.trace_events
-    }
-
-    pub(crate) fn iterations(&self) -> u64 {
-        self.iterations
-    }
-
-    pub(crate) fn set_echo(&mut self, echo: super::Echo) {
-        self.spec.echo = echo;
-    }
-
     /// A clone with an empty journal. Its cost does not depend on the length of the run.
     pub(crate) fn clone_without_journal(&mut self) -> Run {
         let journal = self.observer.replace_journal(Vec::new());
@@ -418,11 +395,8 @@ impl Run {
         let journal = self.observer.journal().iter();
         let others = journal.filter(|entry| !matches!(entry.what, JournalEvent::Violation(_)));
         digest.write_u64(others.count() as u64);
-        for file in self
-            .world
-            .machines()
-            .flat_map(|machine| machine.disk().files_in(""))
-        {
+        let disks = self.machines().map(Machine::disk);
+        for file in disks.flat_map(|disk| disk.files_in("")) {
             digest.write_bytes(file.name.as_bytes());
             digest.write_u64(file.size());
         }
@@ -450,15 +424,5 @@ impl Run {
 
     pub fn observer_mut(&mut self) -> &mut Observer {
         &mut self.observer
-    }
-
-    pub(super) fn print_line(&mut self, line: impl Into<String>) {
-        self.output.push(line.into());
-    }
-
-    /// Records that an action has no effect.
-    pub(crate) fn warn(&mut self, span: &Span, why: String) {
-        self.effects.span = span.clone();
-        self.effects.record(Effect::None, || why);
     }
 }

@@ -5,7 +5,7 @@ use node::NodeView;
 use records::NodeId;
 use records::metadata::VersionedRecord;
 use scenario::action::{NodeSelector, Nodes};
-use world::Machine;
+use world::{DownReason, Machine};
 
 use super::Run;
 
@@ -16,6 +16,38 @@ impl Run {
 
     pub(crate) fn machines(&self) -> impl Iterator<Item = &Machine> {
         self.world.machines()
+    }
+
+    /// The existing machines among these nodes, in the order of [`Self::select_all`].
+    pub(super) fn select_machines(&self, nodes: &Nodes) -> impl Iterator<Item = &Machine> {
+        let ids = self.select_all(nodes).into_iter();
+        ids.filter_map(|id| self.machine(id))
+    }
+
+    pub(super) fn controller_machines(&self) -> impl Iterator<Item = &Machine> {
+        self.machines()
+            .filter(|machine| machine.has_role(ProcessRole::Controller))
+    }
+
+    pub(crate) fn down_reason(&self, id: NodeId) -> Option<&DownReason> {
+        self.machine(id)?.down_reason()
+    }
+
+    pub(crate) fn is_paused(&self, id: NodeId) -> bool {
+        self.machine(id).is_some_and(Machine::is_paused)
+    }
+
+    pub(crate) fn unpaused_processes(&self) -> impl Iterator<Item = NodeView<'_>> {
+        let machines = self.machines().filter(|machine| !machine.is_paused());
+        machines.filter_map(Machine::process)
+    }
+
+    /// The process of a machine, once its start is over.
+    pub(super) fn started_process<'a>(&self, machine: &'a Machine) -> Option<NodeView<'a>> {
+        if machine.is_starting(self.now()) {
+            return None;
+        }
+        machine.process()
     }
 
     /// The latest process of each node, even if that process has exited.
@@ -43,9 +75,8 @@ impl Run {
         if let NodeSelector::Number(id) = selector {
             return vec![id];
         }
-        let nodes = self.machines().map(Machine::id);
-        nodes
-            .filter(|id| self.selector_matches(selector, *id))
+        let ids = self.machines().map(Machine::id);
+        ids.filter(|id| self.selector_matches(selector, *id))
             .collect()
     }
 

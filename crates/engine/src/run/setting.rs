@@ -59,14 +59,15 @@ pub struct ClusterSpec {
     pub(super) is_pedantic: bool,
     pub(super) format_seed: Option<u64>,
     /// The default release for running and formatting.
-    release: Release,
+    pub(crate) release: Release,
     /// A release for all processes, which overrides the scenario.
     pub(super) forced_release: Option<Release>,
     /// The declared releases that run on Kafka's jars. Each replaces the modelled release of the same name in later commands.
     jar_releases: Vec<Release>,
     /// The known bugs that declarations add or remove, in order.
     declared_bugs: Vec<(BugChange, String)>,
-    forced_bugs: BugOverrides,
+    /// The known bugs that are added to and removed from every release, after the declarations.
+    pub(crate) forced_bugs: BugOverrides,
     /// The proposed rule changes for every release, in order.
     pub(super) changes: Vec<fn(&mut Rules)>,
     /// Position of the last line that configures the nodes.
@@ -155,10 +156,6 @@ impl ClusterSpec {
         self.jar_releases.extend(release.runner().map(|_| release));
     }
 
-    pub(crate) fn set_default_release(&mut self, release: Release) {
-        self.release = release;
-    }
-
     /// Formats a command for the journal, the transcript and errors. Secrets are masked unless `echo` is `Verbatim`.
     pub(crate) fn echo(&self, command: &impl ToString) -> String {
         if self.echo == Echo::Verbatim {
@@ -166,11 +163,6 @@ impl ClusterSpec {
         } else {
             scenario::without_secrets(&command.to_string())
         }
-    }
-
-    /// Adds and removes known bugs in every release, after the declarations.
-    pub fn override_bugs(&mut self, overrides: &BugOverrides) {
-        self.forced_bugs = overrides.clone();
     }
 
     /// Models a proposed change to Kafka. `change` is applied to every release after the bug overrides.
@@ -250,12 +242,8 @@ impl ClusterSpec {
     /// All nodes, voters first.
     pub fn nodes(&self) -> Vec<NodeId> {
         let brokers = self.brokers.iter().filter(|id| self.is_only_broker(**id));
-        self.controllers
-            .iter()
-            .chain(&self.observers)
-            .chain(brokers)
-            .copied()
-            .collect()
+        let controllers = self.controllers.iter().chain(&self.observers);
+        controllers.chain(brokers).copied().collect()
     }
 
     fn is_only_broker(&self, node: NodeId) -> bool {
@@ -264,26 +252,18 @@ impl ClusterSpec {
             && !self.observers.contains(&node)
     }
 
-    /// The release of the storage tool. `explicit_release` is the release in the command, if there is one.
-    pub fn tool_release(&self, explicit_release: Option<Release>) -> Release {
-        self.resolve_release(explicit_release)
-    }
-
     /// The release of a process: the forced release, or else the release in the command, or else the default.
     pub fn process_release(&self, explicit_release: Option<Release>) -> Release {
-        self.resolve_release(self.forced_release.or(explicit_release))
+        self.tool_release(self.forced_release.or(explicit_release))
     }
 
-    /// The release, or else the default, with the jars that are bound to its name.
-    fn resolve_release(&self, release: Option<Release>) -> Release {
-        let release = release.unwrap_or(self.release);
-        let mut jars = self
-            .jar_releases
-            .iter()
-            .filter(|_| release.runner().is_none());
-        jars.find(|build| build.name() == release.name())
-            .copied()
-            .unwrap_or(release)
+    /// The release of the storage tool: that in the command, or else the default, with the jars that are bound to its name.
+    pub fn tool_release(&self, explicit_release: Option<Release>) -> Release {
+        let release = explicit_release.unwrap_or(self.release);
+        let is_bound =
+            |build: &Release| release.runner().is_none() && build.name() == release.name();
+        let mut builds = self.jar_releases.iter().copied();
+        builds.find(is_bound).unwrap_or(release)
     }
 
     /// Whether a declaration or an option adds or removes a known bug, or changes a rule.
@@ -298,13 +278,11 @@ impl ClusterSpec {
     pub(super) fn rules_with_bugs(&self, release: Release) -> Rules {
         thread_local!(static CACHE: RecentResults<Rules> = const { RecentResults::new() });
         let build = || {
-            let rules = self
-                .declared_bugs
-                .iter()
-                .fold(release.rules(), |rules, (change, bug)| match change {
-                    BugChange::With => rules.with(bug).unwrap_or(rules),
-                    BugChange::Without => remove_bug(&rules, bug).unwrap_or(rules),
-                });
+            let declared = self.declared_bugs.iter();
+            let rules = declared.fold(release.rules(), |rules, (change, bug)| match change {
+                BugChange::With => rules.with(bug).unwrap_or(rules),
+                BugChange::Without => remove_bug(&rules, bug).unwrap_or(rules),
+            });
             Ok::<_, Infallible>(self.forced_bugs.apply_to(rules.clone()).unwrap_or(rules))
         };
         // Real jars bypass the cache, because they can share a name with a modelled release. Their rules must still refer to the jars.
@@ -334,11 +312,8 @@ impl ClusterSpec {
 
     /// Checks that the `RULE=BEHAVIOUR` overrides are valid for a release. Skips the check if `forced_bugs` removes such an override.
     pub(crate) fn check_rules(&self, release: Release, span: &Span) -> Result<(), Problem> {
-        let mut added = self
-            .declared_bugs
-            .iter()
-            .map(|(_, id)| id)
-            .chain(&self.forced_bugs.with);
+        let declared = self.declared_bugs.iter().map(|(_, id)| id);
+        let mut added = declared.chain(&self.forced_bugs.with);
         let has_removed_override = self.forced_bugs.without.iter().any(|id| id.contains('='));
         if has_removed_override || !added.any(|id| id.contains('=')) {
             return Ok(());

@@ -20,14 +20,9 @@ pub struct StalledNode {
 
 impl fmt::Display for StalledNode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let LastError {
-            from,
-            error,
-            response,
-            ..
-        } = self.last_error;
+        let LastError { from, error, .. } = self.last_error;
         write!(f, "node {}'s last error is {}", self.node, error.name())?;
-        match response {
+        match self.last_error.response {
             Some(response) => write!(f, ", in the {response} from node {from}"),
             None => write!(f, ", from node {from}"),
         }
@@ -52,10 +47,7 @@ impl Run {
             None if self.active().is_some() => None,
             None => {
                 // A broker's errors only follow from the lack of a leader.
-                let controllers = self
-                    .machines()
-                    .filter(|machine| machine.has_role(config::ProcessRole::Controller));
-                controllers
+                self.controller_machines()
                     .filter_map(stalled)
                     // Without a leader, every controller gets this error, so it explains nothing.
                     .filter(|stalled| stalled.last_error.error != Errors::NOT_LEADER_OR_FOLLOWER)

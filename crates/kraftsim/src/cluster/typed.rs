@@ -92,14 +92,17 @@ pub struct Response {
 }
 
 /// Why a call of the typed interface failed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
     /// A command cannot be executed or has no effect, an expectation failed, or a wait timed out.
-    Failed(Problem),
+    #[error(transparent)]
+    Failed(#[from] Problem),
     /// A request got an error code.
+    #[error("the request was refused: {}", .0.message)]
     Refused(Response),
     /// The first invariant violation that was not declared as expected.
+    #[error("{0}")]
     Violated(Box<Violation>),
 }
 
@@ -298,21 +301,3 @@ impl fmt::Display for Request<'_> {
         }
     }
 }
-
-impl From<Problem> for Error {
-    fn from(problem: Problem) -> Self {
-        Error::Failed(problem)
-    }
-}
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::Failed(problem) => problem.fmt(f),
-            Error::Refused(response) => write!(f, "the request was refused: {}", response.message),
-            Error::Violated(violation) => violation.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for Error {}

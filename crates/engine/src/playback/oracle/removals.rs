@@ -12,7 +12,8 @@ use world::{Direction, DiskState, Machine, TraceEvent, TraceOptions};
 use super::generator::{ROUND_ROBIN_COUNT, round_robin_lines, scenario};
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::playback::Options;
-use crate::playback::executor::Executor;
+use crate::playback::executor::{Executor, as_format};
+use crate::playback::finish::StatementOutput;
 use crate::playback::tests::no_files;
 use crate::run::Run;
 
@@ -76,10 +77,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
             continue;
         }
         let (run, spec) = (&executor.run, executor.run.spec());
-        let is_format = matches!(
-            statement.command.value,
-            Command::Action(Action::Disk(DiskAction::Format(_)))
-        );
+        let is_format = as_format(&statement.command.value).is_some();
         for entry in &run.observer().journal()[journal_start..] {
             let is_start = matches!(
                 entry.what,
@@ -105,9 +103,8 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
             disks.map(|disk| disk.fired_faults().len() as u64 + disk.degraded_operations()),
         );
     }
-    let outcome = executor
-        .agent
-        .finish(executor.run, &scenario, &options, Vec::new(), Vec::new());
+    let Executor { run, agent, .. } = executor;
+    let outcome = agent.finish(run, &scenario, &options, StatementOutput::default());
     let problems = outcome.ineffective.iter().map(|unmet| &unmet.problem);
     observed.reported = problems
         .filter(|problem| problem.span.start >= header.len())

@@ -1,6 +1,8 @@
 //! Facts about brokers and partitions.
 
 use node::{BrokerState, NodeView};
+use records::NodeId;
+use records::metadata::RegisterBrokerRecord;
 use scenario::condition::{Count, PartitionState};
 use world::Machine;
 
@@ -9,11 +11,14 @@ use super::{Reason, Truth, check_count};
 use crate::run::{PartitionStates, Run};
 
 impl Run {
+    /// The registration of a broker on the active controller.
+    fn registration_of(&self, id: NodeId) -> Option<&RegisterBrokerRecord> {
+        self.active_process()?.image().cluster().broker(id)
+    }
+
     /// Why a broker does not serve clients; `None` if it does.
     pub fn why_fenced(&self, broker: &node::Broker) -> Option<String> {
-        let record = self
-            .active_process()
-            .and_then(|node| node.image().cluster().broker(broker.id()));
+        let record = self.registration_of(broker.id());
         let is_unfenced = record
             .is_some_and(|record| !record.fenced && record.incarnation_id == broker.incarnation());
         Some(match broker.refusal() {
@@ -54,9 +59,7 @@ impl Run {
     }
 
     pub(super) fn is_fenced(&self, machine: &Machine, reason: &mut Reason<'_>) -> Truth {
-        let record = self
-            .active_process()
-            .and_then(|node| node.image().cluster().broker(machine.id()));
+        let record = self.registration_of(machine.id());
         reason.set(match record {
             Some(_) => "it is unfenced",
             None => "no active controller has its registration",
@@ -72,12 +75,15 @@ impl Run {
         count: Count,
         reason: &mut Reason<'_>,
     ) -> Truth {
-        let loaded = self.active_process().ok_or(NO_ACTIVE).and_then(|node| {
-            node.has_loaded().then_some(node).ok_or(Truth::Unknown(
+        let actual = match self.active_process() {
+            Some(node) if node.has_loaded() => {
+                Ok(PartitionStates::of_process(self, node).count(state))
+            }
+            Some(_) => Err(Truth::Unknown(
                 "the active controller has not loaded the metadata yet",
-            ))
-        });
-        let actual = loaded.map(|node| PartitionStates::of_process(self, node).count(state));
+            )),
+            None => Err(NO_ACTIVE),
+        };
         check_count(state.name(), count, actual, reason)
     }
 }

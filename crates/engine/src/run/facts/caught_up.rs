@@ -12,8 +12,7 @@ use crate::run::Run;
 
 impl Run {
     pub(super) fn is_caught_up(&self, machine: &Machine, reason: &mut Reason<'_>) -> bool {
-        let is_up = is_running(machine, reason);
-        let Some(node) = machine.process().filter(|_| is_up) else {
+        let (true, Some(node)) = (is_running(machine, reason), machine.process()) else {
             return false;
         };
         if machine.is_starting(self.now()) {
@@ -25,8 +24,7 @@ impl Run {
             return false;
         };
         let why = self.why_behind(node, leader);
-        why.inspect(|why| reason.describe(|| (*why).to_owned()))
-            .is_none()
+        why.inspect(|why| reason.set(why)).is_none()
     }
 
     fn was_unregistered(&self, id: NodeId) -> bool {
@@ -44,22 +42,15 @@ impl Run {
         let differs = !rules.deletion_clears_new_configs.is_present()
             && local.configs() != loaded.configs()
             || !rules.deletion_keeps_other_users.is_present() && local.scram() != loaded.scram();
-        differs
-            && self
-                .observer
-                .invariants()
-                .violations()
-                .iter()
-                .any(|violation| violation.id == "SNAP-3")
+        let mut violations = self.observer.invariants().violations().iter();
+        differs && violations.any(|violation| violation.id == "SNAP-3")
     }
 
     /// Why a node has not caught up with the leader; `None` if it has.
     fn why_behind(&self, node: NodeView<'_>, leader: NodeView<'_>) -> Option<&'static str> {
         let leader_and_epoch = leader.leader_and_epoch();
-        let Some(committed) = node
-            .high_watermark()
-            .filter(|_| node.leader_and_epoch() == leader_and_epoch)
-        else {
+        let follows = node.leader_and_epoch() == leader_and_epoch;
+        let (true, Some(committed)) = (follows, node.high_watermark()) else {
             return Some("it does not follow the leader");
         };
         let image_loader = node.loader()?;
@@ -95,25 +86,20 @@ fn why_unregistered(node: NodeView<'_>) -> Option<&'static str> {
     // A node that knows no voters (an observer of a static quorum) cannot find the leader's address, so it is not expected to register.
     node.voters().voter_keys().next()?;
     let version = node.image().features().metadata_version()?;
-    if !node
-        .rules()
-        .features
-        .supports(version, Capability::ControllerRegistration)
-    {
+    let features = node.rules().features;
+    if !features.supports(version, Capability::ControllerRegistration) {
         return None;
     }
     let registration = node.image().cluster().controller(node.id());
-    let Some(registration) =
-        registration.filter(|_| node.registration_state() == RegistrationState::Settled)
+    let (Some(registration), RegistrationState::Settled) =
+        (registration, node.registration_state())
     else {
         return Some("it is not registered");
     };
     let mut configured_endpoints = node.config().endpoints().iter();
     let endpoints_match = configured_endpoints.all(|(_, at)| {
-        registration
-            .end_points
-            .iter()
-            .any(|endpoint| endpoint.host == *at.host && endpoint.port == at.port)
+        let mut registered = registration.end_points.iter();
+        registered.any(|endpoint| endpoint.host == *at.host && endpoint.port == at.port)
     });
     (!endpoints_match)
         .then_some("it is registered at another address than the one at which it is reached")

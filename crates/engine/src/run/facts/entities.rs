@@ -100,11 +100,8 @@ fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Reason<'_>) -> 
             leader,
             isr,
         } => {
-            match image
-                .topics()
-                .by_name(topic)
-                .and_then(|topic| topic.partition(*index))
-            {
+            let topic = image.topics().by_name(topic);
+            match topic.and_then(|topic| topic.partition(*index)) {
                 Some(partition) => {
                     matches_leader_and_isr(partition, *leader, isr.as_deref(), reason)
                 }
@@ -118,9 +115,8 @@ fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Reason<'_>) -> 
             key,
             value,
         } => {
-            let actual = image
-                .configs()
-                .get(resource.kind as i8, &resource.name, key);
+            let configs = image.configs();
+            let actual = configs.get(resource.kind as i8, &resource.name, key);
             actual.is_some_and(|actual| {
                 reason.describe(|| describe_config(key, actual));
                 value.as_ref().is_none_or(|expected| expected == actual)

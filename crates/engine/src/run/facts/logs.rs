@@ -27,15 +27,16 @@ fn high_watermark(machine: &Machine) -> Result<i64, Truth> {
 
 /// Whether the last transaction marker in this batch is a `BeginTransactionRecord`; `None` if the batch has no marker.
 fn begins_transaction(batch: &Batch) -> Option<bool> {
-    let data = (!batch.is_control())
-        .then(|| records(batch))
+    if batch.is_control() {
+        return None;
+    }
+    let markers = records(batch)
         .into_iter()
-        .flatten();
-    let markers = data.filter_map(|entry| match entry.record {
-        MetadataRecord::BeginTransaction(_) => Some(true),
-        MetadataRecord::EndTransaction(_) | MetadataRecord::AbortTransaction(_) => Some(false),
-        _ => None,
-    });
+        .filter_map(|entry| match entry.record {
+            MetadataRecord::BeginTransaction(_) => Some(true),
+            MetadataRecord::EndTransaction(_) | MetadataRecord::AbortTransaction(_) => Some(false),
+            _ => None,
+        });
     markers.last()
 }
 
@@ -74,10 +75,8 @@ impl Run {
     /// Checks the log end offset, which is read from disk if the node is down.
     pub(super) fn has_log_end(&self, count: Count, on: &OnNode, reason: &mut Reason<'_>) -> Truth {
         self.check_count_on(("log end", count), on, reason, |machine| {
-            Ok(machine.process().map_or_else(
-                || log_reader::end_offset(machine),
-                node::NodeView::log_end_offset,
-            ))
+            let end = machine.process().map(node::NodeView::log_end_offset);
+            Ok(end.unwrap_or_else(|| log_reader::end_offset(machine)))
         })
     }
 
@@ -89,15 +88,11 @@ impl Run {
     ) -> Truth {
         // For an explicitly named node that knows no high watermark, `at-least N` is false rather than unknown.
         let is_false_if_unknown = on.is_some() && matches!(count, Count::AtLeast(1..));
-        self.check_count_on(
-            ("high watermark", count),
-            on,
-            reason,
-            |machine| match high_watermark(machine) {
-                Err(NO_HIGH_WATERMARK) if is_false_if_unknown => Err(Truth::False),
-                other => other,
-            },
-        )
+        let value_of = |machine: &Machine| match high_watermark(machine) {
+            Err(NO_HIGH_WATERMARK) if is_false_if_unknown => Err(Truth::False),
+            other => other,
+        };
+        self.check_count_on(("high watermark", count), on, reason, value_of)
     }
 
     pub(super) fn check_record_count(
@@ -163,7 +158,7 @@ impl Run {
     ) -> Truth {
         let has_fetched = |node: node::NodeView<'_>| node.fetched_snapshot().is_some();
         if let Some(nodes) = nodes {
-            return self.check_each(nodes, reason, |machine, reason| {
+            return self.check_each(nodes, reason, |_, machine, reason| {
                 reason.set("no process has fetched a snapshot there");
                 machine
                     .process()
@@ -184,11 +179,8 @@ impl Run {
         all(machines, reason, |machine, reason| {
             let path = disk::path::join(machine.metadata_dir(), &file.value.path);
             let exists = machine.disk().has_entry(&path);
-            reason.set(if exists {
-                "it is there"
-            } else {
-                "it is not there"
-            });
+            let negation = if exists { "" } else { "not " };
+            reason.describe(|| format!("it is {negation}there"));
             exists.into()
         })
     }

@@ -26,11 +26,7 @@ impl Run {
         let mut machines = machines.peekable();
         if machines.peek().is_none() {
             reason.set("no such node runs");
-            return if on.is_some() {
-                NO_SUCH_NODE
-            } else {
-                NONE_RUNNING
-            };
+            return on.as_ref().map_or(NONE_RUNNING, |_| NO_SUCH_NODE);
         }
         all_nodes(machines, reason, |machine, reason| {
             reason.set("it is down");
@@ -112,9 +108,8 @@ impl Run {
         on: &OnNode,
         reason: &mut Reason<'_>,
     ) -> Truth {
-        let last = self
-            .last_activation(on)
-            .map(|row| row.bootstrap_records as i64);
-        check_count("bootstrap records", count, last, reason)
+        let last = self.last_activation(on);
+        let actual = last.map(|row| row.bootstrap_records as i64);
+        check_count("bootstrap records", count, actual, reason)
     }
 }

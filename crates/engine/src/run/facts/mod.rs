@@ -10,6 +10,7 @@ mod stable;
 mod truth;
 mod writable;
 
+use itertools::Itertools as _;
 use node::{NodeView, RegistrationState};
 use records::NodeId;
 use scenario::action::{NodeSelector, Nodes};
@@ -24,6 +25,20 @@ use super::Run;
 use super::select::is_active;
 
 const NO_LEADER: &str = "there is no leader";
+
+/// The facts of a condition, without their negations and quantifiers.
+pub(crate) fn facts_of(condition: &Condition) -> impl Iterator<Item = &Fact> {
+    let clauses = condition.clauses.iter();
+    clauses.map(|clause| clause.fact.unquantified())
+}
+
+/// Like [`facts_of`], but only those that are not negated.
+pub(crate) fn positive_facts(condition: &Condition) -> impl Iterator<Item = &Fact> {
+    let clauses = condition.clauses.iter();
+    clauses
+        .filter(|clause| clause.polarity() == Polarity::Positive)
+        .map(|clause| clause.fact.unquantified())
+}
 
 /// An optional sink for a description of the actual state. `Discard` avoids formatting text after every event.
 enum Reason<'t> {
@@ -70,28 +85,26 @@ impl Run {
 
     /// Evaluates a condition in three-valued logic: negating an unknown value gives unknown, and any false clause makes the result false.
     pub fn evaluate(&self, condition: &Condition) -> Truth {
-        let check = |clause, reason: &mut Reason<'_>| self.evaluate_clause(clause, reason);
-        all(&condition.clauses, &mut Reason::Discard, check)
+        self.evaluate_with(condition, &mut Reason::Discard)
     }
 
     /// Describes the actual state for the first clause that is not true, or else for the last clause.
     pub fn explain(&self, condition: &Condition) -> String {
         let mut text = String::new();
-        let check = |clause, reason: &mut Reason<'_>| self.evaluate_clause(clause, reason);
-        all(&condition.clauses, &mut Reason::Collect(&mut text), check);
+        self.evaluate_with(condition, &mut Reason::Collect(&mut text));
         text
     }
 
     /// The node that [`Self::explain`] names as the reason why a condition does not hold.
     pub(super) fn subject_of(&self, condition: &Condition) -> Option<NodeId> {
         let mut subject = None;
-        let check = |clause, reason: &mut Reason<'_>| self.evaluate_clause(clause, reason);
-        all(
-            &condition.clauses,
-            &mut Reason::Subject(&mut subject),
-            check,
-        );
+        self.evaluate_with(condition, &mut Reason::Subject(&mut subject));
         subject
+    }
+
+    fn evaluate_with(&self, condition: &Condition, reason: &mut Reason<'_>) -> Truth {
+        let check = |clause, reason: &mut Reason<'_>| self.evaluate_clause(clause, reason);
+        all(&condition.clauses, reason, check)
     }
 
     fn evaluate_clause(&self, clause: &Clause, reason: &mut Reason<'_>) -> Truth {
@@ -112,15 +125,11 @@ impl Run {
             Fact::Writable => self.is_writable(reason).into(),
             Fact::LeaderUnchanged => self.is_leader_unchanged(reason),
             Fact::Exists(entity, on) => self.check_entity_exists(entity, on, reason),
-            Fact::InIsr(nodes) => self.check_each(nodes, reason, |machine, reason| {
-                self.is_unfenced_and_in_isr(machine, reason)
-            }),
+            Fact::InIsr(nodes) => self.check_each(nodes, reason, Self::is_unfenced_and_in_isr),
             Fact::Leads(id, epoch) => self.leads(id.value, *epoch, reason).into(),
             Fact::Ready => self.is_ready(reason).into(),
             Fact::MovedOn(nodes, offset) => self.has_advanced(nodes, *offset, reason),
-            Fact::CaughtUp(nodes) => self.check_each(nodes, reason, |machine, reason| {
-                self.is_caught_up(machine, reason).into()
-            }),
+            Fact::CaughtUp(nodes) => self.check_each(nodes, reason, Self::is_caught_up),
             Fact::Converged => self.is_converged(reason).into(),
             Fact::Quiescent => self.is_quiescent(reason).into(),
             Fact::Voter(id) => self.is_voter(id.value, reason),
@@ -128,25 +137,19 @@ impl Run {
             Fact::NonVoter(id) => !self.is_voter(id.value, reason),
             Fact::Voters(role) => self.check_voters(role, |is_voter| is_voter, reason),
             Fact::NonVoters(role) => self.check_voters(role, |is_voter| !is_voter, reason),
-            Fact::Running(nodes) => self.check_each(nodes, reason, |machine, reason| {
-                is_running(machine, reason).into()
+            Fact::Running(nodes) => self.check_each(nodes, reason, |_, machine, reason| {
+                is_running(machine, reason)
             }),
-            Fact::Down(nodes) => self.check_each(nodes, reason, |machine, reason| {
+            Fact::Down(nodes) => self.check_each(nodes, reason, |_, machine, reason| {
                 reason.set("it is running");
-                machine.down_reason().is_some().into()
+                machine.down_reason().is_some()
             }),
-            Fact::Exited(nodes, text) => self.check_each(nodes, reason, |machine, reason| {
-                has_exited(machine, text.as_deref(), reason).into()
+            Fact::Exited(nodes, text) => self.check_each(nodes, reason, |_, machine, reason| {
+                has_exited(machine, text.as_deref(), reason)
             }),
-            Fact::Registered(nodes) => self.check_each(nodes, reason, |machine, reason| {
-                check_registered(machine, self.active_process(), reason)
-            }),
-            Fact::Unfenced(nodes) => self.check_each(nodes, reason, |machine, reason| {
-                self.is_unfenced(machine, reason)
-            }),
-            Fact::Fenced(nodes) => self.check_each(nodes, reason, |machine, reason| {
-                self.is_fenced(machine, reason)
-            }),
+            Fact::Registered(nodes) => self.check_each(nodes, reason, check_registered),
+            Fact::Unfenced(nodes) => self.check_each(nodes, reason, Self::is_unfenced),
+            Fact::Fenced(nodes) => self.check_each(nodes, reason, Self::is_fenced),
             Fact::Partitions(state, count) => self.check_partition_count(*state, *count, reason),
             Fact::RequestsCompleted => self.all_requests_completed(reason).into(),
             Fact::Epoch(count) => self.check_epoch(*count, reason),
@@ -185,10 +188,8 @@ impl Run {
         };
         let mut none_holds = self.all_selectors_match(&nodes);
         for id in self.select_all(&nodes) {
-            let truth = self.evaluate_fact(
-                &quantifier::with_nodes(fact, Nodes::single(id)),
-                &mut Reason::Discard,
-            );
+            let on_node = quantifier::with_nodes(fact, Nodes::single(id));
+            let truth = self.evaluate_fact(&on_node, &mut Reason::Discard);
             if truth == Truth::True {
                 reason.describe(|| format!("it is true for node {id}"));
                 return truth;
@@ -234,28 +235,21 @@ impl Run {
     ) -> Truth {
         let holders = || {
             // A process takes its role from its files when its start begins, and acts in it only afterwards.
-            let started = self
-                .machines()
-                .filter(|machine| !machine.is_starting(self.now()));
-            let nodes = started.filter_map(world::Machine::process);
+            let machines = self.machines();
+            let nodes = machines.filter_map(|machine| self.started_process(machine));
             nodes.filter(|node| has_role(*node)).map(NodeView::id)
         };
-        reason.describe(|| {
-            let names: Vec<String> = holders().map(|id| format!("node {id}")).collect();
-            match names.as_slice() {
-                [] => format!("no node is {label}"),
-                some => format!("{label}: {}", some.join(", ")),
-            }
+        reason.describe(|| match holders().next() {
+            None => format!("no node is {label}"),
+            Some(_) => format!("{label}: node {}", holders().join(", node ")),
         });
+        let is_holder = |id: &NodeId| holders().contains(id);
         match on.map(|selector| selector.value) {
             None => holders().next().is_some().into(),
-            Some(NodeSelector::Number(id)) => holders().any(|holder| holder == id).into(),
+            Some(NodeSelector::Number(id)) => is_holder(&id).into(),
             Some(selector) => match self.select(selector).as_slice() {
                 [] => NO_SUCH_NODE,
-                expected => expected
-                    .iter()
-                    .all(|id| holders().any(|holder| holder == *id))
-                    .into(),
+                expected => expected.iter().all(is_holder).into(),
             },
         }
     }
@@ -270,19 +264,19 @@ impl Run {
         }
     }
 
-    fn check_each(
+    fn check_each<T: Into<Truth>>(
         &self,
         nodes: &Nodes,
         reason: &mut Reason<'_>,
-        check: impl Fn(&Machine, &mut Reason<'_>) -> Truth,
+        check: impl Fn(&Run, &Machine, &mut Reason<'_>) -> T,
     ) -> Truth {
-        let is_selected = |machine: &&Machine| {
-            nodes
-                .0
-                .iter()
-                .any(|selector| self.selector_matches(selector.value, machine.id()))
-        };
-        let truth = all_nodes(self.machines().filter(is_selected), reason, check);
+        let machines = self.machines().filter(|machine| {
+            let mut selectors = nodes.0.iter();
+            selectors.any(|selector| self.selector_matches(selector.value, machine.id()))
+        });
+        let truth = all_nodes(machines, reason, |machine, reason| {
+            check(self, machine, reason).into()
+        });
         if truth != Truth::True {
             return truth;
         }
@@ -325,21 +319,16 @@ impl Run {
             && let Some((id, _)) = rest.iter().find(|(_, other)| other != expected)
         {
             let detail = || detail_of(self.machine(*first)?, self.machine(*id)?);
-            reason.describe(|| match detail() {
-                Some(detail) => {
-                    format!("nodes {first} and {id} differ in their {label}: {detail}")
-                }
-                None => format!("nodes {first} and {id} differ in their {label}"),
+            reason.describe(|| {
+                let detail = detail().map_or_default(|detail| format!(": {detail}"));
+                format!("nodes {first} and {id} differ in their {label}{detail}")
             });
             return Truth::False;
         }
-        let truth = self
-            .all_selectors_match(nodes)
-            .and(if values.len() < ids.len() {
-                IS_DOWN
-            } else {
-                Truth::True
-            });
+        let mut truth = self.all_selectors_match(nodes);
+        if values.len() < ids.len() {
+            truth = truth.and(IS_DOWN);
+        }
         reason.describe(|| match truth {
             Truth::True => format!("the same {label}"),
             _ => format!("not every {label} is there"),
@@ -416,16 +405,11 @@ fn has_exited(machine: &Machine, text: Option<&str>, reason: &mut Reason<'_>) ->
 }
 
 /// Whether a node is registered. For a stopped node: false if the active controller has no registration, otherwise unknown.
-fn check_registered(
-    machine: &Machine,
-    active: Option<NodeView<'_>>,
-    reason: &mut Reason<'_>,
-) -> Truth {
+fn check_registered(run: &Run, machine: &Machine, reason: &mut Reason<'_>) -> Truth {
     let Some(node) = machine.process() else {
         reason.set("it is down");
-        let cluster = active
-            .filter(|node| node.has_loaded())
-            .map(|node| node.image().cluster());
+        let active = run.active_process().filter(|node| node.has_loaded());
+        let cluster = active.map(|node| node.image().cluster());
         let is_gone = cluster.is_some_and(|cluster| {
             cluster.controller(machine.id()).is_none() && cluster.broker(machine.id()).is_none()
         });

@@ -11,12 +11,8 @@ use crate::run::{Run, is_active};
 
 impl Run {
     pub(super) fn leads(&self, id: NodeId, epoch: i32, reason: &mut Reason<'_>) -> bool {
-        let is_starting = |node: &node::NodeView<'_>| {
-            self.world
-                .machine(node.id())
-                .is_some_and(|machine| machine.is_starting(self.now()))
-        };
-        let node = self.leading_process().filter(|node| !is_starting(node));
+        let machine = self.leader().and_then(|leader| self.machine(leader));
+        let node = machine.and_then(|machine| self.started_process(machine));
         reason.describe(|| match node {
             Some(node) => format!("node {} leads epoch {}", node.id(), node.epoch()),
             None => NO_LEADER.to_owned(),
@@ -78,12 +74,11 @@ impl Run {
     }
 
     fn why_not_ready(&self) -> String {
-        let machines = || self.machines();
-        if let Some(machine) = machines().find(|machine| machine.process().is_some_and(is_active)) {
-            let id = machine.id();
+        if let Some(node) = self.processes().find(|node| is_active(*node)) {
+            let id = node.id();
             return format!("node {id} is active, and no metadata.version is committed");
         }
-        let down = machines().filter_map(|machine| {
+        let down = self.machines().filter_map(|machine| {
             if machine.is_starting(self.now()) {
                 return Some(format!("node {} is starting", machine.id()));
             }
@@ -119,10 +114,7 @@ impl Run {
         let mut first = None;
         for machine in self.machines() {
             let id = machine.id();
-            let process = machine
-                .process()
-                .filter(|_| !machine.is_starting(self.now()));
-            let state = process.and_then(|node| {
+            let state = self.started_process(machine).and_then(|node| {
                 // Logs that end with the same offset and epoch are equal (log matching).
                 let end = node.log_end()?;
                 Some((node.leader()?, node.epoch(), end))
@@ -171,22 +163,28 @@ impl Run {
         test: fn(Truth) -> Truth,
         reason: &mut Reason<'_>,
     ) -> Truth {
-        self.check_each(&Nodes(vec![role.clone()]), reason, |machine, reason| {
+        let nodes = Nodes(vec![role.clone()]);
+        self.check_each(&nodes, reason, |_, machine, reason| {
             test(self.is_voter(machine.id(), reason))
         })
     }
 
     pub(super) fn is_voter_at(&self, id: NodeId, port: u16, reason: &mut Reason<'_>) -> Truth {
         let is_voter = self.is_voter(id, reason);
-        let voter = self
-            .leading_process()
-            .and_then(|node| node.voters().voter(id));
-        let Some(voter) = voter.filter(|_| is_voter == Truth::True) else {
+        let leader = self.leading_process();
+        let voter = leader.and_then(|node| node.voters().voter(id));
+        let (Truth::True, Some(voter)) = (is_voter, voter) else {
             return is_voter;
         };
         let ports = || voter.listeners.iter().map(|(_, at)| at.port);
         reason.describe(|| format!("its ports are [{}]", joined(ports())));
         ports().any(|other| other == port).into()
+    }
+
+    /// The offset after a node's last record that is not a no-op.
+    pub(super) fn end_of_changes(&self, id: NodeId) -> i64 {
+        let log = self.observer.invariants().logs().replica(id);
+        log.map_or(0, invariants::logs::ReplicaLog::end_of_changes)
     }
 
     pub(super) fn is_quiescent(&self, reason: &mut Reason<'_>) -> bool {
@@ -202,19 +200,12 @@ impl Run {
             return false;
         }
         if let Some(broker) = self.brokers().find(|broker| !broker.is_settled()) {
-            reason.describe(|| {
-                format!(
-                    "broker {} is fenced, or has partitions to update",
-                    broker.id()
-                )
-            });
+            let id = broker.id();
+            reason.describe(|| format!("broker {id} is fenced, or has partitions to update"));
             return false;
         }
         // No-op records are written all the time, so they are ignored.
-        let logs = self.observer.invariants().logs();
-        let end = logs
-            .replica(active)
-            .map_or(0, invariants::logs::ReplicaLog::end_of_changes);
+        let end = self.end_of_changes(active);
         let now = self.now();
         let is_behind = |node: &NodeView<'_>| {
             let committed = node.high_watermark();

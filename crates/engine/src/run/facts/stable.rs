@@ -3,8 +3,6 @@
 //! This is inferred from state, so it also works on real nodes. Fetches, heartbeats and no-op records do not affect it: in a
 //! cluster without faults, it lasts until the next request or the next periodic election of partition leaders.
 
-use std::fmt;
-
 use determinism::Time;
 use node::{Broker, NodeView, RegistrationState};
 use raft::Role;
@@ -21,59 +19,50 @@ const ROUND_TRIP_MARGIN: Time = Time::from_millis(50);
 const PROOF_OF_A_LASTING_LEADER: Time = Time::from_secs(10);
 
 /// What a node has yet to do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 enum Pending {
     /// It cannot append to its log, for this reason.
+    #[error("{0}")]
     Append(&'static str),
+    #[error("it is starting")]
     Start,
+    #[error("it has not had the time to notice its fault")]
     Notice,
+    #[error("its pause has not ended")]
     Resume,
+    #[error("it has not given up its earlier leadership")]
     Resignation,
+    #[error("it cannot reach the leader, and its elections can depose it")]
     Disruption,
+    #[error("it does not follow the leader")]
     Follow,
+    #[error("its controller.quorum.fetch.timeout.ms can expire before the next fetch completes")]
     Timeout,
+    #[error("it has not loaded the committed records")]
     CatchUp,
+    #[error("it has a request to handle")]
     Request,
+    #[error("it has a change to commit")]
     Commit,
+    #[error("its controller is not registered yet")]
     Registration,
+    #[error("it has not joined the voters yet")]
     Join,
+    #[error("it has not reported its endpoints and its kraft.version levels to the leader yet")]
     VoterUpdate,
     /// Source: `pollFollowerAsVoter` in `4.0:raft/…/KafkaRaftClient.java`.
+    #[error(
+        "it has not reported its new endpoints; before 4.1, it does so only if a timer expires between two fetches"
+    )]
     VoterUpdateByChance,
+    #[error("its broker is not unfenced")]
     Unfencing,
+    #[error("its broker has a heartbeat to send to the leader")]
     Heartbeat,
+    #[error("its broker has partitions to update")]
     PartitionUpdate,
+    #[error("its broker is gone, and not fenced yet")]
     SessionExpiry,
-}
-
-impl fmt::Display for Pending {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Pending::Append(why) => why,
-            Pending::Start => "it is starting",
-            Pending::Notice => "it has not had the time to notice its fault",
-            Pending::Resume => "its pause has not ended",
-            Pending::Resignation => "it has not given up its earlier leadership",
-            Pending::Disruption => "it cannot reach the leader, and its elections can depose it",
-            Pending::Follow => "it does not follow the leader",
-            Pending::Timeout => "its controller.quorum.fetch.timeout.ms can expire before the next fetch completes",
-            Pending::CatchUp => "it has not loaded the committed records",
-            Pending::Request => "it has a request to handle",
-            Pending::Commit => "it has a change to commit",
-            Pending::Registration => "its controller is not registered yet",
-            Pending::Join => "it has not joined the voters yet",
-            Pending::VoterUpdate => {
-                "it has not reported its endpoints and its kraft.version levels to the leader yet"
-            }
-            Pending::VoterUpdateByChance => {
-                "it has not reported its new endpoints; before 4.1, it does so only if a timer expires between two fetches"
-            }
-            Pending::Unfencing => "its broker is not unfenced",
-            Pending::Heartbeat => "its broker has a heartbeat to send to the leader",
-            Pending::PartitionUpdate => "its broker has partitions to update",
-            Pending::SessionExpiry => "its broker is gone, and not fenced yet",
-        })
-    }
 }
 
 /// Fails with `pending` unless the work is done.
@@ -127,9 +116,8 @@ impl Run {
     pub(in crate::run) fn pending_report(&self) -> Option<String> {
         use Pending::{Registration, Unfencing, VoterUpdate};
         let cluster = WritableCluster::new(self, self.active_process()?);
-        let (id, pending) = self.machines().find_map(|machine| {
-            let node = machine.process()?;
-            cluster.round_trip(node).filter(|_| !machine.is_paused())?;
+        let (id, pending) = self.unpaused_processes().find_map(|node| {
+            cluster.round_trip(node)?;
             let pending = cluster.check_reports(node).err()?;
             matches!(pending, Registration | Unfencing | VoterUpdate)
                 .then_some((node.id(), pending))
@@ -149,8 +137,7 @@ impl Run {
     /// Whether a follower has new endpoints, and a release that reports them only by chance.
     #[doc(hidden)]
     pub fn has_late_voter(&self) -> bool {
-        let mut nodes = self.machines().filter_map(Machine::process);
-        nodes.any(|node| {
+        self.processes().any(|node| {
             node.rules().raft.update_voter == UpdateVoter::WhenOutOfDate
                 && node.role() == Role::Follower
                 && node.kraft_version() > 0
@@ -161,8 +148,7 @@ impl Run {
     /// A running voter that can reach the leader, and does not follow it.
     pub(crate) fn stray_voter(&self) -> Option<NodeId> {
         let cluster = WritableCluster::new(self, self.active_process()?);
-        let mut nodes = cluster.unpaused_nodes();
-        let stray = nodes.find(|node| {
+        let stray = self.unpaused_processes().find(|node| {
             is_voter(*node) && cluster.round_trip(*node).is_some() && !cluster.follows(*node)
         });
         stray.map(NodeView::id)
@@ -171,14 +157,8 @@ impl Run {
 
 impl<'a> WritableCluster<'a> {
     fn new(run: &'a Run, leader: NodeView<'a>) -> Self {
-        let log = run.observer.invariants().logs().replica(leader.id());
-        let end = log.map_or(0, invariants::logs::ReplicaLog::end_of_changes);
+        let end = run.end_of_changes(leader.id());
         WritableCluster { run, leader, end }
-    }
-
-    fn unpaused_nodes(self) -> impl Iterator<Item = NodeView<'a>> {
-        let machines = self.run.machines().filter(|machine| !machine.is_paused());
-        machines.filter_map(Machine::process)
     }
 
     fn first_pending(self) -> Option<(NodeId, Pending)> {
@@ -213,10 +193,8 @@ impl<'a> WritableCluster<'a> {
         if machine.is_paused() {
             return require(!world.will_resume(id), Pending::Resume);
         }
-        require(
-            machine.threads_paused_until() <= self.run.now(),
-            Pending::Resume,
-        )?;
+        let has_paused_thread = machine.threads_paused_until() > self.run.now();
+        require(!has_paused_thread, Pending::Resume)?;
         let leads = node.is_active() || node.role() == Role::Leader;
         require(id == self.leader.id() || !leads, Pending::Resignation)?;
         let Some(round_trip) = self.round_trip(node) else {
@@ -269,7 +247,8 @@ impl<'a> WritableCluster<'a> {
     /// Whether a node that is cut off from the leader can raise the epoch of a voter that is not. Pre-vote (KIP-996) prevents that, if
     /// all voters have it.
     fn can_depose_leader(self, node: NodeView<'_>) -> bool {
-        let mut voters = self.unpaused_nodes().filter(|other| is_voter(*other));
+        let nodes = || self.run.unpaused_processes();
+        let mut voters = nodes().filter(|other| is_voter(*other));
         let reaches = |peer: NodeView<'_>| {
             let delay = (self.run.world).request_delay(node.id(), peer.id(), "vote-request");
             delay.is_some() && self.round_trip(peer).is_some()
@@ -278,27 +257,24 @@ impl<'a> WritableCluster<'a> {
             || voters.any(|voter| voter.rules().raft.pre_vote == PreVote::Absent);
         is_voter(node)
             && raises_epoch
-            && self
-                .unpaused_nodes()
-                .any(|peer| node.voters().voter(peer.id()).is_some() && reaches(peer))
+            && nodes().any(|peer| node.voters().voter(peer.id()).is_some() && reaches(peer))
     }
 
     /// Whether a voter's fetch timeout, or the leader's check-quorum timeout, outlasts a fetch that the leader holds as long as it can.
     fn outlasts_next_fetch(self, node: NodeView<'_>, round_trip: Time) -> bool {
-        let hold = millis(fetch_hold_ms(node, self.leader));
+        let needed = millis(fetch_hold_ms(node, self.leader)) + round_trip + ROUND_TRIP_MARGIN;
+        let timeout_ms = node.config().server().quorum.fetch_timeout_ms;
         // With pre-vote, a timeout that keeps expiring need not depose the leader. Only time tells whether it does.
-        if millis(node.config().server().quorum.fetch_timeout_ms)
-            <= hold + round_trip + ROUND_TRIP_MARGIN
+        if millis(timeout_ms) <= needed
             && self.run.time_since_election() >= PROOF_OF_A_LASTING_LEADER
         {
             return true;
         }
         // The timers of a real node cannot be inspected.
-        let remaining_ms = node.model().map_or_else(
-            || Some(node.config().server().quorum.fetch_timeout_ms.into()),
-            |node| node.replica().time_until_timeout_ms(self.run.now()),
-        );
-        let needed_ms = (hold + round_trip + ROUND_TRIP_MARGIN).as_micros() / 1_000;
+        let remaining_ms = node.model().map_or(Some(timeout_ms.into()), |node| {
+            node.replica().time_until_timeout_ms(self.run.now())
+        });
+        let needed_ms = needed.as_micros() / 1_000;
         !is_voter(node) || node.voters().len() == 1 || remaining_ms > Some(needed_ms as i64)
     }
 
@@ -353,10 +329,8 @@ impl<'a> WritableCluster<'a> {
 
     fn check_broker(self, broker: &Broker) -> Result<(), Pending> {
         require(self.run.why_fenced(broker).is_none(), Pending::Unfencing)?;
-        let round_trip = self
-            .run
-            .world
-            .fetch_round_trip(broker.id(), self.leader.id());
+        let world = &self.run.world;
+        let round_trip = world.fetch_round_trip(broker.id(), self.leader.id());
         let period = broker.heartbeat_interval() + round_trip.unwrap_or(Time::ZERO);
         let is_recent = |(controller, at): (NodeId, Time)| {
             controller == self.leader.id() && self.run.now() <= at + period + ROUND_TRIP_MARGIN

@@ -16,7 +16,7 @@ use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
 use releases::Release;
 use scenario::action::{self, ClientAction, MetadataRequest, NodeSelector, RELEASE_VERSION};
-use scenario::{Problem, Span, Spanned, feature_level};
+use scenario::{Problem, Spanned, feature_level};
 use world::AdminRequest;
 
 use super::metadata::broker_endpoints;
@@ -29,26 +29,15 @@ use crate::run::responses::LastRequest;
 const TIMEOUT_MS: i32 = 30_000;
 
 impl Run {
-    pub(in crate::run) fn perform_client(
-        &mut self,
-        action: &ClientAction,
-        span: &Span,
-    ) -> Result<(), Problem> {
-        if matches!(
-            action,
-            ClientAction::StartBroker(..) | ClientAction::StopBroker(_)
-        ) {
-            return self.send_requests(action, span);
+    pub(in crate::run) fn perform_client(&mut self, action: &ClientAction) -> Result<(), Problem> {
+        if let ClientAction::StartBroker(..) | ClientAction::StopBroker(_) = action {
+            return self.send_requests(action);
         }
         let last_open_number = self.requests.open.keys().next_back().copied();
         self.requests.last = None;
-        self.send_requests(action, span)?;
-        let sent_numbers = self
-            .requests
-            .open
-            .keys()
-            .rev()
-            .take_while(|number| Some(**number) > last_open_number);
+        self.send_requests(action)?;
+        let newest_first = self.requests.open.keys().rev();
+        let sent_numbers = newest_first.take_while(|number| Some(**number) > last_open_number);
         let expectation_for = if *action == ClientAction::InjectException {
             Expectation::InjectedError
         } else {
@@ -69,22 +58,23 @@ impl Run {
         Ok(())
     }
 
-    fn send_requests(&mut self, action: &ClientAction, span: &Span) -> Result<(), Problem> {
+    fn send_requests(&mut self, action: &ClientAction) -> Result<(), Problem> {
         if let ClientAction::DescribeFeatures(node) = action {
-            if let Some(id) = self.select_one(node, span) {
+            if let Some(id) = self.select_one(node) {
                 self.send_request(id, AdminRequest::Features, action.to_string());
             }
             return Ok(());
         }
         if let ClientAction::StopBroker(id) = action {
-            self.stop_registered_broker(*id, span);
+            self.stop_registered_broker(*id);
             return Ok(());
         }
         let Some(leader) = self.leader() else {
-            self.warn(span, "there is no leader to send the request to".to_owned());
+            self.effects
+                .no_effect("there is no leader to send the request to");
             return Ok(());
         };
-        if let Some(admin_request) = self.admin_request(leader, action, span)? {
+        if let Some(admin_request) = self.admin_request(leader, action)? {
             let mut text = action.to_string();
             if action.may_have_secret(&text) {
                 text = self.spec.echo(&text);
@@ -99,34 +89,35 @@ impl Run {
         &mut self,
         leader: NodeId,
         action: &ClientAction,
-        span: &Span,
     ) -> Result<Option<AdminRequest>, Problem> {
         Ok(match action {
-            ClientAction::AddVoter(node) => self.add_voter(node, None, span),
+            ClientAction::AddVoter(node) => self.add_voter(node, None),
             ClientAction::AddVoterWithDirectory { node, directory } => {
-                self.add_voter(node, Some(self.parse_directory_id(directory)?), span)
+                self.add_voter(node, Some(self.parse_directory_id(directory)?))
             }
             ClientAction::RemoveVoter { node, directory } => {
-                self.remove_voter(leader, node, directory.as_ref(), span)?
+                self.remove_voter(leader, node, directory.as_ref())?
             }
             ClientAction::UnregisterController(node) => self
-                .select_one(node, span)
+                .select_one(node)
                 .map(|id| AdminRequest::Controller(ControllerRequest::UnregisterController(id))),
             ClientAction::RegisterBrokers(release) | ClientAction::AmendBrokers(release) => {
                 let keeps_incarnation = matches!(action, ClientAction::AmendBrokers(_));
-                self.register_brokers(leader, *release, keeps_incarnation, span);
+                self.register_brokers(leader, *release, keeps_incarnation);
                 None
             }
             ClientAction::StartBroker(id, release) => {
-                self.start_registered_broker(*id, *release, span);
+                self.start_registered_broker(*id, *release);
                 None
             }
             ClientAction::DescribeQuorum => self.describe_quorum(leader),
             ClientAction::Metadata(MetadataRequest::Compound(request)) => {
-                self.compound_request(leader, request, span)?
+                self.compound_request(leader, request)?
             }
             ClientAction::Metadata(request) => {
-                self.requests.first_change.get_or_insert(span.clone());
+                self.requests
+                    .first_change
+                    .get_or_insert(self.effects.span.clone());
                 self.metadata_request(leader, request)
                     .map(AdminRequest::Controller)
             }
@@ -169,27 +160,24 @@ impl Run {
         &mut self,
         node: &Spanned<NodeSelector>,
         directory: Option<Uuid>,
-        span: &Span,
     ) -> Option<AdminRequest> {
-        let id = self.select_one(node, span)?;
+        let id = self.select_one(node)?;
         let Some(directory) = directory.or_else(|| self.directory_id_on_disk(id)) else {
-            self.warn(
-                span,
-                format!("node {id} is not formatted: it has no directory id"),
-            );
+            self.effects.no_effect(format!(
+                "node {id} is not formatted: it has no directory id"
+            ));
             return None;
         };
         let machine = self.machine(id)?;
-        Some(AdminRequest::Raft(Request::AddRaftVoter(
-            AddRaftVoterRequest {
-                cluster_id: None,
-                timeout_ms: TIMEOUT_MS,
-                voter_id: id.0,
-                voter_directory_id: directory,
-                listeners: machine.config().endpoints().clone(),
-                ack_when_committed: true,
-            },
-        )))
+        let request = AddRaftVoterRequest {
+            cluster_id: None,
+            timeout_ms: TIMEOUT_MS,
+            voter_id: id.0,
+            voter_directory_id: directory,
+            listeners: machine.config().endpoints().clone(),
+            ack_when_committed: true,
+        };
+        Some(AdminRequest::Raft(Request::AddRaftVoter(request)))
     }
 
     fn remove_voter(
@@ -197,17 +185,17 @@ impl Run {
         leader: NodeId,
         node: &Spanned<NodeSelector>,
         directory: Option<&Spanned<String>>,
-        span: &Span,
     ) -> Result<Option<AdminRequest>, Problem> {
-        let Some(id) = self.select_one(node, span) else {
+        let Some(id) = self.select_one(node) else {
             return Ok(None);
         };
-        let explicit_id = directory.map(|text| self.parse_directory_id(text));
-        let Some(directory) = explicit_id
-            .transpose()?
-            .or_else(|| self.directory_id_of(leader, id))
-        else {
-            self.warn(span, format!("node {id} has no directory id"));
+        let directory = match directory {
+            Some(text) => Some(self.parse_directory_id(text)?),
+            None => self.directory_id_of(leader, id),
+        };
+        let Some(directory) = directory else {
+            self.effects
+                .no_effect(format!("node {id} has no directory id"));
             return Ok(None);
         };
         let request = RemoveRaftVoterRequest {
@@ -237,13 +225,7 @@ impl Run {
     }
 
     /// Re-registers every broker with the features of `release`. Each gets a new incarnation id unless `keeps_incarnation` is set.
-    fn register_brokers(
-        &mut self,
-        leader: NodeId,
-        release: Release,
-        keeps_incarnation: bool,
-        span: &Span,
-    ) {
+    fn register_brokers(&mut self, leader: NodeId, release: Release, keeps_incarnation: bool) {
         let features =
             broker_features(&self.spec.rules(release), UnstableFeatureVersions::Disabled);
         let node = self.process(leader);
@@ -251,7 +233,7 @@ impl Run {
         let brokers: Vec<RegisterBrokerRecord> = brokers.unwrap_or_default();
 
         if brokers.is_empty() {
-            self.warn(span, "the metadata names no broker".to_owned());
+            self.effects.no_effect("the metadata names no broker");
         }
         for broker in brokers {
             let id = NodeId(broker.broker_id);
@@ -328,31 +310,22 @@ impl Run {
             number: None,
             code: Some(error.into()),
         });
+        let (effect, now) = (Effect::Refused(Refusal::Request(None)), self.now());
         self.effects
-            .record(Effect::Refused(Refusal::Request(None)), || {
-                format!("the request was refused with {error}")
-            });
-        let now = self.now();
-        self.observer.record_response(
-            now,
-            leader,
-            request,
-            (format!("{error}: {why}"), error.into()),
-        );
+            .record(effect, format!("the request was refused with {error}"));
+        let outcome = (format!("{error}: {why}"), error.into());
+        self.observer.record_response(now, leader, request, outcome);
         None
     }
 
     /// The node that a selector matches. Warns and returns `None` unless there is exactly one.
-    pub(crate) fn select_one(
-        &mut self,
-        node: &Spanned<NodeSelector>,
-        span: &Span,
-    ) -> Option<NodeId> {
+    pub(crate) fn select_one(&mut self, node: &Spanned<NodeSelector>) -> Option<NodeId> {
         match self.select(node.value).as_slice() {
             [id] => Some(*id),
             ids => {
                 let count = ids.len();
-                self.warn(span, format!("`{node}` is not one node now, but {count}"));
+                self.effects
+                    .no_effect(format!("`{node}` is not one node now, but {count}"));
                 None
             }
         }
@@ -410,11 +383,9 @@ fn requested_levels(
     let others = table.default_levels(MetadataVersion(level));
     let requested =
         others.filter(|(_, level)| change != action::UpgradeType::Upgrade || *level > 0);
-    Ok([(METADATA_VERSION, level)]
-        .into_iter()
-        .chain(requested)
-        .map(|(name, level)| (name.to_owned(), level))
-        .collect())
+    let levels = [(METADATA_VERSION, level)].into_iter().chain(requested);
+    let levels = levels.map(|(name, level)| (name.to_owned(), level));
+    Ok(levels.collect())
 }
 
 fn update_features(

@@ -3,8 +3,8 @@
 use quorum_controller::ControllerRequest;
 use quorum_controller::request::{AlterPartition, TopicAddressing};
 use records::NodeId;
+use scenario::Problem;
 use scenario::action::{ClientAction, CompoundRequest, MetadataRequest};
-use scenario::{Problem, Span};
 use world::AdminRequest;
 
 use crate::run::Run;
@@ -14,17 +14,14 @@ impl Run {
         &mut self,
         leader: NodeId,
         compound: &CompoundRequest,
-        span: &Span,
     ) -> Result<Option<AdminRequest>, Problem> {
         let mut requests = Vec::new();
         for item in compound.items() {
-            let Some(mut request) = self.admin_request(leader, item, span)? else {
+            let Some(mut request) = self.admin_request(leader, item)? else {
                 return Ok(None);
             };
-            if let (
-                AdminRequest::Controller(ControllerRequest::AlterPartition(alter)),
-                Some(version),
-            ) = (&mut request, compound.api_version())
+            if let AdminRequest::Controller(ControllerRequest::AlterPartition(alter)) = &mut request
+                && let Some(version) = compound.api_version()
             {
                 reduce_to_version(alter, item, version);
             }
@@ -38,11 +35,8 @@ impl Run {
 /// (`3.9:clients/src/main/resources/common/message/AlterPartitionRequest.json`).
 fn reduce_to_version(request: &mut AlterPartition, item: &ClientAction, version: u32) {
     for topic in &mut request.topics {
-        for (_, epoch) in topic
-            .partitions
-            .iter_mut()
-            .flat_map(|change| &mut change.isr)
-        {
+        let changes = topic.partitions.iter_mut();
+        for (_, epoch) in changes.flat_map(|change| &mut change.isr) {
             *epoch = -1;
         }
         if let (ClientAction::Metadata(MetadataRequest::AlterPartition { topic: name, .. }), 1) =

@@ -10,25 +10,21 @@ use raft_log::batch::{Batch, BatchBuilder, read_batches};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use scenario::action::{DiskAction, FileRef, TruncateTo};
-use scenario::{Problem, Span, Spanned, nearest};
+use scenario::{Problem, Spanned, nearest};
 use world::{DiskState, DownReason, Machine, SimDisk};
 
-use crate::observer::DiskChange;
+use crate::observer::{DiskChange, log_reader};
 use crate::run::Run;
 use crate::run::setting::DIRECTORY;
 
 impl Run {
-    pub(in crate::run) fn change_disks(
-        &mut self,
-        action: &DiskAction,
-        span: &Span,
-    ) -> Result<(), Problem> {
+    pub(in crate::run) fn change_disks(&mut self, action: &DiskAction) -> Result<(), Problem> {
         let skips_comparison = matches!(
             action,
             DiskAction::Format(_) | DiskAction::Copy { .. } | DiskAction::BackUp { .. }
         );
         let before = self.disks_for_comparison().filter(|_| !skips_comparison);
-        self.perform_disk(action, span)?;
+        self.perform_disk(action)?;
         self.report_if_unchanged(before, "no file changes");
         Ok(())
     }
@@ -52,63 +48,51 @@ impl Run {
         }
     }
 
-    fn perform_disk(&mut self, action: &DiskAction, span: &Span) -> Result<(), Problem> {
+    fn perform_disk(&mut self, action: &DiskAction) -> Result<(), Problem> {
         match action {
-            DiskAction::Format(format) => self.format(format, span),
-            DiskAction::Load { node, path, into } => {
-                self.load(node.value, path, into.as_deref(), span)
-            }
+            DiskAction::Format(format) => self.format(format),
+            DiskAction::Load { node, path, into } => self.load(node.value, path, into.as_deref()),
             DiskAction::Copy { file, name } => {
                 let content = self.read_file(file)?;
                 self.stored.copies.insert(name.value.clone(), content);
                 Ok(())
             }
             DiskAction::Put { name, file } => {
-                let content = self
-                    .stored
-                    .copies
-                    .get(&name.value)
-                    .cloned()
-                    .unwrap_or_default();
-                self.edit_file(file, span, |disk, path| disk.put(path, content))
+                let content = self.stored.copies.get(&name.value).cloned();
+                self.put(file, content.unwrap_or_default())
             }
-            DiskAction::Remove(file) => self.remove(file, span),
+            DiskAction::Remove(file) => self.remove(file),
             DiskAction::Truncate { file, keep } => {
                 let content = self.read_file(file)?;
-                let kept = truncate(&content, *keep, file)?;
-                self.edit_file(file, span, |disk, path| disk.put(path, kept))
+                self.put(file, truncate(&content, *keep, file)?)
             }
             DiskAction::Corrupt { file, byte } => {
                 let mut content = self.read_file(file)?.to_vec();
                 let size = content.len();
                 let at = usize::try_from(*byte).ok();
                 let Some(target) = at.and_then(|at| content.get_mut(at)) else {
-                    return Err(Problem::new(
-                        file.span.clone(),
-                        format!("{} has {size} bytes, counted from 0", file.value),
-                    ));
+                    let message = format!("{} has {size} bytes, counted from 0", file.value);
+                    return Err(Problem::new(file.span.clone(), message));
                 };
                 *target ^= 0xff;
-                self.edit_file(file, span, |disk, path| disk.put(path, content.into()))
+                self.put(file, content.into())
             }
             DiskAction::Wipe(nodes) => {
-                for id in self.select_or_warn(nodes, span) {
-                    self.replace_disk(id, SimDisk::new(), span)?;
+                for id in self.select_or_warn(nodes) {
+                    self.replace_disk(id, SimDisk::new())?;
                 }
                 Ok(())
             }
             DiskAction::Swap(a, b) | DiskAction::Clone { from: a, to: b } if a.value == b.value => {
-                self.ensure_down(a.value, span)?;
-                self.warn(
-                    span,
-                    format!("both are the disk of node {a}: nothing changes"),
-                );
+                self.ensure_down(a.value)?;
+                self.effects
+                    .no_effect(format!("both are the disk of node {a}: nothing changes"));
                 Ok(())
             }
             DiskAction::Swap(a, b) => {
                 let (disk_a, disk_b) = (self.disk_of(a.value), self.disk_of(b.value));
-                self.replace_disk(a.value, disk_b, span)?;
-                self.replace_disk(b.value, disk_a, span)
+                self.replace_disk(a.value, disk_b)?;
+                self.replace_disk(b.value, disk_a)
             }
             DiskAction::BackUp {
                 node,
@@ -121,20 +105,19 @@ impl Run {
             }
             DiskAction::Restore { name, node } => {
                 let disk = self.stored.backups.get(&name.value).cloned();
-                self.replace_disk(node.value, disk.unwrap_or_default(), span)
+                self.replace_disk(node.value, disk.unwrap_or_default())
             }
             DiskAction::Clone { from, to } => {
                 let disk = self.disk_of(from.value);
-                self.replace_disk(to.value, disk, span)
+                self.replace_disk(to.value, disk)
             }
         }
     }
 
     fn back_up(&self, id: NodeId, is_synced_only: bool) -> SimDisk {
         let mut disk = self.disk_of(id);
-        let down = self.machine(id).and_then(Machine::down_reason);
         let was_killed = is_synced_only
-            && down.is_some_and(|down| {
+            && self.down_reason(id).is_some_and(|down| {
                 *down == DownReason::Killed || down.crashed_at_disk() || down.is_error_exit()
             });
         if self.is_up(id) || was_killed {
@@ -154,13 +137,8 @@ impl Run {
             .map_or_default(|machine| machine.disk().clone())
     }
 
-    pub(super) fn replace_disk(
-        &mut self,
-        id: NodeId,
-        disk: SimDisk,
-        span: &Span,
-    ) -> Result<(), Problem> {
-        self.ensure_down(id, span)?;
+    pub(super) fn replace_disk(&mut self, id: NodeId, disk: SimDisk) -> Result<(), Problem> {
+        self.ensure_down(id)?;
         self.check_pending_disk_faults(id);
         self.check_pending_disk_state(id);
         let before = self.disk_of(id);
@@ -177,12 +155,12 @@ impl Run {
         Ok(())
     }
 
-    pub(super) fn ensure_down(&self, id: NodeId, span: &Span) -> Result<(), Problem> {
+    pub(super) fn ensure_down(&self, id: NodeId) -> Result<(), Problem> {
         if self.is_up(id) {
-            return Err(
-                Problem::new(span.clone(), format!("node {id} is running on this disk"))
-                    .with_suggestion(format!("add `stop {id}` or `crash {id}` before this line")),
-            );
+            return Err(self
+                .effects
+                .problem(format!("node {id} is running on this disk"))
+                .with_suggestion(format!("add `stop {id}` or `crash {id}` before this line")));
         }
         Ok(())
     }
@@ -194,13 +172,8 @@ impl Run {
             self.observer.disk_changed(now, machine, before, change);
         }
         if self.observer.bootstrap_outcome().source.is_some() {
-            let logs: Vec<_> = self
-                .machines()
-                .map(crate::observer::log_reader::batches)
-                .collect();
-            self.observer
-                .bootstraps_mut()
-                .disk_changed(logs.into_iter());
+            let logs = self.world.machines().map(log_reader::batches);
+            self.observer.bootstraps_mut().disk_changed(logs);
         }
     }
 
@@ -249,32 +222,28 @@ impl Run {
         })
     }
 
-    fn edit_file(
-        &mut self,
-        file: &Spanned<FileRef>,
-        span: &Span,
-        change: impl FnOnce(&mut SimDisk, &str),
-    ) -> Result<(), Problem> {
+    fn put(&mut self, file: &Spanned<FileRef>, content: Bytes) -> Result<(), Problem> {
         let id = self.node_of_file(file)?;
-        self.ensure_down(id, span)?;
+        self.ensure_down(id)?;
         let (path, before) = (self.path_of(id, file), self.disk_of(id));
         if let Some(disk) = self.world.disk_mut(id) {
-            change(disk, &path);
+            disk.put(&path, content);
         }
         self.report_disk_change(id, before, DiskChange::Edited);
         Ok(())
     }
 
-    fn remove(&mut self, file: &Spanned<FileRef>, span: &Span) -> Result<(), Problem> {
+    fn remove(&mut self, file: &Spanned<FileRef>) -> Result<(), Problem> {
         let id = self.node_of_file(file)?;
-        self.ensure_down(id, span)?;
+        self.ensure_down(id)?;
         let (path, before) = (self.path_of(id, file), self.disk_of(id));
         let Some(disk) = self.world.disk_mut(id) else {
             return Ok(());
         };
         let has_no_children = disk.files_in(&path).next().is_none();
         if disk.peek(&path).is_none() && has_no_children {
-            self.warn(span, format!("{} does not exist", file.value));
+            self.effects
+                .no_effect(format!("{} does not exist", file.value));
             return Ok(());
         }
         // After an injected crash, the disk fails every operation until `recover`.
@@ -284,7 +253,7 @@ impl Run {
         } else {
             disk::Disk::remove_dir(disk, &path)
         };
-        result.map_err(|error| Problem::new(span.clone(), error.to_string()))?;
+        result.map_err(|error| self.effects.problem(error.to_string()))?;
         disk.sync_all();
         self.report_disk_change(id, before, DiskChange::Edited);
         Ok(())
@@ -295,15 +264,10 @@ impl Run {
         id: NodeId,
         path: &Spanned<String>,
         into: Option<&str>,
-        span: &Span,
     ) -> Result<(), Problem> {
-        self.ensure_down(id, span)?;
-        let files = self
-            .stored
-            .inputs
-            .get(&path.value)
-            .cloned()
-            .unwrap_or_default();
+        self.ensure_down(id)?;
+        let files = self.stored.inputs.get(&path.value);
+        let files = files.cloned().unwrap_or_default();
         let machine = self.machine(id);
         let (mut disk, dir, prefix) = if let Some(directory) = into {
             (self.disk_of(id), directory.to_owned(), String::new())
@@ -321,8 +285,8 @@ impl Run {
             }
         }
         self.shared_files.extend(&disk::Disk::shared_files(&disk));
-        self.replace_disk(id, disk, span)?;
-        self.print_line(format!("node {id}: {count} files"));
+        self.replace_disk(id, disk)?;
+        self.output.push(format!("node {id}: {count} files"));
         Ok(())
     }
 }

@@ -1,15 +1,14 @@
 //! Performs `format`.
 
-use std::collections::BTreeMap;
-
 use config::meta_properties::{FILE_NAME, MetaProperties};
 use determinism::Rng;
 use invariants::format_model::DirectoryState;
+use itertools::Itertools as _;
 use node::NodeConfig;
 use records::{NodeId, Uuid};
 use releases::Release;
+use scenario::Problem;
 use scenario::action::{Format, FormatVoters, ReformatPolicy, VoterListFlaw};
-use scenario::{Problem, Span};
 use storage_tool::{AlreadyFormatted, FormatRequest, QuorumFlag};
 use world::{Machine, SimDisk};
 
@@ -37,13 +36,13 @@ impl Run {
         }
     }
 
-    pub(super) fn format(&mut self, format: &Format, span: &Span) -> Result<(), Problem> {
+    pub(super) fn format(&mut self, format: &Format) -> Result<(), Problem> {
         let format = &format.with_unquoted_scram();
         let release = self.spec.tool_release(format.release);
-        self.spec.check_rules(release, span)?;
+        self.spec.check_rules(release, &self.effects.span)?;
         let mut had_effect = false;
-        for id in self.select_or_warn(&format.nodes, span) {
-            self.ensure_down(id, span)?;
+        for id in self.select_or_warn(&format.nodes) {
+            self.ensure_down(id)?;
             let mut request = self.format_request(format);
             // Omit the quorum option for broker-only nodes, so that `format all initial-controllers` can format them too.
             let is_controller = self.has_role(id, config::ProcessRole::Controller);
@@ -51,7 +50,7 @@ impl Run {
                 request.quorum = QuorumFlag::None;
             }
             if format.formatted == Some(ReformatPolicy::Again) {
-                self.replace_disk(id, SimDisk::new(), span)?;
+                self.replace_disk(id, SimDisk::new())?;
             }
             self.format_count += 1;
             let config = self.config_for_release(id, release)?;
@@ -104,9 +103,9 @@ impl Run {
             if effect != Effect::None || self.selects_individually(&format.nodes, id) {
                 let advice = self.observer_advice(id, format, effect);
                 self.effects
-                    .record(effect, || format!("node {id}: {message}{advice}"));
+                    .record(effect, format!("node {id}: {message}{advice}"));
             }
-            self.print_line(format!("node {id}: {message}"));
+            self.output.push(format!("node {id}: {message}"));
             self.effects.record_release_use(format.release);
             self.effects.record_config_read(id, release);
         }
@@ -164,6 +163,7 @@ impl Run {
     }
 
     fn format_request(&self, format: &Format) -> FormatRequest {
+        let (cluster_id, features) = (format.cluster_id.clone(), format.features.iter());
         FormatRequest {
             quorum: match format.voters {
                 None => QuorumFlag::None,
@@ -177,9 +177,7 @@ impl Run {
                 }
             },
             release_version: format.metadata_version.clone(),
-            features: format
-                .features
-                .iter()
+            features: features
                 .map(|(name, level)| format!("{name}={level}"))
                 .collect(),
             scram: format.scram_arguments().collect(),
@@ -187,24 +185,16 @@ impl Run {
                 Some(ReformatPolicy::IgnoreFormatted) => AlreadyFormatted::Skipped,
                 Some(ReformatPolicy::Again) | None => AlreadyFormatted::Refused,
             },
-            ..FormatRequest::new(
-                format
-                    .cluster_id
-                    .clone()
-                    .unwrap_or_else(|| self.cluster_id()),
-            )
+            ..FormatRequest::new(cluster_id.unwrap_or_else(|| self.cluster_id()))
         }
     }
 
     /// The cluster id that most formatted disks have. An administrator would use the id of the existing cluster.
     fn cluster_id(&self) -> String {
-        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
         let machines = self.machines();
-        for id in machines.filter_map(|machine| meta_properties_of(machine)?.cluster_id) {
-            *counts.entry(id).or_default() += 1;
-        }
-        let most_common = counts.into_iter().max_by_key(|(_, count)| *count);
-        most_common.map_or_else(|| CLUSTER_ID.to_owned(), |(id, _)| id)
+        let ids = machines.filter_map(|machine| meta_properties_of(machine)?.cluster_id);
+        let most_common = ids.sorted().dedup_with_count().max();
+        most_common.map_or_else(|| CLUSTER_ID.to_owned(), |(_, id)| id)
     }
 
     /// The value of `--initial-controllers`, as `ID@HOST:PORT:DIRECTORY,…`. All nodes get the same value.

@@ -37,11 +37,7 @@ impl Run {
         (before, changed): (&SimDisk, &[String]),
         has_succeeded: bool,
     ) {
-        let Some(disk) = self
-            .machine(id)
-            .map(Machine::disk)
-            .filter(|_| self.spec.is_strict)
-        else {
+        let (true, Some(disk)) = (self.spec.is_strict, self.machine(id).map(Machine::disk)) else {
             return;
         };
         let mut files = FormattedFiles::default();
@@ -132,11 +128,8 @@ impl Run {
             machine.config().server().unstable_feature_versions == UnstableFeatureVersions::Enabled;
         let adds_records = !format.features.is_empty() || !format.scram.is_empty();
         let records = adds_records.then(|| {
-            [
-                legacy_records(machine),
-                checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1,
-            ]
-            .concat()
+            let (_, checkpoint) = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID);
+            [legacy_records(machine), checkpoint].concat()
         });
         let inspection = Inspection::Formatted {
             options: &options,
@@ -178,12 +171,7 @@ impl Run {
             }
             (None, _) => version,
         };
-        let keeps_default = |name: &str| {
-            format
-                .features
-                .iter()
-                .all(|(requested, _)| requested != name)
-        };
+        let keeps_default = |name: &str| format.features.iter().all(|(other, _)| other != name);
         let levels = rules.features.default_levels(version);
         let levels = levels
             .filter(|(name, level)| *level > 0 && *name != KRAFT_VERSION && keeps_default(name));
@@ -193,8 +181,7 @@ impl Run {
         };
         let (voters, checkpoint) = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID);
         let legacy = legacy_records(machine);
-        let is_legacy =
-            rules.storage.bootstrap_file == releases::storage::BootstrapFile::LegacyFile;
+        let is_legacy = rules.storage.bootstrap_file == BootstrapFile::LegacyFile;
         self.observer
             .bootstraps_mut()
             .on_format(id, if is_legacy { &legacy } else { &checkpoint });

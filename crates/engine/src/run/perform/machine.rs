@@ -1,23 +1,22 @@
 //! Performs `clock` (jumps, and drift in microseconds per second) and `disk` (a full, read-only or slow disk).
 
 use records::NodeId;
-use scenario::Span;
 use scenario::action::{ClockChange, MachineAction, Nodes};
 
 use crate::run::Run;
 use crate::run::effects::Expectation;
 
 impl Run {
-    pub(in crate::run) fn perform_machine(&mut self, action: &MachineAction, span: &Span) {
+    pub(in crate::run) fn perform_machine(&mut self, action: &MachineAction) {
         match action {
             MachineAction::Clock(nodes, change) => {
                 if let ClockChange::Forward(by) | ClockChange::Back(by) = change
                     && by.as_millis() == 0
                 {
                     let message = "a clock jumps by at least 1ms: nothing changes";
-                    self.warn(span, message.to_owned());
+                    self.effects.no_effect(message);
                 }
-                let selected = self.select_or_warn(nodes, span);
+                let selected = self.select_or_warn(nodes);
                 let drift = match change {
                     ClockChange::Forward(by) | ClockChange::Back(by) => {
                         let is_back = matches!(change, ClockChange::Back(_));
@@ -42,7 +41,7 @@ impl Run {
                     self.effects.no_effect("a delay of 0s slows nothing down");
                 }
                 let reason = "already has this disk state";
-                for id in self.select_except(nodes, span, has_state, reason) {
+                for id in self.select_except(nodes, has_state, reason) {
                     self.check_pending_disk_state(id);
                     self.expect_disk_state(nodes, id, *state);
                     if let Some(disk) = self.world.disk_mut(id) {

@@ -31,17 +31,13 @@ fn raw_ids(brokers: &[NodeId]) -> Vec<i32> {
 }
 
 fn broker_epoch(image: &MetadataImage, broker: NodeId) -> i64 {
-    image
-        .cluster()
-        .broker(broker)
-        .map_or(-1, |record| record.broker_epoch)
+    let record = image.cluster().broker(broker);
+    record.map_or(-1, |record| record.broker_epoch)
 }
 
 fn topic_id(image: &MetadataImage, name: &str) -> Uuid {
-    image
-        .topics()
-        .by_name(name)
-        .map_or(Uuid::ZERO, image::parts::topics::TopicImage::id)
+    let topic = image.topics().by_name(name);
+    topic.map_or(Uuid::ZERO, image::parts::topics::TopicImage::id)
 }
 
 impl Run {
@@ -72,12 +68,12 @@ impl Run {
                 incarnation,
             } => ControllerRequest::RegisterBroker(self.registration(
                 node,
-                image,
-                (broker, directories, incarnation),
+                broker,
+                directories,
+                incarnation,
             )),
             MetadataRequest::RegisterFlawedBroker { broker, flaw } => {
-                let registration =
-                    self.registration(node, image, (broker, 1, Incarnation::AfterCrash));
+                let registration = self.registration(node, broker, 1, Incarnation::AfterCrash);
                 flawed_registration(registration, flaw, image)?
             }
             MetadataRequest::DeleteTopicById(ref name) => {
@@ -99,10 +95,8 @@ impl Run {
                 wish: requested_state,
                 offline_log_dirs: Vec::from_iter(offline.map(|number| directory(broker, number))),
                 cordoned_log_dirs: cordoned.as_ref().map(|numbers| {
-                    numbers
-                        .iter()
-                        .map(|number| directory(broker, *number))
-                        .collect()
+                    let ids = numbers.iter().map(|number| directory(broker, *number));
+                    ids.collect()
                 }),
             }),
             MetadataRequest::AssignDirectory {
@@ -133,17 +127,16 @@ impl Run {
     fn registration(
         &self,
         node: NodeView<'_>,
-        image: &MetadataImage,
-        (broker, directories, incarnation): (NodeId, u32, Incarnation),
+        broker: NodeId,
+        directories: u32,
+        incarnation: Incarnation,
     ) -> BrokerRegistration {
-        let record = image.cluster().broker(broker);
+        let record = node.newest_image().cluster().broker(broker);
         let current_id = record
             .filter(|_| incarnation == Incarnation::Same)
             .map(|record| record.incarnation_id);
-        let purpose = format!(
-            "broker {broker} after epoch {}",
-            broker_epoch(image, broker)
-        );
+        let epoch = broker_epoch(node.newest_image(), broker);
+        let purpose = format!("broker {broker} after epoch {epoch}");
         BrokerRegistration {
             broker_id: broker,
             incarnation_id: current_id.unwrap_or_else(|| self.seeded_id(&purpose)),
@@ -170,12 +163,8 @@ fn flawed_registration(
     flaw: RegistrationFlaw,
     image: &MetadataImage,
 ) -> Option<ControllerRequest> {
-    let foreign = |registration, origin| {
-        Some(ControllerRequest::RegisterForeignBroker(
-            registration,
-            origin,
-        ))
-    };
+    use ControllerRequest::RegisterForeignBroker;
+    let foreign = |registration, origin| Some(RegisterForeignBroker(registration, origin));
     let (directories, features) = (&mut registration.log_dirs, &mut registration.features);
     match flaw {
         RegistrationFlaw::ReservedDirectory => directories.push(Uuid::ZERO),
@@ -333,12 +322,8 @@ fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
             assignments,
             execution,
         } => {
-            let assignments = (!assignments.is_empty()).then(|| {
-                assignments
-                    .iter()
-                    .map(|replicas| raw_ids(replicas))
-                    .collect()
-            });
+            let ids = assignments.iter().map(|replicas| raw_ids(replicas));
+            let assignments = (!assignments.is_empty()).then(|| ids.collect());
             ControllerRequest::CreatePartitions(CreatePartitions::new(
                 vec![NewPartitions::new(topic, count, assignments)],
                 execution,

@@ -10,3 +10,5 @@ mod metadata;
 mod network;
 mod process;
 mod tool;
+
+pub(crate) use network::links_between;

@@ -5,24 +5,29 @@ use std::ops::Range;
 
 use config::ProcessRole;
 use determinism::Time;
+use itertools::Itertools as _;
 use records::NodeId;
+use scenario::Spanned;
 use scenario::action::{
     LinkEnds, MessageFault, MessageKind, MessageRange, NetworkAction, NodeSelector, Nodes,
 };
-use scenario::{Span, Spanned};
 use world::{Direction, DnsResult, LinkState, Machine, MessageRule};
 
 use crate::run::Run;
 use crate::run::effects::{Expectation, Impairment};
 
-fn links_between(sources: &[NodeId], targets: &[NodeId]) -> Vec<Direction> {
+pub(crate) fn links_between(sources: &[NodeId], targets: &[NodeId]) -> Vec<Direction> {
     let links_from = |from| targets.iter().map(move |&to| Direction { from, to });
     let links = sources.iter().copied().flat_map(links_from);
     links.filter(|link| link.from != link.to).collect()
 }
 
+fn reversed(Direction { from, to }: Direction) -> Direction {
+    Direction { from: to, to: from }
+}
+
 impl Run {
-    pub(in crate::run) fn perform_network(&mut self, action: &NetworkAction, span: &Span) {
+    pub(in crate::run) fn perform_network(&mut self, action: &NetworkAction) {
         let repaired = match action {
             NetworkAction::Mend(a, b) => vec![(a, b), (b, a)],
             NetworkAction::MendOneWay(link) => vec![(&link.from, &link.to)],
@@ -39,7 +44,7 @@ impl Run {
         {
             self.effects.no_effect("there is no fault to remove");
         }
-        self.change_network(action, span);
+        self.change_network(action);
         if self.effects.is_tracked {
             self.check_pending_network_effects(is_heal);
         }
@@ -101,38 +106,39 @@ impl Run {
         }
     }
 
-    fn isolate_nodes(&mut self, nodes: &scenario::action::Nodes, span: &Span) {
-        let selected = self.select_or_warn(nodes, span);
+    fn isolate_nodes(&mut self, nodes: &scenario::action::Nodes) {
+        let selected = self.select_or_warn(nodes);
         let mut others = self.all_nodes();
         others.retain(|id| !selected.contains(id));
         if others.is_empty() {
-            self.warn(span, "there is no other node: nothing is cut".to_owned());
+            self.effects
+                .no_effect("there is no other node: nothing is cut");
         }
-        self.cut_between(&selected, &others, span);
+        self.cut_between(&selected, &others);
     }
 
-    fn change_network(&mut self, action: &NetworkAction, span: &Span) {
+    fn change_network(&mut self, action: &NetworkAction) {
         match action {
             NetworkAction::Cut(a, b) => {
-                let (a, b) = (self.select_side(a, span), self.select_side(b, span));
-                self.cut_between(&a, &b, span);
+                let (a, b) = (self.select_side(a), self.select_side(b));
+                self.cut_between(&a, &b);
             }
             NetworkAction::CutOneWay(link) => {
-                let directions = self.directions(link, span);
-                self.cut(directions, span);
+                let directions = self.directions(link);
+                self.cut(directions);
             }
-            NetworkAction::Break(a, b) => self.break_connections(a, b, span),
-            NetworkAction::Isolate(nodes) => self.isolate_nodes(nodes, span),
-            NetworkAction::Split(sides) => self.split(sides, span),
+            NetworkAction::Break(a, b) => self.break_connections(a, b),
+            NetworkAction::Isolate(nodes) => self.isolate_nodes(nodes),
+            NetworkAction::Split(sides) => self.split(sides),
             NetworkAction::Mend(a, b) => {
                 let link = |from: &Spanned<NodeSelector>, to: &Spanned<NodeSelector>| LinkEnds {
                     from: from.clone(),
                     to: to.clone(),
                 };
-                self.repair(&link(a, b), span);
-                self.repair(&link(b, a), span);
+                self.repair(&link(a, b));
+                self.repair(&link(b, a));
             }
-            NetworkAction::MendOneWay(link) => self.repair(link, span),
+            NetworkAction::MendOneWay(link) => self.repair(link),
             NetworkAction::Heal => {
                 // A connection to a wrong machine would outlast the name that has led there.
                 for direction in self.world.network().misresolved() {
@@ -141,7 +147,7 @@ impl Run {
                 self.world.network_mut().heal();
             }
             NetworkAction::Delay(link, by) => {
-                let directions = self.directions(link, span);
+                let directions = self.directions(link);
                 let delay = self.world.network().default_delay() + *by;
                 self.expect_impairment(&directions, Impairment::Delay(delay));
                 for direction in directions {
@@ -154,19 +160,19 @@ impl Run {
                 on,
                 spares_itself,
             } => {
-                let to = to.as_ref().map(|to| self.select_side(to, span));
+                let to = to.as_ref().map(|to| self.select_side(to));
                 let clients = match on {
-                    Some(nodes) => self.select_or_warn(nodes, span),
+                    Some(nodes) => self.select_or_warn(nodes),
                     None => self.all_nodes(),
                 };
-                for name in self.select_side(name, span) {
+                for name in self.select_side(name) {
                     let mut clients = clients.clone();
                     clients.retain(|id| !(*spares_itself && *id == name));
                     self.override_dns(name, to.as_deref(), &clients);
                 }
             }
             NetworkAction::Limit(link, bytes_per_second) => {
-                let directions = self.directions(link, span);
+                let directions = self.directions(link);
                 self.expect_impairment(&directions, Impairment::Bandwidth(*bytes_per_second));
                 for direction in directions {
                     let network = self.world.network_mut();
@@ -177,30 +183,24 @@ impl Run {
                 parts_per_million,
                 link,
                 is_one_way,
-            } => {
-                self.set_loss(*parts_per_million, link.as_ref(), *is_one_way, span);
-            }
+            } => self.set_loss(*parts_per_million, link.as_ref(), *is_one_way),
             // A fault of individual messages, rather than of a whole link.
             NetworkAction::Single {
-                fate: fault,
+                fate,
                 kind,
                 link,
-                which: range,
-            } => {
-                self.add_rule(*fault, *kind, link.as_ref(), *range, span);
-            }
+                which,
+            } => self.add_rule(*fate, *kind, link.as_ref(), *which),
         }
     }
 
-    fn set_loss(&mut self, rate: u32, link: Option<&LinkEnds>, is_one_way: bool, span: &Span) {
+    fn set_loss(&mut self, rate: u32, link: Option<&LinkEnds>, is_one_way: bool) {
         let mut directions = match link {
-            Some(link) => self.directions(link, span),
+            Some(link) => self.directions(link),
             None => links_between(&self.all_nodes(), &self.all_nodes()),
         };
         if link.is_some() && !is_one_way {
-            let reversed = directions.clone().into_iter();
-            directions
-                .extend(reversed.map(|Direction { from, to }| Direction { from: to, to: from }));
+            directions.extend(directions.clone().into_iter().map(reversed));
         }
         if directions
             .iter()
@@ -217,27 +217,20 @@ impl Run {
         }
     }
 
-    fn break_connections(
-        &mut self,
-        a: &Spanned<NodeSelector>,
-        b: &Spanned<NodeSelector>,
-        span: &Span,
-    ) {
-        let (a, b) = (self.select_side(a, span), self.select_side(b, span));
+    fn break_connections(&mut self, a: &Spanned<NodeSelector>, b: &Spanned<NodeSelector>) {
+        let (a, b) = (self.select_side(a), self.select_side(b));
         let links = links_between(&a, &b);
-        self.warn_if_no_link(&a, &b, span);
-        let has_open_requests =
-            |link: &Direction| self.world.has_requests_between(link.from, link.to);
+        self.warn_if_no_link(&a, &b);
         // A replica keeps its connection to the leader between two fetches. Whether one is in flight at this instant is chance.
-        let is_fetching = |from, to| {
-            let state = self.world.network().state(Direction { from, to });
-            let leader = self.process(from).and_then(node::NodeView::leader);
-            leader == Some(to) && self.is_up(to) && state != LinkState::Cut
+        let is_fetching = |link: Direction| {
+            let leader = self.process(link.from).and_then(node::NodeView::leader);
+            let is_cut = self.world.network().state(link) == LinkState::Cut;
+            leader == Some(link.to) && self.is_up(link.to) && !is_cut
         };
         let is_connected = |link: &Direction| {
-            has_open_requests(link)
-                || is_fetching(link.from, link.to)
-                || is_fetching(link.to, link.from)
+            self.world.has_requests_between(link.from, link.to)
+                || is_fetching(*link)
+                || is_fetching(reversed(*link))
         };
         if !links.iter().any(is_connected) {
             self.effects.no_effect(
@@ -249,19 +242,15 @@ impl Run {
         }
     }
 
-    fn split(&mut self, sides: &[Nodes], span: &Span) {
-        let sides: Vec<Vec<NodeId>> = sides
-            .iter()
-            .map(|side| self.select_or_warn(side, span))
-            .collect();
+    fn split(&mut self, sides: &[Nodes]) {
+        let sides: Vec<_> = sides.iter().map(|side| self.select_or_warn(side)).collect();
         let mut seen = BTreeSet::new();
         for id in sides.iter().flatten().filter(|id| !seen.insert(**id)) {
-            self.warn(span, format!("node {id} is on both sides of the split"));
+            self.effects
+                .no_effect(format!("node {id} is on both sides of the split"));
         }
-        for (i, side) in sides.iter().enumerate() {
-            for other in &sides[i + 1..] {
-                self.cut_between(side, other, span);
-            }
+        for [side, other] in sides.iter().array_combinations() {
+            self.cut_between(side, other);
         }
     }
 
@@ -276,9 +265,8 @@ impl Run {
         };
         let mut directions = links_between(clients, &[name]);
         // The broker of a combined node reaches its own controller by the voter's name, like any other.
-        let is_combined = [ProcessRole::Broker, ProcessRole::Controller]
-            .into_iter()
-            .all(|role| self.has_role(name, role));
+        let is_combined = self.has_role(name, ProcessRole::Broker)
+            && self.has_role(name, ProcessRole::Controller);
         if is_combined && clients.contains(&name) {
             directions.push(Direction {
                 from: name,
@@ -311,58 +299,53 @@ impl Run {
         }
     }
 
-    fn all_nodes(&self) -> Vec<NodeId> {
+    pub(in crate::run) fn all_nodes(&self) -> Vec<NodeId> {
         self.machines().map(Machine::id).collect()
     }
 
-    fn select_side(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Vec<NodeId> {
-        self.select_or_warn(&Nodes(vec![node.clone()]), span)
+    fn select_side(&mut self, node: &Spanned<NodeSelector>) -> Vec<NodeId> {
+        self.select_or_warn(&Nodes(vec![node.clone()]))
     }
 
     /// The one-way links from the nodes that `link.from` selects to those that `link.to` selects. Warns if there is none or an end is down.
-    fn directions(&mut self, link: &LinkEnds, span: &Span) -> Vec<Direction> {
-        let from = self.select_side(&link.from, span);
-        let to = self.select_side(&link.to, span);
+    fn directions(&mut self, link: &LinkEnds) -> Vec<Direction> {
+        let from = self.select_side(&link.from);
+        let to = self.select_side(&link.to);
         let directions = links_between(&from, &to);
         if directions.is_empty() {
-            self.warn(
-                span,
-                format!("there is no link from {} to {}", link.from, link.to),
-            );
+            self.effects.no_effect(format!(
+                "there is no link from {} to {}",
+                link.from, link.to
+            ));
         }
         directions
     }
 
-    fn repair(&mut self, link: &LinkEnds, span: &Span) {
-        for direction in self.directions(link, span) {
+    fn repair(&mut self, link: &LinkEnds) {
+        for direction in self.directions(link) {
             self.world.network_mut().repair(direction);
         }
     }
 
-    fn cut_between(&mut self, first: &[NodeId], other: &[NodeId], span: &Span) {
-        let mut directions = Vec::new();
-        for a in first {
-            for b in other.iter().filter(|b| *b != a) {
-                directions.push(Direction { from: *a, to: *b });
-                directions.push(Direction { from: *b, to: *a });
-            }
-        }
-        self.warn_if_no_link(first, other, span);
-        self.cut(directions, span);
+    fn cut_between(&mut self, first: &[NodeId], other: &[NodeId]) {
+        self.warn_if_no_link(first, other);
+        let links = links_between(first, other).into_iter();
+        self.cut(links.flat_map(|link| [link, reversed(link)]).collect());
     }
 
     /// Warns if two sides have no link between them. If a side is empty, there was already a warning.
-    fn warn_if_no_link(&mut self, first: &[NodeId], other: &[NodeId], span: &Span) {
+    fn warn_if_no_link(&mut self, first: &[NodeId], other: &[NodeId]) {
         if links_between(first, other).is_empty() && !first.is_empty() && !other.is_empty() {
-            self.warn(span, "there is no link between these nodes".to_owned());
+            self.effects
+                .no_effect("there is no link between these nodes");
         }
     }
 
-    fn cut(&mut self, directions: Vec<Direction>, span: &Span) {
+    fn cut(&mut self, directions: Vec<Direction>) {
         let network = self.world.network();
         let is_cut = |direction: &Direction| network.state(*direction) == LinkState::Cut;
         if !directions.is_empty() && directions.iter().all(is_cut) {
-            self.warn(span, "these links are already cut".to_owned());
+            self.effects.no_effect("these links are already cut");
         }
         self.expect_impairment(&directions, Impairment::Cut);
         for direction in directions {
@@ -378,13 +361,9 @@ impl Run {
         kind: MessageKind,
         link: Option<&LinkEnds>,
         range: MessageRange,
-        span: &Span,
     ) {
         let is_registration = kind == MessageKind::ControllerRegistrationRequest;
-        let kind = match kind {
-            MessageKind::Any => None,
-            kind => Some(kind.name()),
-        };
+        let kind = (kind != MessageKind::Any).then(|| kind.name());
         let (after, count) = match range {
             MessageRange::All => (0, u64::MAX),
             MessageRange::Next { count, after } => (u64::from(after), u64::from(count)),
@@ -395,16 +374,16 @@ impl Run {
                 MessageFault::Delayed(_) => "nothing is delayed",
                 MessageFault::Stranded(_) => "nothing is stranded",
             };
-            self.warn(span, warning.to_owned());
+            self.effects.no_effect(warning);
         }
         let directions = match link {
             None => vec![None],
             // The leader sends its registration to itself.
             Some(LinkEnds { from, to }) if from.value == to.value && is_registration => {
-                let ids = self.select_side(from, span).into_iter();
+                let ids = self.select_side(from).into_iter();
                 ids.map(|id| Some(Direction { from: id, to: id })).collect()
             }
-            Some(link) => self.directions(link, span).into_iter().map(Some).collect(),
+            Some(link) => self.directions(link).into_iter().map(Some).collect(),
         };
         for direction in directions {
             self.effects
