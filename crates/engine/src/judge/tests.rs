@@ -1,3 +1,4 @@
+use determinism::Time;
 use invariants::{Breach, Invariants, StrictProperty};
 use records::NodeId;
 
@@ -10,12 +11,7 @@ const OTHER_BUG: &str = "KAFKA-20839";
 fn judged(accepted: AcceptedBugs, causes: &[&'static str], injected: &[String]) -> Judgement {
     let mut run = Invariants::strict();
     let breach = Breach::HighWatermarkDecreased { from: 2, to: 1 };
-    run.report(
-        determinism::Time::ZERO,
-        NodeId(1),
-        StrictProperty::EffectsMatch,
-        breach,
-    );
+    run.report(Time::ZERO, NodeId(1), StrictProperty::EffectsMatch, breach);
     let mut judgement = Judgement::new(run.check_summary(), Policy::for_random_runs(accepted));
     judgement.attribute(Status::Failed, injected, |_| vec![causes.to_vec()]);
     judgement
@@ -30,10 +26,8 @@ fn acceptance_decides_the_status_and_never_the_result() {
         (AcceptedBugs::NONE, false),
     ] {
         let judgement = judged(accepted, &[BUG, OTHER_BUG], &[]);
-        assert_eq!(
-            (judgement.result(), judgement.passed()),
-            (RunResult::KnownBug, is_accepted)
-        );
+        assert_eq!(judgement.result(), RunResult::KnownBug);
+        assert_eq!(judgement.passed(), is_accepted);
     }
 }
 
@@ -44,10 +38,8 @@ fn an_unknown_or_injected_cause_fails_whatever_is_accepted() {
         (&[BUG, OTHER_BUG], vec!["20839".to_owned()]),
     ] {
         let judgement = judged(AcceptedBugs::All, causes, &injected);
-        assert_eq!(
-            (judgement.result(), judgement.passed()),
-            (RunResult::Failed, false)
-        );
+        assert_eq!(judgement.result(), RunResult::Failed);
+        assert!(!judgement.passed());
     }
 }
 
@@ -70,10 +62,8 @@ fn only_the_named_bugs_are_accepted() {
 fn names_add_to_the_lines_of_a_scenario_and_none_replaces_them() {
     let policy = Policy::of(&scenario::parse("accept missing-epochs\ncontrollers 1\n").unwrap());
     let with = |name| {
-        policy
-            .clone()
-            .accepting(Some(AcceptedBugs::named([name])))
-            .accepted
+        let option = Some(AcceptedBugs::named([name]));
+        policy.clone().accepting(option).accepted
     };
     assert_eq!(with(OTHER_BUG), AcceptedBugs::named([BUG, OTHER_BUG]));
     assert_eq!(with("none"), AcceptedBugs::NONE);
@@ -87,14 +77,9 @@ fn a_batch_succeeds_only_if_it_is_complete_and_all_that_is_wrong_is_accepted() {
     for (seed, kind) in [(9, known.clone()), (4, known), (1, RunKind::default())] {
         batch.add(seed, kind);
     }
-    let groups: Vec<_> = batch.failures().into_values().collect();
-    assert_eq!(
-        groups,
-        [Group {
-            count: 2,
-            example: 4
-        }]
-    );
+    let groups = batch.failures().into_values();
+    let groups: Vec<_> = groups.map(|group| (group.count, group.example)).collect();
+    assert_eq!(groups, [(2, 4)]);
     let end = |batch: &Batch<u64>| (batch.conclusion(), batch.result());
     let (known_bug, failed) = (Some(RunResult::KnownBug), Some(RunResult::Failed));
     assert_eq!(end(&batch), (Conclusion::Failure, known_bug));
@@ -104,10 +89,8 @@ fn a_batch_succeeds_only_if_it_is_complete_and_all_that_is_wrong_is_accepted() {
     assert_eq!(end(&batch), (Conclusion::NoVerdict, None));
     batch.is_incomplete = true;
     assert_eq!(end(&batch), (Conclusion::Incomplete, None));
-    batch.add(
-        2,
-        judged(AcceptedBugs::All, &[BUG], &[BUG.to_owned()]).kind(),
-    );
+    let injected = judged(AcceptedBugs::All, &[BUG], &[BUG.to_owned()]);
+    batch.add(2, injected.kind());
     batch.accept(&AcceptedBugs::All);
     assert_eq!(end(&batch), (Conclusion::Failure, failed));
 }

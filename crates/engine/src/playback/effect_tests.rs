@@ -1,5 +1,6 @@
 //! Tests that commands must have an effect and conditions can be unknown.
 
+use itertools::Itertools as _;
 use raft_log::SourceKind;
 use releases::Release;
 use scenario::{ExpectedOutcome, Problem, parse};
@@ -12,12 +13,8 @@ use crate::observer::JournalEvent;
 const PREAMBLE: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
 
 fn line_numbers<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
-    let mut lines: Vec<_> = problems
-        .into_iter()
-        .map(|problem| problem.position(text).line)
-        .collect();
-    lines.sort_unstable();
-    lines
+    let line = |problem: &Problem| problem.position(text).line;
+    problems.into_iter().map(line).sorted().collect()
 }
 
 /// Runs `commands` after `PREAMBLE`, and checks the 1-based positions of those that fail. `;` separates commands.
@@ -36,19 +33,15 @@ fn a_never_assertion_takes_effect_at_its_own_line() {
 
 #[test]
 fn never_is_checked_before_deferred_commands_run() {
-    assert_failures(
-        "crash 1; never claimed; when claimed crash leader; run 4s",
-        &[2],
-    );
+    let commands = "crash 1; never claimed; when claimed crash leader; run 4s";
+    assert_failures(commands, &[2]);
 }
 
 #[test]
 fn an_unknown_condition_does_not_pass() {
     let offline = "partitions offline at-least 1";
-    assert_failures(
-        &format!("crash all; expect no {offline}; never {offline}; run 1s"),
-        &[2, 3],
-    );
+    let commands = format!("crash all; expect no {offline}; never {offline}; run 1s");
+    assert_failures(&commands, &[2, 3]);
     let text = format!("{PREAMBLE}never {offline}\ncrash all\nrun 1s\n");
     let result = outcome(&text);
     assert!(result.passed());
@@ -57,10 +50,8 @@ fn an_unknown_condition_does_not_pass() {
 
 #[test]
 fn the_working_condition_implies_an_active_controller() {
-    assert_failures(
-        "crash leader; run until working within 20s; expect active",
-        &[],
-    );
+    let commands = "crash leader; run until working within 20s; expect active";
+    assert_failures(commands, &[]);
 }
 
 #[test]
@@ -77,59 +68,43 @@ fn commands_without_effect_fail() {
 fn a_setting_overridden_before_any_node_reads_it_fails() {
     let idle = "metadata.max.idle.interval.ms";
     assert_failures("with KAFKA-19192; without KAFKA-19192; restart 2", &[1]);
-    assert_failures(
-        &format!("set {idle} 900; set 2 {idle} 400; restart 2"),
-        &[1],
-    );
-    assert_failures(
-        &format!("set {idle} 900; set 2 {idle} 400; restart 2 3"),
-        &[],
-    );
+    let settings = format!("set {idle} 900; set 2 {idle} 400");
+    assert_failures(&format!("{settings}; restart 2"), &[1]);
+    assert_failures(&format!("{settings}; restart 2 3"), &[]);
     assert_failures("release 4.3.1; restart 2", &[1]);
-    assert_failures(
-        "release 4.2.1; release 4.3.1; crash 2; format 2 again",
-        &[1],
-    );
+    let commands = "release 4.2.1; release 4.3.1; crash 2; format 2 again";
+    assert_failures(commands, &[1]);
 }
 
 #[test]
 fn a_group_command_needs_an_effect_on_only_one_node() {
     assert_failures("pause 2; pause all; pause all; pause 2; run 1ms", &[3, 4]);
-    assert_failures(
-        "clock 2 gains 5ms; run 1s; clock all steady; clock all steady",
-        &[4],
-    );
+    let commands = "clock 2 gains 5ms; run 1s; clock all steady; clock all steady";
+    assert_failures(commands, &[4]);
 }
 
 #[test]
 fn try_allows_anything_and_refused_demands_a_refusal() {
-    assert_failures(
-        "start 1; try start 1; try delete-topic t; try crash 2; run 1s",
-        &[1],
-    );
-    assert_failures(
-        "delete-topic t; refused delete-topic t; refused describe-quorum; run 1s",
-        &[1, 3],
-    );
-    assert_failures(
-        "refused start 1; crash 2; refused format 2; refused start 2",
-        &[1, 4],
-    );
+    let tried = "start 1; try start 1; try delete-topic t; try crash 2; run 1s";
+    assert_failures(tried, &[1]);
+    let requests = "delete-topic t; refused delete-topic t; refused describe-quorum; run 1s";
+    assert_failures(requests, &[1, 3]);
+    let starts = "refused start 1; crash 2; refused format 2; refused start 2";
+    assert_failures(starts, &[1, 4]);
 }
 
 #[test]
 fn an_assertion_permits_only_the_matching_rejection() {
-    let refused = "delete-topic a; delete-topic b; run 1s";
-    assert_failures(&format!("{refused}; expect answered"), &[1, 2]);
-    assert_failures(&format!("{refused}; expect no response NONE"), &[1, 2]);
-    assert_failures(
-        &format!("{refused}; expect response UNKNOWN_TOPIC_OR_PARTITION"),
-        &[1],
-    );
-    assert_failures(
-        "crash 2 3; wipe 2 3; start 2; start 3; expect exited 3",
-        &[3],
-    );
+    for (condition, lines) in [
+        ("answered", &[1, 2][..]),
+        ("no response NONE", &[1, 2]),
+        ("response UNKNOWN_TOPIC_OR_PARTITION", &[1]),
+    ] {
+        let commands = format!("delete-topic a; delete-topic b; run 1s; expect {condition}");
+        assert_failures(&commands, lines);
+    }
+    let starts = "crash 2 3; wipe 2 3; start 2; start 3; expect exited 3";
+    assert_failures(starts, &[3]);
 }
 
 #[test]
@@ -155,19 +130,13 @@ fn a_forced_release_selects_the_storage_tool_except_in_version_1() {
 
 #[test]
 fn a_timeout_is_not_a_refusal() {
-    let commands = "isolate 1; refused create-topic t; run until answered within 60s";
-    assert_failures("refused create-topic t; run until answered within 60s", &[]);
-    let commands = commands.replace(
-        "create-topic t",
-        "alter-config cluster set log.retention.ms 1",
-    );
-    assert_failures(&commands, &[2]);
-    let unprefixed = commands.replace("refused ", "");
-    assert_failures(&unprefixed, &[2]);
-    assert_failures(
-        &format!("{unprefixed}; expect response NOT_CONTROLLER"),
-        &[],
-    );
+    let wait = "run until answered within 60s";
+    assert_failures(&format!("refused create-topic t; {wait}"), &[]);
+    let request = format!("alter-config cluster set log.retention.ms 1; {wait}");
+    assert_failures(&format!("isolate 1; refused {request}"), &[2]);
+    assert_failures(&format!("isolate 1; {request}"), &[2]);
+    let expected = format!("isolate 1; {request}; expect response NOT_CONTROLLER");
+    assert_failures(&expected, &[]);
 }
 
 #[test]
@@ -202,10 +171,8 @@ fn kraft_version_and_metadata_version_are_features() {
 
 #[test]
 fn the_file_condition_matches_directories() {
-    assert_failures(
-        "expect no file 1:__cluster_metadata-0; crash 1; wipe 1; expect no file 1:__cluster_metadata-0",
-        &[1],
-    );
+    let check = "expect no file 1:__cluster_metadata-0";
+    assert_failures(&format!("{check}; crash 1; wipe 1; {check}"), &[1]);
 }
 
 #[test]
@@ -221,11 +188,8 @@ fn weak_assertions_get_a_warning() {
         ("repeat 0; expect down 1; end", &[7]),
     ] {
         let text = format!("{PREAMBLE}{}\n", commands.replace("; ", "\n"));
-        assert_eq!(
-            line_numbers(&text, &outcome(&text).warnings),
-            expected,
-            "{commands}"
-        );
+        let warnings = outcome(&text).warnings;
+        assert_eq!(line_numbers(&text, &warnings), expected, "{commands}");
     }
 }
 
@@ -237,17 +201,12 @@ fn constant_conditions_fail() {
 
 /// Runs `commands` and then `roll` (a rolling restart). Returns the restarted nodes in order, and the numbers of the failing lines.
 fn roll_after(commands: &str) -> (Vec<i32>, Vec<usize>) {
-    let text = format!(
-        "{}{commands}\nroll\n",
-        PREAMBLE.replace("format", "brokers 0\nformat")
-    );
+    let text = PREAMBLE.replace("format", "brokers 0\nformat") + commands + "\nroll\n";
     let result = outcome(&text);
     let entries = result.journal[*result.began.last().unwrap()..].iter();
     let starts = entries.filter(|entry| matches!(entry.what, JournalEvent::Started(_)));
-    (
-        starts.map(|entry| entry.node.unwrap().0).collect(),
-        line_numbers(&text, &result.failures),
-    )
+    let nodes = starts.map(|entry| entry.node.unwrap().0).collect();
+    (nodes, line_numbers(&text, &result.failures))
 }
 
 #[test]
@@ -273,21 +232,21 @@ fn a_transcript_is_absent_or_complete() {
 #[test]
 fn a_saved_scenario_has_the_same_run_and_only_the_prefixes_that_it_needs() {
     let old = "controllers 1 2\ntry format all\nstart 1\nstart 1\nheal\nrun 1s\n";
-    let prefixes = |refusals| {
+    for (refusals, expected, passes) in [
+        (Refusals::Allowed, [false, false, true, true, false], true),
+        (
+            Refusals::AsWritten,
+            [true, false, false, false, false],
+            false,
+        ),
+    ] {
         let new = convert_scenario(old, &Options::default(), refusals, &mut no_files).unwrap();
         assert_eq!(outcome(&new).hash, outcome(old).hash);
         let scenario = parse(&new).unwrap();
         let commands = scenario.statements().skip(2);
         let has_try =
             commands.map(|statement| statement.expected_outcome() == ExpectedOutcome::Any);
-        (has_try.collect::<Vec<_>>(), outcome(&new).passed())
-    };
-    assert_eq!(
-        prefixes(Refusals::Allowed),
-        (vec![false, false, true, true, false], true)
-    );
-    assert_eq!(
-        prefixes(Refusals::AsWritten),
-        (vec![true, false, false, false, false], false)
-    );
+        assert_eq!(has_try.collect::<Vec<_>>(), expected);
+        assert_eq!(outcome(&new).passed(), passes);
+    }
 }

@@ -102,15 +102,15 @@ pub(super) fn exceeded_count_warning(run: &Run, fact: &Fact) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use crate::playback::tests::outcome;
+    use crate::playback::tests::{ideal, outcome};
 
     /// The warnings about `line`, which comes `before` or after the loss of a broker that has a replica of all three partitions.
     fn warnings(line: &str, is_before: bool) -> Vec<String> {
         let (before, after) = if is_before { (line, "") } else { ("", line) };
-        let outcome = outcome(&format!(
-            "version 5\nenvironment ideal\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
-             create-topic orders partitions 3 replication-factor 2\nrun 1s\n{before}\nkill 11\nrun 12s\n{after}\n"
-        ));
+        let outcome = outcome(&ideal(&format!(
+            "controllers 1;brokers 11 12;format all;start all;run until unfenced brokers within 30s;\
+             create-topic orders partitions 3 replication-factor 2;run 1s;{before};kill 11;run 12s;{after}"
+        )));
         assert_eq!(outcome.failures, [], "{line}");
         let warnings = outcome.warnings.into_iter();
         warnings.map(|warning| warning.message).collect()

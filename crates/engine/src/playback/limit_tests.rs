@@ -24,20 +24,16 @@ fn nesting_is_limited() {
 fn node_count_is_limited() {
     let many: Vec<String> = (1..=2000).map(|id| id.to_string()).collect();
     assert_reports_limit(&format!("controllers {}\n", many.join(" ")), &MAX_NODES);
-    assert_reports_limit(
-        &format!("controllers 1\nobservers {}\n", many[1..].join(" ")),
-        &MAX_NODES,
-    );
+    let text = format!("controllers 1\nobservers {}\n", many[1..].join(" "));
+    assert_reports_limit(&text, &MAX_NODES);
 }
 
 #[test]
 fn command_count_is_limited() {
     let text = "controllers 1\nrepeat 60000\nrepeat 60000\nquorum\nend\nend\n";
     assert_reports_limit(text, &MAX_COMMANDS);
-    assert_reports_limit(
-        "controllers 1\nrepeat 4294967295\nend\nrepeat 4294967295\nend\n",
-        &MAX_COMMANDS,
-    );
+    let text = "controllers 1\nrepeat 4294967295\nend\nrepeat 4294967295\nend\n";
+    assert_reports_limit(text, &MAX_COMMANDS);
 }
 
 #[test]

@@ -122,10 +122,8 @@ fn a_scram_value_in_quotes_is_no_user_name() {
 fn a_combined_node_needs_its_own_name() {
     let lines = "release 3.9.2;controllers 1;brokers 1;format all;resolve 1 to nothing;start all;run 50s;expect running 1;run 40s";
     let _ = passing(5, &format!("{lines};expect exited 1"));
-    let _ = passing(
-        5,
-        &lines.replace("run 40s", "resolve 1 to 1;run 40s;expect unfenced 1"),
-    );
+    let repaired = lines.replace("run 40s", "resolve 1 to 1;run 40s;expect unfenced 1");
+    let _ = passing(5, &repaired);
     let spared = lines.replace("nothing", "nothing except-itself");
     assert!(failure(5, &spared).contains("has no effect"));
     assert!(failure(3, lines).contains("has no effect"));
@@ -172,13 +170,8 @@ fn a_migrated_file_keeps_its_run() {
         (1, format!("{VOTERS};crash 3;roll 2 3;start 2")),
     ] {
         let old = text(version, &lines);
-        let new = convert_scenario(
-            &old,
-            &Options::default(),
-            Refusals::AsWritten,
-            &mut no_files,
-        )
-        .unwrap();
+        let options = Options::default();
+        let new = convert_scenario(&old, &options, Refusals::AsWritten, &mut no_files).unwrap();
         assert!(new.starts_with("version 5\n"), "{new}");
         let [before, after] = [&old, &new].map(|text| outcome(text));
         assert_eq!((after.hash, after.passed()), (before.hash, true), "{new}");
@@ -221,38 +214,25 @@ fn format_takes_its_options_in_any_order() {
 
 #[test]
 fn add_voter_takes_a_directory() {
-    let start = "controllers 1;observers 2;format 1 standalone;format 2 no-initial-controllers;start all;run until stable;files 2";
-    let _ = passing(
-        5,
-        &format!(
-            "environment ideal;{start};admin add-voter 2 directory \"<dir 2>\";expect voter 2"
-        ),
-    );
-    let wrong =
-        "add-voter 2 directory b3RoZXItZGlyZWN0b3J5MQ;run until requests-completed within 60s";
-    let _ = passing(
-        5,
-        &format!(
-            "environment ideal;{start};{wrong};expect response REQUEST_TIMED_OUT;expect non-voter 2"
-        ),
-    );
+    let start = "environment ideal;controllers 1;observers 2;format 1 standalone;format 2 no-initial-controllers;start all;run until stable;files 2";
+    for lines in [
+        "admin add-voter 2 directory \"<dir 2>\";expect voter 2",
+        "add-voter 2 directory b3RoZXItZGlyZWN0b3J5MQ;run until requests-completed within 60s;expect response REQUEST_TIMED_OUT;expect non-voter 2",
+    ] {
+        let _ = passing(5, &format!("{start};{lines}"));
+    }
 }
 
 #[test]
 fn the_chosen_voter_is_the_next_leader() {
+    let led = format!("{VOTERS};make-leader 1");
     let situations = [
         ("controllers 1 2 3;format all;start all", 0),
-        (&format!("{VOTERS};make-leader 1") as &str, 1),
-        (
-            &format!("{VOTERS};make-leader 1;run until stable;crash 1"),
-            1,
-        ),
-        (
-            &format!("{VOTERS};make-leader 1;run until stable;isolate 1"),
-            1,
-        ),
+        (&led, 1),
+        (&format!("{led};run until stable;crash 1"), 1),
+        (&format!("{led};run until stable;isolate 1"), 1),
         // The old leader's own vote is needed.
-        (&format!("{VOTERS};make-leader 1;crash 2"), 1),
+        (&format!("{led};crash 2"), 1),
     ];
     for release in ["3.9.2", "4.4.0"] {
         for environment in ["ideal", "lan"] {

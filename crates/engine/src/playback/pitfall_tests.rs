@@ -2,18 +2,14 @@
 
 use scenario::Problem;
 
-use super::tests::outcome;
+use super::tests::{ideal, outcome};
 
 const VOTERS: &str = "controllers 1 2 3;format all;start all;run until quiescent within 10s";
 const NO_PROBLEMS: [[&str; 0]; 2] = [[], []];
 
-fn text(commands: &str) -> String {
-    format!("version 5;environment ideal;{commands};").replace(';', "\n")
-}
-
 /// The commands that fail, and those that get a warning. `;` ends a line.
 fn problems(commands: &str) -> [Vec<String>; 2] {
-    let text = text(commands);
+    let text = ideal(commands);
     let outcome = outcome(&text);
     assert_eq!(outcome.unexpected_violations().count(), 0, "{text}");
     let command = |problem: &Problem| text[problem.span.clone()].to_owned();
@@ -80,10 +76,8 @@ fn a_setting_without_effect_is_reported() {
     ] {
         assert_eq!(problems(&script(setting)), NO_PROBLEMS);
     }
-    assert_eq!(
-        problems(&(script("with KAFKA-20839") + ";run 5s;upgrade 1 to 4.4.0")),
-        NO_PROBLEMS
-    );
+    let upgrade = script("with KAFKA-20839") + ";run 5s;upgrade 1 to 4.4.0";
+    assert_eq!(problems(&upgrade), NO_PROBLEMS);
 }
 
 #[test]
@@ -107,21 +101,15 @@ fn a_roll_waits_for_the_isrs() {
     }
     let roll = format!("{separate};{never};roll brokers");
     assert_eq!(problems(&format!("{roll} until ready")), failure(never));
-    assert_eq!(
-        problems(&format!("{roll} until partitions under-replicated 0")),
-        NO_PROBLEMS
-    );
+    let careful = format!("{roll} until partitions under-replicated 0");
+    assert_eq!(problems(&careful), NO_PROBLEMS);
 }
 
 #[test]
 fn a_broker_that_stays_down_does_not_block_a_roll() {
     let start = with_topic("controllers 1;brokers 11 12 13", 3);
-    assert_eq!(
-        problems(&format!(
-            "{start};stop 13;never partitions offline at-least 1;roll 11 12"
-        )),
-        NO_PROBLEMS
-    );
+    let commands = format!("{start};stop 13;never partitions offline at-least 1;roll 11 12");
+    assert_eq!(problems(&commands), NO_PROBLEMS);
 }
 
 #[test]
@@ -181,17 +169,13 @@ fn the_records_condition_warns_if_retention_may_affect_the_count() {
 #[test]
 fn the_disk_of_a_stopped_node_bounds_its_committed_records() {
     let undecidable = "expect records FeatureLevelRecord at-least 1 on 3";
-    assert_eq!(
-        problems(&format!(
-            "{VOTERS};kill 3;expect records TopicRecord 0 on 3;{undecidable}"
-        )),
-        failure(undecidable)
-    );
+    let commands = format!("{VOTERS};kill 3;expect records TopicRecord 0 on 3;{undecidable}");
+    assert_eq!(problems(&commands), failure(undecidable));
 }
 
 #[test]
 fn a_failed_exited_condition_suggests_using_down_after_an_injected_crash() {
-    let failures = outcome(&text(&format!("{VOTERS};kill 1;expect exited 1"))).failures;
+    let failures = outcome(&ideal(&format!("{VOTERS};kill 1;expect exited 1"))).failures;
     assert!(failures[0].message.contains("`down`"), "{failures:?}");
 }
 
@@ -209,10 +193,9 @@ fn a_line_that_cannot_fail_is_reported() {
     ] {
         assert_eq!(after(misspelt), warning(misspelt));
     }
-    assert_eq!(
-        after("never config topic t retention.ms;crash brokers;expect no in-isr any of brokers"),
-        NO_PROBLEMS
-    );
+    let variable =
+        "never config topic t retention.ms;crash brokers;expect no in-isr any of brokers";
+    assert_eq!(after(variable), NO_PROBLEMS);
 }
 
 #[test]
@@ -229,7 +212,7 @@ fn failures_explain_the_state_in_standard_terms() {
         (BROKERS, "never fenced 11;run 5s", "11; a starting broker"),
         (BROKERS, "cut 11 12;run 1s", "brokers is not simulated"),
     ] {
-        let failures = outcome(&text(&format!("{cluster};{commands}"))).failures;
+        let failures = outcome(&ideal(&format!("{cluster};{commands}"))).failures;
         assert!(failures[0].message.contains(expected), "{failures:?}");
     }
 }

@@ -163,28 +163,19 @@ mod tests {
         };
         let model = exit("A", "raft", "one");
         assert!(agree(&model, &exit("A", "raft", "another")));
-        assert!(
-            !agree(&model, &exit("B", "raft", "one"))
-                && !agree(&model, &exit("A", "loader", "one"))
-        );
+        assert!(!agree(&model, &exit("B", "raft", "one")));
+        assert!(!agree(&model, &exit("A", "loader", "one")));
         let without_class = "node 1 exits: fatal fault in the raft thread: one";
         assert!(agree(without_class, &exit("B", "raft", "another")));
         assert!(!agree(without_class, &exit("B", "loader", "one")));
         let race = |second| {
-            format!(
-                "node 1{LOG_MARKER}B in f\nnode 1{LOG_MARKER}{second} in g\n{}",
-                exit("B", "loader", "one")
-            )
+            let exit = exit("B", "loader", "one");
+            format!("node 1{LOG_MARKER}B in f\nnode 1{LOG_MARKER}{second} in g\n{exit}")
         };
         assert!(agree(&model, &race("A")) && !agree(&model, &race("C")));
-        assert!(agree(
-            "node 1 exits at startup: one",
-            "node 1 exits at startup with B: another"
-        ));
-        assert!(!agree(
-            "node 1 exits at startup with A: one",
-            "node 1 exits at startup with B: one"
-        ));
+        let start = |rest| format!("node 1 exits at startup{rest}");
+        assert!(agree(&start(": one"), &start(" with B: another")));
+        assert!(!agree(&start(" with A: one"), &start(" with B: one")));
     }
 
     #[test]
@@ -199,21 +190,16 @@ mod tests {
 
     #[test]
     fn responses_must_match_in_code_and_body() {
-        let same = |model, real| {
-            agree(
-                &format!("node 1 responds to `x`: {model}"),
-                &format!("node 1 responds to `x`: {real}"),
-            )
-        };
-        assert!(
-            same("A_B: one", "A_B: another")
-                && same("A_B", "A_B: one")
-                && same("NONE", "NONE: NONE")
-        );
-        assert!(
-            !same("A_B: one", "A_C: one")
-                && !same("NONE: one", "NONE: another")
-                && !same("voters: 1", "voters: 2")
-        );
+        let response = |text| format!("node 1 responds to `x`: {text}");
+        for (model, real, is_same) in [
+            ("A_B: one", "A_B: another", true),
+            ("A_B", "A_B: one", true),
+            ("NONE", "NONE: NONE", true),
+            ("A_B: one", "A_C: one", false),
+            ("NONE: one", "NONE: another", false),
+            ("voters: 1", "voters: 2", false),
+        ] {
+            assert_eq!(agree(&response(model), &response(real)), is_same, "{real}");
+        }
     }
 }

@@ -1,6 +1,9 @@
 //! Tests the results of scenarios: expectations, output, warnings and violations.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
+use invariants::one_line::joined;
 use releases::Release;
 use scenario::{Problem, parse};
 
@@ -9,6 +12,11 @@ use crate::run::BugOverrides;
 
 pub(super) fn no_files(_: &str) -> Result<crate::run::Files, String> {
     Err("there is nothing".to_owned())
+}
+
+/// The text of a scenario in the ideal environment. `;` ends a line.
+pub(super) fn ideal(lines: &str) -> String {
+    format!("version 5;environment ideal;{lines};").replace(';', "\n")
 }
 
 pub(super) fn outcome(text: &str) -> ScenarioOutcome {
@@ -31,13 +39,6 @@ pub(super) fn on_release(release: Release) -> Options {
 pub(super) fn input_error(text: &str) -> Problem {
     let scenario = parse(text).unwrap();
     run(&scenario, &Options::default(), &mut no_files).unwrap_err()
-}
-
-fn messages(problems: &[Problem]) -> Vec<&str> {
-    problems
-        .iter()
-        .map(|problem| problem.message.as_str())
-        .collect()
 }
 
 #[test]
@@ -73,7 +74,7 @@ fn without_times(failures: &[Problem]) -> Vec<&str> {
         assert!(message.ends_with("s)"), "{message}");
         start
     };
-    let messages = messages(failures).into_iter();
+    let messages = failures.iter().map(|problem| &problem.message);
     messages
         .map(|message| &message[..time_suffix_start(message)])
         .collect()
@@ -105,7 +106,7 @@ fn a_command_without_effect_fails_with_its_reason() {
         "{SINGLE_NODE}start 1\nresume 1\nstop old-leader\nat 0s crash 1\ncrash 1\ncrash 1\nisolate leader\ndrop any 1 to 1\nwhen \
          active crash 1\ncrash 1 at sync 99 of partition.metadata\nat 9s crash 1\n"
     ));
-    let failures = messages(&result.failures).join("\n");
+    let failures = joined(result.failures.iter().map(|problem| &problem.message));
     for reason in [
         "node 1 runs already",
         "node 1 is not paused",
@@ -122,10 +123,8 @@ fn a_command_without_effect_fails_with_its_reason() {
 
 #[test]
 fn impossible_commands_are_input_errors() {
-    assert_eq!(
-        input_error(&format!("{SINGLE_NODE}wipe 1\n")).message,
-        "node 1 is running on this disk"
-    );
+    let problem = input_error(&format!("{SINGLE_NODE}wipe 1\n"));
+    assert_eq!(problem.message, "node 1 is running on this disk");
     let problem = input_error("controllers 1\nload 1 from ../x\n");
     assert_eq!(problem.message, "cannot load: there is nothing");
     assert_eq!(problem.span, 26..30);
@@ -138,12 +137,9 @@ fn impossible_commands_are_input_errors() {
 #[test]
 fn a_release_or_a_known_bug_can_be_forced() {
     let text = "controllers 1\nformat 1 with 4.3.1\nstart 1 on 4.3.1\nrun until active within 9s\n";
-    let forced_release = on_release(Release::V4_4_0);
-    assert_eq!(
-        with_options(text, &forced_release).activations[0].release,
-        Release::V4_4_0
-    );
-    assert_eq!(with_options(text, &forced_release).mismatches, []);
+    let forced = with_options(text, &on_release(Release::V4_4_0));
+    assert_eq!(forced.activations[0].release, Release::V4_4_0);
+    assert_eq!(forced.mismatches, []);
     assert_eq!(outcome(text).activations[0].release, Release::V4_3_1);
     let stale_bootstrap =
         "controllers 1\nformat 1 with 3.9.2 metadata-version 3.3-IV0\nstart 1 on 4.0.0\n";
@@ -153,11 +149,8 @@ fn a_release_or_a_known_bug_can_be_forced() {
     });
     let result = outcome(&format!("{stale_bootstrap}expect exited 1 \"level 4\"\n"));
     assert_eq!(result.failures, []);
-    let result = with_options(
-        &format!("{stale_bootstrap}expect running 1\n"),
-        &without_bug,
-    );
-    assert_eq!(result.failures, []);
+    let text = format!("{stale_bootstrap}expect running 1\n");
+    assert_eq!(with_options(&text, &without_bug).failures, []);
 }
 
 #[test]
@@ -165,11 +158,8 @@ fn a_loaded_directory_is_found_wherever_its_files_are() {
     let text = "controllers 1\nload 1 from x\nexpect file 1:meta.properties\nexpect file 1:a/b\n";
     for prefix in ["", "data/", "node-1/data/"] {
         let files = vec![
-            (format!("{prefix}a/b"), Bytes::from_static(b"x")),
-            (
-                format!("{prefix}meta.properties"),
-                Bytes::from_static(b"version=1\n"),
-            ),
+            (format!("{prefix}a/b"), "x".into()),
+            (format!("{prefix}meta.properties"), "version=1\n".into()),
             ("server.properties".to_owned(), Bytes::new()),
         ];
         let scenario = parse(text).unwrap();
@@ -184,15 +174,10 @@ fn an_injected_bug_is_a_violation_that_fails_unless_it_is_expected() {
                 until committed at-least 10 on 2 within 10s\ncrash all\nheal\nwipe 2\nformat 2\nstart 2 3\nrun until active \
                 within 20s\n";
     let result = outcome(text);
-    let unexpected: Vec<_> = result
-        .unexpected_violations()
-        .map(|violation| violation.id)
-        .collect();
-    assert!(unexpected.contains(&"LOG-1"), "{unexpected:?}");
-    let result = outcome(&crate::with_expected_violations(
-        text,
-        &unexpected.into_iter().collect(),
-    ));
+    let violations = result.unexpected_violations();
+    let unexpected: BTreeSet<_> = violations.map(|violation| violation.id).collect();
+    assert!(unexpected.contains("LOG-1"), "{unexpected:?}");
+    let result = outcome(&crate::with_expected_violations(text, &unexpected));
     assert_eq!(result.unexpected_violations().count(), 0);
     assert!(result.failures.is_empty());
 }
@@ -235,9 +220,6 @@ fn properties_that_depend_on_each_other_are_validated_by_the_next_start() {
 fn a_value_that_no_release_accepts_is_refused_at_once() {
     let mut load = no_files;
     let mut session = super::Session::begin("controllers 1\nformat 1\n", &mut load).unwrap();
-    assert!(
-        session
-            .execute("set controller.quorum.fetch.timeout.ms soon")
-            .is_err()
-    );
+    let result = session.execute("set controller.quorum.fetch.timeout.ms soon");
+    assert!(result.is_err());
 }

@@ -57,6 +57,7 @@ impl Executor<'_, '_> {
 mod tests {
     use super::*;
     use crate::Measurements;
+    use crate::playback::tests::{no_files, with_options};
     use crate::playback::{Options, ScenarioOutcome, run};
 
     fn timed() -> Options {
@@ -72,14 +73,11 @@ mod tests {
     fn measure(lines: &str) -> (Measurements, Vec<(String, Option<Time>)>, ScenarioOutcome) {
         let text = format!("{START}{lines}");
         let scenario = scenario::parse(&text).unwrap().with_schedule(3);
-        let (options, mut load) = (Options::default(), |_: &str| Err(String::new()));
-        let outcome = run(&scenario, &timed(), &mut load).unwrap();
+        let [outcome, plain] = [timed(), Options::default()]
+            .map(|options| run(&scenario, &options, &mut no_files).unwrap());
+        assert_eq!(outcome.hash, plain.hash);
+        assert_eq!(outcome.printed, plain.printed);
         let measurements = outcome.measurements.clone();
-        let plain = run(&scenario, &options, &mut load).unwrap();
-        assert_eq!(
-            (outcome.hash, &outcome.printed),
-            (plain.hash, &plain.printed)
-        );
         let waits = measurements.waits.iter();
         let waits = waits.map(|(span, time)| (text[span.clone()].to_owned(), *time));
         (measurements.clone(), waits.collect(), outcome)
@@ -95,10 +93,8 @@ mod tests {
         assert_eq!(outcome.simulated, startup + failover + Time::from_secs(6));
         assert!(failover > Time::from_secs(1));
         assert_eq!(measurements.first_writable, Some(startup));
-        assert_eq!(
-            (measurements.unwritable, measurements.won_elections),
-            (failover, 2)
-        );
+        assert_eq!(measurements.unwritable, failover);
+        assert_eq!(measurements.won_elections, 2);
         assert!(measurements.ends_writable);
     }
 
@@ -154,13 +150,9 @@ mod tests {
     fn a_candidate_without_a_majority_holds_elections_without_a_winner() {
         // Before pre-votes (4.0), each attempt of a lone voter begins a new epoch.
         let text = "controllers 1 2 3\nrelease 3.9.2\nformat all\nstart 1\nrun 20s\n";
-        let scenario = scenario::parse(text).unwrap();
-        let result = run(&scenario, &timed(), &mut |_| Err(String::new()));
-        let measurements = result.unwrap().measurements;
-        assert_eq!(
-            (measurements.won_elections, measurements.first_writable),
-            (0, None)
-        );
+        let measurements = with_options(text, &timed()).measurements;
+        assert_eq!(measurements.won_elections, 0);
+        assert_eq!(measurements.first_writable, None);
         assert!(measurements.undecided_elections > 3, "{measurements:?}");
     }
 }

@@ -42,6 +42,15 @@ fn with_role(world: &World, role: Role) -> Option<NodeId> {
     nodes.find(|node| node.role() == role).map(NodeView::id)
 }
 
+fn await_role(world: &mut World, role: Role) -> NodeId {
+    loop {
+        if let Some(id) = with_role(world, role) {
+            return id;
+        }
+        world.step().unwrap();
+    }
+}
+
 /// A quorum with a leader, and the direction from a follower to it.
 fn elected(environment: Environment) -> (World, Direction) {
     let mut world = started(environment, Release::V4_4_0);
@@ -57,22 +66,16 @@ fn elected(environment: Environment) -> (World, Direction) {
 
 /// Each attempt to send a fetch request in this direction: its time since the first attempt, and whether it was lost.
 fn fetch_attempts(world: &mut World, direction: Direction) -> Vec<(u64, bool)> {
-    let trace = world.take_trace().into_iter();
-    let attempts: Vec<_> = trace
-        .filter_map(|(at, from, event)| match event {
-            TraceEvent::Lost { to, kind } => Some((at, from, to, kind, true)),
-            TraceEvent::Sent { to, kind, .. } => Some((at, from, to, kind, false)),
-            _ => None,
-        })
-        .filter(|(_, from, to, kind, _)| {
-            (*from, *to, *kind) == (direction.from, direction.to, "fetch-request")
-        })
-        .collect();
-    let since_first = |at: Time| at.since(attempts[0].0).as_millis();
+    let (mut attempts, mut first) = (Vec::new(), None);
+    for (at, from, event) in world.take_trace() {
+        if let TraceEvent::Lost { to, kind } | TraceEvent::Sent { to, kind, .. } = event
+            && (Direction { from, to }, kind) == (direction, "fetch-request")
+        {
+            let since_first = at.since(*first.get_or_insert(at)).as_millis();
+            attempts.push((since_first, matches!(event, TraceEvent::Lost { .. })));
+        }
+    }
     attempts
-        .iter()
-        .map(|attempt| (since_first(attempt.0), attempt.4))
-        .collect()
 }
 
 #[test]
@@ -154,12 +157,7 @@ fn a_refused_connection_backs_off() {
 fn a_process_that_is_killed_during_a_sync_sends_nothing_that_depends_on_it() {
     let highest_other_epoch = |survives_ms| {
         let mut world = started(Environment::LAN.with_sync(ms(20), ms(20)), Release::V3_9_2);
-        let candidate = loop {
-            world.step().unwrap();
-            if let Some(id) = with_role(&world, Role::Candidate) {
-                break id;
-            }
-        };
+        let candidate = await_role(&mut world, Role::Candidate);
         run_for(&mut world, ms(survives_ms));
         world.crash(candidate);
         run_for(&mut world, ms(50 - survives_ms));
@@ -174,12 +172,7 @@ fn a_process_that_is_killed_during_a_sync_sends_nothing_that_depends_on_it() {
 #[test]
 fn a_listener_hears_of_a_leader_only_after_the_sync() {
     let mut world = started(Environment::LAN.with_sync(ms(50), ms(50)), Release::V4_4_0);
-    let follower = loop {
-        world.step().unwrap();
-        if let Some(id) = with_role(&world, Role::Follower) {
-            break id;
-        }
-    };
+    let follower = await_role(&mut world, Role::Follower);
     let mut known_leader_after = |millis| {
         run_for(&mut world, ms(millis));
         let node = world.machine(follower).unwrap().process().unwrap();
@@ -203,9 +196,7 @@ fn fast_links_do_not_multiply_the_fetches_of_a_start() {
 fn timers_are_late_by_less_than_a_millisecond() {
     let [lan, ideal] = BOTH.map(|environment| {
         let mut world = started(environment, Release::V3_9_2);
-        while with_role(&world, Role::Candidate).is_none() {
-            world.step().unwrap();
-        }
+        await_role(&mut world, Role::Candidate);
         world.now()
     });
     assert!(lan > ideal && lan < ideal + ms(1), "{lan} and {ideal}");

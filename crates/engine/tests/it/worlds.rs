@@ -10,8 +10,7 @@ use node::NodeConfig;
 use records::NodeId;
 use releases::Release;
 use storage_tool::{FormatRequest, SeededValues, plan};
-use world::Choice;
-use world::{DiskFault, DownReason, FaultEffect, NamePattern, World};
+use world::{Choice, DiskFault, DownReason, FaultEffect, Machine, NamePattern, World};
 
 pub(crate) const VOTERS: [i32; 3] = [1, 2, 3];
 
@@ -59,6 +58,12 @@ pub(crate) fn add_formatted_voters(
     }
 }
 
+fn started_cluster(seed: u64) -> Run {
+    let mut run = formatted_cluster(seed, Release::V4_4_0);
+    start_all(&mut run);
+    run
+}
+
 fn start_all(run: &mut Run) {
     for id in VOTERS {
         run.world_mut().start(NodeId(id));
@@ -66,11 +71,8 @@ fn start_all(run: &mut Run) {
 }
 
 fn active_id(run: &Run) -> Option<NodeId> {
-    run.world()
-        .machines()
-        .filter_map(|machine| machine.node())
-        .find(|node| node.is_active())
-        .map(node::Node::id)
+    let mut nodes = run.world().machines().filter_map(Machine::node);
+    nodes.find(|node| node.is_active()).map(node::Node::id)
 }
 
 fn start_and_elect(run: &mut Run) -> NodeId {
@@ -119,17 +121,14 @@ fn hashes_match_the_golden_file() {
 
 #[test]
 fn a_clone_continues_like_the_original() {
-    let mut run = formatted_cluster(7, Release::V4_4_0);
-    start_all(&mut run);
+    let mut run = started_cluster(7);
     run.run_for(Time::from_millis(1_900));
     let mut clone = run.clone();
     for copy in [&mut run, &mut clone] {
         copy.run_for(Time::from_secs(4));
     }
-    assert_eq!(
-        (run.world().hash(), run.world().events()),
-        (clone.world().hash(), clone.world().events())
-    );
+    assert_eq!(run.world().hash(), clone.world().hash());
+    assert_eq!(run.world().events(), clone.world().events());
     assert!(active_id(&run).is_some());
 }
 
@@ -250,8 +249,7 @@ fn an_endless_loop_is_reported_and_is_not_an_exit() {
 
 #[test]
 fn applying_the_first_enabled_event_equals_step() {
-    let mut run = formatted_cluster(1, Release::V4_4_0);
-    start_all(&mut run);
+    let run = started_cluster(1);
     let (mut stepped, mut applied) = (run.world().clone(), run.world().clone());
     stepped.stop(NodeId(3));
     applied.stop(NodeId(3));
@@ -265,8 +263,7 @@ fn applying_the_first_enabled_event_equals_step() {
 
 #[test]
 fn an_out_of_order_delivery_changes_the_hash_and_applies_only_once() {
-    let mut run = formatted_cluster(1, Release::V4_4_0);
-    start_all(&mut run);
+    let mut run = started_cluster(1);
     let world = run.world_mut();
     let delivery = loop {
         let later_events = world.enabled().into_iter().skip(1);
@@ -299,22 +296,16 @@ fn a_manually_scheduled_world_elects_a_leader() {
     for machine in formatted_run.world().machines() {
         // Elect early to limit the number of events: without network delays, voters fetch every few microseconds until then.
         let overrides = [("controller.quorum.election.timeout.ms", "20")];
-        world.add(
-            config_with(machine.id().0, &overrides),
-            machine.rules().clone(),
-        );
+        let config = config_with(machine.id().0, &overrides);
+        world.add(config, machine.rules().clone());
         *world.disk_mut(machine.id()).unwrap() = machine.disk().clone();
         world.start(machine.id());
     }
     assert_eq!(world.step(), None);
-    let is_active = |world: &World| {
-        world
-            .machines()
-            .any(|machine| machine.node().unwrap().is_active())
-    };
     let activated = (0..100_000).any(|_| {
         world.apply(world.enabled()[0].choice).unwrap();
-        is_active(&world)
+        let mut machines = world.machines();
+        machines.any(|machine| machine.node().unwrap().is_active())
     });
     assert!(activated);
 }

@@ -22,12 +22,8 @@ fn passes(outcome: &ScenarioOutcome) -> bool {
 #[track_caller]
 fn responses(text: &str) -> Vec<&'static str> {
     let outcome = play(text);
-    assert!(
-        passes(&outcome),
-        "{text}\n{:?} {:?}",
-        outcome.failures,
-        outcome.violations
-    );
+    assert_eq!(outcome.failures, [], "{text}");
+    assert_eq!(outcome.violations, [], "{text}");
     codes(&outcome)
 }
 

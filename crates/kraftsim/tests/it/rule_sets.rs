@@ -39,6 +39,11 @@ impl Workdir {
     }
 }
 
+fn bootstrap_source(scenario: &str) -> Value {
+    let folder = Workdir::with_scenario(scenario);
+    folder.outcome("run a.scenario")["bootstrap_source"].take()
+}
+
 fn loses_alice(outcome: &Value) -> bool {
     list(&outcome["lost"]).contains(&json!("SCRAM user alice"))
 }
@@ -68,17 +73,12 @@ fn every_way_to_select_a_rule_set_gives_the_same_outcome() {
 #[test]
 fn a_stale_credential_is_reported_as_replacing_the_formatted_one() {
     let formats = BOTH_FILES
-        .replace(
-            "4.3.1 metadata-version 4.0-IV3",
-            "4.3.1 metadata-version 4.0-IV3 scram alice",
-        )
+        .replace("4.0-IV3", "4.0-IV3 scram alice")
         .replace("4.4.0 scram", "4.4.0 metadata-version 4.0-IV3 scram");
     let folder = folder(&[("a.scenario", &format!("{formats}{START}"))]);
     assert_eq!(folder.outcome("run a.scenario")["replaced"], json!([]));
-    assert_eq!(
-        folder.outcome("run a.scenario --kafka my.toml")["replaced"][0]["formatted"],
-        "SCRAM user alice"
-    );
+    let outcome = folder.outcome("run a.scenario --kafka my.toml");
+    assert_eq!(outcome["replaced"][0]["formatted"], "SCRAM user alice");
 }
 
 #[test]
@@ -233,14 +233,9 @@ fn the_legacy_file_is_deleted_at_the_configured_stage() {
         "start all\nrun 5s",
         "start all\nrun 5s\nroll",
     ];
-    assert_eq!(
-        stages.map(|commands| has_file("after-commit", commands)),
-        [true, false, false]
-    );
-    assert_eq!(
-        stages.map(|commands| has_file("after-snapshot", commands)),
-        [true, true, false]
-    );
+    let keeps_file = |deletion| stages.map(|commands| has_file(deletion, commands));
+    assert_eq!(keeps_file("after-commit"), [true, false, false]);
+    assert_eq!(keeps_file("after-snapshot"), [true, true, false]);
 }
 
 #[test]
@@ -257,10 +252,8 @@ fn a_written_scenario_needs_no_rule_set_file() {
     assert_ne!(folder.status(rehearse), 2);
     folder.run("shrink a.scenario --write small.scenario --json");
     fs::remove_file(folder.join("my.toml")).unwrap();
-    assert_eq!(
-        folder.outcome("run small.scenario")["bootstrap_source"],
-        "legacy-file"
-    );
+    let outcome = folder.outcome("run small.scenario");
+    assert_eq!(outcome["bootstrap_source"], "legacy-file");
     assert_eq!(folder.status("run a.scenario --json"), 2);
 }
 
@@ -358,7 +351,7 @@ fn there_is_no_bootstrap_source_after_all_logs_are_lost() {
         let text = format!(
             "version 2\ncontrollers 1 2\nformat all with 4.3.1\nstart all\nrun 5s\nstop all\n{removals}"
         );
-        folder(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
+        bootstrap_source(&text)
     };
     assert_eq!(source_after_loss("1"), "legacy-file");
     assert!(source_after_loss("12").is_null());
@@ -377,12 +370,9 @@ fn a_log_restored_from_an_earlier_format_has_no_bootstrap_source() {
         let run_with_user = |user: &str| {
             format!("format 1 scram {user} again\nstart 1\nrun 2s\nstop 1\nback-up 1 as {user}\n")
         };
-        let text = format!(
-            "version 2\ncontrollers 1\n{}{}restore {backup} to 1\n{START}",
-            run_with_user("bob"),
-            run_with_user("alice")
-        );
-        folder(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
+        let runs = ["bob", "alice"].map(run_with_user).concat();
+        let text = format!("version 2\ncontrollers 1\n{runs}restore {backup} to 1\n{START}");
+        bootstrap_source(&text)
     };
     assert_eq!(source("alice"), "zero-checkpoint");
     assert!(source("bob").is_null());

@@ -84,11 +84,7 @@ fn state(run: &Run) -> BTreeMap<&'static str, String> {
         let partitions = topic.partitions();
         partitions.map(|partition| (topic.name(), partition.partition_id, &partition.isr))
     });
-    let running = run
-        .world()
-        .machines()
-        .filter(|machine| run.is_up(machine.id()));
-    let followers = running.filter_map(Machine::process).filter(|node| {
+    let followers = run.processes().filter(|node| {
         let round_trip = run.world().fetch_round_trip(node.id(), leader.id());
         !run.world().machine(node.id()).unwrap().is_paused()
             && round_trip.is_some_and(|time| time < Time::from_secs(1))
@@ -115,10 +111,8 @@ fn state(run: &Run) -> BTreeMap<&'static str, String> {
 }
 
 fn partition_leaders(run: &Run) -> Vec<i32> {
-    let topics = run
-        .active_process()
-        .into_iter()
-        .flat_map(|node| node.newest_image().topics().iter());
+    let active = run.active_process().into_iter();
+    let topics = active.flat_map(|node| node.newest_image().topics().iter());
     topics
         .flat_map(|topic| topic.partitions().map(|partition| partition.leader))
         .collect()

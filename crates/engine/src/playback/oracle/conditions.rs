@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::{Digest, Rng, Time};
+use itertools::Itertools as _;
 use records::NodeId;
 use scenario::action::ClientAction;
 use scenario::verbs::assertion::Assertion;
@@ -134,10 +135,8 @@ fn condition(text: &str) -> Condition {
 }
 
 fn sample(rng: &mut Rng, template: &'static str) -> Sample {
-    let (mut text, mut selects_by_role) = (
-        template.replace(" C", &format!(" {}", pick(rng, COUNTS))),
-        false,
-    );
+    let mut text = template.replace(" C", &format!(" {}", pick(rng, COUNTS)));
+    let mut selects_by_role = false;
     while text.contains(" G") {
         let selector = pick(rng, SELECTORS);
         selects_by_role |= selector != "N";
@@ -247,11 +246,8 @@ impl Watcher<'_> {
             run,
             last_request: self.last_request.as_ref(),
         };
-        for (condition, highest) in self
-            .never
-            .iter_mut()
-            .filter(|watched| watched.1 != Some(true))
-        {
+        let never = self.never.iter_mut();
+        for (condition, highest) in never.filter(|watched| watched.1 != Some(true)) {
             *highest = reference.value(condition).max(*highest);
         }
         // Most events are fetches of an idle cluster, and a sample of the templates is enough after those.
@@ -301,10 +297,8 @@ impl Watcher<'_> {
                 if run.world().pending_admin_requests() > 0 && self.requests.contains(request) => {}
             Command::Action(Action::Client(request)) => {
                 self.requests.push(request.clone());
-                let (pending_count, entries) = (
-                    run.world().pending_admin_requests(),
-                    run.observer().journal().len(),
-                );
+                let pending_count = run.world().pending_admin_requests();
+                let entries = run.observer().journal().len();
                 self.last_request = Some((request.to_string(), entries));
                 self.agent.execute(run, command, span)?;
                 self.last_request
@@ -341,11 +335,8 @@ impl Agent for Watcher<'_> {
 /// Runs one generated scenario, and returns the highest value that each of its `never` conditions reached.
 fn run_seed(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
     let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
-    lines.extend(
-        ENTITY_COMMANDS[seed as usize % ENTITY_COMMANDS.len()]
-            .split(';')
-            .map(str::to_owned),
-    );
+    let entities = ENTITY_COMMANDS[seed as usize % ENTITY_COMMANDS.len()];
+    lines.extend(entities.split(';').map(str::to_owned));
     let mut load = no_files;
     let Executor { mut run, agent, .. } =
         Executor::new(&parse(&header).unwrap(), &Options::default(), &mut load).unwrap();
@@ -371,19 +362,13 @@ fn run_seed(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
     }
     watcher.agent.finish_never(&run);
     for (number, (condition, highest)) in watcher.never.iter().enumerate() {
-        let has_failed = watcher
-            .agent
-            .failures
-            .iter()
-            .any(|failure| failure.span == (number..usize::MAX));
+        let mut failures = watcher.agent.failures.iter();
+        let has_failed = failures.any(|failure| failure.span == (number..usize::MAX));
         if has_failed == (*highest == Some(false)) {
             let message =
                 format!("seed {seed}: `{condition}` reached {highest:?}; failed: {has_failed}");
-            watcher
-                .comparison
-                .mismatches
-                .entry("never")
-                .or_insert(message);
+            let mismatches = &mut watcher.comparison.mismatches;
+            mismatches.entry("never").or_insert(message);
         }
     }
     watcher.never.into_iter().map(|watched| watched.1).collect()
@@ -395,25 +380,16 @@ fn every_condition_has_its_documented_value() {
     let never: BTreeSet<Value> = super::seeds(40)
         .flat_map(|seed| run_seed(&mut comparison, seed as u64))
         .collect();
-    assert!(
-        comparison.mismatches.is_empty(),
-        "{:#?}",
-        comparison.mismatches
-    );
+    let mismatches = &comparison.mismatches;
+    assert!(mismatches.is_empty(), "{mismatches:#?}");
     if super::IS_DEFAULT_TIER {
         return;
     }
-    let boolean_cases = TWO_VALUED
-        .iter()
-        .chain(THREE_VALUED)
-        .flat_map(|template| [(*template, Some(false)), (*template, Some(true))]);
-    let documented = boolean_cases.chain(THREE_VALUED.iter().map(|template| (*template, None)));
-    let uncovered_cases: Vec<_> = documented
-        .filter(|case| !comparison.coverage.contains(case))
-        .collect();
-    assert!(
-        uncovered_cases.is_empty(),
-        "not reached: {uncovered_cases:?}"
-    );
+    let both = TWO_VALUED.iter().chain(THREE_VALUED).copied();
+    let unknown = THREE_VALUED.iter().map(|template| (*template, None));
+    let documented = both.cartesian_product([Some(false), Some(true)]);
+    let mut uncovered: Vec<_> = documented.chain(unknown).collect();
+    uncovered.retain(|case| !comparison.coverage.contains(case));
+    assert!(uncovered.is_empty(), "not reached: {uncovered:?}");
     assert_eq!(never, BTreeSet::from([None, Some(false), Some(true)]));
 }

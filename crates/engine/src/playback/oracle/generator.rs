@@ -121,6 +121,12 @@ const MESSAGE_KINDS: &[&str] = &[
     "fetch-snapshot-response",
 ];
 
+const STARTS: &[&str] = &[
+    "start all",
+    "start all;run 2s",
+    "start all;run 2s",
+    "start 1 2;run 2s",
+];
 const SMALL_SNAPSHOTS: &str = "set metadata.log.max.record.bytes.between.snapshots 400;set internal.metadata.log.segment.bytes 1024;\
     set metadata.max.retention.bytes 1024;set metadata.max.idle.interval.ms 100";
 const BROKERS: &str = "brokers 3 11;set broker.session.timeout.ms 1500;set broker.heartbeat.interval.ms 300;\
@@ -187,30 +193,13 @@ pub(super) fn scenario(rng: &mut Rng, entry_count: usize) -> (String, Vec<String
         pick(rng, &["", "with 4.3.1"])
     )];
     body.extend(has_brokers.then(|| "format 11".to_owned()));
-    body.push(
-        pick(
-            rng,
-            &[
-                "start all",
-                "start all;run 2s",
-                "start all;run 2s",
-                "start 1 2;run 2s",
-            ],
-        )
-        .to_owned(),
-    );
-    body.extend(
-        has_brokers.then(|| {
-            "create-topic a;run 200ms;set-topic-config a min.insync.replicas 2".to_owned()
-        }),
-    );
+    body.push(pick(rng, STARTS).to_owned());
+    if has_brokers {
+        body.push("create-topic a;run 200ms;set-topic-config a min.insync.replicas 2".to_owned());
+    }
     for _ in 0..entry_count {
         let list = if rng.chance(1, 2) { FAULTS } else { COMMANDS };
-        let entry = format!(
-            "{}{}",
-            pick(rng, list),
-            pick(rng, &["", ";run T", ";run T"])
-        );
+        let entry = [pick(rng, list), pick(rng, &["", ";run T", ";run T"])].concat();
         body.push(expand(rng, &entry));
     }
     let lines = body.join(";").split(';').map(str::to_owned).collect();

@@ -10,7 +10,7 @@ use world::{AdminRequest, AdminResponse};
 use super::generator::scenario;
 use crate::playback::executor::Executor;
 use crate::playback::tests::no_files;
-use crate::playback::{Options, StopRule, Trial, run_until};
+use crate::playback::{Options, StopRule, run_until};
 use crate::run::Run;
 
 /// How long the active controller takes to commit a write; `None` if it does not within a second.
@@ -21,10 +21,8 @@ fn commit_time(run: &Run) -> Option<Time> {
         clone.world_mut().disk_mut(id)?.disarm();
     }
     let record = VersionedRecord::new(0, NoOpRecord::default());
-    clone.send_unrecorded(
-        run.active()?,
-        AdminRequest::Controller(ControllerRequest::WriteRecords(vec![record])),
-    );
+    let request = ControllerRequest::WriteRecords(vec![record]);
+    clone.send_unrecorded(run.active()?, AdminRequest::Controller(request));
     let response = (0..100).find_map(|_| {
         clone.run_for(Time::from_millis(10));
         clone.take_unrecorded_responses().pop()
@@ -67,16 +65,13 @@ fn each_obstacle_prevents_a_commit() {
     ];
     for fault in harmless.iter().chain(&obstacles) {
         let scenario = parse(&format!("{start};{fault}").replace(';', "\n")).unwrap();
-        let Trial {
-            run, is_complete, ..
-        } = run_until(
-            &scenario,
-            &Options::default(),
-            StopRule::Stuck(determinism::Time::MAX),
-            &mut no_files,
-        )
-        .unwrap();
-        assert!(is_complete && run.holds(&Fact::Ready.into()), "{fault}");
+        let stop = StopRule::Stuck(Time::MAX);
+        let trial = run_until(&scenario, &Options::default(), stop, &mut no_files).unwrap();
+        let run = trial.run;
+        assert!(
+            trial.is_complete && run.holds(&Fact::Ready.into()),
+            "{fault}"
+        );
         let results = [
             run.holds(&Fact::Writable.into()),
             commit_time(&run).is_some(),

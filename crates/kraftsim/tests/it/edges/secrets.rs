@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use itertools::Itertools as _;
+
 use super::{CONTROLLER, Workdir};
 use crate::workdir::gunzip;
 
@@ -12,14 +14,15 @@ const MARKER: &str = "ZQXJ-$WVKY JXQZ";
 /// The keys that some release defines with the type PASSWORD, plus one with a listener prefix.
 fn password_keys() -> Vec<&'static str> {
     let rows = include_str!("../../../../releases/data/definitions.tsv").lines();
-    let mut password_keys: Vec<&str> = rows
-        .filter_map(|row| Some(row.split_once("\tPASSWORD\t")?.0))
-        .collect();
-    assert!(password_keys.contains(&"sasl.jaas.config"));
-    password_keys.push("listener.name.x.ssl.key.password");
-    password_keys.sort_unstable();
-    password_keys.dedup();
-    password_keys
+    let keys = rows.filter_map(|row| Some(row.split_once("\tPASSWORD\t")?.0));
+    let keys = keys.chain(["listener.name.x.ssl.key.password"]);
+    let keys: Vec<_> = keys.sorted().dedup().collect();
+    assert!(keys.contains(&"sasl.jaas.config"));
+    keys
+}
+
+fn variable_name(key: &str) -> String {
+    format!("KAFKA_{}", key.to_uppercase().replace('.', "_"))
 }
 
 fn lines_per_key(line: impl Fn(&str) -> String) -> String {
@@ -92,10 +95,8 @@ fn assert_no_leak(dir: &Workdir, command: &str, flag_sets: &[&str]) {
 
 fn assert_needs_show_secrets(dir: &Workdir, arguments: &str) {
     assert_no_leak(dir, arguments, &[""]);
-    assert!(
-        find_leak(dir, &format!("{arguments} --show-secrets")).is_some(),
-        "{arguments}"
-    );
+    let leak = find_leak(dir, &format!("{arguments} --show-secrets"));
+    assert!(leak.is_some(), "{arguments}");
 }
 
 const REHEARSE_OUTPUT_FLAGS: [&str; 4] = [
@@ -204,7 +205,7 @@ fn environment_and_compose_files_are_redacted() {
     let values = [MARKER, "$WVKY", "ZQXJ-${WVKY}"].into_iter().cycle();
     let (mut lines, mut map, mut list) = (String::new(), String::new(), String::new());
     for (key, value) in base_config.chain(password_keys().into_iter().zip(values)) {
-        let name = format!("KAFKA_{}", key.to_uppercase().replace('.', "_"));
+        let name = variable_name(key);
         writeln!(lines, "{name}={value}").unwrap();
         writeln!(map, "      {name}: \"{value}\"").unwrap();
         writeln!(list, "      - \"{name}={value}\"").unwrap();
@@ -230,19 +231,13 @@ fn mistyped_lines_are_redacted() {
     let dir = Workdir::new();
     dir.format("", "");
     let properties = dir.read("server.properties");
-    let variable = |line: &str| {
+    let mut service = "services:\n  c1:\n    image: apache/kafka\n    environment:\n".to_owned();
+    let mut variables = String::new();
+    for line in properties.lines() {
         let (key, value) = line.split_once('=').unwrap();
-        format!("KAFKA_{}={value}\n", key.to_uppercase().replace('.', "_"))
-    };
-    let variables: String = properties.lines().map(variable).collect();
-    let entry = |line| {
-        format!(
-            "      {}\"\n",
-            variable(line).trim_end().replacen('=', ": \"", 1)
-        )
-    };
-    let service = "services:\n  c1:\n    image: apache/kafka\n    environment:\n".to_owned()
-        + &properties.lines().map(entry).collect::<String>();
+        writeln!(variables, "{}={value}", variable_name(key)).unwrap();
+        writeln!(service, "      {}: \"{value}\"", variable_name(key)).unwrap();
+    }
     let property_lines = [
         "ssl.key.passwordZQXJ",
         "ssl.key.password-ZQXJ",

@@ -30,6 +30,13 @@ fn write_properties(dir: &Workdir, id: i32, more: &str) {
     dir.write("new.properties", lines.collect::<String>() + more);
 }
 
+/// Replaces the archive of a node by that of an empty disk, with `more` in its configuration.
+fn replace_disk(dir: &Workdir, id: i32, more: &str) {
+    write_properties(dir, id, more);
+    dir.shell(&format!("mkdir data; rm host-{id}.tar.gz"));
+    dir.run_ok(&format!("collect -c new.properties -o host-{id}.tar.gz"));
+}
+
 fn diagnose(name: &str) -> Value {
     cluster(name).json(&format!("diagnose {ALL} --seeds 4"))
 }
@@ -79,14 +86,10 @@ fn a_start_that_crashes_running_nodes_is_predicted_and_repaired_without_them() {
     assert!(kinds(&diagnosis).contains(&"harmful-start"), "{diagnosis}");
     assert_eq!(diagnosis["now"]["left_out"], json!([2, 3]));
     let rejected = &diagnosis["rejected_procedures"][0];
-    assert_eq!(
-        [&rejected["kind"], &rejected["reason"]],
-        ["start-later", "unhealthy"]
-    );
-    assert_eq!(
-        ["stop", "start"].map(|action| nodes_with(action, &diagnosis)),
-        [json!([1]), json!([1])]
-    );
+    assert_eq!(rejected["kind"], "start-later");
+    assert_eq!(rejected["reason"], "unhealthy");
+    assert_eq!(nodes_with("stop", &diagnosis), json!([1]));
+    assert_eq!(nodes_with("start", &diagnosis), json!([1]));
 }
 
 #[test]
@@ -117,23 +120,17 @@ fn the_gate_fails_at_the_step_that_gives_any_broker_a_deleting_retention() {
         let failures = rows_with(&verdict["problems"], "status", "unhealthy");
         column(&failures, "/step")
     };
-    assert_eq!(
-        [168, 168 * 3_600_000].map(failing_steps),
-        [json!([2]), json!([])]
-    );
+    assert_eq!(failing_steps(168), json!([2]));
+    assert_eq!(failing_steps(168 * 3_600_000), json!([]));
 }
 
 #[test]
 fn a_replaced_disk_needs_neither_an_outage_nor_an_election() {
     let dir = cluster("deleted-segments");
-    write_properties(&dir, 2, "");
-    dir.shell("mkdir data; rm host-2.tar.gz");
-    dir.run_ok("collect -c new.properties -o host-2.tar.gz");
+    replace_disk(&dir, 2, "");
     let diagnosis = dir.json(&format!("diagnose {ALL} --seeds 2 --now 2027-01-04"));
-    assert_eq!(
-        ["stop", "start"].map(|action| nodes_with(action, &diagnosis)),
-        [json!([2]), json!([2])]
-    );
+    assert_eq!(nodes_with("stop", &diagnosis), json!([2]));
+    assert_eq!(nodes_with("start", &diagnosis), json!([2]));
     let mut commands = list(&diagnosis["procedures"][0]["commands"]).iter();
     assert!(commands.all(|command| command["until"] != "partition-leaders"));
 }
@@ -145,10 +142,8 @@ fn a_deleting_retention_is_reported_without_any_replica_of_the_isr() {
         let command = "rehearse host-1.tar.gz --on 3.9.2 --seeds 1 --now 2027-03-01";
         kinds(&cluster(name).json(command)).contains(&"irregularity")
     };
-    assert_eq!(
-        ["retention-typo", "stopped"].map(is_reported),
-        [true, false]
-    );
+    assert!(is_reported("retention-typo"));
+    assert!(!is_reported("stopped"));
 }
 
 /// The other nodes were copied before they had fenced node 1.
@@ -156,9 +151,7 @@ fn a_deleting_retention_is_reported_without_any_replica_of_the_isr() {
 fn the_retention_of_an_empty_broker_in_the_isr_applies_to_what_it_fetches() {
     let is_reported = |retention_ms: i64| {
         let dir = cluster("running");
-        write_properties(&dir, 1, &format!("log.retention.ms={retention_ms}"));
-        dir.shell("mkdir data; rm host-1.tar.gz");
-        dir.run_ok("collect -c new.properties -o host-1.tar.gz");
+        replace_disk(&dir, 1, &format!("log.retention.ms={retention_ms}"));
         let diagnosis = dir.json(&format!("diagnose {ALL} --seeds 1 --now 2027-01-04"));
         kinds(&diagnosis).contains(&"irregularity")
     };
@@ -211,9 +204,7 @@ fn a_survivor_that_has_voted_for_itself_is_started_twice() {
 
 #[test]
 fn a_running_quorum_keeps_its_leader_although_its_authorizer_would_block_a_full_restart() {
-    let dir = Workdir::after(
-        "version 5\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nrun 3s\n",
-    );
+    let dir = Workdir::after(&format!("{STATIC_QUORUM}run 3s\n"));
     dir.shell(
         "for file in kept/a/*/server.properties; do printf '%s\\n' allow.everyone.if.no.acl.found=true \
          authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer >>$file; done",
@@ -224,10 +215,8 @@ fn a_running_quorum_keeps_its_leader_although_its_authorizer_would_block_a_full_
         let verdict = dir.verdict(&line);
         json!([verdict["exit_status"], verdict["status"]])
     };
-    assert_eq!(
-        outcome("--live-copies --roll 4.4.0"),
-        json!([1, "unhealthy"])
-    );
+    let roll = outcome("--live-copies --roll 4.4.0");
+    assert_eq!(roll, json!([1, "unhealthy"]));
     assert_eq!(outcome("--live-copies --then 4.4.0"), json!([1, "failed"]));
     assert_eq!(outcome("--jobs 1"), json!([1, "failed"]));
 }
@@ -239,12 +228,10 @@ fn a_removed_voter_in_the_static_list_is_a_warning_and_no_missing_voter() {
          format all metadata-version 4.4-IV2\nstart all\nrun until stable\nadmin upgrade-feature kraft.version 1\nrun until stable\n\
          admin remove-voter 3\nstop 3\nadmin unregister-controller 3\nrun until stable\n",
     );
-    let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-2/server.properties";
+    let nodes = kept_nodes(&[1, 2]);
     let diagnosis = dir.json(&format!("diagnose {nodes} --on 4.4.0 --seeds 2 --jobs 1"));
-    assert_eq!(
-        diagnosis["verdict"]["answers"]["now"]["missing_voters"],
-        json!([])
-    );
+    let now = &diagnosis["verdict"]["answers"]["now"];
+    assert_eq!(now["missing_voters"], json!([]));
     assert_eq!(kinds(&diagnosis), ["irregularity"]);
     assert_eq!(super::causes(&diagnosis), ["configuration"]);
 }
@@ -304,7 +291,7 @@ fn a_broker_exits_on_a_truncated_topic_id_even_if_its_folder_has_no_other_file()
         "version 5\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until stable\nadmin create-topic t\nrun until stable\n",
     );
     let after_start = || {
-        let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
+        let nodes = kept_nodes(&[1, 11]);
         let diagnosis = dir.json(&format!("diagnose {nodes} --on 4.4.0 --seeds 1"));
         let answer = &diagnosis["verdict"]["answers"]["after_start"];
         json!([answer["brokers_down"], answer["offline_partitions"]])

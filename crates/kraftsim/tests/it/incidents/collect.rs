@@ -35,11 +35,8 @@ fn archive_contains(incident: &Incident, id: i32, text: &str) -> bool {
 fn manifest(incident: &Incident, id: i32) -> Value {
     let output = incident.0.run(&format!("collect -c {id}.properties -o -"));
     let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(output.stdout.as_slice()));
-    let member = archive
-        .entries()
-        .unwrap()
-        .flatten()
-        .find(|member| member.path().unwrap().ends_with("manifest.json"));
+    let mut members = archive.entries().unwrap().flatten();
+    let member = members.find(|member| member.path().unwrap().ends_with("manifest.json"));
     serde_json::from_reader(member.unwrap()).unwrap()
 }
 
@@ -47,10 +44,8 @@ fn manifest(incident: &Incident, id: i32) -> Value {
 fn version_1_archives_are_read_with_their_collection_time() {
     let temp = Workdir::copy_of("tests/kafka-recordings/samples/collect-1");
     let verdict = rehearsal_verdict(&temp, &format!("{ARCHIVES} --write runs"));
-    assert_eq!(
-        [&verdict["status"], &verdict["messages"]["state"]],
-        ["passed", "kept"]
-    );
+    assert_eq!(verdict["status"], "passed");
+    assert_eq!(verdict["messages"]["state"], "kept");
     temp.shell("grep -rq 'clock.*2026-12-29T13:' runs");
 }
 
@@ -180,20 +175,16 @@ fn a_damaged_truncated_or_newer_archive_is_refused() {
         assert_contains(&error, "bad.tar.gz");
     };
     let bytes = fs::read(folder.join("host-11.tar.gz")).unwrap();
-    for position in (0..bytes.len())
-        .step_by(499)
-        .chain([bytes.len() - 6, bytes.len() - 1])
-    {
+    let length = bytes.len();
+    for position in (0..length).step_by(499).chain([length - 6, length - 1]) {
         let mut flipped = bytes.clone();
         flipped[position] ^= 0xff;
         // A changed back-reference can point to equal bytes, which leaves the content intact.
-        let is_damaged = |archive: &&[u8]| gunzip(archive) != gunzip(&bytes);
-        for damaged in [&bytes[..position], &flipped]
-            .into_iter()
-            .filter(is_damaged)
-        {
-            fs::write(folder.join("bad.tar.gz"), damaged).unwrap();
-            assert_refused("damaged or incomplete");
+        for archive in [&bytes[..position], &flipped] {
+            if gunzip(archive) != gunzip(&bytes) {
+                folder.write("bad.tar.gz", archive);
+                assert_refused("damaged or incomplete");
+            }
         }
     }
     for (edit, expected) in [
@@ -231,10 +222,8 @@ fn a_cluster_with_the_same_ids_at_a_parallel_path_is_not_collected() {
         "mkdir -p srv/a srv/b; mv data-1 srv/a/data; cp -r srv/a/data srv/b; sed -i s#data-1#srv/a/data# 1.properties
         sed -i s/^directory.id=.*/directory.id=ZmFrZS1kaXJlY3RvcnktMQ/ srv/b/data/meta.properties",
     );
-    assert_eq!(
-        super::strings_at(&manifest(&incident, 1)["directories"], "path"),
-        ["srv/a/data"]
-    );
+    let directories = &manifest(&incident, 1)["directories"];
+    assert_eq!(super::strings_at(directories, "path"), ["srv/a/data"]);
 }
 
 #[test]

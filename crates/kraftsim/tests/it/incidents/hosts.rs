@@ -269,15 +269,10 @@ fn a_block_says_if_it_cannot_check_the_cluster_id() {
         let hosts = Hosts::new("corrupt-segment", "3.9.2");
         hosts.dir.shell(mistake);
         let script = hosts.diagnose(PROPERTIES, "--procedure 0");
-        assert_eq!(
-            script.matches("# The cluster id is unknown").count(),
-            3 * usize::from(is_omitted)
-        );
-        let document = hosts.json(PROPERTIES);
-        assert_eq!(
-            document["backup"][1]["host_check_omits_cluster_id"] == true,
-            is_omitted
-        );
+        let notes = script.matches("# The cluster id is unknown").count();
+        assert_eq!(notes, 3 * usize::from(is_omitted));
+        let backup = &hosts.json(PROPERTIES)["backup"][1];
+        assert_eq!(backup["host_check_omits_cluster_id"] == true, is_omitted);
     }
 }
 

@@ -145,10 +145,8 @@ impl IncidentInput {
             ..inputs.plans()[0].clone()
         });
         let results = RunResults::of(plans.map(|plan| rehearse_against(&plan, inputs.inventory())));
-        let files: BTreeMap<_, _> = nodes
-            .keys()
-            .map(|id| (*id, format!("{id}.properties")))
-            .collect();
+        let files = nodes.keys().map(|id| (*id, format!("{id}.properties")));
+        let files: BTreeMap<_, _> = files.collect();
         let diagnosis = Diagnosis::of(&inputs, &results, &files, &Sequential::default());
         Outcome {
             status: diagnosis.verdict.status(),
@@ -184,19 +182,11 @@ impl IncidentInput {
             // Losses that also occur without the procedure do not count against it.
             let unreported_losses =
                 &(&lost_data(&trial) - &lost_data(&procedure.trial)) - &lost_data(&full.baseline);
-            if unreported_losses
-                .iter()
-                .any(|name| !warns_about(procedure, name))
-            {
-                violations.push(Violation::UnsafeProcedure(
-                    procedure.title.clone(),
-                    unreported_losses,
-                ));
+            let (title, mut names) = (procedure.title.clone(), unreported_losses.iter());
+            if names.any(|name| !warns_about(procedure, name)) {
+                violations.push(Violation::UnsafeProcedure(title, unreported_losses));
             } else if !unreported_losses.is_empty() {
-                println!(
-                    "excused by its condition: {}: {unreported_losses:?}",
-                    procedure.title
-                );
+                println!("excused by its condition: {title}: {unreported_losses:?}");
             }
         }
         violations
@@ -224,11 +214,9 @@ fn lost_data(trial: &Trial) -> BTreeSet<String> {
 /// a precondition, and report the partition as unknown.
 fn warns_about(procedure: &Procedure, partition: &str) -> bool {
     let mut unknown = procedure.trial.messages.unknown.iter();
+    let mut steps = procedure.steps.iter();
     procedure.only_if.is_some()
-        && !procedure
-            .steps
-            .iter()
-            .any(|step| matches!(step, ProcedureStep::Elect(_)))
+        && !steps.any(|step| matches!(step, ProcedureStep::Elect(_)))
         && unknown.any(|replica| {
             replica.partition == partition && replica.reason == UnknownReason::BrokerNotGiven
         })
@@ -288,14 +276,10 @@ fn each_kind_of_violation_is_detected() {
     let [mut with_loss, without_loss, full, mut bad_repair] =
         [&damaged, &healthy, &stale, &stale].map(|input| input.diagnose(&input.full, SEED_COUNT));
     with_loss.procedures.clear();
-    assert_eq!(
-        damaged.violations(&with_loss, &without_loss),
-        [Violation::HiddenLoss]
-    );
-    assert_eq!(
-        healthy.violations(&without_loss, &with_loss),
-        [Violation::FalseAlarm]
-    );
+    let hidden = damaged.violations(&with_loss, &without_loss);
+    assert_eq!(hidden, [Violation::HiddenLoss]);
+    let alarm = healthy.violations(&without_loss, &with_loss);
+    assert_eq!(alarm, [Violation::FalseAlarm]);
 
     // On real Kafka, an election while the stale broker 3 ran destroyed 30 messages of orders-2. Remove the steps that keep it fenced.
     assert_eq!(stale.violations(&full, &bad_repair), []);

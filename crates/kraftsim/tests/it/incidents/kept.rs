@@ -41,6 +41,12 @@ fn with_segments(cluster: Workdir, timestamps: &[i64]) -> Workdir {
     cluster
 }
 
+/// Appends a setting to the configuration of a node.
+fn configure(cluster: &Workdir, id: i32, setting: &str) {
+    let file = format!("kept/a/node-{id}/server.properties");
+    cluster.write(&file, format!("{}{setting}\n", cluster.read(&file)));
+}
+
 fn rehearse(cluster: &Workdir, options: &str) -> Value {
     let nodes = kept_nodes(&[1, 11, 12]);
     cluster.verdict(&format!("rehearse --on 4.4.0 --seeds 1 {nodes} {options}"))
@@ -62,10 +68,8 @@ fn kept() -> Value {
 #[test]
 fn retention_must_spare_the_newest_records_and_have_been_in_force() {
     let deleted = json!(["unchecked", "retention-changes"]);
-    let cluster = with_segments(
-        cluster_after("stop all"),
-        &[START_MS - 48 * HOUR_MS, START_MS],
-    );
+    let timestamps = [START_MS - 48 * HOUR_MS, START_MS];
+    let cluster = with_segments(cluster_after("stop all"), &timestamps);
     cluster.shell("cp kept/a/node-12/server.properties original");
     for (settings, options, expected) in [
         ("", "", &kept()),
@@ -86,25 +90,18 @@ fn retention_must_spare_the_newest_records_and_have_been_in_force() {
         cluster.shell(&format!(
             "(cat original; printf '%s\\n' {settings}) >kept/a/node-12/server.properties"
         ));
-        assert_eq!(
-            messages(&cluster, options),
-            *expected,
-            "{settings} {options}"
-        );
+        let actual = messages(&cluster, options);
+        assert_eq!(actual, *expected, "{settings} {options}");
     }
     assert!(strings_at(&rehearse(&cluster, "")["not_checked"], "kind").contains(&"retention"));
 }
 
 #[test]
 fn a_topic_config_overrides_the_retention_of_the_broker() {
-    let cluster = with_segments(
-        cluster_after(
-            "set-topic-config orders retention.ms -1\nset-topic-config orders cleanup.policy delete\nrun 1s\nstop all",
-        ),
-        &[START_MS],
-    );
-    cluster
-        .shell("printf '%s\\n' log.retention.ms=168 log.cleanup.policy=delete,compact >>kept/a/node-11/server.properties");
+    let lines = "set-topic-config orders retention.ms -1\nset-topic-config orders cleanup.policy delete\nrun 1s\nstop all";
+    let cluster = with_segments(cluster_after(lines), &[START_MS]);
+    configure(&cluster, 11, "log.retention.ms=168");
+    configure(&cluster, 11, "log.cleanup.policy=delete,compact");
     assert_eq!(messages(&cluster, ""), kept());
 }
 
@@ -113,10 +110,8 @@ fn after_a_crash_every_batch_from_the_recovery_point_on_is_verified() {
     for (recovery_point, expected) in [(3, kept()), (2, json!(["unchecked", "wrong-checksum"]))] {
         let cluster = with_segments(cluster_after("kill all"), &[START_MS; 2]);
         let checkpoint = format!("0\n1\norders 0 {recovery_point}\n");
-        cluster.write(
-            "kept/a/node-11/data/recovery-point-offset-checkpoint",
-            &checkpoint,
-        );
+        let file = "kept/a/node-11/data/recovery-point-offset-checkpoint";
+        cluster.write(file, &checkpoint);
         let segment = cluster.join("kept/a/node-11/data/orders-0/00000000000000000000.log");
         let mut bytes = fs::read(&segment).unwrap();
         bytes[190] ^= 1;
@@ -125,10 +120,8 @@ fn after_a_crash_every_batch_from_the_recovery_point_on_is_verified() {
         let uncertain = &rehearse(&cluster, "")["answers"]["after_start"]["uncertain_brokers"];
         assert_eq!(*uncertain == json!([11]), expected != kept());
         cluster.collect_kept(&[11]);
-        assert_eq!(
-            messages(&cluster, "--data 11=11.tar.gz --now 2025-01-02"),
-            expected
-        );
+        let archive = "--data 11=11.tar.gz --now 2025-01-02";
+        assert_eq!(messages(&cluster, archive), expected);
     }
 }
 
@@ -148,16 +141,11 @@ fn disks_that_end_before_the_last_heartbeats_are_unknown() {
         // The backup is the same run, killed before its ending.
         let (cluster, backup) = (cluster_after(ending), cluster_after("kill all"));
         for data in ["kept/a/node-11/data", "kept/a/node-12/data"] {
-            cluster.shell(&format!(
-                "rm -r {data}; cp -r '{}' {data}",
-                backup.arg(data)
-            ));
+            let source = backup.arg(data);
+            cluster.shell(&format!("rm -r {data}; cp -r '{source}' {data}"));
         }
-        assert_eq!(
-            messages(&with_segments(cluster, &[START_MS]), ""),
-            expected,
-            "{ending}"
-        );
+        let cluster = with_segments(cluster, &[START_MS]);
+        assert_eq!(messages(&cluster, ""), expected, "{ending}");
     }
 }
 
@@ -195,12 +183,11 @@ fn a_later_configuration_that_deletes_messages_is_a_warning() {
 fn an_unclean_election_without_the_last_in_sync_replica_is_a_possible_loss() {
     let cluster = cluster_after("stop 12\nrun 3s\nstop 11\nrun 3s\nstop 1");
     for (is_allowed, state) in [(false, "unchecked"), (true, "possibly-lost")] {
-        cluster.shell(&format!(
-            "echo unclean.leader.election.enable={is_allowed} >>kept/a/node-1/server.properties"
-        ));
-        let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-12/server.properties";
-        let document = cluster.json(&format!("rehearse --on 4.4.0 --seeds 1 {nodes}"));
-        assert_eq!(document["verdict"]["messages"]["state"], state);
+        let setting = format!("unclean.leader.election.enable={is_allowed}");
+        configure(&cluster, 1, &setting);
+        let nodes = kept_nodes(&[1, 12]);
+        let verdict = cluster.verdict(&format!("rehearse --on 4.4.0 --seeds 1 {nodes}"));
+        assert_eq!(verdict["messages"]["state"], state);
     }
 }
 
@@ -226,15 +213,11 @@ fn a_procedure_names_what_retention_deletes_after_it() {
     cluster.shell("rm kept/a/node-11/data/orders-0/partition.metadata");
     let nodes = kept_nodes(&[1, 11, 12]);
     for (value, lost) in [(-1, json!(null)), (168, json!("orders-0"))] {
-        cluster.shell(&format!(
-            "echo log.retention.ms={value} >>kept/a/node-12/server.properties"
-        ));
+        configure(&cluster, 12, &format!("log.retention.ms={value}"));
         let document = cluster.json(&format!("diagnose --on 4.4.0 --seeds 1 {nodes}"));
         let procedure = &document["procedures"][0];
-        assert_eq!(
-            procedure["then"]["messages"]["losses"][0]["partition"], lost,
-            "{procedure}"
-        );
+        let loss = &procedure["then"]["messages"]["losses"][0];
+        assert_eq!(loss["partition"], lost, "{procedure}");
         assert_eq!(procedure["lossless"], lost.is_null());
     }
 }
@@ -255,7 +238,7 @@ fn brokers_that_exit_unregistered_or_depend_on_an_assumed_address_are_listed() {
     cluster
         .shell("sed -i '/^listeners=/s/node-1/10.0.0.1/; s/=1@node-1/=1@10.0.0.2/' kept/a/node-*/server.properties");
     assert_eq!(listed(), json!([[], [11, 12]]));
-    cluster.shell("echo node.id=8 >>kept/a/node-12/server.properties");
+    configure(&cluster, 12, "node.id=8");
     assert_eq!(listed(), json!([[8], [11]]));
 }
 
@@ -274,14 +257,10 @@ fn wiping_every_replica_is_a_loss_in_any_order() {
 #[test]
 fn a_log_start_beyond_the_end_fails_and_a_recovered_partition_does_not() {
     let cluster = with_segments(cluster_after("stop all"), &[START_MS]);
-    assert_eq!(
-        messages(&cluster, "--stop 11 --stop 12 --start 12 --start 11"),
-        kept()
-    );
-    cluster.write(
-        "kept/a/node-11/data/log-start-offset-checkpoint",
-        "0\n1\norders 0 5000\n",
-    );
+    let restart = "--stop 11 --stop 12 --start 12 --start 11";
+    assert_eq!(messages(&cluster, restart), kept());
+    let file = "kept/a/node-11/data/log-start-offset-checkpoint";
+    cluster.write(file, "0\n1\norders 0 5000\n");
     for requirement in ["healthy", "no-loss"] {
         let verdict = rehearse(&cluster, &format!("--require {requirement}"));
         assert_eq!(verdict["exit_status"], 1);

@@ -150,10 +150,8 @@ fn executed_procedures_leave_a_healthy_cluster_with_all_messages() {
             assert_ne!(procedure["kind"], "reformat", "{name}");
         }
         let verdict = &repair_and_diagnose(&incident, options)["verdict"];
-        assert!(
-            verdict["status"] == "passed" && super::keeps_given_messages(&verdict["messages"]),
-            "{name}: {verdict}"
-        );
+        assert_eq!(verdict["status"], "passed", "{name}: {verdict}");
+        assert!(super::keeps_given_messages(&verdict["messages"]), "{name}");
     }
 }
 

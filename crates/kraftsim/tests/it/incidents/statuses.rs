@@ -221,10 +221,8 @@ mod recorded {
             let verdict = &incident.json(&line)["verdict"];
             assert_eq!(verdict["exit_status"], 0);
             assert_eq!(verdict["messages"]["state"], "unchecked");
-            assert_eq!(
-                incident.exit_code(&format!("{line} --require messages")),
-                Some(1)
-            );
+            let strict = format!("{line} --require messages");
+            assert_eq!(incident.exit_code(&strict), Some(1));
         }
     }
 
@@ -273,14 +271,8 @@ mod recorded {
                     .or_default() += 1;
             }
         }
-        assert_eq!(
-            counts[&("rehearse", false, false, Some(0))],
-            5,
-            "{counts:?}"
-        );
-        assert!(
-            counts[&("diagnose", true, true, Some(1))] >= 5,
-            "{counts:?}"
-        );
+        let passed = counts[&("rehearse", false, false, Some(0))];
+        let failed = counts[&("diagnose", true, true, Some(1))];
+        assert!(passed == 5 && failed >= 5, "{counts:?}");
     }
 }
