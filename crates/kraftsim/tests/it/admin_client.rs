@@ -268,10 +268,7 @@ fn a_request_that_passes_has_made_its_own_change_despite_a_rival() {
             "pause leader for 4s",
         ] {
             for seed in 1..=4 {
-                let header = STATIC.replace(
-                    "version 3",
-                    &format!("version 5\nenvironment ideal\nrandom delays\nseed {seed}"),
-                );
+                let header = STATIC.replace("ideal", &format!("ideal\nrandom delays\nseed {seed}"));
                 let text = format!("{header}{preparation}{fault}\ntry {rival}\nadmin {request}");
                 let outcome = play(&text);
                 if passes(&outcome) {
