@@ -11,12 +11,12 @@ use records::metadata::VersionedRecord;
 use super::breach::Breach;
 use super::check_summary::CheckSummary;
 use super::checker_groups::{Checkers, StrictCheckers, TrackedChecker, definition};
+use super::committed_history::InitialSnapshot;
 use super::coverage::{Comparison, Coverage};
 use super::custom_checker::CustomChecker;
 use super::fact::Fact;
 use super::finding_mechanisms::{Compared, FindingMechanisms};
 use super::history::History;
-use super::image_replays::InitialSnapshot;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::liveness_property::LIVENESS_PROPERTIES;
@@ -370,7 +370,7 @@ impl Invariants {
 
     /// Whether any invariant checks [`Observed::CheckpointContent`] at all. [`Self::needs_records_of_checkpoint`] decides per snapshot.
     pub fn needs_checkpoint_records(&self) -> bool {
-        !self.custom.is_empty() || self.logs.replays().initial_records().is_some()
+        !self.custom.is_empty() || self.logs.replays.initial_records().is_some()
     }
 
     /// Whether the snapshot that ends at offset `end` must be decoded. First tries to verify it from its encoded records, `values`.

@@ -1,13 +1,16 @@
 //! Decodes, classifies and hashes record batches.
 
+use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::sync::Arc;
 
 use determinism::Digest;
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::build::{Build, Schemas};
+use records::control::VotersRecord;
 use records::feature::ReleaseLine;
 use records::metadata::{MetadataRecord, VersionedRecord, valid_versions};
+use records::{NodeId, ReplicaKey};
 
 /// A committed batch. Its records are decoded once for all invariants.
 #[derive(Clone, Debug)]
@@ -82,6 +85,13 @@ pub(crate) fn custom_builds_for_version(
     };
     Build::all()
         .filter(move |build| build.record(kind.api_key(), record.version).is_some() || is_unknown())
+}
+
+pub(crate) fn voter_keys(record: &VotersRecord) -> BTreeSet<ReplicaKey> {
+    let voters = record.voters.iter();
+    voters
+        .map(|voter| ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id))
+        .collect()
 }
 
 /// Whether a record sets metadata.version.

@@ -16,15 +16,15 @@ use releases::replication::SessionTracking;
 use releases::{Release, SupportedConfigs};
 
 use crate::breach::{Breach, Symptom};
+use crate::committed_history::ImageReplay;
 use crate::content::{CommittedBatch, sets_metadata_version};
-use crate::image_replay::ImageReplay;
+use crate::entries::Key;
 use crate::inspection::Inspection;
 use crate::known_failures::Precondition;
 use crate::logs::Logs;
 use crate::mechanisms::Replay;
 use crate::metadata_facts::{MIN_ISR, elr};
 use crate::observation::{Observation, Observed, ObservedImage};
-use crate::plain_entries::Key;
 use crate::record_difference::{DifferingRecord, differing_records};
 use crate::violation::Violation;
 
@@ -193,7 +193,7 @@ impl FindingMechanisms {
             }
             (Symptom::FeaturesDiffer, _) => (
                 Precondition::MisreadZeroCheckpoint,
-                self.has_unlogged_levels || is_older_server && logs.replays().has_local_records,
+                self.has_unlogged_levels || is_older_server && logs.replays.has_local_records,
             ),
             (Symptom::OtherResponse | Symptom::RefusedWithEffect, _) => {
                 (Precondition::MisreadAcl, !self.acl_deletions.is_empty())

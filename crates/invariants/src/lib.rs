@@ -23,7 +23,8 @@
 //! `simulations/quorum/unsynced-tail-*` shows the effect of a power loss in this situation.
 //!
 //! Reading order: [`observation`] (the possible observations), [`logs`] (the logs of all replicas and the committed batches),
-//! `shared_batches` (a long imported log as one observation), and then one file for each invariant.
+//! `shared_batches` (a long imported log as one observation), `committed_history` (the two replays of the committed records), and then
+//! one file for each invariant.
 
 #[macro_use]
 mod strict_property;
@@ -34,6 +35,7 @@ mod catalogue;
 mod check_summary;
 mod checker_groups;
 mod checkers;
+mod committed_history;
 mod config_value;
 mod conformance;
 mod content;
@@ -41,14 +43,13 @@ pub mod controller_model;
 mod coverage;
 mod custom_checker;
 mod documented_configs;
+mod entries;
 mod exit_justification;
 mod explanation;
 mod fact;
 mod finding_mechanisms;
 pub mod format_model;
 mod history;
-mod image_replay;
-mod image_replays;
 #[doc(hidden)]
 pub mod inspection;
 mod invariant;
@@ -62,7 +63,6 @@ mod metadata;
 mod metadata_checks;
 mod metadata_facts;
 mod metadata_history;
-mod model_history;
 pub mod observation;
 mod offset_map;
 #[doc(hidden)]
@@ -70,14 +70,10 @@ pub mod one_line;
 mod open_requests;
 #[doc(hidden)]
 pub mod outputs;
-mod plain_entries;
-mod plain_state;
 mod process_exit;
 mod promise;
 mod record_difference;
 mod record_fields;
-#[cfg(test)]
-mod replay_tests;
 mod replica_log;
 mod reports;
 #[cfg(test)]
@@ -89,6 +85,7 @@ mod skip;
 mod test_images;
 #[cfg(test)]
 mod testing;
+mod transactional;
 mod unknown_keys;
 mod violation;
 

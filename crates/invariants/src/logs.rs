@@ -9,9 +9,9 @@ use std::ops::Range;
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
 
+use super::committed_history::{CommittedHistory, InitialSnapshot, ReplayInput};
 pub use super::content::batch_hash;
 use super::content::{CommittedBatch, batches_from, is_no_op};
-use super::image_replays::{ImageReplays, InitialSnapshot, ReplayInput};
 use super::observation::{Observation, Observed};
 use super::offset_map::OffsetMap;
 pub use super::replica_log::{ReplicaLog, StoredBatch};
@@ -31,7 +31,7 @@ pub struct Logs {
     pruned_before: i64,
     committed_end: i64,
     imported_end: i64,
-    pub(super) replays: ImageReplays,
+    pub(super) replays: CommittedHistory,
     /// The snapshot with which each node started, if it was ahead of all commits of the run.
     initial_snapshots: BTreeMap<NodeId, InitialSnapshot>,
 }
@@ -129,11 +129,7 @@ impl Logs {
 
     /// The name that the committed metadata give to a topic.
     pub(super) fn topic_name(&self, id: records::Uuid) -> Option<String> {
-        self.replays().topic_name(self.committed(), id)
-    }
-
-    pub(super) fn replays(&self) -> &ImageReplays {
-        &self.replays
+        self.replays.topic_name(self.committed(), id)
     }
 
     /// Applies an observation, and returns the index in `committed` at which the newly committed batches, if any, start.
@@ -181,9 +177,10 @@ impl Logs {
                         .restart(start, self.initial_snapshots.remove(&observation.node));
                 }
                 self.committed_end = self.committed_end.max(offset);
-                self.replays
-                    .unknown_keys
-                    .on_commit(&self.committed[first_new..]);
+                if first_new < self.committed.len() {
+                    self.replays
+                        .on_commit(&self.committed, &self.committed_ranges, first_new);
+                }
                 return first_new;
             }
             Observed::LogBegins(begin) => {

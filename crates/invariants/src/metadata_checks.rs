@@ -70,7 +70,7 @@ impl MetadataChecks {
             pedantic,
         } = self;
         let node = observation.node;
-        history.observe(now, node, &observation.what, &mut |fact| {
+        history.observe(now, logs, node, &observation.what, &mut |fact| {
             promises.check_fact(logs, node, fact, report);
             if let Some(pedantic) = pedantic {
                 pedantic.check_fact(logs, node, fact, report);

@@ -1,36 +1,34 @@
 //! [`MetadataHistory`] follows the committed log and the requests to the controllers, and turns them into facts about metadata.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use determinism::Time;
-use image::{Delta, Dialect};
+
 use protocol::controller::ControllerRequest;
 use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
-use releases::Release;
 
+use crate::committed_history::Follower;
 use crate::content::CommittedBatch;
 use crate::coverage::Coverage;
 use crate::fact::Fact;
 use crate::inspection::{Inspection, RequestKey};
+use crate::logs::Logs;
 use crate::metadata_facts::{Change, Course, EarlierPartitions, Exchange, Leader, Metadata};
-use crate::observation::{Observed, ObservedImage};
+use crate::observation::Observed;
 use crate::open_requests::{OpenRequests, Pending};
 use crate::skip::Skip;
-
-/// One way to apply records for every run, whatever its releases are. This release rejects the fewest records, and keeps every config.
-static DIALECT: LazyLock<Dialect> = LazyLock::new(|| Dialect::from_rules(&Release::V3_9_2.rules()));
 
 /// The most records that Kafka's controller puts into one append.
 const MAX_APPEND: usize = 10_000;
 
 #[derive(Clone, Default)]
 pub(crate) struct MetadataHistory {
-    current: Metadata,
-    /// If set, records up to this offset are unknown, and so is `current` until a node has published an image that includes them.
+    metadata: Follower,
+    /// If set, records up to this offset are unknown, and so are `metadata` until a node has published an image that includes them.
     unknown_until: Option<i64>,
-    before_transaction: Option<Metadata>,
+
     /// The operations that may be incomplete.
     operations: Option<Course>,
     /// The epochs and offsets at which an operation is known to begin. Only a modelled controller shows them, for its requests.
@@ -56,6 +54,7 @@ impl MetadataHistory {
     pub(crate) fn observe(
         &mut self,
         now: Time,
+        logs: &Logs,
         node: NodeId,
         event: &Observed<'_>,
         emit: &mut dyn FnMut(&Fact<'_>),
@@ -67,14 +66,15 @@ impl MetadataHistory {
                 self.open_requests.on_election(node, epoch);
             }
             Observed::BrokerStarted { incarnation, .. } => emit(&Fact::BrokerStarted(incarnation)),
-            Observed::Committed(batch) => self.on_commit(now, batch, emit),
+            Observed::Committed(batch) => self.on_commit(now, logs, batch, emit),
             Observed::RecordsFromZeroCheckpoint => self.forget_until(self.end.0),
             Observed::Image(view)
                 if self
                     .unknown_until
                     .is_some_and(|offset| offset <= view.offset) =>
             {
-                self.continue_from(&view);
+                self.metadata = Follower::forked(Metadata::from_image(view.image));
+                self.unknown_until = None;
             }
             _ => {}
         }
@@ -138,7 +138,7 @@ impl MetadataHistory {
                     now,
                     offset: self.end.0 - 1,
                     before: &pending.before,
-                    after: &self.current,
+                    after: &self.metadata.current,
                     leader: leader.filter(|_| pending.epoch == Some(self.end.1)),
                     is_alone: pending.is_alone,
                 }));
@@ -157,14 +157,16 @@ impl MetadataHistory {
 
     /// Whether records have taken effect that are not yet passed on as operations.
     fn is_operation_open(&self) -> bool {
-        self.operations.is_some() && self.before_transaction.is_none()
+        self.operations.is_some() && !self.metadata.is_in_transaction()
     }
 
     /// `node`, if it has written the newest committed batch, and the committed metadata are known.
     fn current_leader(&self, node: NodeId) -> Option<&Leader> {
         let leader = self.leaders.get(&self.end.1);
         leader.filter(|leader| {
-            leader.node == node && self.unknown_until.is_none() && self.before_transaction.is_none()
+            leader.node == node
+                && self.unknown_until.is_none()
+                && !self.metadata.is_in_transaction()
         })
     }
 
@@ -179,7 +181,7 @@ impl MetadataHistory {
             self.injected.extend_from_slice(records);
         }
         // The bootstrap records can change any kind of metadata.
-        let mut is_alone = self.current.version != 0;
+        let mut is_alone = self.metadata.current.version() != 0;
         for other in self.open_requests.waiting_at(node) {
             let is_independent = !subjects(request)
                 .iter()
@@ -194,7 +196,7 @@ impl MetadataHistory {
             Pending {
                 request: request.clone(),
                 arrived: now,
-                before: self.current.clone(),
+                before: self.metadata.current.clone(),
                 epoch,
                 is_alone,
             },
@@ -203,16 +205,7 @@ impl MetadataHistory {
 
     fn forget_until(&mut self, offset: i64) {
         self.unknown_until = Some(offset);
-        (self.before_transaction, self.operations) = (None, None);
-    }
-
-    fn continue_from(&mut self, view: &ObservedImage<'_>) {
-        let version = view.image.features().metadata_version();
-        self.current = Metadata {
-            image: view.image.clone(),
-            version: version.map_or(0, |version| version.0),
-        };
-        self.unknown_until = None;
+        self.operations = None;
     }
 
     /// Notes a gap, a control batch or a new epoch before the records of `batch`.
@@ -232,7 +225,13 @@ impl MetadataHistory {
         }
     }
 
-    fn on_commit(&mut self, now: Time, batch: &CommittedBatch, emit: &mut dyn FnMut(&Fact<'_>)) {
+    fn on_commit(
+        &mut self,
+        now: Time,
+        logs: &Logs,
+        batch: &CommittedBatch,
+        emit: &mut dyn FnMut(&Fact<'_>),
+    ) {
         let epoch = batch.leader_epoch();
         self.advance_to(batch, emit);
         let leader = self.leaders.get(&epoch).copied();
@@ -255,8 +254,8 @@ impl MetadataHistory {
             if self.boundaries.contains(&(epoch, offset)) {
                 self.end_operations(offset - 1, emit);
             }
-            let before = self.current.clone();
-            let is_applied = self.apply(record);
+            let before = self.metadata.current.clone();
+            let is_applied = self.metadata.advance(logs, offset, &record.record);
             let is_recorded = leader.is_none() && !self.includes_recorded_log;
             let is_injected = self.injected.contains(record);
             if self.coverage.excuse_if(is_injected, Skip::InjectedRecord)
@@ -270,7 +269,7 @@ impl MetadataHistory {
                 offset,
                 record: &record.record,
                 before: &before,
-                after: &self.current,
+                after: &self.metadata.current,
                 is_applied,
                 batch: batch.metadata(),
                 earlier: &earlier,
@@ -286,7 +285,7 @@ impl MetadataHistory {
             } else {
                 let course = self
                     .operations
-                    .get_or_insert_with(|| Course::new(before.clone()));
+                    .get_or_insert_with(|| Course::new(Metadata::clone(&before)));
                 course.add(&change);
             }
             if is_last_of_bootstrap {
@@ -296,6 +295,7 @@ impl MetadataHistory {
                 && let MetadataRecord::PartitionChange(changed) = &record.record
                 && let Some(old) = before.partition(changed.topic_id, changed.partition_id)
                 && let Some(new) = self
+                    .metadata
                     .current
                     .partition(changed.topic_id, changed.partition_id)
             {
@@ -318,36 +318,12 @@ impl MetadataHistory {
 
     /// Passes on the operations up to the record at `offset`, unless a transaction is open.
     fn end_operations(&mut self, offset: i64, emit: &mut dyn FnMut(&Fact<'_>)) {
-        if self.before_transaction.is_none()
+        if !self.metadata.is_in_transaction()
             && let Some(course) = self.operations.take()
         {
-            emit(&Fact::Operations(&course.until(offset, &self.current)));
-        }
-    }
-
-    /// Applies a record, and returns whether that was possible.
-    fn apply(&mut self, record: &VersionedRecord) -> bool {
-        match &record.record {
-            MetadataRecord::BeginTransaction(_) => self
-                .before_transaction
-                .replace(self.current.clone())
-                .is_none(),
-            MetadataRecord::EndTransaction(_) => self.before_transaction.take().is_some(),
-            MetadataRecord::AbortTransaction(_) => {
-                let before = self.before_transaction.take();
-                before.map(|before| self.current = before).is_some()
-            }
-            other => match other.metadata_version() {
-                Some(version) => {
-                    self.current.version = version.0;
-                    true
-                }
-                None => self
-                    .current
-                    .image
-                    .apply(record, &DIALECT, &mut Delta::default())
-                    .is_ok(),
-            },
+            emit(&Fact::Operations(
+                &course.until(offset, &self.metadata.current),
+            ));
         }
     }
 }

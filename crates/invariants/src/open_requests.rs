@@ -16,7 +16,7 @@ pub(crate) struct Pending {
     pub(crate) request: Arc<ControllerRequest>,
     pub(crate) arrived: Time,
     /// The committed metadata at the arrival.
-    pub(crate) before: Metadata,
+    pub(crate) before: Arc<Metadata>,
     /// The epoch at the arrival, if the receiver had written the newest committed batch.
     pub(crate) epoch: Option<i32>,
     pub(crate) is_alone: bool,

@@ -9,7 +9,7 @@ use records::build::Schemas;
 use records::metadata::VersionedRecord;
 use releases::loader::ElrInSnapshot;
 
-use crate::plain_entries::Key;
+use crate::entries::Key;
 use crate::record_fields::{RandomIds, RecordFields, topic_id};
 
 /// A record that only one of two images would write to a snapshot.

@@ -252,7 +252,7 @@ mod tests {
     #[test]
     fn the_owner_of_a_config_is_no_part_of_a_signature() {
         for (kind, owner) in [(2, "orders"), (4, "11"), (4, "")] {
-            let key = crate::plain_entries::Key::Config(kind, owner.into(), "retention.ms".into());
+            let key = crate::entries::Key::Config(kind, owner.into(), "retention.ms".into());
             assert_eq!(
                 difference_kind(&format!("{key} is missing")),
                 "config-missing"

@@ -9,8 +9,8 @@ use records::metadata::MetadataRecord;
 use releases::{Release, SupportedConfigs};
 
 use crate::content::{CommittedBatch, batches_from, custom_builds_for_version};
+use crate::entries::Key;
 use crate::observation::Observed;
-use crate::plain_entries::Key;
 use crate::record_difference::DifferingRecord;
 use crate::skip::{Skip, Subject};
 

@@ -10,7 +10,7 @@ const FORBIDDEN: [&str; 8] = [
     "Inspection",
     "NodeView",
     "Dialect",
-    ".replays()",
+    ".replays",
     "Checker for",
 ];
 

@@ -15,11 +15,11 @@ use crate::conformance::audit;
 use crate::conformance::image_ladder::{
     ImagesMatchLog, StableStateIsCommitted, TransactionsAreHidden,
 };
-use crate::controller_model::State;
 use crate::coverage::Coverage;
 use crate::fact::Fact;
 use crate::inspection::{Inspection, LogFiles};
 use crate::invariant::{Checker, Context};
+use crate::metadata::Metadata;
 use crate::observation::{Observation, Observed, ObservedImage};
 use crate::skip::{Skip, Subject};
 use crate::violation::Definition;
@@ -154,7 +154,7 @@ impl Recheck<'_> {
         &mut self,
         offset: i64,
         hash: u64,
-        compare: impl FnOnce(&State) -> Result<(), Breach>,
+        compare: impl FnOnce(&Metadata) -> Result<(), Breach>,
     ) {
         let logs = &mut self.invariants.logs;
         if !(0..logs.committed_end()).contains(&offset) {
@@ -171,14 +171,12 @@ impl Recheck<'_> {
         if let Some(skip) = obstacle {
             return self.skip(skip);
         }
-        let mut model = std::mem::take(&mut logs.replays.model);
-        let log = audit::known_log(logs).filter(|log| model.is_first_audit(*log, offset, hash));
-        let result = log.map(|log| {
-            let replay = model.replay_to(log, offset);
-            (compare(replay.stable()), replay.is_in_transaction())
-        });
-        logs.replays.model = model;
-        let Some((Err(breach), is_in_transaction)) = result else {
+        let count = logs.replays.reference.count_at(offset);
+        if !logs.replays.audited.0.insert((hash, count)) {
+            return;
+        }
+        let replay = logs.replays.reference.at(logs.committed(), offset);
+        let Err(breach) = compare(replay.stable()) else {
             return;
         };
         let (definition, symptom) = (definition(&ImagesMatchLog::default()), breach.symptom());
@@ -188,7 +186,7 @@ impl Recheck<'_> {
             earlier.any(|other| other.id == definition.0 && other.breach.symptom() == symptom)
         };
         // A wrong image that is reported already would only be reported again, with a second symptom.
-        let is_reported = if is_in_transaction {
+        let is_reported = if replay.is_in_transaction() {
             let mut earlier = reports.summary.violations().iter();
             earlier.any(|other| other.breach.symptom() == Symptom::TransactionVisible)
         } else {

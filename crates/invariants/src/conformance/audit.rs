@@ -3,15 +3,15 @@
 
 use image::{Delta, Dialect, MetadataImage};
 use records::build::{Build, Schemas};
-use records::feature::{METADATA_VERSION, MetadataVersion, UnstableFeatureVersions};
-use records::metadata::{ConfigRecord, VersionedRecord, record_version_for};
+use records::feature::{MetadataVersion, UnstableFeatureVersions};
+use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
 use releases::{Rules, SupportedConfigs};
 
 use crate::content::custom_builds_for_version;
-use crate::controller_model::{Difference, State};
+use crate::controller_model::Difference;
 use crate::inspection::Inspection;
 use crate::logs::Logs;
-use crate::model_history::{KnownLog, is_droppable};
+use crate::metadata::Metadata;
 use crate::observation::ObservedImage;
 use crate::{Breach, Context, Skip};
 
@@ -22,13 +22,12 @@ pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), 
         Inspection::AuditedSnapshot { end, .. } => end - 1,
         _ => return Ok(()),
     };
-    let is_known = offset < cx.logs.committed_end() && obstacle(cx.logs, offset).is_none();
-    let Some(log) = known_log(cx.logs).filter(|_| is_known) else {
+    if offset >= cx.logs.committed_end() || obstacle(cx.logs, offset).is_some() {
         return Ok(());
-    };
+    }
     cx.coverage.mark();
-    let mut model = cx.logs.replays().model.clone();
-    let state = model.replay_to(log, offset).stable();
+    let replay = cx.logs.replays.reference.at(cx.logs.committed(), offset);
+    let state = replay.stable();
     match *event {
         Inspection::AuditedImage(view) => of_image(state, &view),
         Inspection::AuditedSnapshot {
@@ -41,45 +40,43 @@ pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), 
 }
 
 /// Compares an image with the model's `state` at its offset.
-pub(crate) fn of_image(state: &State, view: &ObservedImage<'_>) -> Result<(), Breach> {
-    let Some(Difference {
-        text: difference,
-        key,
-    }) = state.difference(&without_droppable_configs(view))
-    else {
-        return Ok(());
-    };
+pub(crate) fn of_image(state: &Metadata, view: &ObservedImage<'_>) -> Result<(), Breach> {
     let offset = view.offset;
-    Err(with_key(Breach::ReplayDiffers { offset, difference }, key))
+    let difference = Difference::between(state, view.image);
+    report(difference, |difference| Breach::ReplayDiffers {
+        offset,
+        difference,
+    })
 }
 
 /// Compares the encoded records of a snapshot with the model's `state` before `end`.
 pub(crate) fn of_snapshot(
-    state: &State,
+    state: &Metadata,
     end: i64,
     values: &[impl AsRef<[u8]>],
     readers: &[Rules],
 ) -> Result<(), Breach> {
-    let Some(Difference {
-        text: difference,
-        key,
-    }) = find_snapshot_difference(state, values, readers)
-    else {
-        return Ok(());
-    };
-    Err(with_key(Breach::SnapshotDiffers { end, difference }, key))
+    let difference = find_snapshot_difference(state, values, readers);
+    report(difference, |difference| Breach::SnapshotDiffers {
+        end,
+        difference,
+    })
 }
 
-fn with_key(breach: Breach, key: Option<String>) -> Breach {
-    match key {
-        Some(key) => breach.with_difference(key),
-        None => breach,
+fn report(difference: Option<Difference>, breach: impl Fn(String) -> Breach) -> Result<(), Breach> {
+    match difference {
+        None => Ok(()),
+        Some(Difference { text, key: None }) => Err(breach(text)),
+        Some(Difference {
+            text,
+            key: Some(key),
+        }) => Err(breach(text).with_difference(key)),
     }
 }
 
 /// Why the model cannot compute the state after the record at `offset`; `None` if it can.
 pub(crate) fn obstacle(logs: &Logs, offset: i64) -> Option<Skip> {
-    let replays = logs.replays();
+    let replays = &logs.replays;
     match replays.initial_records().filter(|_| logs.has_all_batches()) {
         None => Some(Skip::LargeInput),
         Some((first_offset, _)) if offset < first_offset - 1 => Some(Skip::Replay),
@@ -90,42 +87,14 @@ pub(crate) fn obstacle(logs: &Logs, offset: i64) -> Option<Skip> {
     }
 }
 
-/// What the model replays; `None` if the metadata before the log are not known as records.
-pub(crate) fn known_log(logs: &Logs) -> Option<KnownLog<'_>> {
-    let (first_offset, initial_records) = logs.replays().initial_records()?;
-    Some((first_offset, initial_records, logs.committed()))
-}
-
-fn without_droppable_configs(view: &ObservedImage<'_>) -> MetadataImage {
-    let mut image = view.image.clone();
-    let dialect = Dialect {
-        supported_configs: SupportedConfigs::All,
-        ..Dialect::from_rules(view.rules)
-    };
-    let configs = view.image.configs().iter();
-    for (resource_type, resource, name, _) in
-        configs.filter(|(kind, _, name, _)| !SupportedConfigs::in_every_release(*kind, name))
-    {
-        let removal = ConfigRecord {
-            resource_type,
-            resource_name: resource.to_owned(),
-            name: name.to_owned(),
-            value: None,
-            ..ConfigRecord::default()
-        };
-        let result = image.apply(
-            &VersionedRecord::new(0, removal),
-            &dialect,
-            &mut Delta::default(),
-        );
-        result.expect("a config record always applies");
-    }
-    image
+/// Whether some release drops this record.
+fn is_droppable(record: &VersionedRecord) -> bool {
+    matches!(&record.record, MetadataRecord::Config(config) if !SupportedConfigs::in_every_release(config.resource_type, &config.name))
 }
 
 /// Loads a snapshot with each of `readers` that supports its feature levels. Returns the first error or difference from `state`.
 fn find_snapshot_difference(
-    state: &State,
+    state: &Metadata,
     encoded_records: &[impl AsRef<[u8]>],
     readers: &[Rules],
 ) -> Option<Difference> {
@@ -153,7 +122,7 @@ fn find_snapshot_difference(
     capable_readers.find_map(|rules| {
         let mut difference = match load(state, &records, rules) {
             Ok(image) if equal_hash.replace(image.hash()) == Some(image.hash()) => return None,
-            Ok(image) => state.difference(&image)?,
+            Ok(image) => Difference::between(state, &image)?,
             Err(error) => error.into(),
         };
         difference.text = format!("as {} reads it, {}", rules.release, difference.text);
@@ -162,7 +131,7 @@ fn find_snapshot_difference(
 }
 
 /// The rules of a custom build that supports the finalized levels although the release that it is based on does not.
-fn custom_build_rules(state: &State, readers: &[Rules]) -> Option<Rules> {
+fn custom_build_rules(state: &Metadata, readers: &[Rules]) -> Option<Rules> {
     Build::all().find_map(|build| {
         let base_rules = readers
             .iter()
@@ -174,7 +143,7 @@ fn custom_build_rules(state: &State, readers: &[Rules]) -> Option<Rules> {
 }
 
 fn difference_in_custom_build(
-    state: &State,
+    state: &Metadata,
     records: &[VersionedRecord],
     rules: &Rules,
 ) -> Option<Difference> {
@@ -184,12 +153,12 @@ fn difference_in_custom_build(
         .try_for_each(|record| image.apply(record, &dialect, &mut Delta::default()));
     result.map_or_else(
         |error| Some(error.to_string().into()),
-        |()| state.difference(&image),
+        |()| Difference::between(state, &image),
     )
 }
 
 /// Whether the release supports all finalized levels, in which case a rollback to it must work (KIP-778).
-fn supports_levels(rules: &Rules, state: &State) -> bool {
+fn supports_levels(rules: &Rules, state: &Metadata) -> bool {
     let supported = rules
         .features
         .supported_features(UnstableFeatureVersions::Disabled);
@@ -201,12 +170,12 @@ fn supports_levels(rules: &Rules, state: &State) -> bool {
 
 /// Loads the records of a snapshot as the release does.
 fn load(
-    state: &State,
+    state: &Metadata,
     records: &[VersionedRecord],
     rules: &Rules,
 ) -> Result<MetadataImage, String> {
     let (mut image, dialect) = (MetadataImage::default(), Dialect::from_rules(rules));
-    let version = MetadataVersion(state.level(METADATA_VERSION));
+    let version = MetadataVersion(state.version());
     let mut delta = Delta::default();
     for record in records {
         if let Some(unknown) = record.as_opaque() {

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions, VersionRange};
+use records::feature::{KRAFT_VERSION, UnstableFeatureVersions, VersionRange};
 use records::{NodeId, Uuid};
 use releases::Release;
 
+use crate::metadata::levels_of;
 use crate::{Breach, Checker, Context, Observed, Skip};
 
 #[derive(Clone, Debug, Default)]
@@ -71,10 +72,6 @@ impl Checker for BrokerFeatures {
                 if !self.support_by_incarnation.is_empty() && self.last_image_hash != view.hash =>
             {
                 self.last_image_hash = view.hash;
-                let features = view.image.features();
-                let version = features
-                    .metadata_version()
-                    .map(|version| (METADATA_VERSION, version.0));
                 let brokers = view.image.cluster().brokers();
                 for broker in brokers.filter(|broker| !broker.fenced) {
                     let Some((release, supported)) =
@@ -90,9 +87,7 @@ impl Checker for BrokerFeatures {
                             .any(|(feature, range)| feature == name && range.contains(*level))
                             && !cx.excuse_if(*name == KRAFT_VERSION, Skip::KRaftVersion)
                     };
-                    if let Some((name, level)) =
-                        features.levels().chain(version).find(is_unsupported)
-                    {
+                    if let Some((name, level)) = levels_of(view.image).find(is_unsupported) {
                         return Err(Breach::BrokerLacksFeature {
                             broker: NodeId(broker.broker_id),
                             release: *release,

@@ -1,6 +1,6 @@
 //! SNAP-3, TXN-1 and BOOT-2: compare the metadata of nodes with the result of replaying the committed records.
 
-use crate::image_replays::ReplayResult;
+use crate::committed_history::ReplayResult;
 use crate::inspection::Inspection;
 use crate::{Breach, Checker, Context, Observed};
 
@@ -14,7 +14,7 @@ pub(crate) type StableStateIsCommitted = ImageChecker<BOOT_2>;
 pub(crate) type ImagesMatchLog = ImageChecker<SNAP_3>;
 
 /// Checks the invariant that `K` selects: TXN-1 (1), BOOT-2 (2) or SNAP-3 (3). All three compare a node with two independent replays of
-/// the log: one into a `MetadataImage`, and one into a flat map (`PlainState`).
+/// the log: one into a `MetadataImage`, and one into the reference model.
 #[derive(Clone, Debug, Default)]
 pub struct ImageChecker<const K: u8>;
 
@@ -57,7 +57,7 @@ impl<const K: u8> Checker for ImageChecker<K> {
         match (K, *event) {
             (TXN_1, Observed::Image(view)) => check_transaction(cx, view.offset),
             (SNAP_3, Observed::Image(view)) | (BOOT_2, Observed::Stable(view))
-                if view.offset >= cx.logs.replays().first_checked_image =>
+                if view.offset >= cx.logs.replays.first_checked_image =>
             {
                 check_equal(cx)
             }
@@ -79,7 +79,7 @@ impl<const K: u8> Checker for ImageChecker<K> {
 
 /// Reports the result of comparing the observed image or snapshot with the replays.
 pub(super) fn check_equal(cx: &mut Context<'_>) -> Result<(), Breach> {
-    match &cx.logs.replays().result {
+    match &cx.logs.replays.result {
         ReplayResult::NotCompared | ReplayResult::InsideTransaction => Ok(()),
         ReplayResult::Equal => {
             cx.coverage.mark();
@@ -94,7 +94,7 @@ pub(super) fn check_equal(cx: &mut Context<'_>) -> Result<(), Breach> {
 
 /// TXN-1 checks only the loader's images: the active controller's stable offset may lie inside its own transaction.
 fn check_transaction(cx: &mut Context<'_>, offset: i64) -> Result<(), Breach> {
-    let result = &cx.logs.replays().result;
+    let result = &cx.logs.replays.result;
     cx.coverage
         .mark_if(!matches!(result, ReplayResult::NotCompared));
     if matches!(result, ReplayResult::InsideTransaction)
@@ -162,7 +162,7 @@ mod tests {
         stable.reject(2, Observed::Stable(view(5, wrong_image)));
     }
 
-    /// A bug in `MetadataImage` would affect the node and the replay alike, so only the flat-map replay (`PlainState`) can reveal it.
+    /// A bug in `MetadataImage` would affect the node and the replay alike, so only the reference model can reveal it.
     #[test]
     fn wrong_content_is_found_even_if_the_hash_matches() {
         let rules = Release::V4_0_2.rules();

@@ -5,24 +5,21 @@ use std::collections::BTreeMap;
 use raft::message::ApiKey;
 use raft_log::batch::Batch;
 use records::control::ControlRecord;
-use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
+use records::feature::{FeatureTable, METADATA_VERSION, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
 use releases::Rules;
 
 use crate::content::custom_builds_for_version;
 use crate::logs::Logs;
+use crate::transactional::Transactional;
 use crate::{Breach, Checker, Context, Coverage, Observed, Skip};
 
 /// Checks record versions against metadata.version, voter sets against kraft.version, and request versions against the receiver.
 #[derive(Clone, Debug, Default)]
 pub struct VersionsAllowed {
-    /// The finalized metadata.version; 0 until it is known.
-    metadata_version: i16,
-    /// `metadata_version` and `levels` before the open transaction, to restore on an abort.
-    before_transaction: Option<(i16, BTreeMap<String, i16>)>,
+    /// The last committed level of each feature.
+    levels: Transactional<BTreeMap<String, i16>>,
     kraft_version: i16,
-    /// The last committed level of each other feature.
-    levels: BTreeMap<String, i16>,
 }
 
 impl Checker for VersionsAllowed {
@@ -39,7 +36,7 @@ impl Checker for VersionsAllowed {
                 self.check_control_batch(cx.logs, batch, cx.coverage)
             }
             Observed::Committed(batch) => {
-                let is_level_unknown = self.metadata_version == 0 && !cx.logs.begins_at_zero();
+                let is_level_unknown = self.version().0 == 0 && !cx.logs.begins_at_zero();
                 cx.excuse_if(is_level_unknown, Skip::UnknownBeginning);
                 batch
                     .with_offsets()
@@ -72,6 +69,17 @@ fn check_request(api: ApiKey, version: i16, receiver: &Rules) -> Result<(), Brea
 }
 
 impl VersionsAllowed {
+    /// The finalized metadata.version; 0 until it is known.
+    fn version(&self) -> MetadataVersion {
+        MetadataVersion(
+            self.levels
+                .current
+                .get(METADATA_VERSION)
+                .copied()
+                .unwrap_or(0),
+        )
+    }
+
     fn check_control_batch(
         &mut self,
         logs: &Logs,
@@ -100,17 +108,18 @@ impl VersionsAllowed {
     /// Whether a custom Kafka build may write a record version that it introduced. This requires a finalized level that its base release
     /// does not support, which ensures that no node still runs that release.
     fn allows_build_version(&self, record: &VersionedRecord) -> bool {
-        let version = MetadataVersion(self.metadata_version);
+        let version = self.version();
         custom_builds_for_version(record).any(|build| {
             let since = build
                 .record(record.record.api_key(), record.version)
                 .and_then(|new| new.since);
             let base_features = FeatureTable::for_line(build.features.line);
-            let has_new_feature = self.levels.iter().any(|(name, level)| {
-                *level
-                    > base_features
-                        .feature(name)
-                        .map_or(0, |feature| feature.latest_production)
+            let has_new_feature = self.levels.current.iter().any(|(name, level)| {
+                name != METADATA_VERSION
+                    && *level
+                        > base_features
+                            .feature(name)
+                            .map_or(0, |feature| feature.latest_production)
             });
             (has_new_feature || !base_features.is_production(version))
                 && since.is_none_or(|since| since <= version)
@@ -123,8 +132,8 @@ impl VersionsAllowed {
         record: &VersionedRecord,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
-        if self.metadata_version > 0 && record.as_opaque().is_none() {
-            let version = MetadataVersion(self.metadata_version);
+        let version = self.version();
+        if version.0 > 0 && record.as_opaque().is_none() {
             let kind = record.record.kind();
             let max_record_version = |version| {
                 ReleaseLine::ALL
@@ -153,24 +162,11 @@ impl VersionsAllowed {
                 });
             }
         }
-        match &record.record {
-            MetadataRecord::BeginTransaction(_) => {
-                self.before_transaction = Some((self.metadata_version, self.levels.clone()));
-            }
-            MetadataRecord::EndTransaction(_) => self.before_transaction = None,
-            MetadataRecord::AbortTransaction(_) => {
-                if let Some(before) = self.before_transaction.take() {
-                    (self.metadata_version, self.levels) = before;
-                }
-            }
-            MetadataRecord::FeatureLevel(feature) if feature.name == "metadata.version" => {
-                self.metadata_version = feature.feature_level;
-            }
-            MetadataRecord::FeatureLevel(feature) => {
-                self.levels
-                    .insert(feature.name.clone(), feature.feature_level);
-            }
-            _ => {}
+        self.levels.apply_marker(&record.record);
+        if let MetadataRecord::FeatureLevel(feature) = &record.record {
+            self.levels
+                .current
+                .insert(feature.name.clone(), feature.feature_level);
         }
         Ok(())
     }
@@ -202,7 +198,7 @@ mod tests {
         for record in [begin(), image::feature_record("group.version", 9), abort()] {
             checker.check_record(0, &record, &mut coverage).unwrap();
         }
-        assert!(checker.levels.is_empty());
+        assert!(checker.levels.current.is_empty());
     }
 
     #[test]

@@ -16,10 +16,10 @@ use records::feature::{
 use releases::SupportedConfigs;
 use releases::controller::{FeatureUpdates, KRaftVersionFeatureRecord};
 
-use super::metadata::{Broker, Metadata, names_collide};
+use super::excerpt::{Broker, names_collide};
 use super::response::ModelError::{Refused, Unknown};
 use super::response::{Outcome, require, single_item};
-use super::state::{State, SupportedFeatures};
+use super::state::{State, SupportedFeatures, supported_features};
 use super::topic_configs::{self, Configs};
 use crate::Skip;
 use crate::admin_model::{Request, Server};
@@ -56,37 +56,33 @@ fn single_topic_config(request: &AlterConfigs) -> Option<(&String, &String, &Str
     sets_topic_config.then_some((&resource.name, &change.name, change.value.as_ref()?))
 }
 
-impl Metadata {
-    /// Validates the name of a new topic, and returns its configs, which the caller must validate.
-    pub(super) fn check_new_topic(&self, request: &ConfiguredTopic) -> Outcome<Configs> {
-        let name = &request.topic.name;
-        require(name != METADATA_TOPIC, ErrorCode::InvalidRequest)?;
-        require(
-            !self.topics.contains_key(name),
-            ErrorCode::TopicAlreadyExists,
-        )?;
-        let collides =
-            name.contains(['.', '_']) && self.topics.keys().any(|other| names_collide(name, other));
-        require(
-            is_valid_topic_name(name) && !collides,
-            ErrorCode::InvalidTopic,
-        )?;
-        let entries = request.configs.iter();
-        let configs: Option<Configs> = entries
-            .map(|(key, value)| Some((key.clone(), value.clone()?)))
-            .collect();
-        Ok(configs.ok_or(ErrorCode::InvalidConfig)?)
-    }
+/// Validates the name of a new topic, and returns its configs, which the caller must validate. `topics` are the existing names.
+pub(super) fn check_new_topic(
+    request: &ConfiguredTopic,
+    exists: bool,
+    mut topics: impl Iterator<Item = impl AsRef<str>>,
+) -> Outcome<Configs> {
+    let name = &request.topic.name;
+    require(name != METADATA_TOPIC, ErrorCode::InvalidRequest)?;
+    require(!exists, ErrorCode::TopicAlreadyExists)?;
+    let collides =
+        name.contains(['.', '_']) && topics.any(|other| names_collide(name, other.as_ref()));
+    require(
+        is_valid_topic_name(name) && !collides,
+        ErrorCode::InvalidTopic,
+    )?;
+    let entries = request.configs.iter();
+    let configs: Option<Configs> = entries
+        .map(|(key, value)| Some((key.clone(), value.clone()?)))
+        .collect();
+    Ok(configs.ok_or(ErrorCode::InvalidConfig)?)
+}
 
-    /// Validates a change of a topic's configs. `validity` is the result for its new configs.
-    pub(super) fn check_config_update(&self, topic: &str, validity: Outcome<()>) -> Outcome<()> {
-        require(is_valid_topic_name(topic), ErrorCode::InvalidTopic)?;
-        validity?;
-        require(
-            self.topics.contains_key(topic),
-            ErrorCode::UnknownTopicOrPartition,
-        )
-    }
+/// Validates a change of a topic's configs. `validity` is the result for its new configs.
+pub(super) fn check_config_update(topic: &str, exists: bool, validity: Outcome<()>) -> Outcome<()> {
+    require(is_valid_topic_name(topic), ErrorCode::InvalidTopic)?;
+    validity?;
+    require(exists, ErrorCode::UnknownTopicOrPartition)
 }
 
 impl State {
@@ -100,14 +96,14 @@ impl State {
             Request::Controller(ControllerRequest::AlterConfigs(request)) => {
                 let (topic, key, value) = single_topic_config(request)?;
                 let validity = self.check_with_stored_configs(topic, (key, value), server);
-                let result = self.metadata.check_config_update(topic, validity);
-                Some(match result {
+                let exists = self.metadata.topic(topic).is_some();
+                Some(match check_config_update(topic, exists, validity) {
                     Ok(()) => SUCCESS.to_vec(),
                     Err(Refused(Errors::INVALID_TOPIC_EXCEPTION)) => {
                         vec![Errors::INVALID_TOPIC_EXCEPTION, Errors::INVALID_REQUEST]
                     }
                     Err(Refused(code)) => vec![code],
-                    Err(_) if self.metadata.topics.contains_key(topic) => {
+                    Err(_) if exists => {
                         vec![Errors::NONE, Errors::INVALID_CONFIG]
                     }
                     Err(_) => vec![Errors::UNKNOWN_TOPIC_OR_PARTITION, Errors::INVALID_CONFIG],
@@ -138,7 +134,9 @@ impl State {
             .collect();
         topic_configs::check(&configs, release)?;
         // The config that permits the end of tiering is uncertain, because older releases lack it.
-        let tiering = self.config(TOPIC, topic, topic_configs::REMOTE_STORAGE);
+        let tiering = self
+            .metadata
+            .config(TOPIC, topic, topic_configs::REMOTE_STORAGE);
         require(
             topic_configs::check_end_of_tiering(tiering, &configs, release).is_ok(),
             Unknown(Skip::UnknownConfig),
@@ -161,15 +159,17 @@ impl State {
                 is_dry_run: false,
                 ..
             } => levels.iter().all(|(name, level)| {
-                self.level(name) == *level
+                self.metadata.level(name) == *level
                     || (name == KRAFT_VERSION && self.kraft_version == *level)
             }),
-            Request::UnregisterController(id) => !self.controllers.contains_key(id),
+            Request::UnregisterController(id) => !self.metadata.controllers.contains_key(&id.0),
             Request::Controller(ControllerRequest::CreateConfiguredTopics(request))
                 if request.execution == Execution::Apply =>
             {
                 request.topics.iter().all(|ConfiguredTopic { topic, .. }| {
-                    let count = metadata.partitions_of(&topic.name).count();
+                    let count = metadata
+                        .topic(&topic.name)
+                        .map_or(0, |topic| topic.partitions.len());
                     count > 0
                         && usize::try_from(topic.partitions)
                             .ok()
@@ -179,10 +179,11 @@ impl State {
             Request::Controller(ControllerRequest::AlterConfigs(request))
                 if request.execution == Execution::Apply =>
             {
-                single_topic_config(request)
-                    .is_none_or(|(topic, key, value)| self.config(TOPIC, topic, key) == Some(value))
+                single_topic_config(request).is_none_or(|(topic, key, value)| {
+                    self.metadata.config(TOPIC, topic, key) == Some(value)
+                })
             }
-            Request::DeleteTopic(name) => !metadata.topics.contains_key(name),
+            Request::DeleteTopic(name) => metadata.topic(name).is_none(),
             Request::RegisterBroker { id, .. } => metadata.brokers.contains_key(&id.0),
             _ => true,
         }
@@ -218,12 +219,12 @@ impl State {
                 levels, is_upgrade, ..
             } => self.feature_update_codes(levels, *is_upgrade, server),
             Request::UnregisterController(id) => self.unregistration_codes(*id, server),
-            Request::DeleteTopic(name) if !metadata.topics.contains_key(name) => {
+            Request::DeleteTopic(name) if metadata.topic(name).is_none() => {
                 &[Errors::UNKNOWN_TOPIC_OR_PARTITION, Errors::UNKNOWN_TOPIC_ID]
             }
             Request::RegisterBroker { id, features }
                 if !supports(features, KRAFT_VERSION, self.kraft_version)
-                    || !self
+                    || !metadata
                         .levels
                         .iter()
                         .filter(|(name, _)| {
@@ -249,7 +250,7 @@ impl State {
                 if metadata
                     .brokers
                     .get(&id.0)
-                    .is_none_or(|broker| broker.epoch != *epoch) =>
+                    .is_none_or(|broker| broker.broker_epoch != *epoch) =>
             {
                 &[Errors::STALE_BROKER_EPOCH]
             }
@@ -262,8 +263,8 @@ impl State {
         let has_unregistration =
             |version| table.supports(version, Capability::ControllerUnregistration);
         match (
-            has_unregistration(MetadataVersion(self.level(METADATA_VERSION))),
-            self.controllers.contains_key(&id),
+            has_unregistration(MetadataVersion(self.metadata.version())),
+            self.metadata.controllers.contains_key(&id.0),
         ) {
             // Older releases lack this request.
             _ if !has_unregistration(table.latest_testing) => &[Errors::UNSUPPORTED_VERSION],
@@ -282,18 +283,19 @@ impl State {
         let (topic, brokers) = (&request.topic, &self.metadata.brokers);
         let factor = usize::try_from(topic.replication_factor).unwrap_or(server.replication_factor);
         let has_enough_brokers =
-            brokers.len() >= factor && brokers.values().any(|broker| !broker.is_fenced);
-        let is_restricted = |broker: &Broker| broker.in_controlled_shutdown || broker.is_cordoned();
+            brokers.len() >= factor && brokers.values().any(|broker| !broker.fenced);
+        let is_restricted = |broker: Broker| broker.in_controlled_shutdown || broker.is_cordoned();
         // Below metadata.version 3.3-IV3, a controlled shutdown is not recorded in the log. It lasts beyond an upgrade of that level.
-        let unfenced = brokers.iter().filter(|(_, broker)| !broker.is_fenced);
+        let unfenced = brokers.iter().filter(|(_, broker)| !broker.fenced);
         let mut levels = unfenced
-            .filter_map(|(id, _)| self.registration_levels.get(id).copied())
-            .chain([self.level(METADATA_VERSION)]);
+            .filter_map(|(id, _)| self.metadata.registration_levels.get(id).copied())
+            .chain([self.metadata.version()]);
         let features = server.release.features();
         let shutdowns_are_unlogged = levels.any(|level| {
             !features.supports(MetadataVersion(level), Capability::InControlledShutdown)
         });
-        let configs = self.metadata.check_new_topic(request);
+        let names = &self.metadata.topic_ids;
+        let configs = check_new_topic(request, names.contains_key(&*topic.name), names.keys());
         let codes: Codes = match configs
             .and_then(|configs| topic_configs::check(&configs, server.release))
         {
@@ -323,23 +325,17 @@ impl State {
             _ if !has_enough_brokers => &[Errors::INVALID_REPLICATION_FACTOR],
             _ if server.has_live_brokers
                 || shutdowns_are_unlogged
-                || brokers.values().any(is_restricted) =>
+                || self
+                    .metadata
+                    .brokers()
+                    .map(Broker::from_record)
+                    .any(is_restricted) =>
             {
                 &[Errors::NONE, Errors::INVALID_REPLICATION_FACTOR]
             }
             _ => SUCCESS,
         };
         Some(codes.to_vec())
-    }
-
-    fn supported_by_brokers(&self) -> Vec<SupportedFeatures> {
-        let brokers = self.metadata.brokers.values().map(|broker| {
-            let features = broker.features.iter();
-            features
-                .map(|(name, &(min, max))| (name.clone(), VersionRange { min, max }))
-                .collect()
-        });
-        brokers.collect()
     }
 
     fn feature_update_codes(
@@ -350,29 +346,38 @@ impl State {
     ) -> Codes {
         let rules = server.release.rules();
         let table = rules.features;
-        let version = MetadataVersion(self.level(METADATA_VERSION));
+        let version = MetadataVersion(self.metadata.version());
         let local = table.supported_features(server.unstable_feature_versions);
         let local: SupportedFeatures = local
             .into_iter()
             .map(|(name, range): (&str, VersionRange)| (name.to_owned(), range))
             .collect();
         let has_registrations = table.supports(version, Capability::ControllerRegistration);
-        let other_controllers = self
-            .controllers
-            .iter()
-            .filter(|(id, _)| has_registrations && **id != server.id)
-            .map(|(_, supported)| supported);
-        let brokers = self.supported_by_brokers();
-        let nodes: Vec<&SupportedFeatures> =
-            other_controllers.chain(&brokers).chain([&local]).collect();
-        let is_unregistered =
-            |id| has_registrations && id != &server.id && !self.controllers.contains_key(id);
-        let proposed_level = |name: &str| levels.get(name).copied().unwrap_or(self.level(name));
+        let other_controllers = (self.metadata.controllers())
+            .filter(|other| has_registrations && other.controller_id != server.id.0)
+            .map(supported_features);
+        let brokers = self
+            .metadata
+            .brokers()
+            .map(|broker| Broker::from_record(broker).features);
+        let nodes: Vec<SupportedFeatures> = other_controllers
+            .chain(brokers)
+            .chain([local.clone()])
+            .collect();
+        let is_unregistered = |id: &records::NodeId| {
+            has_registrations && id != &server.id && !self.metadata.controllers.contains_key(&id.0)
+        };
+        let proposed_level = |name: &str| {
+            levels
+                .get(name)
+                .copied()
+                .unwrap_or(self.metadata.level(name))
+        };
         let is_allowed = |(name, &level): (&String, &i16)| {
             let current = if name == KRAFT_VERSION {
                 self.kraft_version
             } else {
-                self.level(name)
+                self.metadata.level(name)
             };
             let is_valid_level = match name.as_str() {
                 METADATA_VERSION => {

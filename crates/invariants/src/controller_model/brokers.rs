@@ -16,13 +16,14 @@ use releases::replication::{
     BrokerRegistration as RegistrationRule, NewIncarnation, SessionTracking, SessionsAtActivation,
 };
 
+use super::excerpt::{Broker, Excerpt, Partition};
 use super::exchange::ControllerState;
 use super::handler::{RequestHandler, Session};
-use super::metadata::{Broker, Metadata, Partition};
 use super::partition::{ChangeOptions, NO_LEADER};
 use super::response::ModelError::{NotModelled, Refused, Unknown};
 use super::response::{Outcome, Response, require};
 use crate::Skip;
+use crate::metadata::levels_of;
 
 const PRODUCER_IDS_PER_BLOCK: i32 = 1000;
 
@@ -46,7 +47,7 @@ pub(super) fn sessions_at_activation(
 /// Applies what the registrations show about the time since the last request.
 pub(super) fn update_sessions(
     sessions: &mut BTreeMap<i32, Session>,
-    metadata: &Metadata,
+    metadata: &Excerpt,
     next_offset: i64,
 ) {
     for (id, broker) in &metadata.brokers {
@@ -166,10 +167,6 @@ impl<'a> RequestHandler<'a> {
                 .safeguards
                 .unlisted_features_are_checked
                 .is_present();
-        let features = self.image().features();
-        let version = features
-            .metadata_version()
-            .map(|version| (METADATA_VERSION, version.0));
         let is_supported = |(name, level): (&str, i16)| match request
             .features
             .iter()
@@ -179,7 +176,7 @@ impl<'a> RequestHandler<'a> {
             None => level == 0 || !(checks_unlisted || name == METADATA_VERSION),
         };
         require(
-            features.levels().chain(version).all(is_supported),
+            levels_of(self.image()).all(is_supported),
             ErrorCode::UnsupportedVersion,
         )?;
         if *self.actual_response == Err(ErrorCode::UnsupportedVersion.into()) {
@@ -291,11 +288,7 @@ impl<'a> RequestHandler<'a> {
                 .iter()
                 .map(|endpoint| (endpoint.name.clone(), endpoint.host.clone(), endpoint.port))
                 .collect(),
-            features: request
-                .features
-                .iter()
-                .map(|(name, range)| (name.clone(), (range.min, range.max)))
-                .collect(),
+            features: request.features.iter().cloned().collect(),
         };
         self.after.brokers.insert(id, broker);
         Ok(Response::Registered { epoch })

@@ -14,6 +14,7 @@ use releases::definitions::{Definitions, ValueKind};
 use releases::replication::{ConfigurableNodes, CordonedLogDirs, LongConfigValues};
 use releases::topic_configs::{ConfigKind, TopicConfig};
 
+use super::allowed::check_config_update;
 use super::handler::RequestHandler;
 use super::response::ModelError::{NotModelled, Unknown};
 use super::response::{Outcome, Response, require};
@@ -224,7 +225,7 @@ impl RequestHandler<'_> {
             let (stored, release) = (stored.map(String::as_str), self.exchange.config.release);
             let validity = topic_configs::check_end_of_tiering(stored, &new_configs, release)
                 .and_then(|()| self.check_topic_configs(&new_configs));
-            self.before.check_config_update(name, validity)?;
+            check_config_update(name, self.before.topics.contains_key(name), validity)?;
         }
         let writes_min_isr = if is_topic {
             old_configs.get(MIN_ISR) != new_configs.get(MIN_ISR)

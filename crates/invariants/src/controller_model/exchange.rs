@@ -14,7 +14,7 @@ use protocol::controller::{
 use records::metadata::RegisterBrokerRecord;
 use releases::Rules;
 
-use super::metadata::{Metadata, names_collide};
+use super::excerpt::{Excerpt, names_collide};
 
 /// The state of the active controller at one point in time.
 #[derive(Clone, Debug)]
@@ -87,14 +87,14 @@ impl<'a> Exchange<'a> {
 
     /// Returns the metadata before the request, and after it unless it wrote nothing. What it neither names nor changes is omitted.
     /// `is_shutting_down` is about the session of the sender.
-    pub(super) fn metadata(&self, is_shutting_down: bool) -> (Metadata, Option<Metadata>) {
+    pub(super) fn metadata(&self, is_shutting_down: bool) -> (Excerpt, Option<Excerpt>) {
         let [before, after] = self.states.map(|state| &state.image);
         let is_unchanged = before.hash() == after.hash();
         if is_unchanged
             && !is_shutting_down
             && let Some(broker) = self.sender_of_plain_heartbeat()
         {
-            return (Metadata::of_brokers([broker]), None);
+            return (Excerpt::of_brokers([broker]), None);
         }
         let topics = self.requested_topics().map(|requested| {
             let changed_configs = before.configs().changed_resources(after.configs());
@@ -113,7 +113,7 @@ impl<'a> Exchange<'a> {
             topics
         });
         let convert = |image| {
-            let mut metadata = Metadata::without_security(image, topics.as_ref());
+            let mut metadata = Excerpt::without_security(image, topics.as_ref());
             self.add_security(&mut metadata, image);
             metadata
         };
@@ -121,7 +121,7 @@ impl<'a> Exchange<'a> {
     }
 
     /// Adds the ACLs, credentials and quotas of `image` that the request names or changes.
-    fn add_security(&self, metadata: &mut Metadata, image: &MetadataImage) {
+    fn add_security(&self, metadata: &mut Excerpt, image: &MetadataImage) {
         let [before, after] = self.states.map(|state| &state.image);
         let mut acls: BTreeSet<_> = before.acls().changed_ids(after.acls()).collect();
         let mut users = before.scram().changed_keys(after.scram());

@@ -1,17 +1,17 @@
 //! A reference model of the controller, against which responses and metadata are checked. It shares no code with the controller.
 //!
-//! It replays the committed records, determines which responses a state allows, and computes the exact response and the metadata after
+//! It determines which responses the committed metadata allow, and computes the exact response and the metadata after
 //! a request. Where Kafka chooses at random, as for ids and placements, it takes the controller's choice and checks that it is allowed.
 //!
-//! Reading order: `metadata` and `state` (the content, and how records change it), `allowed` (the possible error codes), [`Exchange`],
+//! Reading order: `state` and `allowed` (the possible error codes), [`Exchange`] and `excerpt` (the metadata that a request uses),
 //! `response` (the exact responses), `handler` (one request), and then one file for each kind of request.
 
 mod allowed;
 mod brokers;
 mod configs;
+mod excerpt;
 mod exchange;
 mod handler;
-mod metadata;
 mod objection;
 mod partition;
 mod replicas;
@@ -33,7 +33,8 @@ use handler::{RequestHandler, Session};
 pub(crate) use objection::Objection;
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use response::Response;
-pub(crate) use state::{Difference, Replay, State};
+pub(crate) use response::acl_fields;
+pub(crate) use state::{Difference, State};
 
 use super::coverage::Coverage;
 use super::{Breach, Skip};

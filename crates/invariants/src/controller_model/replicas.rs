@@ -12,8 +12,8 @@ use records::feature::Capability;
 use releases::client::{ClientFormats, FixedReplicationFactor, TopicNaming};
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
 
+use super::excerpt::Partition;
 use super::handler::RequestHandler;
-use super::metadata::Partition;
 use super::partition::{ChangeOptions, NO_LEADER};
 use super::response::{ModelError::NotModelled, Outcome, Response, combine, require};
 

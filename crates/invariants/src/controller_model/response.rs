@@ -11,9 +11,9 @@ use raft::message::Errors;
 use records::Uuid;
 use records::digest_text::Text as _;
 
-use super::metadata::Acl;
 use super::objection::Objection;
 use crate::Skip;
+use crate::metadata::Acl;
 use crate::one_line::joined;
 
 /// The fields of a successful response that the model compares.
@@ -72,7 +72,7 @@ pub(super) fn single_item<T>(items: &[T]) -> Outcome<&T> {
     }
 }
 
-pub(super) fn acl_fields<Text: Clone>(acl: &AclFields<Text>) -> ([i8; 4], [Text; 3]) {
+pub(crate) fn acl_fields<Text: Clone>(acl: &AclFields<Text>) -> ([i8; 4], [Text; 3]) {
     let codes = [
         acl.resource_type,
         acl.pattern_type,

@@ -10,10 +10,11 @@ use protocol::controller::{
 use records::feature::Capability;
 use releases::admin::AdminRules;
 
+use super::excerpt::Credential;
 use super::handler::{RequestHandler, group_by};
-use super::metadata::{Acl, Credential};
 use super::response::ModelError::NotModelled;
 use super::response::{Outcome, Response, acl_fields, require};
+use crate::metadata::Acl;
 
 // Kafka's codes: `ANY` in every ACL filter field, `PatternType.MATCH`, `ResourceType.CLUSTER` and `PatternType.PREFIXED`.
 const ANY: i8 = 1;

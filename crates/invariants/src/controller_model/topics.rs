@@ -7,9 +7,9 @@ use protocol::api_error::ErrorCode;
 use protocol::controller::{ConfiguredTopic, NewPartitions};
 use records::Uuid;
 
-use super::allowed::MAX_NEW_PARTITIONS;
+use super::allowed::{MAX_NEW_PARTITIONS, check_new_topic};
+use super::excerpt::Partition;
 use super::handler::{RequestHandler, group_by};
-use super::metadata::Partition;
 use super::response::ModelError::{InvalidChoice, NotModelled};
 use super::response::{Outcome, Response, require};
 
@@ -230,7 +230,11 @@ impl RequestHandler<'_> {
 
     fn create_topic(&mut self, request: &ConfiguredTopic) -> Outcome {
         let (name, count) = (&request.topic.name, self.partition_count(request)?);
-        let config_overrides = self.before.check_new_topic(request)?;
+        let config_overrides = check_new_topic(
+            request,
+            self.before.topics.contains_key(name),
+            self.before.topics.keys(),
+        )?;
         self.check_topic_configs(&config_overrides)?;
         let assignments = self.initial_assignments(request, count)?;
         let id = if let Ok(Response::Topic { id, .. }) = self.actual_response {

@@ -14,17 +14,35 @@ use records::control::ControlRecord;
 use records::metadata::MetadataRecord;
 use responses::{Origin, Responses};
 
-use crate::content::CommittedBatch;
-use crate::controller_model::Replay;
-use crate::image_replays::ReplayResult;
+use crate::committed_history::{Follower, ReplayResult};
+use crate::content::{CommittedBatch, voter_keys};
+use crate::controller_model::State;
 use crate::inspection::Inspection;
 use crate::logs::Logs;
-use crate::observation::ObservedImage;
+use crate::metadata::Metadata;
+use crate::observation::{AdminChange, ObservedImage};
 use crate::{Breach, Observation, Observed, Skip, StrictProperty};
 
 #[derive(Clone, Debug, Default)]
+struct Model {
+    follower: Follower,
+    /// The metadata of `follower`, with the voters.
+    state: State,
+}
+
+impl Model {
+    /// The state without the records of the open transaction.
+    fn stable(&self) -> State {
+        State {
+            metadata: self.follower.stable().clone(),
+            ..self.state.clone()
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
 pub(crate) struct History {
-    model: Replay,
+    model: Model,
     /// The offset after the last record that `model` contains.
     end_offset: i64,
     /// The leader of the highest epoch so far, and that epoch.
@@ -88,7 +106,7 @@ impl History {
             Observed::Stable(view) => self.on_image(node, view),
             // A real controller cannot report its own state after a record of an unknown type.
             Observed::Image(view) if view.rules.release.runs_on_jars() => {
-                let is_wrong = matches!(logs.replays().result, ReplayResult::Differs(_));
+                let is_wrong = matches!(logs.replays.result, ReplayResult::Differs(_));
                 self.effects.on_image(node, is_wrong);
                 self.on_image(node, view);
             }
@@ -104,7 +122,9 @@ impl History {
             && self.leader.is_some_and(|(leader, _)| leader == node)
             && view.offset + 1 >= self.end_offset
         {
-            self.model.continue_with(view.image);
+            // There can be many partitions, ACLs, quotas and credentials, and no response that LIN-2 checks depends on the existing ones.
+            self.model.follower = Follower::forked(Metadata::of_resources(view.image));
+            self.model.state.metadata = self.model.follower.current.clone();
             self.end_offset = view.offset + 1;
             self.responses.origin = Origin::Image;
         }
@@ -121,12 +141,19 @@ impl History {
         }
         if batch.is_control() {
             for record in batch.shared_control_records().unwrap_or_default().iter() {
-                self.model.state.apply_control(record);
-                if matches!(record, ControlRecord::KRaftVoters(_))
-                    && std::mem::take(&mut self.responses.are_voters_unknown)
-                {
-                    // Only a dynamic quorum writes voter sets.
-                    self.model.state.kraft_version = 1;
+                let state = &mut self.model.state;
+                match record {
+                    ControlRecord::KRaftVersion(record) => {
+                        state.kraft_version = record.kraft_version;
+                    }
+                    ControlRecord::KRaftVoters(record) => {
+                        state.voters = Some(voter_keys(record));
+                        // Only a dynamic quorum writes voter sets.
+                        if std::mem::take(&mut self.responses.are_voters_unknown) {
+                            state.kraft_version = 1;
+                        }
+                    }
+                    _ => {}
                 }
             }
             self.responses.add_candidate_state(&self.model.state);
@@ -136,11 +163,14 @@ impl History {
         }
         self.end_offset = batch.next_offset();
         let mut result = Ok(());
-        for entry in batch.metadata() {
+        for (offset, entry) in batch.with_offsets() {
             if entry.as_opaque().is_some() {
                 self.responses.forget_state();
             } else if !matches!(entry.record, MetadataRecord::NoOp(_)) {
-                let change = self.model.apply(&entry.record);
+                let Model { follower, state } = &mut self.model;
+                let change = AdminChange::of(&entry.record, &state.metadata);
+                follower.advance(logs, offset, &entry.record);
+                state.metadata = follower.current.clone();
                 let checked =
                     self.responses
                         .check_record(&self.model, &entry.record, change.as_ref());

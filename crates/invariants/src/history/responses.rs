@@ -6,20 +6,20 @@ mod uncommitted;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use image::parts::configs::BROKER;
 use protocol::controller::{ConfigForm, ControllerRequest, ResourceKind};
 use raft::message::Errors;
 use raft_log::batch::Batch;
 use records::NodeId;
-use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::MetadataRecord;
 
-use self::elr_configs::{ANY_KEY, BrokerConfigs};
+use self::elr_configs::{ANY_KEY, BrokerConfigs, broker_configs};
 use self::pending::PendingRequest;
+use super::Model;
 use crate::admin_model::{Request, Response, Server};
 use crate::checkpoint_voters::voter_sets;
 use crate::content::CommittedBatch;
-use crate::controller_model::{Replay, State};
+use crate::controller_model::State;
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::{AdminChange, AdminOutcome};
@@ -36,8 +36,6 @@ pub(super) enum Origin {
     /// The log does not determine the metadata, and the current leader has not shown its image yet.
     Unknown,
 }
-
-const ELR: &str = "eligible.leader.replicas.version";
 
 /// Compares each response with the model in every committed state between the request and the response.
 #[derive(Clone, Debug, Default)]
@@ -97,7 +95,7 @@ impl Responses {
     pub(super) fn observe(
         &mut self,
         logs: &Logs,
-        model: &Replay,
+        model: &Model,
         observation: &Observation<'_>,
     ) -> Result<(), Breach> {
         match observation.what {
@@ -205,7 +203,7 @@ impl Responses {
     fn on_request(
         &mut self,
         logs: &Logs,
-        model: &Replay,
+        model: &Model,
         number: u32,
         request: &Request,
         server: &Server,
@@ -255,7 +253,7 @@ impl Responses {
             had_to_fail: false,
             needs_old_state: false,
             depends_on_unknown_state: false,
-            precedes_bootstrap: model.stable().level(METADATA_VERSION) == 0,
+            precedes_bootstrap: model.follower.stable().version() == 0,
             offsets_at_request,
         };
         pending.depends_on_unknown_state = match self.origin {
@@ -264,7 +262,7 @@ impl Responses {
             Origin::Unknown => true,
         } || (self.are_voters_unknown
             && depends_on_voters(&pending.request));
-        pending.add_candidate_state(model.stable());
+        pending.add_candidate_state(&model.stable());
         if let Some(deposed_state) = pending
             .leader_epoch
             .and_then(|epoch| self.final_states.get(&epoch))
@@ -373,7 +371,7 @@ impl Responses {
             .is_some_and(|epoch| self.last_led_epochs.values().any(|other| *other > epoch))
     }
 
-    fn begin_batch(&mut self, model: &Replay, batch: &CommittedBatch) {
+    fn begin_batch(&mut self, model: &Model, batch: &CommittedBatch) {
         let old_epoch = std::mem::replace(&mut self.last_committed_epoch, batch.leader_epoch());
         if old_epoch != self.last_committed_epoch {
             self.final_states.insert(old_epoch, model.state.clone());
@@ -383,15 +381,16 @@ impl Responses {
         if batch.is_control() && voter_set(batch).is_some() {
             self.voters_offset = Some(batch.last_offset());
         }
-        self.needs_no_request = model.state.level(METADATA_VERSION) == 0
+        self.needs_no_request = model.state.metadata.version() == 0
             || Some(self.last_committed_epoch) < self.first_epoch
             || batch.next_offset() <= self.first_log_end;
         let enables_elr = batch.metadata().iter().any(|entry| {
             matches!(&entry.record, MetadataRecord::FeatureLevel(feature)
-                if feature.name == ELR && feature.feature_level > 0)
+                if feature.name == ELIGIBLE_LEADER_REPLICAS_VERSION && feature.feature_level > 0)
         });
-        let is_upgrade = enables_elr && !self.needs_no_request && !model.is_in_transaction();
-        self.configs_before_elr = is_upgrade.then(|| model.state.configs_of(BROKER));
+        let is_upgrade =
+            enables_elr && !self.needs_no_request && !model.follower.is_in_transaction();
+        self.configs_before_elr = is_upgrade.then(|| broker_configs(&model.state));
     }
 
     pub(super) fn add_candidate_state(&mut self, state: &State) {
@@ -403,7 +402,7 @@ impl Responses {
     /// Checks a committed record after the model has applied it.
     pub(super) fn check_record(
         &mut self,
-        model: &Replay,
+        model: &Model,
         record: &MetadataRecord,
         change: Option<&AdminChange>,
     ) -> Result<(), Breach> {
@@ -418,7 +417,7 @@ impl Responses {
             return Ok(());
         }
         let change = match (record, change.filter(|change| !self.was_requested(change))) {
-            _ if self.needs_no_request || model.is_in_transaction() => return Ok(()),
+            _ if self.needs_no_request || model.follower.is_in_transaction() => return Ok(()),
             (MetadataRecord::UnregisterController(change), _)
                 if !self
                     .registration_counts
@@ -448,7 +447,7 @@ impl Responses {
         elr_configs::check(
             &mut self.coverage,
             before,
-            &state.configs_of(BROKER),
+            &broker_configs(state),
             &self.static_min_isr,
             &self.concurrent_configs,
         )

@@ -10,11 +10,11 @@ use records::NodeId;
 use records::metadata::{MetadataRecord, RemoveUserScramCredentialRecord, VersionedRecord};
 use releases::{KnownBug, Release, Rules, SupportedConfigs};
 
+use crate::committed_history::ImageReplay;
 use crate::content::{CommittedBatch, batches_from};
+use crate::entries::Key;
 use crate::explanation::Explanation;
-use crate::image_replay::ImageReplay;
 use crate::logs::Logs;
-use crate::plain_entries::Key;
 use crate::record_difference::{DifferingRecord, differing_records};
 
 /// Limits the memory of a long run. Only the first violation of each kind is reported, so early triggers matter most.
@@ -297,7 +297,7 @@ impl<'a> Replay<'a> {
     }
 
     pub(crate) fn in_dialect(logs: &'a Logs, dialect: Dialect) -> Option<Self> {
-        let (end, records) = logs.replays().initial_records()?;
+        let (end, records) = logs.replays.initial_records()?;
         logs.has_all_batches().then(|| Replay {
             committed: logs.committed(),
             start: ImageReplay::from_snapshot(end, records, &dialect),

@@ -6,6 +6,7 @@ use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord};
 
 use super::{Change, Metadata, directory_of};
+use crate::metadata::changed;
 
 /// A topic, a partition and a broker.
 type Replica = (Uuid, i32, i32);
@@ -149,26 +150,30 @@ impl<'a> Operations<'a> {
     }
 
     /// Each partition with the earlier metadata of the brokers, its own state at that time, and its new state. The earlier time is the
-    /// beginning of the operations, or the partition's creation in them. Unless a broker has changed, unchanged topics are left out.
+    /// beginning of the operations, or the partition's creation in them. Unless a broker has changed, unchanged ones are left out.
     pub(crate) fn partitions(
         &self,
     ) -> impl Iterator<Item = (&'a Metadata, &'a PartitionRecord, &'a PartitionRecord)> {
         let (before, after, course) = (self.before, self.after, self.course);
-        let has_broker_changed = course.states.len() > 1;
-        let topics = after
-            .image
-            .topics()
-            .changed_or_all(before.image.topics(), has_broker_changed);
-        let topics = topics
-            .into_iter()
-            .filter_map(move |new| Some((before.image.topics().by_id(new.id())?, new)));
-        let existing = topics.flat_map(|(old, new)| old.partitions().zip(new.partitions()));
+        let existing: Vec<_> = if course.states.len() > 1 {
+            after.partitions().collect()
+        } else {
+            let topics = changed(&after.topics, &before.topics).filter_map(|(id, new)| {
+                Some(changed(&new.partitions, &before.topics.get(id)?.partitions))
+            });
+            topics.flatten().map(|(_, new)| &**new).collect()
+        };
+        let existing = existing.into_iter().filter_map(move |new| {
+            Some((
+                before,
+                before.partition(new.topic_id, new.partition_id)?,
+                new,
+            ))
+        });
         let created = course.created.iter().filter_map(move |(state, old)| {
             let new = after.partition(old.topic_id, old.partition_id)?;
             Some((&course.states[*state], old, new))
         });
-        existing
-            .map(move |(old, new)| (before, old, new))
-            .chain(created)
+        existing.chain(created)
     }
 }

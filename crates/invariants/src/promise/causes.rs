@@ -195,7 +195,7 @@ fn asks_for(request: &ControllerRequest, change: &Change<'_>) -> bool {
             bindings.iter().any(|binding| is_same_acl(binding, record))
         }
         (Record::RemoveAccessControlEntry(record), Request::DeleteAcls(filters)) => {
-            let acl = change.before.image.acls().get(record.id);
+            let acl = change.before.acls.get(&record.id);
             let allows =
                 |filter: &Option<String>, value| filter.iter().all(|wanted| wanted == value);
             acl.is_none_or(|acl| {

@@ -153,7 +153,7 @@ fn is_assigned(change: &Change<'_>, partition: &PartitionRecord, replica: (i32, 
 
 fn supports_directories(metadata: &Metadata) -> bool {
     newest_table().supports(
-        MetadataVersion(metadata.version),
+        MetadataVersion(metadata.version()),
         Capability::DirectoryAssignment,
     )
 }
@@ -161,8 +161,6 @@ fn supports_directories(metadata: &Metadata) -> bool {
 fn check_owner(change: &Change<'_>, broker: &RegisterBrokerRecord) -> Result<(), Breach> {
     let mut others = change
         .before
-        .image
-        .cluster()
         .brokers()
         .filter(|other| other.broker_id != broker.broker_id);
     match others.find(|other| {
@@ -237,8 +235,7 @@ impl Promise for CordonsAreRespected {
                 .is_some_and(|cordoned| !cordoned.is_empty())
         };
         for broker in added.filter_map(|id| change.before.broker(*id)) {
-            cx.coverage
-                .mark_if(change.before.image.cluster().brokers().any(has_cordon));
+            cx.coverage.mark_if(change.before.brokers().any(has_cordon));
             let cordoned = broker.cordoned_log_dirs.as_deref().unwrap_or_default();
             if !broker.log_dirs.is_empty()
                 && broker

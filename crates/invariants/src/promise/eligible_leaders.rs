@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use image::parts::configs::{BROKER, TOPIC};
-use image::parts::topics::TopicImage;
+
 use protocol::controller::ControllerRequest;
 use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
@@ -77,8 +77,7 @@ impl ElrIsKept {
             (MetadataRecord::RegisterBroker(broker), _)
                 if self.is_unclean(change.before, broker) == Some(true) =>
             {
-                let topics = change.after.image.topics();
-                let mut partitions = topics.iter().flat_map(TopicImage::partitions);
+                let mut partitions = change.after.partitions();
                 let stale = partitions.find(|partition| elr(partition).contains(&broker.broker_id));
                 stale.map_or(Ok(()), |partition| {
                     let subject = change.after.describe_replica(partition, broker.broker_id);
@@ -117,8 +116,7 @@ impl ElrIsKept {
         if is_unclean == Some(false) {
             return Ok(());
         }
-        let (id, topics) = (broker.broker_id, change.after.image.topics());
-        let mut partitions = topics.iter().flat_map(TopicImage::partitions);
+        let (id, mut partitions) = (broker.broker_id, change.after.partitions());
         match partitions.find(|partition| {
             elr(partition).contains(&id) || partition.isr.contains(&id) && partition.leader != id
         }) {
@@ -243,7 +241,9 @@ impl Promise for MinIsrIsFixed {
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
-            Fact::Change(change) if change.before.is_elr_enabled() && change.before.version > 0 => {
+            Fact::Change(change)
+                if change.before.is_elr_enabled() && change.before.version() > 0 =>
+            {
                 judge_change(cx.coverage, change, |_, change| check_clearing(change))
             }
             Fact::Operations(operations) if operations.after.is_elr_enabled() => {
@@ -266,14 +266,11 @@ impl Promise for MinIsrIsFixed {
 
 /// Names the cluster if it lacks the config, or a node that has it.
 fn wrong_min_isr(metadata: &Metadata) -> Option<String> {
-    let configs = metadata.image.configs();
-    if configs.get(BROKER, "", MIN_ISR).is_none() {
+    if metadata.config(BROKER, "", MIN_ISR).is_none() {
         return Some("the cluster".to_owned());
     }
-    let mut nodes = configs
-        .non_topic_resources()
-        .filter(|(kind, name)| *kind == BROKER && !name.is_empty());
-    let (_, name) = nodes.find(|(_, name)| configs.get(BROKER, name, MIN_ISR).is_some())?;
+    let mut configs = metadata.broker_configs();
+    let (name, ..) = configs.find(|(name, key, _)| !name.is_empty() && *key == MIN_ISR)?;
     Some(format!("node {name}"))
 }
 
@@ -314,15 +311,15 @@ fn check_clearing(change: &Change<'_>) -> Result<(), Breach> {
     let Some(scope) = min_isr_scope(change.record) else {
         return Ok(());
     };
-    let topics = change
-        .before
-        .image
-        .topics()
-        .iter()
-        .filter(|topic| scope.is_empty() || topic.name() == scope);
-    let has_elr = topics
-        .flat_map(TopicImage::partitions)
-        .any(|partition| !elr(partition).is_empty());
+    let is_eligible = |partition| !elr(partition).is_empty();
+    let has_elr = if scope.is_empty() {
+        change.before.partitions().any(is_eligible)
+    } else {
+        change
+            .before
+            .topic(scope)
+            .is_some_and(|topic| topic.partitions().any(is_eligible))
+    };
     let clears = |other: &MetadataRecord| matches!(other, MetadataRecord::ClearElr(clear) if clear.topic_name.is_empty() || clear.topic_name == scope);
     if has_elr && !change.may_come_with(clears) {
         return Err(Breach::ElrNotCleared {

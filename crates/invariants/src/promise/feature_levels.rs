@@ -45,7 +45,7 @@ impl Promise for LevelsAreSupported {
             {
                 let is_kraft_version = feature.name == KRAFT_VERSION;
                 cx.coverage
-                    .mark_if(!is_kraft_version && !change.before.image.cluster().is_empty());
+                    .mark_if(!is_kraft_version && !change.before.brokers.is_empty());
                 let voter = self.unregistered_voter_without(change, feature);
                 match node_without(cx, change, feature) {
                     Some(node) if !cx.excuse_if(is_kraft_version, Skip::KRaftVersion) => {
@@ -124,10 +124,10 @@ impl LevelsAreSupported {
             (range.map_or(0, |(_, range)| range.max) < feature.feature_level).then_some(*id)
         });
         self.left_behind.extend(lacking.clone());
-        let cluster = change.before.image.cluster();
+
         lacking
             .filter(|id| self.voters.contains(&id.0))
-            .find(|id| cluster.controller(*id).is_none())
+            .find(|id| !change.before.controllers.contains_key(&id.0))
     }
 }
 
@@ -147,7 +147,7 @@ fn node_without(
     change: &Change<'_>,
     feature: &FeatureLevelRecord,
 ) -> Option<String> {
-    let (cluster, level) = (change.before.image.cluster(), feature.feature_level);
+    let (cluster, level) = (change.before, feature.feature_level);
     if let Some(broker) = cluster
         .brokers()
         .find(|broker| !broker_supports(broker, &feature.name, level))
@@ -220,12 +220,12 @@ fn check_downgrade(change: &Change<'_>) -> Result<(), Breach> {
 
 /// The first metadata.version that changed the format, and that a downgrade from `before` to `after` gives up.
 fn lost_format(before: &Metadata, after: &Metadata) -> Option<&'static str> {
-    if after.version >= before.version {
+    if after.version() >= before.version() {
         return None;
     }
     let mut versions = newest_table().metadata_versions.iter();
     let lost = versions.find(|info| {
-        (after.version + 1..=before.version).contains(&info.version.0)
+        (after.version() + 1..=before.version()).contains(&info.version.0)
             && info.changes_metadata == MetadataChange::Changed
     });
     lost.map(|info| info.name)

@@ -5,7 +5,6 @@ use protocol::controller::{
     ConfigChange, ConfigOperation, ConfigResource, ControllerRequest, ControllerResponse,
     CreateTopics, ResourceKind,
 };
-use records::NodeId;
 
 use super::{Fact, Promise};
 use crate::documented_configs::{is_always_valid, was_removed};
@@ -95,14 +94,11 @@ fn exceeds_partition_limit(request: &CreateTopics) -> bool {
 }
 
 fn exists(metadata: &Metadata, resource: &ConfigResource) -> bool {
-    let cluster = metadata.image.cluster();
     match resource.kind {
-        ResourceKind::Topic => metadata.image.topics().by_name(&resource.name).is_some(),
-        ResourceKind::Broker => resource
-            .name
-            .parse()
-            .map(NodeId)
-            .is_ok_and(|id| cluster.broker(id).is_some() || cluster.controller(id).is_some()),
+        ResourceKind::Topic => metadata.topic(&resource.name).is_some(),
+        ResourceKind::Broker => resource.name.parse().is_ok_and(|id: i32| {
+            metadata.brokers.contains_key(&id) || metadata.controllers.contains_key(&id)
+        }),
         ResourceKind::Unknown | ResourceKind::BrokerLogger => false,
     }
 }
@@ -113,12 +109,7 @@ fn is_blocked_by_removed_config(
     resource: &ConfigResource,
     changes: &[ConfigChange],
 ) -> bool {
-    let stored = || {
-        metadata
-            .image
-            .configs()
-            .for_resource(resource.kind as i8, &resource.name)
-    };
+    let stored = || metadata.configs_of(resource.kind as i8, &resource.name);
     let is_valid_change = |change: &ConfigChange| match (change.operation, &change.value) {
         (ConfigOperation::Set, Some(value)) => is_always_valid(&change.name, value),
         (operation, _) => operation == ConfigOperation::Delete,

@@ -6,6 +6,7 @@ use records::feature::KRAFT_VERSION;
 use records::metadata::MetadataRecord;
 
 use super::{Fact, Promise};
+use crate::transactional::Transactional;
 use crate::{Breach, CommittedBatch, Context};
 
 type Levels = BTreeMap<String, i16>;
@@ -17,8 +18,7 @@ type Levels = BTreeMap<String, i16>;
 /// `4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
 #[derive(Clone, Debug, Default)]
 pub struct ReportedFeatures {
-    current: Levels,
-    before_transaction: Option<Levels>,
+    levels: Transactional<Levels>,
     /// Each change, with its offset and the levels after it.
     history: Vec<(i64, Levels)>,
     /// The offset of the first replayed record. It is above 0 if the beginning of the log is unknown.
@@ -63,8 +63,7 @@ impl Promise for ReportedFeatures {
 impl ReportedFeatures {
     fn restart(&mut self, first_offset: i64, levels: &Levels, committed: &[CommittedBatch]) {
         *self = ReportedFeatures {
-            current: levels.clone(),
-            before_transaction: None,
+            levels: Transactional::new(levels.clone()),
             history: vec![(first_offset - 1, levels.clone())],
             first_offset,
         };
@@ -82,30 +81,22 @@ impl ReportedFeatures {
     }
 
     fn replay(&mut self, offset: i64, record: &MetadataRecord) {
-        match record {
-            MetadataRecord::BeginTransaction(_) => {
-                self.before_transaction = Some(self.current.clone());
-            }
-            MetadataRecord::EndTransaction(_) if self.before_transaction.take().is_some() => {
-                self.history.push((offset, self.current.clone()));
-            }
-            MetadataRecord::AbortTransaction(_) => {
-                if let Some(before_transaction) = self.before_transaction.take() {
-                    self.current = before_transaction;
-                }
-            }
+        let levels = &mut self.levels;
+        let has_changed = match record {
             MetadataRecord::FeatureLevel(record) if record.name != KRAFT_VERSION => {
-                if record.feature_level == 0 {
-                    self.current.remove(&record.name);
-                } else {
-                    self.current
-                        .insert(record.name.clone(), record.feature_level);
-                }
-                if self.before_transaction.is_none() {
-                    self.history.push((offset, self.current.clone()));
-                }
+                levels
+                    .current
+                    .insert(record.name.clone(), record.feature_level);
+                levels.current.retain(|_, level| *level != 0);
+                true
             }
-            _ => {}
+            _ => {
+                levels.apply_marker(record) == Some(true)
+                    && matches!(record, MetadataRecord::EndTransaction(_))
+            }
+        };
+        if has_changed && !levels.is_in_transaction() {
+            self.history.push((offset, levels.current.clone()));
         }
     }
 

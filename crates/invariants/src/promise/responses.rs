@@ -4,7 +4,6 @@ mod security;
 
 use std::collections::BTreeMap;
 
-use image::MetadataImage;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
     AlterConfigs, ConfigForm, ConfigOperation, ConfigResource, ControllerRequest,
@@ -13,7 +12,7 @@ use protocol::controller::{
 
 use super::kraft_upgrade::KRaftUpgrade;
 use super::{Fact, Promise};
-use crate::metadata_facts::Exchange;
+use crate::metadata_facts::{Exchange, Metadata};
 use crate::{Breach, Context, Coverage, Skip};
 
 #[derive(Clone, Debug, Default)]
@@ -39,14 +38,7 @@ impl Promise for ResponsesAreTrue {
         let result = match exchange.outcome {
             Err(RequestError::Unknown(_)) => check_unexpected_error(exchange).err().map(Err),
             Err(_) => None,
-            Ok(response) => {
-                let images = Images {
-                    before: &exchange.before.image,
-                    after: &exchange.after.image,
-                    offset: exchange.offset,
-                };
-                images.check(cx.coverage, exchange.request, response)
-            }
+            Ok(response) => exchange.check(cx.coverage, response),
         };
         let Some(result) = result else {
             return Ok(());
@@ -63,23 +55,16 @@ impl Promise for ResponsesAreTrue {
 /// An unexpected error does not say whether the change was made. It excuses neither half of a change, nor a committed feature update,
 /// after which a controller has no reason to report one.
 fn check_unexpected_error(exchange: &Exchange<'_>) -> Result<(), Breach> {
-    let (before, after, offset) = (
-        &exchange.before.image,
-        &exchange.after.image,
-        exchange.offset,
-    );
+    let (before, after, offset) = (exchange.before, exchange.after, exchange.offset);
     match exchange.request {
-        ControllerRequest::UpdateFeatures(_)
-            if exchange.before.version != exchange.after.version
-                || before.features() != after.features() =>
-        {
+        ControllerRequest::UpdateFeatures(_) if !before.levels().eq(after.levels()) => {
             let subject = "a feature level".to_owned();
             Err(Breach::RefusedWithEffect { subject, offset })
         }
         ControllerRequest::CreatePartitions(request) => {
             let mut items = request.topics.iter();
             let partly_created = items.find(|item| {
-                let [old, new] = [before, after].map(|image| partition_count(image, &item.topic));
+                let [old, new] = [before, after].map(|state| partition_count(state, &item.topic));
                 old < new && new < usize::try_from(item.count).ok()
             });
             partly_created.map_or(Ok(()), |item| {
@@ -91,9 +76,8 @@ fn check_unexpected_error(exchange: &Exchange<'_>) -> Result<(), Breach> {
     }
 }
 
-fn partition_count(image: &MetadataImage, topic: &str) -> Option<usize> {
-    let topic = image.topics().by_name(topic)?;
-    Some(topic.partitions().count())
+fn partition_count(metadata: &Metadata, topic: &str) -> Option<usize> {
+    Some(metadata.topic(topic)?.partitions.len())
 }
 
 fn is_confirmed<K: PartialEq>(outcomes: &Outcomes<K>, key: &K, execution: Execution) -> bool {
@@ -112,15 +96,7 @@ fn is_deleted(coverage: &mut Coverage, key: &str, value: Option<&str>) -> bool {
         )
 }
 
-/// The committed metadata at the arrival of the request, and at its response.
-struct Images<'a> {
-    before: &'a MetadataImage,
-    after: &'a MetadataImage,
-    /// The offset of the last record in `after`.
-    offset: i64,
-}
-
-impl Images<'_> {
+impl Exchange<'_> {
     /// Judges one item, which the response reports as made or as not made.
     fn judge(
         &self,
@@ -147,11 +123,10 @@ impl Images<'_> {
     fn check(
         &self,
         coverage: &mut Coverage,
-        request: &ControllerRequest,
         response: &ControllerResponse,
     ) -> Option<Result<(), Breach>> {
         use {ControllerRequest as Request, ControllerResponse as Response};
-        Some(match (request, response) {
+        Some(match (self.request, response) {
             (Request::CreatePartitions(request), Response::PartitionsCreated(outcomes)) => {
                 self.partitions(request, outcomes)
             }
@@ -161,7 +136,7 @@ impl Images<'_> {
             (Request::DeleteTopicsById(_), Response::TopicsDeletedById(outcomes)) => {
                 outcomes.iter().try_for_each(|(id, outcome)| {
                     let [existed, exists] =
-                        [self.before, self.after].map(|image| image.topics().by_id(*id).is_some());
+                        [self.before, self.after].map(|state| state.topics.contains_key(id));
                     self.judge(outcome.is_ok(), !exists, existed == exists, || {
                         format!("topic {id}")
                     })
@@ -180,21 +155,17 @@ impl Images<'_> {
             (Request::AlterClientQuotas(request), Response::ClientQuotasAltered(outcomes)) => {
                 self.quotas(request, outcomes)
             }
-            _ => return self.check_node_request(request, response),
+            _ => return self.check_node_request(response),
         })
     }
 
-    fn check_node_request(
-        &self,
-        request: &ControllerRequest,
-        response: &ControllerResponse,
-    ) -> Option<Result<(), Breach>> {
+    fn check_node_request(&self, response: &ControllerResponse) -> Option<Result<(), Breach>> {
         use {ControllerRequest as Request, ControllerResponse as Response};
-        let cluster = self.after.cluster();
-        Some(match (request, response) {
+        let cluster = self.after;
+        Some(match (self.request, response) {
             (Request::RegisterBroker(request), Response::BrokerRegistered { epoch }) => {
                 let registered = cluster
-                    .broker(request.broker_id)
+                    .broker(request.broker_id.0)
                     .map(|broker| (broker.incarnation_id, broker.broker_epoch));
                 self.judge(
                     true,
@@ -205,7 +176,8 @@ impl Images<'_> {
             }
             (Request::RegisterController(request), _) => {
                 let registered = cluster
-                    .controller(request.controller_id)
+                    .controllers
+                    .get(&request.controller_id.0)
                     .map(|controller| controller.incarnation_id);
                 self.judge(
                     true,
@@ -215,21 +187,22 @@ impl Images<'_> {
                 )
             }
             (Request::UnregisterBroker(id), _) => {
-                self.judge(true, cluster.broker(*id).is_none(), false, || {
+                self.judge(true, cluster.broker(id.0).is_none(), false, || {
                     format!("broker {id}")
                 })
             }
-            (Request::UnregisterController(id), _) => {
-                self.judge(true, cluster.controller(*id).is_none(), false, || {
-                    format!("controller {id}")
-                })
-            }
+            (Request::UnregisterController(id), _) => self.judge(
+                true,
+                !cluster.controllers.contains_key(&id.0),
+                false,
+                || format!("controller {id}"),
+            ),
             (
                 Request::AllocateProducerIds { broker, .. },
                 Response::ProducerIds { first, count },
             ) => {
-                let [old, new] = [self.before, self.after]
-                    .map(|image| image.producer_ids().next_producer_id().unwrap_or(0));
+                let [old, new] =
+                    [self.before, self.after].map(|state| state.next_producer_id.unwrap_or(0));
                 self.judge(
                     true,
                     (old, new) == (*first, first + i64::from(*count)),
@@ -248,7 +221,7 @@ impl Images<'_> {
     ) -> Result<(), Breach> {
         request.topics.iter().try_for_each(|item| {
             let [old, new] =
-                [self.before, self.after].map(|image| partition_count(image, &item.topic));
+                [self.before, self.after].map(|state| partition_count(state, &item.topic));
             let is_confirmed = is_confirmed(outcomes, &item.topic, request.execution);
             if !is_confirmed && old < new && new < usize::try_from(item.count).ok() {
                 let (subject, offset) = (format!("topic {}", item.topic), self.offset);
@@ -286,11 +259,11 @@ impl Images<'_> {
                 .collect();
             if request.form == ConfigForm::Legacy {
                 let kind = resource.kind as i8;
-                let stored = self.before.configs().for_resource(kind, &resource.name);
+                let stored = self.before.configs_of(kind, &resource.name);
                 for (key, old) in
-                    stored.filter(|(key, _)| changes.iter().all(|change| change.name != *key))
+                    stored.filter(|(key, _)| changes.iter().all(|change| change.name != **key))
                 {
-                    let new = self.after.configs().get(kind, &resource.name, key);
+                    let new = self.after.config(kind, &resource.name, key);
                     let is_as_requested = is_confirmed && is_deleted(coverage, key, new);
                     self.judge(is_confirmed, is_as_requested, new == Some(old), || {
                         format!("{key} of {resource}")
@@ -298,11 +271,8 @@ impl Images<'_> {
                 }
             }
             for change in last_changes.into_values() {
-                let [old, new] = [self.before, self.after].map(|image| {
-                    image
-                        .configs()
-                        .get(resource.kind as i8, &resource.name, &change.name)
-                });
+                let [old, new] = [self.before, self.after]
+                    .map(|state| state.config(resource.kind as i8, &resource.name, &change.name));
                 let has_item =
                     |item: &str| new.is_some_and(|list| list.split(',').any(|other| other == item));
                 let mut operands = change

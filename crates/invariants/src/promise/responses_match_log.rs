@@ -1,16 +1,19 @@
 //! LIN-1: the responses to admin requests agree with the committed log.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use records::control::ControlRecord;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
-use records::metadata::MetadataRecord;
-use records::{NodeId, ReplicaKey, Uuid};
+use records::metadata::{MetadataRecord, TopicRecord};
+use records::{NodeId, ReplicaKey};
 
 use super::{Fact, Promise};
-use crate::content::CommittedBatch;
+use crate::committed_history::Follower;
+use crate::content::{CommittedBatch, voter_keys};
+use crate::metadata::Metadata;
 use crate::observation::{AdminChange, AdminOutcome};
 use crate::{Breach, Context, Skip};
 
@@ -29,23 +32,14 @@ pub struct ResponsesMatchLog {
     committed: Vec<AdminChange>, // in log order
     /// `None` until the log contains a voter set.
     voters: Option<BTreeSet<ReplicaKey>>,
-    metadata: CommittedMetadata,
-    pre_transaction: Option<CommittedMetadata>,
+    /// Only the levels, the topics and their configs are read.
+    metadata: Follower,
     /// The newest image and its offset, for looking up topics that exist only in a snapshot. `None` if the log begins at offset 0.
     latest_image: Option<(i64, MetadataImage)>,
     /// The epoch of the last committed batch.
     epoch: i32,
     /// The last epoch that each process has led, and the metadata at its end once a later epoch has committed a batch.
-    leaders: BTreeMap<NodeId, (i32, Option<CommittedMetadata>)>,
-}
-
-/// The part of the committed metadata that an [`AdminChange`] can change.
-#[derive(Clone, Debug, Default)]
-struct CommittedMetadata {
-    levels: BTreeMap<String, i16>,
-    topic_names: BTreeMap<Uuid, String>,
-    /// By topic and key.
-    topic_configs: BTreeMap<String, BTreeMap<String, String>>,
+    leaders: BTreeMap<NodeId, (i32, Option<Arc<Metadata>>)>,
 }
 
 #[derive(Clone, Debug)]
@@ -71,7 +65,7 @@ impl Promise for ResponsesMatchLog {
                 let pending = PendingRequest {
                     change: change.clone(),
                     commits_at_request: self.committed.len(),
-                    was_in_effect: is_in_effect(&self.metadata)
+                    was_in_effect: is_in_effect(&self.metadata.current)
                         || deposed.is_some_and(is_in_effect),
                 };
                 self.pending.insert(number, pending);
@@ -99,12 +93,12 @@ impl Promise for ResponsesMatchLog {
 
 impl ResponsesMatchLog {
     /// The metadata at the end of the last epoch that `node` has led, if a later epoch has committed a batch.
-    fn deposed_state(&self, node: NodeId) -> Option<&CommittedMetadata> {
-        self.leaders.get(&node)?.1.as_ref()
+    fn deposed_state(&self, node: NodeId) -> Option<&Metadata> {
+        self.leaders.get(&node)?.1.as_deref()
     }
 
     /// Whether the committed state already reflects the change. Without a committed voter set, this is true for every voter change.
-    fn is_in_effect(&self, change: &AdminChange, metadata: &CommittedMetadata) -> bool {
+    fn is_in_effect(&self, change: &AdminChange, metadata: &Metadata) -> bool {
         let voters = self.voters.as_ref();
         match change {
             AdminChange::AddVoter(key) => voters.is_none_or(|voters| voters.contains(key)),
@@ -124,10 +118,6 @@ impl ResponsesMatchLog {
             | AdminChange::DeleteTopic(_)
             | AdminChange::EditTopicConfig(..) => false,
             AdminChange::SetTopicConfig(topic, key, value) => {
-                let in_log = metadata
-                    .topic_configs
-                    .get(topic)
-                    .and_then(|configs| configs.get(key));
                 let in_image = || {
                     self.latest_image
                         .as_ref()?
@@ -135,7 +125,7 @@ impl ResponsesMatchLog {
                         .configs()
                         .get(TOPIC, topic, key)
                 };
-                in_log.map(String::as_str).or_else(in_image) == Some(value)
+                metadata.config(TOPIC, topic, key).or_else(in_image) == Some(value)
             }
         }
     }
@@ -147,7 +137,7 @@ impl ResponsesMatchLog {
                 .values_mut()
                 .filter(|(epoch, _)| *epoch < self.epoch)
             {
-                last.get_or_insert_with(|| self.metadata.clone());
+                last.get_or_insert_with(|| self.metadata.current.clone());
             }
         }
         let mut changes = Vec::new();
@@ -156,8 +146,8 @@ impl ResponsesMatchLog {
                 self.apply_control(record, &mut changes);
             }
         }
-        for entry in batch.metadata() {
-            changes.extend(self.apply(&entry.record));
+        for (offset, entry) in batch.with_offsets() {
+            changes.extend(self.apply(cx, offset, &entry.record));
         }
         let results = changes.into_iter().map(|change| self.on_change(cx, change));
         results.fold(Ok(()), Result::and)
@@ -167,71 +157,51 @@ impl ResponsesMatchLog {
         let ControlRecord::KRaftVoters(record) = record else {
             return;
         };
-        let voters = record.voters.iter();
-        let voters: BTreeSet<ReplicaKey> = voters
-            .map(|voter| ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id))
-            .collect();
+        let voters = voter_keys(record);
         if let Some(before) = &self.voters {
-            changes.extend(
-                voters
-                    .difference(before)
-                    .copied()
-                    .map(AdminChange::AddVoter),
-            );
-            changes.extend(
-                before
-                    .difference(&voters)
-                    .copied()
-                    .map(AdminChange::RemoveVoter),
-            );
+            changes.extend((&voters - before).into_iter().map(AdminChange::AddVoter));
+            changes.extend((before - &voters).into_iter().map(AdminChange::RemoveVoter));
         }
         self.voters = Some(voters);
     }
 
     /// Applies a record, and returns the change that it represents.
-    fn apply(&mut self, record: &MetadataRecord) -> Option<AdminChange> {
-        let metadata = &mut self.metadata;
+    fn apply(
+        &mut self,
+        cx: &Context<'_>,
+        offset: i64,
+        record: &MetadataRecord,
+    ) -> Option<AdminChange> {
+        use MetadataRecord as Record;
         match record {
-            MetadataRecord::BeginTransaction(_) => self.pre_transaction = Some(metadata.clone()),
-            MetadataRecord::EndTransaction(_) => self.pre_transaction = None,
-            MetadataRecord::AbortTransaction(_) => *metadata = self.pre_transaction.take()?,
-            MetadataRecord::FeatureLevel(record) => {
-                let (name, level) = (record.name.clone(), record.feature_level);
-                metadata.levels.insert(name.clone(), level);
-                // No client requested the levels in the bootstrap transaction.
-                let is_exempt = self.pre_transaction.is_some()
-                    || [KRAFT_VERSION, METADATA_VERSION].contains(&&*name);
-                return (!is_exempt).then_some(AdminChange::SetFeature(name, level));
-            }
-            MetadataRecord::Topic(record) => {
-                metadata
-                    .topic_names
-                    .insert(record.topic_id, record.name.clone());
-                return Some(AdminChange::CreateTopic(record.name.clone()));
-            }
-            MetadataRecord::RemoveTopic(record) => {
-                let in_image = || {
-                    let (_, image) = self.latest_image.as_ref()?;
-                    Some(image.topics().by_id(record.topic_id)?.name().to_owned())
+            // The topic may be older than the log.
+            Record::RemoveTopic(old)
+                if !self.metadata.current.topics.contains_key(&old.topic_id) =>
+            {
+                let topic = self.latest_image.as_ref()?.1.topics().by_id(old.topic_id)?;
+                let topic = TopicRecord {
+                    name: topic.name().to_owned(),
+                    topic_id: topic.id(),
+                    ..TopicRecord::default()
                 };
-                let name = metadata
-                    .topic_names
-                    .remove(&record.topic_id)
-                    .or_else(in_image)?;
-                metadata.topic_configs.remove(&name);
-                return Some(AdminChange::DeleteTopic(name));
+                self.metadata.fork().apply(&topic.into());
             }
-            MetadataRecord::Config(record) if record.resource_type == TOPIC => {
-                let (topic, key) = (record.resource_name.clone(), record.name.clone());
-                let configs = metadata.topic_configs.entry(topic.clone()).or_default();
-                configs.remove(&key);
-                let value = record.value.clone()?;
-                configs.insert(key.clone(), value.clone());
-                return Some(AdminChange::SetTopicConfig(topic, key, value));
-            }
-            _ => {}
+            Record::BeginTransaction(_)
+            | Record::EndTransaction(_)
+            | Record::AbortTransaction(_)
+            | Record::FeatureLevel(_)
+            | Record::Topic(_)
+            | Record::RemoveTopic(_)
+            | Record::Config(_) => {}
+            _ => return None,
         }
-        None
+        let change = AdminChange::of(record, &self.metadata.current);
+        self.metadata.advance(cx.logs, offset, record);
+        // No client requested the levels in the bootstrap transaction.
+        change.filter(|change| {
+            !matches!(change, AdminChange::SetFeature(name, _)
+                if self.metadata.is_in_transaction() || [KRAFT_VERSION, METADATA_VERSION].contains(&&**name))
+        })
     }
 
     fn on_response(
@@ -247,7 +217,7 @@ impl ResponsesMatchLog {
         cx.coverage.mark_if(!is_inconclusive);
         let change = pending.change;
         let was_committed = self.committed[pending.commits_at_request..].contains(&change);
-        let is_in_effect = self.is_in_effect(&change, &self.metadata);
+        let is_in_effect = self.is_in_effect(&change, &self.metadata.current);
         if outcome == AdminOutcome::Refused {
             self.refused
                 .push((change.clone(), pending.commits_at_request));

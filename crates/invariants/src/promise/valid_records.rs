@@ -45,12 +45,12 @@ impl Promise for RecordsApply {
     }
 }
 
-/// Finds the records that an image accepts although their subject is missing.
+/// Finds the records that can be applied although their subject is missing.
 fn refers_to_nothing(change: &Change<'_>) -> bool {
-    let (before, image) = (change.before, &change.before.image);
+    let before = change.before;
     match change.record {
         MetadataRecord::Config(config) => {
-            config.resource_type == TOPIC && image.topics().by_name(&config.resource_name).is_none()
+            config.resource_type == TOPIC && before.topic(&config.resource_name).is_none()
         }
         MetadataRecord::Partition(new) => {
             new.partition_id > 0
@@ -61,33 +61,27 @@ fn refers_to_nothing(change: &Change<'_>) -> bool {
         MetadataRecord::UnregisterBroker(record) => before
             .broker(record.broker_id)
             .is_none_or(|broker| broker.broker_epoch != record.broker_epoch),
-        MetadataRecord::UnregisterController(record) => image
-            .cluster()
-            .controller(records::NodeId(record.controller_id))
-            .is_none(),
+        MetadataRecord::UnregisterController(record) => {
+            !before.controllers.contains_key(&record.controller_id)
+        }
         MetadataRecord::RemoveUserScramCredential(record) => {
-            !image.scram().has(record.mechanism, &record.name)
+            before.credential(record.mechanism, &record.name).is_none()
         }
         _ => false,
     }
 }
 
 fn creates_again(change: &Change<'_>) -> bool {
-    let image = &change.before.image;
+    let before = change.before;
     match change.record {
-        MetadataRecord::Topic(topic) => image
-            .topics()
-            .by_name(&topic.name)
-            .or(image.topics().by_id(topic.topic_id))
-            .is_some(),
-        MetadataRecord::Partition(new) => change
-            .before
-            .partition(new.topic_id, new.partition_id)
-            .is_some(),
-        MetadataRecord::AccessControlEntry(acl) => image.acls().get(acl.id).is_some(),
-        MetadataRecord::ProducerIds(ids) => {
-            image.producer_ids().next_producer_id() >= Some(ids.next_producer_id)
+        MetadataRecord::Topic(topic) => {
+            before.topic(&topic.name).is_some() || before.topics.contains_key(&topic.topic_id)
         }
+        MetadataRecord::Partition(new) => {
+            before.partition(new.topic_id, new.partition_id).is_some()
+        }
+        MetadataRecord::AccessControlEntry(acl) => before.acls.contains_key(&acl.id),
+        MetadataRecord::ProducerIds(ids) => before.next_producer_id >= Some(ids.next_producer_id),
         _ => false,
     }
 }

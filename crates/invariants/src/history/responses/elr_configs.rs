@@ -2,14 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::controller_model::State;
+use crate::metadata::MIN_ISR;
 use crate::{Breach, Coverage, Skip};
 
-const MIN_ISR: &str = "min.insync.replicas";
 /// Stands for the keys that a legacy `AlterConfigs` deletes without naming them.
 pub(super) const ANY_KEY: &str = "*";
 
 /// Broker configs by broker id and key. Cluster-wide defaults have an empty id.
 pub(super) type BrokerConfigs = BTreeMap<(String, String), String>;
+
+pub(super) fn broker_configs(state: &State) -> BrokerConfigs {
+    let configs = state.metadata.broker_configs();
+    configs
+        .map(|(id, key, value)| ((id.to_owned(), key.clone()), value.clone()))
+        .collect()
+}
 
 /// The upgrade must set a cluster-wide `min.insync.replicas` if none exists, remove the per-broker values, and change nothing else
 /// (KIP-966). `expected` begins as the configs before it.

@@ -5,7 +5,8 @@ use raft::message::Errors;
 
 use super::{PendingRequest, Responses};
 use crate::admin_model::Request;
-use crate::controller_model::{Replay, supports};
+use crate::controller_model::{State, supports};
+use crate::metadata::Metadata;
 
 /// Whether Kafka refuses this request with an exception. That response does not wait until the earlier records are committed
 /// (`ControllerWriteEvent` in `4.4:metadata/…/controller/QuorumController.java`).
@@ -25,10 +26,12 @@ impl PendingRequest {
             && is_refused_at_once(&self.request)
             && let Some(node) = node.model()
         {
-            let mut uncommitted = Replay::default();
-            uncommitted.state.kraft_version = node.replica().log_kraft_version();
-            uncommitted.continue_with(&processed.image_before);
-            self.uncommitted_codes = uncommitted.state.allowed_codes(&self.request, &self.server);
+            let uncommitted = State {
+                metadata: Metadata::of_nodes(&processed.image_before).into(),
+                kraft_version: node.replica().log_kraft_version(),
+                voters: None,
+            };
+            self.uncommitted_codes = uncommitted.allowed_codes(&self.request, &self.server);
         }
     }
 }

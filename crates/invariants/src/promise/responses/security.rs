@@ -1,49 +1,48 @@
 //! The part of LIN-4 about ACLs, credentials and quotas.
 
-use image::MetadataImage;
+use std::collections::BTreeSet;
+
 use protocol::api_error::ApiError;
 use protocol::controller::{
     AclBinding, AlterClientQuotas, AlterScramCredentials, Execution, Outcomes, QuotaEntity,
 };
-use records::metadata::AccessControlEntryRecord;
 
-use super::{Images, is_confirmed};
+use super::{Exchange, is_confirmed};
 use crate::Breach;
+use crate::controller_model::acl_fields;
+use crate::metadata::{Acl, changed};
 
-impl Images<'_> {
+impl Exchange<'_> {
     pub(super) fn created_acls(
         &self,
         bindings: &[AclBinding],
         outcomes: &[Result<(), ApiError>],
     ) -> Result<(), Breach> {
-        bindings
-            .iter()
-            .zip(outcomes)
-            .try_for_each(|(binding, outcome)| {
-                let [old, new] = [self.before, self.after].map(|image| {
-                    let similar = image.acls().of(&binding.principal, &binding.resource_name);
-                    similar
-                        .filter(|acl| stored_key(acl) == key(binding))
-                        .count()
-                });
-                self.judge(outcome.is_ok(), new > 0, old == new, || {
-                    describe_acl(key(binding))
-                })
+        let mut items = bindings.iter().map(acl_fields).zip(outcomes);
+        items.try_for_each(|(acl, outcome)| {
+            let [old, new] = [self.before, self.after].map(|state| state.acl_counts.get(&acl));
+            self.judge(outcome.is_ok(), new.is_some(), old == new, || {
+                describe_acl(&acl)
             })
+        })
     }
 
     pub(super) fn deleted_acls(
         &self,
         outcomes: &[Result<Vec<AclBinding>, ApiError>],
     ) -> Result<(), Breach> {
-        let mut reported: Vec<AclKey<'_>> = outcomes.iter().flatten().flatten().map(key).collect();
-        reported.sort_unstable();
-        let [old, new] = [self.before, self.after].map(acls);
-        old.iter().chain(&reported).try_for_each(|acl| {
-            let [is_reported, existed, exists] =
-                [&reported, &old, &new].map(|acls| acls.binary_search(acl).is_ok());
-            self.judge(is_reported, existed && !exists, exists, || {
-                describe_acl(*acl)
+        let reported: BTreeSet<Acl> = outcomes
+            .iter()
+            .flatten()
+            .flatten()
+            .map(acl_fields)
+            .collect();
+        let (old, new) = (&self.before.acl_counts, &self.after.acl_counts);
+        let mut affected = changed(old, new).map(|(acl, _)| acl).chain(&reported);
+        affected.try_for_each(|acl| {
+            let [existed, exists] = [old, new].map(|acls| acls.contains_key(acl));
+            self.judge(reported.contains(acl), existed && !exists, exists, || {
+                describe_acl(acl)
             })
         })
     }
@@ -67,8 +66,8 @@ impl Images<'_> {
         deletions
             .chain(upsertions)
             .try_for_each(|(user, mechanism, requested)| {
-                let [old, new] = [self.before, self.after].map(|image| {
-                    let stored = image.scram().get(mechanism, user);
+                let [old, new] = [self.before, self.after].map(|state| {
+                    let stored = state.credential(mechanism, user);
                     stored.map(|stored| (stored.iterations, &stored.salt[..]))
                 });
                 self.judge(
@@ -89,11 +88,8 @@ impl Images<'_> {
             let entries = request.entries.iter();
             let is_repeated = entries.filter(|(other, _)| other == entity).count() > 1;
             for (key, requested) in changes {
-                let [old, new] = [self.before, self.after].map(|image| {
-                    image
-                        .client_quotas()
-                        .get(entity.clone().into_iter().collect(), key)
-                });
+                let [old, new] = [self.before, self.after]
+                    .map(|state| state.quotas.get(&(entity.clone(), key.clone())).copied());
                 let is_confirmed = is_confirmed(outcomes, entity, request.execution);
                 let subject = || format!("the quota {key}");
                 if is_repeated
@@ -111,40 +107,6 @@ impl Images<'_> {
     }
 }
 
-/// An ACL's principal, resource name and host, and its four codes.
-type AclKey<'a> = ([&'a str; 3], [i8; 4]);
-
-fn key(acl: &AclBinding) -> AclKey<'_> {
-    (
-        [&acl.principal, &acl.resource_name, &acl.host],
-        [
-            acl.resource_type,
-            acl.pattern_type,
-            acl.operation,
-            acl.permission_type,
-        ],
-    )
-}
-
-fn stored_key(acl: &AccessControlEntryRecord) -> AclKey<'_> {
-    (
-        [&acl.principal, &acl.resource_name, &acl.host],
-        [
-            acl.resource_type,
-            acl.pattern_type,
-            acl.operation,
-            acl.permission_type,
-        ],
-    )
-}
-
-/// All ACLs, sorted.
-fn acls(image: &MetadataImage) -> Vec<AclKey<'_>> {
-    let mut keys: Vec<AclKey<'_>> = image.acls().iter().map(stored_key).collect();
-    keys.sort_unstable();
-    keys
-}
-
-fn describe_acl(([principal, resource, _], _): AclKey<'_>) -> String {
+fn describe_acl((_, [resource, principal, _]): &Acl) -> String {
     format!("an ACL of {principal} for {resource}")
 }

@@ -1,20 +1,23 @@
-//! The reference model's representation of the cluster metadata.
+//! [`Excerpt`]: the metadata in the form in which the model handles a request.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use protocol::controller::QuotaEntity;
+use records::feature::VersionRange;
 use records::metadata::{
     AccessControlEntryRecord, PartitionRecord, RegisterBrokerRecord, UserScramCredentialRecord,
 };
 use records::{Float64, Uuid};
 
+use super::state::SupportedFeatures;
+use crate::metadata::{Acl, Metadata, acl};
 use crate::one_line::joined;
 
-/// The metadata that requests read and change, as plain values.
+/// The metadata that a request reads and changes, or that an audit compares, as plain values.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Metadata {
+pub(super) struct Excerpt {
     pub(super) brokers: BTreeMap<i32, Broker>,
     pub(super) topics: BTreeMap<String, Uuid>,
     pub(super) partitions: BTreeMap<(String, i32), Partition>,
@@ -37,8 +40,7 @@ pub(super) struct Broker {
     pub(super) cordoned: Option<BTreeSet<Uuid>>,
     /// The listener name, host and port of each endpoint.
     pub(super) endpoints: BTreeSet<(String, String, u16)>,
-    /// The minimum and maximum supported level of each feature.
-    pub(super) features: BTreeMap<String, (i16, i16)>,
+    pub(super) features: SupportedFeatures,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -55,9 +57,6 @@ pub(super) struct Partition {
     pub(super) leader_epoch: i32,
     pub(super) epoch: i32, // the partition epoch
 }
-
-/// An ACL as `([resource type, pattern type, operation, permission], [resource name, principal, host])`.
-pub(super) type Acl = ([i8; 4], [String; 3]);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Credential {
@@ -88,10 +87,8 @@ impl Broker {
                 .features
                 .iter()
                 .map(|feature| {
-                    (
-                        feature.name.clone(),
-                        (feature.min_supported_version, feature.max_supported_version),
-                    )
+                    let (min, max) = (feature.min_supported_version, feature.max_supported_version);
+                    (feature.name.clone(), VersionRange { min, max })
                 })
                 .collect(),
         }
@@ -144,7 +141,12 @@ impl Partition {
             last_known_leader: record.last_known_elr.clone().unwrap_or_default(),
             adding: record.adding_replicas.iter().copied().collect(),
             removing: record.removing_replicas.iter().copied().collect(),
-            directories: directories_by_replica(&record.replicas, &record.directories),
+            directories: record
+                .replicas
+                .iter()
+                .copied()
+                .zip(record.directories.iter().copied())
+                .collect(),
             is_recovering: record.leader_recovery_state != 0,
             leader_epoch: record.leader_epoch,
             epoch: record.partition_epoch,
@@ -160,31 +162,6 @@ impl Credential {
             key_lengths: [record.stored_key.len(), record.server_key.len()],
         }
     }
-}
-
-pub(super) fn acl(record: &AccessControlEntryRecord) -> Acl {
-    let codes = [
-        record.resource_type,
-        record.pattern_type,
-        record.operation,
-        record.permission_type,
-    ];
-    (
-        codes,
-        [&record.resource_name, &record.principal, &record.host].map(String::clone),
-    )
-}
-
-/// Maps each replica to its directory. Old record versions have no directories, so the id is `Uuid::ZERO`.
-pub(super) fn directories_by_replica(
-    replicas: &[i32],
-    directories: &[Uuid],
-) -> BTreeMap<i32, Uuid> {
-    let padded_directories = directories
-        .iter()
-        .copied()
-        .chain(std::iter::repeat(Uuid::ZERO));
-    replicas.iter().copied().zip(padded_directories).collect()
 }
 
 /// Whether two topic names are equal in metric names, where `.` becomes `_`.
@@ -210,17 +187,52 @@ pub(super) fn first_differing_key<'a, K: Ord, V: PartialEq>(
         .find(|key| first.get(key) != second.get(key))
 }
 
-impl Metadata {
-    /// Metadata with only these registrations.
+impl Excerpt {
+    /// An excerpt with only these registrations.
     pub(super) fn of_brokers<'a>(
         records: impl IntoIterator<Item = &'a RegisterBrokerRecord>,
     ) -> Self {
         let records = records.into_iter();
-        Metadata {
+        Excerpt {
             brokers: records
                 .map(|record| (record.broker_id, Broker::from_record(record)))
                 .collect(),
-            ..Metadata::default()
+            ..Excerpt::default()
+        }
+    }
+
+    /// Converts all committed metadata.
+    pub(super) fn of_all(metadata: &Metadata) -> Self {
+        let mut excerpt = Excerpt {
+            acls: metadata.acl_counts.clone().into_iter().collect(),
+            quotas: metadata.quotas.clone().into_iter().collect(),
+            next_producer_id: metadata.next_producer_id.unwrap_or(0),
+            ..Excerpt::of_brokers(metadata.brokers())
+        };
+        for (id, topic) in &metadata.topics {
+            excerpt.add_topic(*id, &topic.name, topic.partitions());
+        }
+        for ((kind, name), configs) in &metadata.configs {
+            let entries = configs
+                .iter()
+                .map(|(key, value)| ((*kind, name.to_string(), key.clone()), value.clone()));
+            excerpt.configs.extend(entries);
+        }
+        excerpt.add_credentials(metadata.credentials.values().map(AsRef::as_ref));
+        excerpt
+    }
+
+    fn add_topic<'a>(
+        &mut self,
+        id: Uuid,
+        name: &str,
+        partitions: impl Iterator<Item = &'a PartitionRecord>,
+    ) {
+        self.topics.insert(name.to_owned(), id);
+        for partition in partitions {
+            let key = (name.to_owned(), partition.partition_id);
+            self.partitions
+                .insert(key, Partition::from_record(partition));
         }
     }
 
@@ -265,9 +277,9 @@ impl Metadata {
         image: &MetadataImage,
         only_topics: Option<&BTreeSet<&str>>,
     ) -> Self {
-        let mut metadata = Metadata {
+        let mut metadata = Excerpt {
             next_producer_id: image.producer_ids().next_producer_id().unwrap_or(0),
-            ..Metadata::of_brokers(image.cluster().brokers())
+            ..Excerpt::of_brokers(image.cluster().brokers())
         };
         let (topics, configs): (Vec<_>, Vec<_>) = match only_topics {
             None => (
@@ -296,13 +308,7 @@ impl Metadata {
             }
         };
         for topic in topics {
-            metadata.topics.insert(topic.name().to_owned(), topic.id());
-            for partition in topic.partitions() {
-                let key = (topic.name().to_owned(), partition.partition_id);
-                metadata
-                    .partitions
-                    .insert(key, Partition::from_record(partition));
-            }
+            metadata.add_topic(topic.id(), topic.name(), topic.partitions());
         }
         for (kind, name, key, value) in configs {
             metadata
@@ -313,7 +319,7 @@ impl Metadata {
     }
 
     /// Describes the first difference from `actual`. Values of configs and credentials are left out, because they may be secrets.
-    pub(super) fn difference(&self, actual: &Metadata) -> Option<String> {
+    pub(super) fn difference(&self, actual: &Excerpt) -> Option<String> {
         if let Some(id) = first_differing_key(&self.brokers, &actual.brokers) {
             return Some(format!(
                 "the registration of broker {id} differs from the model's"

@@ -6,19 +6,19 @@ use image::{Delta, Dialect, MetadataImage};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::SupportedConfigs;
 
-use super::content::{CommittedBatch, batches_from};
-use super::offset_map::OffsetMap;
-use super::shared_batches::SharedBatches;
+use crate::content::{CommittedBatch, batches_from};
+use crate::offset_map::OffsetMap;
+use crate::shared_batches::SharedBatches;
+use crate::transactional::Transactional;
 
 /// The replay of the committed log by one release. It has a hash for each offset outside transactions.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ImageReplay {
+pub(crate) struct ImageReplay {
     /// The offset of the first replayed record. It is above 0 if the beginning of the log is unknown.
-    pub(super) first_offset: i64,
+    pub(crate) first_offset: i64,
     /// The metadata before `first_offset`.
-    pub(super) initial_image: MetadataImage,
-    image: MetadataImage,
-    pre_transaction: Option<MetadataImage>,
+    pub(crate) initial_image: MetadataImage,
+    image: Transactional<MetadataImage>,
     /// The hash of the image after each record.
     hashes: OffsetMap<u64>,
     /// The cached replays of imported log ranges, each with the hashes for its range.
@@ -26,17 +26,17 @@ pub(super) struct ImageReplay {
     /// The offset after the last replayed batch.
     next_offset: i64,
     /// Whether a replayed config is unsupported by some releases, which omit it from their images.
-    pub(super) has_unsupported_config: bool,
+    pub(crate) has_unsupported_config: bool,
 }
 
 impl ImageReplay {
     /// A replay that continues from `image`, which has all records before `first_offset`.
-    pub(super) fn starting_at(first_offset: i64, image: MetadataImage) -> Self {
+    pub(crate) fn starting_at(first_offset: i64, image: MetadataImage) -> Self {
         let mut replay = ImageReplay {
             first_offset,
             next_offset: first_offset,
             initial_image: image.clone(),
-            image,
+            image: Transactional::new(image),
             ..ImageReplay::default()
         };
         replay.store_image_hash(first_offset - 1);
@@ -44,7 +44,7 @@ impl ImageReplay {
     }
 
     /// A replay that continues from the records of a snapshot that ends at `end`.
-    pub(super) fn from_snapshot(end: i64, records: &[VersionedRecord], dialect: &Dialect) -> Self {
+    pub(crate) fn from_snapshot(end: i64, records: &[VersionedRecord], dialect: &Dialect) -> Self {
         let mut image = MetadataImage::empty();
         for record in records {
             // A node exits on a record that cannot be applied. That is not a failure of this comparison.
@@ -54,22 +54,24 @@ impl ImageReplay {
     }
 
     /// The hash of the image after the record at `offset`; `None` inside a transaction, and outside the replayed offsets.
-    pub(super) fn hash_at(&self, offset: i64) -> Option<u64> {
+    pub(crate) fn hash_at(&self, offset: i64) -> Option<u64> {
         let mut ranges = self.range_replays.iter();
         let in_ranges = || ranges.find_map(|range_replay| range_replay.hashes.at(offset));
         self.hashes.at(offset).or_else(in_ranges)
     }
 
     /// The image after the record at `offset`. Only the hashes of earlier images are kept, so this replays the log again.
-    pub(super) fn image_at(
+    pub(crate) fn image_at(
         &self,
         offset: i64,
         committed: &[CommittedBatch],
         ranges: &[SharedBatches],
         dialect: &Dialect,
     ) -> MetadataImage {
-        if self.pre_transaction.is_none() && self.hash_at(offset) == Some(self.image.hash()) {
-            return self.image.clone();
+        if !self.image.is_in_transaction()
+            && self.hash_at(offset) == Some(self.image.current.hash())
+        {
+            return self.image.current.clone();
         }
         let mut replay = Self::starting_at(self.first_offset, self.initial_image.clone());
         let ranges =
@@ -93,10 +95,10 @@ impl ImageReplay {
                 replay.next_offset = batch.next_offset();
             }
         }
-        replay.image
+        replay.image.current
     }
 
-    pub(super) fn catch_up(
+    pub(crate) fn catch_up(
         &mut self,
         committed: &[CommittedBatch],
         ranges: &[SharedBatches],
@@ -122,8 +124,8 @@ impl ImageReplay {
     fn apply_imported_range(&mut self, range: &SharedBatches, dialect: &Dialect) {
         let state = (
             self.first_offset,
-            self.image.hash(),
-            self.pre_transaction.as_ref().map(MetadataImage::hash),
+            self.image.current.hash(),
+            self.image.before.as_ref().map(MetadataImage::hash),
         );
         let range_replay =
             range
@@ -132,7 +134,7 @@ impl ImageReplay {
                     let mut range_replay = ImageReplay {
                         first_offset: self.first_offset,
                         image: self.image.clone(),
-                        pre_transaction: self.pre_transaction.clone(),
+
                         ..ImageReplay::default()
                     };
                     for batch in range
@@ -147,10 +149,7 @@ impl ImageReplay {
                     }
                     range_replay
                 });
-        (self.image, self.pre_transaction) = (
-            range_replay.image.clone(),
-            range_replay.pre_transaction.clone(),
-        );
+        self.image = range_replay.image.clone();
         self.next_offset = range.last().next_offset().max(self.first_offset);
         self.has_unsupported_config |= range_replay.has_unsupported_config;
         self.range_replays.push(range_replay);
@@ -171,28 +170,20 @@ impl ImageReplay {
                 self.has_unsupported_config |=
                     !SupportedConfigs::in_every_release(config.resource_type, &config.name);
             }
-            match &record.record {
-                MetadataRecord::BeginTransaction(_) => {
-                    self.pre_transaction = Some(self.image.clone());
-                }
-                MetadataRecord::EndTransaction(_) => self.pre_transaction = None,
-                MetadataRecord::AbortTransaction(_) => {
-                    if let Some(pre_transaction) = self.pre_transaction.take() {
-                        self.image = pre_transaction;
-                    }
-                }
-                _ => {
-                    let _ = self.image.apply(record, dialect, &mut Delta::default());
-                }
+            if self.image.apply_marker(&record.record).is_none() {
+                let _ = self
+                    .image
+                    .current
+                    .apply(record, dialect, &mut Delta::default());
             }
             self.store_image_hash(offset);
         }
     }
 
     fn store_image_hash(&mut self, offset: i64) {
-        if self.pre_transaction.is_none() {
+        if !self.image.is_in_transaction() {
             self.hashes
-                .push(offset..offset.saturating_add(1), self.image.hash());
+                .push(offset..offset.saturating_add(1), self.image.current.hash());
         }
     }
 }

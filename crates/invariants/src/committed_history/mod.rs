@@ -1,25 +1,39 @@
-//! Compares the metadata of the nodes with two replays of the committed records. One replay builds a `MetadataImage`. An independent
-//! second replay builds a flat map, the plain state.
+//! [`CommittedHistory`] replays the committed records twice, and compares the metadata of the nodes with the results.
+//!
+//! | replay | result | compared |
+//! |---|---|---|
+//! | [`ImageReplay`], for each release | a `MetadataImage`, as that release builds it | in full, by its hash |
+//! | [`ReferenceReplay`] | the reference model's `Metadata` | by [entries](crate::entries) at each change, and in full in an audit |
+//!
+//! The promises about metadata, LIN-1 and LIN-2 read the second one, each through a [`Follower`].
+
+mod digests;
+mod image_replay;
+mod reference_replay;
+#[cfg(test)]
+mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use image::Dialect;
-use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use records::feature::KRAFT_VERSION;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 
-use super::breach::Breach;
-use super::content::CommittedBatch;
-use super::image_replay::ImageReplay;
-use super::model_history::ModelHistory;
-use super::observation::{Observed, ObservedImage};
-use super::plain_entries::Key;
-use super::plain_state::{ImageSums, PlainHistory, PlainState};
-use super::record_difference::{DifferingRecord, describe, differing_records};
-use super::shared_batches::SharedBatches;
-use super::skip::{Skip, Subject};
-use super::unknown_keys::{Reader, UnknownKeys};
+use self::digests::{Digests, Entries};
+pub(crate) use self::image_replay::ImageReplay;
+pub(crate) use self::reference_replay::Follower;
+use self::reference_replay::ReferenceReplay;
+use crate::breach::Breach;
+use crate::content::CommittedBatch;
+use crate::entries::Key;
+use crate::metadata::levels_of;
+use crate::observation::{Observed, ObservedImage};
+use crate::record_difference::{DifferingRecord, describe, differing_records};
+use crate::shared_batches::SharedBatches;
+use crate::skip::{Skip, Subject};
+use crate::unknown_keys::{Reader, UnknownKeys};
 
 /// Only the first violation of an invariant is reported, so later differences of modelled nodes need no description.
 const MAX_DESCRIPTIONS: usize = 16;
@@ -56,13 +70,16 @@ pub(super) struct ReplayInput<'a> {
     pub(super) snapshot_end: i64,
 }
 
-/// Replays of the committed log. There is one for each running release, because a few records have release-specific effects.
+/// The replays of the committed log, and what is known about the nodes that differ from them.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ImageReplays {
+pub(super) struct CommittedHistory {
+    /// One replay for each running release, because a few records have release-specific effects.
     by_release: BTreeMap<&'static str, ImageReplay>,
-    plain_history: PlainHistory,
-    image_sums: ImageSums,
-    pub(super) model: ModelHistory,
+    /// It is empty unless the [initial records](Self::initial_records) are known.
+    pub(super) reference: Arc<ReferenceReplay>,
+    digests: Digests,
+    /// The hashes of the audited images and snapshots, each with the reference replay's count.
+    pub(super) audited: Audited,
     /// The offset from which all committed records are known.
     start: i64,
     /// The snapshot at which the replays begin if `start` is above 0. Without it, each begins at the first image of its release.
@@ -72,9 +89,9 @@ pub(super) struct ImageReplays {
     /// The offset from which images are compared.
     pub(super) first_checked_image: i64,
     pub(super) unknown_keys: UnknownKeys,
-    /// The pairs of image hash and plain state index that are known to match, and need no further comparison.
+    /// The pairs of an image's hash and the reference replay's count that are known to match, and need no further comparison.
     verified_images: BTreeSet<(u64, usize)>,
-    /// The differences between the sums of a plain state and an image that are due to configs which the image's release drops.
+    /// The differences between the digests of the reference model and an image that are due to configs which the image's release drops.
     dropped_sums: BTreeSet<(&'static str, u64)>,
     /// Caches the differing records. The key is the expected hash minus the actual hash, which is constant while the same records differ,
     /// because an image hash is a sum over its entries.
@@ -92,17 +109,45 @@ pub(super) struct ImageReplays {
     verified_snapshot: Option<i64>,
 }
 
-impl ImageReplays {
+#[derive(Clone, Default)]
+pub(super) struct Audited(pub(super) BTreeSet<(u64, usize)>);
+
+/// This output is hashed to detect equal simulation states, to which a cache makes no difference.
+impl std::fmt::Debug for Audited {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("_")
+    }
+}
+
+impl CommittedHistory {
     /// Begins again, because the records before `start` are unknown.
     pub(super) fn restart(&mut self, start: i64, snapshot: Option<InitialSnapshot>) {
         self.start = start;
         self.initial_snapshot = snapshot.filter(|snapshot| snapshot.end >= start);
         self.initial_levels = None;
         self.by_release.clear();
-        self.model = ModelHistory::default();
+        self.audited.0.clear();
         self.verified_images.clear();
-        if let Some(snapshot) = &self.initial_snapshot {
-            self.plain_history = PlainHistory::after(snapshot.end, &snapshot.records);
+        let snapshot = self.initial_snapshot.as_ref();
+        self.reference = snapshot.map_or_default(|snapshot| {
+            Arc::new(ReferenceReplay::from_snapshot(
+                snapshot.end,
+                &snapshot.records,
+            ))
+        });
+    }
+
+    /// Handles the batches of `committed` from index `first_new` on. `ranges` are the committed ranges of imported logs.
+    pub(super) fn on_commit(
+        &mut self,
+        committed: &[CommittedBatch],
+        ranges: &[SharedBatches],
+        first_new: usize,
+    ) {
+        self.unknown_keys.on_commit(&committed[first_new..]);
+        if self.initial_records().is_some() {
+            let imported_end = ranges.last().map_or(0, |range| range.last().next_offset());
+            Arc::make_mut(&mut self.reference).catch_up(committed, imported_end);
         }
     }
 
@@ -120,7 +165,7 @@ impl ImageReplays {
         replay.and_then(|replay| replay.hash_at(view.offset)) == Some(view.hash)
     }
 
-    /// Whether the encoded records of a snapshot match the plain state at its end offset. `false` can also mean undecided.
+    /// Whether the encoded records of a snapshot match the reference model at its end offset. `false` can also mean undecided.
     pub(super) fn verify_snapshot(
         &mut self,
         committed: &[CommittedBatch],
@@ -128,15 +173,22 @@ impl ImageReplays {
         end: i64,
         values: impl Iterator<Item = impl AsRef<[u8]>>,
     ) -> bool {
-        let is_match = ranges.is_empty() && {
-            self.plain_history.catch_up(committed, 0);
-            let index = self.plain_history.index_at(end - 1);
-            self.plain_history
-                .state(committed, index)
-                .matches_records(values)
-        };
+        let digests = values.map(|value| digests::of_encoded_record(value.as_ref()));
+        let is_match = ranges.is_empty() && self.has_digest(committed, end, digests);
         self.verified_snapshot = is_match.then_some(end);
         is_match
+    }
+
+    /// Whether the digests of a snapshot's records add up to that of the reference model before the offset `end`.
+    fn has_digest(
+        &mut self,
+        committed: &[CommittedBatch],
+        end: i64,
+        mut digests: impl Iterator<Item = Option<u64>>,
+    ) -> bool {
+        let expected = self.reference.at(committed, end - 1);
+        let sum = digests.try_fold(0_u64, |sum, digest| Some(sum.wrapping_add(digest?)));
+        sum == Some(self.digests.of_reference(expected.stable()))
     }
 
     /// Handles an observation. After an image or a snapshot, `result` has the result.
@@ -175,20 +227,10 @@ impl ImageReplays {
                 None => return,
             };
             if self.start > 0 && self.initial_levels.is_none() {
-                let features = replay.initial_image.features();
-                let version = features
-                    .metadata_version()
-                    .map(|version| (METADATA_VERSION, version.0));
-                let levels = features
-                    .levels()
-                    .filter(|(name, _)| *name != KRAFT_VERSION)
-                    .chain(version);
-                self.initial_levels = Some((
-                    replay.first_offset,
-                    levels
-                        .map(|(name, level)| (name.to_owned(), level))
-                        .collect(),
-                ));
+                let levels =
+                    levels_of(&replay.initial_image).filter(|(name, _)| *name != KRAFT_VERSION);
+                let levels = levels.map(|(name, level)| (name.to_owned(), level));
+                self.initial_levels = Some((replay.first_offset, levels.collect()));
             }
             self.by_release.insert(release.name(), replay);
         }
@@ -226,9 +268,9 @@ impl ImageReplays {
                 return ReplayResult::Equal;
             }
             self.unknown_keys.on_image(input.node, offset, &[]);
-            // The plain state tests the type `MetadataImage`, which the runs from offset 0 do well enough. Imported states can be large.
+            // The reference model tests the type `MetadataImage`, which the runs from offset 0 do well enough. Imported states can be large.
             return if self.start == 0 {
-                self.compare_with_plain_state(input, view, matches!(event, Observed::Stable(_)))
+                self.compare_with_reference(input, view, matches!(event, Observed::Stable(_)))
             } else {
                 ReplayResult::Equal
             };
@@ -325,40 +367,40 @@ impl ImageReplays {
             .clone()
     }
 
-    fn catch_up_plain_history(&mut self, input: ReplayInput<'_>) {
-        let imported_end = input
-            .ranges
-            .last()
-            .map_or(0, |range| range.last().next_offset());
-        self.plain_history.catch_up(input.committed, imported_end);
-    }
-
-    /// Compares an image whose hash matches the image replay with the plain state.
-    fn compare_with_plain_state(
+    /// Compares an image whose hash matches the image replay with the reference model.
+    fn compare_with_reference(
         &mut self,
         input: ReplayInput<'_>,
         view: &ObservedImage<'_>,
         is_controller: bool,
     ) -> ReplayResult {
-        self.catch_up_plain_history(input);
         let (offset, release) = (view.offset, view.rules.release);
-        let index = self.plain_history.index_at(offset);
-        if self.verified_images.contains(&(view.hash, index)) {
+        let count = self.reference.count_at(offset);
+        if self.verified_images.contains(&(view.hash, count)) {
             return ReplayResult::Equal;
         }
-        let state = self.plain_history.state(input.committed, index);
-        let sum = state.sum_minus(self.image_sums.sum((input.node, is_controller), view.image));
+        let expected = self.reference.at(input.committed, offset);
+        let actual = self
+            .digests
+            .of_image((input.node, is_controller), view.image);
+        let sum = self
+            .digests
+            .of_reference(expected.stable())
+            .wrapping_sub(actual);
         if sum != 0 && !self.dropped_sums.contains(&(release.name(), sum)) {
             let supported = releases::SupportedConfigs::from_rules(view.rules);
-            let is_kept = &mut |key: &Key| !key.is_dropped_by(supported);
+            let (expected, actual) = (
+                Entries::of_reference(expected.stable()),
+                Entries::of_image(view.image),
+            );
             if let Some((key, difference)) =
-                state.difference(&PlainState::from_image(view.image), is_kept)
+                expected.difference(&actual, |key| !key.is_dropped_by(supported))
             {
                 return self.with_topic(Breach::ReplayDiffers { offset, difference }, &key, input);
             }
             self.dropped_sums.insert((release.name(), sum));
         }
-        self.verified_images.insert((view.hash, index));
+        self.verified_images.insert((view.hash, count));
         ReplayResult::Equal
     }
 
@@ -386,17 +428,20 @@ impl ImageReplays {
         if records.is_empty() && self.verified_snapshot == Some(end) {
             return ReplayResult::Equal; // the records are omitted, because they have already matched the log
         }
-        self.catch_up_plain_history(input);
-        let expected = self
-            .plain_history
-            .state(input.committed, self.plain_history.index_at(end - 1));
+        let digests = records
+            .iter()
+            .map(|entry| digests::of_record(&entry.record));
+        if self.has_digest(input.committed, end, digests) {
+            return ReplayResult::Equal;
+        }
+        let expected = Entries::of_reference(self.reference.at(input.committed, end - 1).stable());
         let reader = Reader {
             release: None,
             is_controller: false,
             replayed: first_offset..end,
         };
-        let is_known = &mut |key: &Key| self.is_known(input, key, &reader);
-        match expected.difference(&PlainState::from_records(records), is_known) {
+        let is_known = |key: &Key| self.is_known(input, key, &reader);
+        match expected.difference(&Entries::of_snapshot(records), is_known) {
             Some((key, difference)) => {
                 self.with_topic(Breach::SnapshotDiffers { end, difference }, &key, input)
             }

@@ -1,5 +1,8 @@
-//! Converts records and images to the entries of a `PlainState`, a flat map of the metadata. An entry consists of a key, and a hash of
-//! the key and the value.
+//! Converts records, images and the reference model's metadata to entries, by which they are compared at each change. An entry consists
+//! of a key, and a hash of the key and the value.
+//!
+//! Entries cover what every release and metadata.version keeps in a snapshot: the levels, the controllers, the epoch and the fencing of
+//! brokers, which topics and partitions exist, configs, credentials and producer ids. An audit compares the rest.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -10,12 +13,13 @@ use determinism::Digest;
 use image::MetadataImage;
 use image::parts::configs::{BROKER, TOPIC};
 use records::Uuid;
-use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use records::feature::KRAFT_VERSION;
 use records::metadata::{
     MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, UserScramCredentialRecord,
 };
 use releases::SupportedConfigs;
 
+use crate::metadata::{Metadata, changed, levels_of};
 use crate::one_line::joined;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -32,7 +36,7 @@ pub(crate) enum Key<Text = Arc<str>> {
     /// The mechanism and the user.
     Credential(i8, Text),
     NextProducerId,
-    // A `PlainState` has none of the following keys.
+    // No entry has one of the following keys.
     Acl(Uuid),
     /// The entity and the name of the quota.
     Quota(Text),
@@ -135,7 +139,7 @@ impl fmt::Display for Key {
     }
 }
 
-type Visitor<'a> = dyn FnMut(Key<&str>, u64) + 'a;
+pub(crate) type Visitor<'a> = dyn FnMut(Key<&str>, u64) + 'a;
 
 fn hash(value: impl Hash) -> u64 {
     let mut digest = Digest::new();
@@ -196,10 +200,7 @@ pub(crate) fn entries_of_image(
     other: &MetadataImage,
     visit: &mut Visitor<'_>,
 ) {
-    let features = image.features();
-    let levels = features.levels().filter(|(name, _)| *name != KRAFT_VERSION);
-    let version = features.metadata_version();
-    for (name, level) in levels.chain(version.map(|version| (METADATA_VERSION, version.0))) {
+    for (name, level) in levels_of(image).filter(|(name, _)| *name != KRAFT_VERSION) {
         emit(Key::Feature(name), level, visit);
     }
     for record in image.cluster().controllers() {
@@ -229,7 +230,42 @@ pub(crate) fn entries_of_image(
     }
 }
 
-/// Visits the entries that a record sets, if any. Returns `false` only if the record removes entries.
+/// Visits the entries of `metadata`. Those that are the same in `other` may be left out.
+pub(crate) fn entries_of_metadata(metadata: &Metadata, other: &Metadata, visit: &mut Visitor<'_>) {
+    for (name, level) in metadata.finalized() {
+        emit(Key::Feature(name), level, visit);
+    }
+    for (_, record) in changed(&metadata.controllers, &other.controllers) {
+        visit_controller(record, visit);
+    }
+    for (_, record) in changed(&metadata.brokers, &other.brokers) {
+        visit_broker(record, visit);
+    }
+    let no_partitions = imbl::OrdMap::new();
+    for (id, topic) in changed(&metadata.topics, &other.topics) {
+        emit(Key::Topic(*id), &*topic.name, visit);
+        let others = other
+            .topics
+            .get(id)
+            .map_or(&no_partitions, |topic| &topic.partitions);
+        for (index, _) in changed(&topic.partitions, others) {
+            emit(Key::Partition(*id, *index), (), visit);
+        }
+    }
+    for ((kind, resource), configs) in changed(&metadata.configs, &other.configs) {
+        for (name, value) in configs.iter() {
+            emit(Key::Config(*kind, resource, name), value, visit);
+        }
+    }
+    for (_, record) in changed(&metadata.credentials, &other.credentials) {
+        visit_credential(record, visit);
+    }
+    if let Some(next) = metadata.next_producer_id {
+        emit(Key::NextProducerId, next, visit);
+    }
+}
+
+/// Visits the entries that a record of a snapshot adds, if any. Returns `false` for a record that changes or removes entries.
 pub(crate) fn entries_of_record(record: &MetadataRecord, visit: &mut Visitor<'_>) -> bool {
     match record {
         MetadataRecord::FeatureLevel(record) if record.name == KRAFT_VERSION => {}
@@ -238,11 +274,6 @@ pub(crate) fn entries_of_record(record: &MetadataRecord, visit: &mut Visitor<'_>
         }
         MetadataRecord::RegisterController(record) => visit_controller(record, visit),
         MetadataRecord::RegisterBroker(record) => visit_broker(record, visit),
-        MetadataRecord::FenceBroker(record) => emit(Key::Fencing(record.id), true, visit),
-        MetadataRecord::UnfenceBroker(record) => emit(Key::Fencing(record.id), false, visit),
-        MetadataRecord::BrokerRegistrationChange(record) if record.fenced != 0 => {
-            emit(Key::Fencing(record.broker_id), record.fenced > 0, visit);
-        }
         MetadataRecord::Topic(record) => {
             emit(Key::Topic(record.topic_id), &record.name, visit);
         }
@@ -266,6 +297,9 @@ pub(crate) fn entries_of_record(record: &MetadataRecord, visit: &mut Visitor<'_>
         MetadataRecord::FeatureLevel(_)
         | MetadataRecord::UnregisterController(_)
         | MetadataRecord::UnregisterBroker(_)
+        | MetadataRecord::FenceBroker(_)
+        | MetadataRecord::UnfenceBroker(_)
+        | MetadataRecord::BrokerRegistrationChange(_)
         | MetadataRecord::RemoveTopic(_)
         | MetadataRecord::RemoveUserScramCredential(_) => return false,
         _ => {}
