@@ -1,6 +1,7 @@
 //! Computes the error codes that a server may return for a request. Several are allowed if the log does not determine the result.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use image::parts::configs::TOPIC;
 use protocol::api_error::ErrorCode;
@@ -16,7 +17,7 @@ use records::feature::{
 use releases::SupportedConfigs;
 use releases::controller::{FeatureUpdates, KRaftVersionFeatureRecord};
 
-use super::excerpt::{Broker, names_collide};
+use super::plain_image::{Broker, names_collide};
 use super::response::ModelError::{Refused, Unknown};
 use super::response::{Outcome, require, single_item};
 use super::state::{State, SupportedFeatures, supported_features};
@@ -359,7 +360,7 @@ impl State {
         let brokers = self
             .metadata
             .brokers()
-            .map(|broker| Broker::from_record(broker).features);
+            .map(|broker| Arc::unwrap_or_clone(Broker::from_record(broker).features));
         let nodes: Vec<SupportedFeatures> = other_controllers
             .chain(brokers)
             .chain([local.clone()])

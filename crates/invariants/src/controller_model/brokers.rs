@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::Arc;
 
 use determinism::Time;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
-    BrokerHeartbeat, BrokerOrigin, BrokerRegistration, HeartbeatReply, RequestError,
-    RequestedBrokerState,
+    BrokerHeartbeat, BrokerOrigin, BrokerRegistration, ControllerRequest, HeartbeatReply,
+    RequestError, RequestedBrokerState,
 };
 use records::Uuid;
 use records::feature::{Capability, METADATA_VERSION};
@@ -16,10 +17,10 @@ use releases::replication::{
     BrokerRegistration as RegistrationRule, NewIncarnation, SessionTracking, SessionsAtActivation,
 };
 
-use super::excerpt::{Broker, Excerpt, Partition};
-use super::exchange::ControllerState;
+use super::exchange::{ControllerState, Exchange};
 use super::handler::{RequestHandler, Session};
 use super::partition::{ChangeOptions, NO_LEADER};
+use super::plain_image::{Broker, Partition, PlainImage};
 use super::response::ModelError::{NotModelled, Refused, Unknown};
 use super::response::{Outcome, Response, require};
 use crate::Skip;
@@ -47,15 +48,31 @@ pub(super) fn sessions_at_activation(
 /// Applies what the registrations show about the time since the last request.
 pub(super) fn update_sessions(
     sessions: &mut BTreeMap<i32, Session>,
-    metadata: &Excerpt,
-    next_offset: i64,
+    metadata: &PlainImage,
+    exchange: &Exchange<'_>,
 ) {
-    for (id, broker) in &metadata.brokers {
+    let is_shutting_down = |id| {
+        sessions
+            .get(&id)
+            .is_some_and(|session| session.shutdown.is_some())
+    };
+    // Most requests are heartbeats that write nothing, and depend on no other session.
+    let ids = match exchange.request {
+        ControllerRequest::BrokerHeartbeat(BrokerHeartbeat { broker_id, .. })
+            if exchange.offsets().is_empty() && !is_shutting_down(broker_id.0) =>
+        {
+            broker_id.0..=broker_id.0
+        }
+        _ => i32::MIN..=i32::MAX,
+    };
+    for (id, broker) in metadata.brokers.range(ids) {
         let session = sessions.entry(*id).or_insert(Session {
             is_unknown: true,
             ..Session::default()
         });
-        session.registered_before.get_or_insert(next_offset);
+        session
+            .registered_before
+            .get_or_insert(exchange.offsets().start);
         // An expired session fences its broker between two requests, which ends a controlled shutdown.
         if broker.is_fenced {
             session.shutdown = None;
@@ -270,6 +287,10 @@ impl<'a> RequestHandler<'a> {
             (session.last_contact, session.is_unknown) = (old.last_contact, old.is_unknown);
         }
         self.sessions.insert(id, session);
+        let endpoints = request
+            .endpoints
+            .iter()
+            .map(|end| (end.name.clone(), end.host.clone(), end.port));
         let broker = Broker {
             epoch,
             incarnation: request.incarnation_id,
@@ -283,12 +304,8 @@ impl<'a> RequestHandler<'a> {
                 .filter(|_| has_directories)
                 .collect(),
             cordoned: None,
-            endpoints: request
-                .endpoints
-                .iter()
-                .map(|endpoint| (endpoint.name.clone(), endpoint.host.clone(), endpoint.port))
-                .collect(),
-            features: request.features.iter().cloned().collect(),
+            endpoints: Arc::new(endpoints.collect()),
+            features: Arc::new(request.features.iter().cloned().collect()),
         };
         self.after.brokers.insert(id, broker);
         Ok(Response::Registered { epoch })
@@ -342,19 +359,18 @@ impl<'a> RequestHandler<'a> {
         broker: &Broker,
     ) -> Outcome<(State, State)> {
         let id = request.broker_id.0;
-        let is_leader = self
-            .before
-            .partitions
-            .values()
-            .any(|partition| partition.leader == id && partition.isr.contains(&id));
+        let is_leader = || {
+            let mut partitions = self.before.partitions.values();
+            partitions.any(|partition| partition.leader == id && partition.isr.contains(&id))
+        };
         if let Some(shutdown_offsets) = self.shutdown(id, broker)? {
-            let can_stop = !is_leader && self.can_complete_shutdown(&shutdown_offsets)?;
+            let can_stop = !is_leader() && self.can_complete_shutdown(&shutdown_offsets)?;
             let current = State::ControlledShutdown;
             return Ok((current, if can_stop { State::Stopped } else { current }));
         }
         let requested_state = request.wish;
         let next = match requested_state {
-            RequestedBrokerState::ShutDown if is_leader && !broker.is_fenced => {
+            RequestedBrokerState::ShutDown if !broker.is_fenced && is_leader() => {
                 State::ControlledShutdown
             }
             RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown => {
@@ -439,7 +455,9 @@ impl<'a> RequestHandler<'a> {
             in_controlled_shutdown: next == State::ControlledShutdown,
             should_shut_down: next == State::Stopped,
         };
-        self.after.brokers.insert(id, broker);
+        if !is_unchanged {
+            self.after.brokers.insert(id, broker);
+        }
         Ok(Response::Heartbeat(heartbeat))
     }
 

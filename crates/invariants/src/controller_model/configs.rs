@@ -201,9 +201,6 @@ impl RequestHandler<'_> {
         if !is_topic {
             self.check_broker_resource(name, changes)?;
         }
-        let belongs_to_resource = |(resource_type, resource_name, _): &(i8, String, String)| {
-            *resource_type == *kind as i8 && resource_name == name
-        };
         let old_configs = self.before.configs_of(*kind as i8, name);
         let old_configs: Configs = old_configs
             .map(|(key, value)| (key.clone(), value.clone()))
@@ -235,14 +232,7 @@ impl RequestHandler<'_> {
         if writes_min_isr && self.has_elr() {
             self.after.clear_elr(is_topic.then_some(name));
         }
-        self.after
-            .configs
-            .retain(|config_key, _| !belongs_to_resource(config_key));
-        self.after.configs.extend(
-            new_configs
-                .into_iter()
-                .map(|(key, value)| ((*kind as i8, name.clone(), key), value)),
-        );
+        self.after.set_configs(*kind as i8, name, new_configs);
         Ok(Response::Done)
     }
 }

@@ -12,8 +12,8 @@ use records::feature::Capability;
 use releases::Rules;
 use releases::replication::EligibleLeaders;
 
-use super::excerpt::Excerpt;
 use super::exchange::{Circumstances, Exchange};
+use super::plain_image::PlainImage;
 use super::response::{ModelError, Outcome, Response, combine};
 use crate::Skip;
 
@@ -35,11 +35,11 @@ pub(super) struct Session {
 pub(super) struct RequestHandler<'a> {
     pub(super) exchange: Exchange<'a>,
     pub(super) circumstances: Circumstances<'a>,
-    pub(super) before: &'a Excerpt,
-    pub(super) after: Excerpt,
+    pub(super) before: &'a PlainImage,
+    pub(super) after: PlainImage,
     pub(super) sessions: &'a mut BTreeMap<i32, Session>,
     /// The controller's actual metadata after the request, and its response. They are read only to learn its nondeterministic choices.
-    pub(super) actual: &'a Excerpt,
+    pub(super) actual: &'a PlainImage,
     pub(super) actual_response: &'a Outcome,
     /// Why the model has adopted a decision of the controller that it should have predicted.
     pub(super) assumption: Option<Skip>,
@@ -146,7 +146,7 @@ impl<'a> RequestHandler<'a> {
     }
 
     /// The controller's image before the request.
-    pub(super) fn image(&self) -> &image::MetadataImage {
+    pub(super) fn image(&self) -> &'a image::MetadataImage {
         &self.exchange.states[0].image
     }
 

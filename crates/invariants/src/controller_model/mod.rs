@@ -3,17 +3,17 @@
 //! It determines which responses the committed metadata allow, and computes the exact response and the metadata after
 //! a request. Where Kafka chooses at random, as for ids and placements, it takes the controller's choice and checks that it is allowed.
 //!
-//! Reading order: `state` and `allowed` (the possible error codes), [`Exchange`] and `excerpt` (the metadata that a request uses),
+//! Reading order: `state` and `allowed` (the possible error codes), [`Exchange`] and `plain_image` (the metadata around a request),
 //! `response` (the exact responses), `handler` (one request), and then one file for each kind of request.
 
 mod allowed;
 mod brokers;
 mod configs;
-mod excerpt;
 mod exchange;
 mod handler;
 mod objection;
 mod partition;
+mod plain_image;
 mod replicas;
 mod response;
 mod security;
@@ -30,7 +30,9 @@ pub(crate) use self::allowed::supports;
 pub(crate) use exchange::Circumstances;
 pub use exchange::{ControllerState, Exchange};
 use handler::{RequestHandler, Session};
+use image::MetadataImage;
 pub(crate) use objection::Objection;
+use plain_image::PlainImage;
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use response::Response;
 pub(crate) use response::acl_fields;
@@ -41,7 +43,11 @@ use super::{Breach, Skip};
 
 /// The broker state that a controller keeps only in memory. Each activation resets it.
 #[derive(Clone, Debug, Default)]
-pub struct Sessions(Option<BTreeMap<i32, Session>>);
+pub struct Sessions {
+    by_broker: Option<BTreeMap<i32, Session>>,
+    /// The controller's image at the last request, and its conversion. The next request converts only what has changed since.
+    converted: (MetadataImage, PlainImage),
+}
 
 /// Compares the response that a client received with the one that the controller had prepared.
 pub(crate) fn compare_responses(
@@ -93,13 +99,15 @@ impl Sessions {
 
     /// Begins with the sessions that an activation gives, unless they have begun. `state` is that before the epoch's first request.
     pub(crate) fn begin(&mut self, state: &ControllerState, rules: &releases::Rules) {
-        self.0
+        self.by_broker
             .get_or_insert_with(|| brokers::sessions_at_activation(state, rules));
     }
 
     /// Forgets the sessions that a request may have changed unnoticed. They are known again after the broker's next checked request.
     pub(crate) fn forget(&mut self, request: &ControllerRequest) {
-        let Some(sessions) = &mut self.0 else { return };
+        let Some(sessions) = &mut self.by_broker else {
+            return;
+        };
         if let Some(id) = session_owner(request) {
             let session = sessions.entry(id).or_default();
             session.is_unknown = true;
@@ -112,6 +120,15 @@ impl Sessions {
         }
     }
 
+    fn convert(&mut self, image: &MetadataImage) -> PlainImage {
+        let (last, plain) = &mut self.converted;
+        if last.hash() != image.hash() {
+            plain.update(last, image);
+            last.clone_from(image);
+        }
+        plain.clone()
+    }
+
     /// Like [`Self::check`], with a typed reason for an unchecked request.
     pub(crate) fn compare(
         &mut self,
@@ -120,17 +137,14 @@ impl Sessions {
         coverage: &mut Coverage,
     ) -> Result<(), Objection> {
         self.begin(exchange.states[0], circumstances.rules);
-        let sessions = self.0.get_or_insert_default();
-        let sender = session_owner(exchange.request).and_then(|id| sessions.get(&id));
-        let (before, actual) =
-            exchange.metadata(sender.is_some_and(|session| session.shutdown.is_some()));
-        let actual = actual.as_ref().unwrap_or(&before);
+        let [before, actual] = &exchange.states.map(|state| self.convert(&state.image));
+        let sessions = self.by_broker.get_or_insert_default();
         let actual_response = Response::from_result(exchange.outcome);
-        brokers::update_sessions(sessions, &before, exchange.offsets().start);
+        brokers::update_sessions(sessions, before, &exchange);
         let mut handler = RequestHandler {
             exchange,
             circumstances,
-            before: &before,
+            before,
             actual,
             actual_response: &actual_response,
             after: before.clone(),

@@ -7,8 +7,8 @@ use releases::replication::{
     IsrShrinkEpoch, LastKnownLeader, LastKnownLeaderNote, ReassignmentEnd, UncleanElections,
 };
 
-use super::excerpt::Partition;
 use super::handler::RequestHandler;
+use super::plain_image::Partition;
 use super::response::{ModelError, Outcome, require};
 
 pub(super) const NO_LEADER: i32 = -1;

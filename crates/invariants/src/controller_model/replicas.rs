@@ -12,9 +12,9 @@ use records::feature::Capability;
 use releases::client::{ClientFormats, FixedReplicationFactor, TopicNaming};
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
 
-use super::excerpt::Partition;
 use super::handler::RequestHandler;
 use super::partition::{ChangeOptions, NO_LEADER};
+use super::plain_image::Partition;
 use super::response::{ModelError::NotModelled, Outcome, Response, combine, require};
 
 /// For a partition that occurs twice, Kafka writes two changes that are both computed from its old state. That is not modelled.
@@ -35,14 +35,8 @@ impl<'a> RequestHandler<'a> {
     }
 
     fn topic_name(&self, id: Uuid) -> Outcome<&'a str> {
-        let entry = self
-            .before
-            .topics
-            .iter()
-            .find(|(_, topic_id)| **topic_id == id);
-        entry
-            .map(|(name, _)| name.as_str())
-            .ok_or(ErrorCode::UnknownTopicId.into())
+        let topic = self.image().topics().by_id(id);
+        Ok(topic.ok_or(ErrorCode::UnknownTopicId)?.name())
     }
 
     fn set_partition(&mut self, topic: &str, index: i32, partition: Partition) -> Response {

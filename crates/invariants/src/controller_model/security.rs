@@ -10,8 +10,8 @@ use protocol::controller::{
 use records::feature::Capability;
 use releases::admin::AdminRules;
 
-use super::excerpt::Credential;
 use super::handler::{RequestHandler, group_by};
+use super::plain_image::{Credential, set};
 use super::response::ModelError::NotModelled;
 use super::response::{Outcome, Response, acl_fields, require};
 use crate::metadata::Acl;
@@ -116,7 +116,9 @@ impl RequestHandler<'_> {
             .cloned()
             .collect();
         require(deleted.len() < MAX_RECORDS_PER_OPERATION, NotModelled)?;
-        self.after.acls.retain(|acl, _| !deleted.contains(acl));
+        for acl in &deleted {
+            self.after.acls.remove(acl);
+        }
         Ok(Response::DeletedAcls(deleted))
     }
 
@@ -138,10 +140,7 @@ impl RequestHandler<'_> {
                 let key = (user.clone(), *mechanism);
                 let credential = this.new_credential(&key, *upsertion)?;
                 require(changes.len() == 1, ErrorCode::DuplicateResource)?;
-                match credential {
-                    Some(credential) => this.after.credentials.insert(key, credential),
-                    None => this.after.credentials.remove(&key),
-                };
+                set(&mut this.after.credentials, key, credential);
                 Ok(Response::Done)
             },
         )
@@ -218,11 +217,11 @@ impl RequestHandler<'_> {
             });
         require(is_valid, ErrorCode::InvalidRequest)?;
         for (key, value) in changes {
-            let entry_key = (entity.clone(), key.clone());
-            match value {
-                Some(value) => self.after.quotas.insert(entry_key, *value),
-                None => self.after.quotas.remove(&entry_key),
-            };
+            set(
+                &mut self.after.quotas,
+                (entity.clone(), key.clone()),
+                *value,
+            );
         }
         Ok(())
     }

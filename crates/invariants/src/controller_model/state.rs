@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use image::MetadataImage;
+use imbl::OrdMap;
 use records::ReplicaKey;
 use records::feature::{KRAFT_VERSION, VersionRange};
 use records::metadata::RegisterControllerRecord;
 use releases::SupportedConfigs;
 
-use super::excerpt::{Excerpt, first_differing_key};
+use super::plain_image::{PlainImage, first_differing_key};
 use crate::metadata::{Metadata, levels_of};
 
 pub(super) type SupportedFeatures = BTreeMap<String, VersionRange>;
@@ -52,21 +53,27 @@ impl Difference {
             key: Some(key),
         };
         let levels = levels_of(image).filter(|(name, _)| *name != KRAFT_VERSION);
-        if let Some(name) = first_differing_key(&metadata.finalized().collect(), &levels.collect())
-        {
+        let [expected, actual]: [OrdMap<&str, i16>; 2] =
+            [metadata.finalized().collect(), levels.collect()];
+        if let Some(name) = first_differing_key(&expected, &actual) {
             return Some(named("finalized features", format!("feature {name}")));
         }
         let entry =
             |record: &RegisterControllerRecord| (record.controller_id, supported_features(record));
-        let expected = metadata.controllers().map(entry).collect();
+        let expected: OrdMap<i32, SupportedFeatures> = metadata.controllers().map(entry).collect();
         let actual = image.cluster().controllers().map(entry).collect();
         if let Some(id) = first_differing_key(&expected, &actual) {
             return Some(named("registered controllers", format!("controller {id}")));
         }
-        let mut excerpts = [Excerpt::of_all(metadata), Excerpt::from_image(image)];
-        for Excerpt { configs, .. } in &mut excerpts {
-            configs.retain(|(kind, _, name), _| SupportedConfigs::in_every_release(*kind, name));
+        let mut both = [PlainImage::from_metadata(metadata), PlainImage::default()];
+        both[1].update(&MetadataImage::empty(), image);
+        for PlainImage { configs, .. } in &mut both {
+            for key @ (kind, _, name) in configs.clone().keys() {
+                if !SupportedConfigs::in_every_release(*kind, name) {
+                    configs.remove(key);
+                }
+            }
         }
-        excerpts[0].difference(&excerpts[1]).map(Difference::from)
+        both[0].difference(&both[1]).map(Difference::from)
     }
 }

@@ -222,7 +222,7 @@ fn the_controller_may_choose_only_a_possible_placement() {
 
 #[test]
 fn the_text_of_a_partition_has_all_fields() {
-    let partition = super::excerpt::Partition {
+    let partition = super::plain_image::Partition {
         replicas: vec![2, 1],
         elr: [1, 2].into(),
         directories: [(1, records::Uuid::ZERO)].into(),

@@ -8,10 +8,11 @@ use protocol::controller::{ConfiguredTopic, NewPartitions};
 use records::Uuid;
 
 use super::allowed::{MAX_NEW_PARTITIONS, check_new_topic};
-use super::excerpt::Partition;
 use super::handler::{RequestHandler, group_by};
+use super::plain_image::Partition;
 use super::response::ModelError::{InvalidChoice, NotModelled};
 use super::response::{Outcome, Response, require};
+use crate::metadata::changed;
 
 /// The largest partition count that the model covers. Above it, a request may hit the limit on records per operation.
 const MAX_MODELLED_PARTITIONS: i32 = 9_000;
@@ -242,7 +243,9 @@ impl RequestHandler<'_> {
         } else {
             Uuid::ZERO
         };
-        let is_new = !id.is_reserved() && self.after.topics.values().all(|other| *other != id);
+        let is_new = !id.is_reserved()
+            && self.image().topics().by_id(id).is_none()
+            && changed(&self.after.topics, &self.before.topics).all(|(_, other)| *other != id);
         require(
             is_new || self.actual_response.is_err(),
             InvalidChoice("the id of the topic is reserved or taken"),
