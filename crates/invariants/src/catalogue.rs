@@ -1,10 +1,35 @@
 //! The ids, definitions and kinds of the built-in invariants.
 
-use crate::checker_groups::{
-    Checkers, MetadataPromises, PedanticPromises, StrictCheckers, definition,
-};
-use crate::metadata_checks::MetadataChecks;
-use crate::{CheckKind, Invariants, LIVENESS_PROPERTIES, LivenessProperty, StrictProperty};
+use crate::checker_groups::{Checkers, MetadataPromises, PedanticPromises, StrictCheckers};
+use crate::invariant::Check;
+use crate::strict_property::{EFFECTS_MATCH, RESPONSES_MATCH};
+use crate::{CheckKind, Invariants, LIVENESS_PROPERTIES};
+
+fn strict_checks() -> impl Iterator<Item = Check> {
+    let groups = [
+        StrictCheckers::CHECKS,
+        MetadataPromises::CHECKS,
+        PedanticPromises::CHECKS,
+        &[RESPONSES_MATCH, EFFECTS_MATCH],
+    ];
+    groups.into_iter().flatten().copied()
+}
+
+fn all_checks() -> impl Iterator<Item = Check> {
+    let liveness = LIVENESS_PROPERTIES.map(|property| Check {
+        definition: property.definition(),
+        input: "a wait or an expectation that names it",
+        // The waits read the release's rules.
+        kind: CheckKind::Conformance,
+    });
+    strict_checks()
+        .chain(Checkers::CHECKS.iter().copied())
+        .chain(liveness)
+}
+
+fn find(id: &str) -> Option<Check> {
+    all_checks().find(|check| check.definition.0 == id)
+}
 
 impl Invariants {
     /// The invariant ids that `id` selects: itself if it is one, or for a `KAFKA-` issue id those of the invariants that cite it.
@@ -22,66 +47,24 @@ impl Invariants {
 
     /// Id, description and source of all invariants, sorted by id.
     pub fn catalogue() -> Vec<(&'static str, &'static str, &'static str)> {
-        let (checkers, strict) = (Checkers::default(), StrictCheckers::default());
-        let metadata = MetadataChecks::new(true);
-        let event_checks = [checkers.all(), strict.all(), metadata.all()]
-            .into_iter()
-            .flatten();
-        let liveness = LIVENESS_PROPERTIES.map(LivenessProperty::definition);
-        let history_properties = [StrictProperty::ResponsesMatch, StrictProperty::EffectsMatch];
-        let mut entries: Vec<_> = event_checks
-            .map(|(checker, ..)| definition(checker))
-            .chain(liveness)
-            .chain(history_properties.map(StrictProperty::definition))
-            .collect();
+        let mut entries: Vec<_> = all_checks().map(|check| check.definition).collect();
         entries.sort_unstable();
         entries
     }
 
     /// The kind of the invariant `id`; `None` if it is not built in.
     pub fn kind(id: &str) -> Option<CheckKind> {
-        let mut kinds = [
-            Checkers::KINDS,
-            StrictCheckers::KINDS,
-            MetadataPromises::KINDS,
-            PedanticPromises::KINDS,
-        ]
-        .into_iter()
-        .flatten();
-        match kinds.find(|(other, _)| *other == id) {
-            Some((_, kind)) => Some(*kind),
-            // The reference model, and the waits of the liveness properties, read the release's rules.
-            None => Self::required_input(id).map(|_| CheckKind::Conformance),
-        }
+        find(id).map(|check| check.kind)
     }
 
     /// Whether the invariant `id` is checked only in a strict run.
     pub fn needs_strict(id: &str) -> bool {
-        let mut promises = MetadataPromises::KINDS
-            .iter()
-            .chain(PedanticPromises::KINDS);
-        promises.any(|(other, _)| *other == id)
-            || StrictProperty::ALL
-                .iter()
-                .any(|property| property.definition().0 == id)
+        strict_checks().any(|check| check.definition.0 == id)
     }
 
-    /// The input that the check `id` needs, such as "a snapshot"; `None` if the check is not built in. A [`StrictProperty`] also needs
+    /// The input that the check `id` needs, such as "a snapshot"; `None` if the check is not built in. It may also need
     /// a strict run.
     pub fn required_input(id: &str) -> Option<&'static str> {
-        let (checkers, metadata) = (Checkers::default(), MetadataChecks::new(true));
-        let event_checks = checkers
-            .all()
-            .into_iter()
-            .chain(metadata.all())
-            .map(|(checker, input, _)| (checker.id(), input));
-        let strict =
-            StrictProperty::ALL.map(|property| (property.definition().0, property.input()));
-        let liveness = LIVENESS_PROPERTIES
-            .map(|property| (property.id, "a wait or an expectation that names it"));
-        event_checks
-            .chain(strict)
-            .chain(liveness)
-            .find_map(|(other_id, input)| (other_id == id).then_some(input))
+        find(id).map(|check| check.input)
     }
 }

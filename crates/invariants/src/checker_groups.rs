@@ -8,20 +8,30 @@ use super::conformance::{
 };
 use super::fact::Fact;
 use super::inspection::Inspection;
+use super::invariant::Check;
 use super::logs::Logs;
 use super::promise::{
-    acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, checkpoints,
-    committed_is_kept, exits, format_commands, formatted_files, log_matching, log_start,
-    majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch, one_voter_change,
-    process, raft_requests, reported_features, responses_match_log, single_leader, snapshots,
-};
-use super::promise::{
-    bootstrap_records, causes, directories, elections, eligible_leaders, feature_levels,
-    inactive_brokers, partitions, reassignments, refusals, registration, responses, sessions,
+    acknowledged_is_durable, bootstrap_records, callback_contract, causes, check_quorum,
+    checkpoint_voters, checkpoints, committed_is_kept, directories, elections, eligible_leaders,
+    exits, feature_levels, format_commands, formatted_files, inactive_brokers, log_matching,
+    log_start, majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch,
+    one_voter_change, partitions, process, raft_requests, reassignments, refusals, registration,
+    reported_features, responses, responses_match_log, sessions, single_leader, snapshots,
     valid_records,
 };
 use super::violation::Definition;
-use super::{Breach, CheckKind, Checker, Context, Coverage, Invariant, Observation, Observed};
+use super::{Breach, Checker, Context, Coverage, Observed};
+
+/// Receives each violation.
+pub(crate) type Report<'a> = dyn FnMut(Definition, Breach) + 'a;
+
+/// What the checkers receive.
+#[derive(Clone, Copy)]
+pub(crate) enum Input<'a> {
+    Observed(&'a Observed<'a>),
+    Inspection(&'a Inspection<'a>),
+    Fact(&'a Fact<'a>),
+}
 
 /// A checker with its coverage, which records whether the run has exercised the check.
 #[derive(Clone, Debug, Default)]
@@ -30,38 +40,55 @@ pub(crate) struct TrackedChecker<C> {
     pub(crate) coverage: Coverage,
 }
 
-impl<C: Checker> TrackedChecker<C> {
+impl<'a> Input<'a> {
+    /// Calls `receive` with the fact in this input, if there is one.
     #[inline]
+    pub(crate) fn with_fact(self, receive: impl FnOnce(Option<&Fact<'a>>)) {
+        match self {
+            Input::Observed(event) => receive(Fact::from_observed(event).as_ref()),
+            Input::Inspection(event) => receive(Fact::from_inspection(event).as_ref()),
+            Input::Fact(fact) => receive(Some(fact)),
+        }
+    }
+}
+
+impl<C: Checker> TrackedChecker<C> {
     pub(crate) fn check(
         &mut self,
         logs: &Logs,
         node: NodeId,
-        event: &Observed<'_>,
-        fact: Option<&Fact<'_>>,
-    ) -> Result<(), Breach> {
-        self.checker.on_observed(
-            &mut Context::new(logs, node, &mut self.coverage),
-            event,
-            fact,
-        )
+        input: Input<'_>,
+        report: &mut Report<'_>,
+    ) {
+        input.with_fact(|fact| self.check_with(logs, node, input, fact, report));
     }
 
+    /// Like [`Self::check`], with the `fact` that the caller has extracted once for all checkers.
     #[inline]
-    fn inspect(
+    fn check_with(
         &mut self,
         logs: &Logs,
         node: NodeId,
-        event: &Inspection<'_>,
+        input: Input<'_>,
         fact: Option<&Fact<'_>>,
-    ) -> Result<(), Breach> {
+        report: &mut Report<'_>,
+    ) {
         let cx = &mut Context::new(logs, node, &mut self.coverage);
-        self.checker.inspect(cx, event)?;
-        fact.map_or(Ok(()), |fact| self.checker.check_fact(cx, fact))
+        let result = match input {
+            Input::Observed(event) => self.checker.check(cx, event),
+            Input::Inspection(event) => self.checker.inspect(cx, event),
+            Input::Fact(_) => Ok(()),
+        };
+        if let Err(breach) =
+            result.and_then(|()| fact.map_or(Ok(()), |fact| self.checker.check_fact(cx, fact)))
+        {
+            report(C::DEFINITION, breach);
+        }
     }
 }
 
-/// Declares a struct with one field per checker. The checkers receive each event in the order of the fields.
-macro_rules! group {
+/// Declares a struct with one field per checker. The checkers receive each input in the order of the fields.
+macro_rules! checkers {
     ($group:ident; $($name:ident: $kind:ty,)*) => {
         #[derive(Clone, Debug, Default)]
         pub(crate) struct $group {
@@ -69,58 +96,20 @@ macro_rules! group {
         }
 
         impl $group {
-            /// The id and the kind of each checker.
-            pub(crate) const KINDS: &[(&str, CheckKind)] = &[$((<$kind>::ID, <$kind>::KIND),)*];
+            pub(crate) const CHECKS: &[Check] =
+                &[$(Check { definition: <$kind>::DEFINITION, input: <$kind>::EXERCISED_BY, kind: <$kind>::KIND },)*];
 
-            /// Returns each checker with its [`Checker::EXERCISED_BY`] and its coverage.
-            pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, &Coverage)> {
-                vec![$((&self.$name.checker, <$kind>::EXERCISED_BY, &self.$name.coverage),)*]
+            /// The id and the coverage of each checker.
+            pub(crate) fn coverages(&self) -> Vec<(&'static str, &Coverage)> {
+                vec![$((<$kind>::ID, &self.$name.coverage),)*]
+            }
+
+            /// Passes an input to every checker. Static dispatch lets the compiler omit the checkers that ignore it.
+            pub(crate) fn check(&mut self, logs: &Logs, node: NodeId, input: Input<'_>, report: &mut Report<'_>) {
+                input.with_fact(|fact| { $(self.$name.check_with(logs, node, input, fact, report);)* });
             }
         }
     };
-}
-
-/// Declares a group that receives every observation and inspection.
-macro_rules! checkers {
-    ($group:ident; $($name:ident: $kind:ty,)*) => {
-        group! { $group; $($name: $kind,)* }
-
-        impl $group {
-            /// Passes an observation to every checker. Static dispatch lets the compiler omit the checkers that ignore it.
-            pub(crate) fn observe(&mut self, logs: &Logs, observation: &Observation<'_>, report: &mut dyn FnMut(Definition, Breach)) {
-                let fact = Fact::from_observed(&observation.what);
-                $(if let Err(breach) = self.$name.check(logs, observation.node, &observation.what, fact.as_ref()) {
-                    report(definition(&self.$name.checker), breach);
-                })*
-            }
-
-            pub(crate) fn inspect(&mut self, logs: &Logs, node: NodeId, event: &Inspection<'_>, report: &mut dyn FnMut(Definition, Breach)) {
-                let fact = Fact::from_inspection(event);
-                $(if let Err(breach) = self.$name.inspect(logs, node, event, fact.as_ref()) {
-                    report(definition(&self.$name.checker), breach);
-                })*
-            }
-        }
-    };
-}
-
-/// Declares a group of promises that receives the facts about metadata.
-macro_rules! promises {
-    ($group:ident; $($name:ident: $kind:ty,)*) => {
-        group! { $group; $($name: $kind,)* }
-
-        impl $group {
-            pub(crate) fn check_fact(&mut self, logs: &Logs, node: NodeId, fact: &Fact<'_>, report: &mut dyn FnMut(Definition, Breach)) {
-                $(if let Err(breach) = self.$name.checker.check_fact(&mut Context::new(logs, node, &mut self.$name.coverage), fact) {
-                    report(definition(&self.$name.checker), breach);
-                })*
-            }
-        }
-    };
-}
-
-pub(crate) fn definition(invariant: &dyn Invariant) -> Definition {
-    (invariant.id(), invariant.sentence(), invariant.source())
 }
 
 checkers! {
@@ -170,7 +159,7 @@ checkers! {
     transactions_hidden: image_ladder::TransactionsAreHidden,
 }
 
-promises! {
+checkers! {
     MetadataPromises;
     formatted_records: bootstrap_records::FormattedRecordsAreWritten,
     records_apply: valid_records::RecordsApply,
@@ -192,7 +181,7 @@ promises! {
     changes_have_causes: causes::ChangesHaveCauses,
 }
 
-promises! {
+checkers! {
     PedanticPromises;
     sessions_end: sessions::SessionsEnd,
     reassignments_end: reassignments::ReassignmentsEnd,

@@ -10,27 +10,29 @@ use records::metadata::VersionedRecord;
 
 use super::breach::Breach;
 use super::check_summary::CheckSummary;
-use super::checker_groups::{Checkers, StrictCheckers, TrackedChecker, definition};
+use super::checker_groups::{Checkers, Input, StrictCheckers, TrackedChecker};
 use super::committed_history::InitialSnapshot;
 use super::coverage::{Comparison, Coverage};
 use super::custom_checker::CustomChecker;
 use super::fact::Fact;
-use super::finding_mechanisms::{Compared, FindingMechanisms};
+use super::finding_mechanisms::FindingMechanisms;
 use super::history::History;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
-use super::mechanisms::Mechanisms;
+use super::mechanisms::{Checked, Mechanisms};
 use super::metadata_checks::MetadataChecks;
 use super::observation::{Observation, Observed};
 use super::process_exit::ProcessExit;
+use super::promise::log_matching::LogMatching;
 use super::promise::pedantic::PedanticChecks;
 use super::reports::Reports;
 use super::shared_batches::SharedBatches;
 use super::skip::{Skip, Subject};
-use super::strict_property::StrictProperty;
+use super::strict_property::{RESPONSES_MATCH, StrictProperty};
 use super::violation::Violation;
+use super::{Checker, Unhashed};
 
 /// The invariants of one run, with their violations.
 #[derive(Clone, Debug, Default)]
@@ -38,15 +40,11 @@ pub struct Invariants {
     logs: Logs,
     checkers: Checkers,
     custom: Vec<CustomChecker>,
-    strict: Option<Box<StrictCheckers>>,
-    /// LIN-2 and LIN-3; `None` unless the run is strict.
-    history: Option<Box<History>>,
+    strict: Option<Box<Strict>>,
     pedantic: Option<PedanticChecks>,
-    /// Present in a strict run.
-    metadata: Option<Box<MetadataChecks>>,
     pub(crate) reports: Reports,
-    mechanisms: Mechanisms,
-    findings: FindingMechanisms,
+    mechanisms: Unhashed<Mechanisms>,
+    findings: Unhashed<FindingMechanisms>,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
     /// The nodes that were formatted and have not started since.
@@ -58,28 +56,40 @@ pub struct Invariants {
     previous_commit: Option<(i64, u64)>,
 }
 
+/// The checks that need to see every fault and every request.
+#[derive(Clone, Debug, Default)]
+struct Strict {
+    checkers: StrictCheckers,
+    /// Its history has times, which would make all states differ.
+    metadata: Unhashed<MetadataChecks>,
+    history: History,
+}
+
 impl Invariants {
     /// The invariants that need no knowledge of a cluster's past, for a run that begins with foreign files or does not report its requests.
     pub fn new() -> Self {
         Invariants::default()
     }
 
-    /// Those of [`Self::new`], each [`StrictProperty`] and the promises about metadata, for a run that sees every fault and request.
+    /// Those of [`Self::new`], the strict properties and the promises about metadata, for a run that sees every fault and request.
     pub fn strict() -> Self {
         Invariants {
             strict: Some(Box::default()),
-            history: Some(Box::default()),
-            metadata: Some(Box::default()),
+
             ..Invariants::default()
         }
     }
 
     /// The strict invariants and the pedantic checks, for a scenario with the `pedantic` directive.
     pub fn pedantic() -> Self {
+        let strict = Strict {
+            metadata: Unhashed(MetadataChecks::new(true)),
+            ..Strict::default()
+        };
         Invariants {
+            strict: Some(Box::new(strict)),
             pedantic: Some(PedanticChecks::default()),
-            metadata: Some(Box::new(MetadataChecks::new(true))),
-            ..Invariants::strict()
+            ..Invariants::default()
         }
     }
 
@@ -101,17 +111,19 @@ impl Invariants {
         let mut report = |invariant, breach| {
             self.reports.add(now, Some(node), invariant, breach);
         };
+        let input = Input::Inspection(event);
         if let Some(strict) = &mut self.strict {
-            strict.inspect(&self.logs, node, event, &mut report);
+            strict.checkers.check(&self.logs, node, input, &mut report);
         }
-        self.checkers.inspect(&self.logs, node, event, &mut report);
-        if let Some(metadata) = &mut self.metadata {
-            metadata.inspect(now, &self.logs, node, event, &mut report);
+        // Only strict runs report every event of a process, so the other checkers do not look at it.
+        if !matches!(event, Inspection::Fact(Fact::Event { .. })) {
+            self.checkers.check(&self.logs, node, input, &mut report);
         }
-        if let Some(history) = &mut self.history
-            && let Err(breach) = history.inspect(node, event)
-        {
-            report(StrictProperty::EffectsMatch.definition(), breach);
+        if let Some(strict) = &mut self.strict {
+            strict
+                .metadata
+                .check(now, &self.logs, node, input, &mut report);
+            strict.history.inspect(node, event, &mut report);
         }
         if let Some(pedantic) = &mut self.pedantic {
             if let Some(fact) = Fact::from_inspection(event) {
@@ -120,22 +132,20 @@ impl Invariants {
                     Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach),
                 });
             }
-        } else if matches!(event, Inspection::Event { node, .. } if node.is_spinning() && node.role() != raft::Role::Leader)
+        } else if matches!(event, Inspection::Fact(Fact::Event { process, .. }) if process.is_spinning() && process.role() != raft::Role::Leader)
         {
             self.skip_once(now, Skip::Spin, Subject::Node(node));
         }
         self.record_audit_skip(now, node, event);
         self.inspect_preconditions(now, event);
-        self.explain_inspection(now, node, event);
+        self.explain(now, node, || Checked::of_inspection(event));
     }
 
     /// Records a process exit, and checks it in a strict run.
     #[doc(hidden)]
     pub fn on_exit(&mut self, now: Time, node: NodeId, exit: &Exit) {
-        let is_left_behind = self
-            .metadata
-            .as_ref()
-            .is_some_and(|metadata| metadata.is_left_behind(node));
+        let is_left_behind =
+            (self.strict.as_ref()).is_some_and(|strict| strict.metadata.is_left_behind(node));
         self.reports.record_exit(now, node, exit, is_left_behind);
         if self.strict.is_some() {
             self.reports.report_exit(node, exit);
@@ -169,8 +179,8 @@ impl Invariants {
     /// Makes the promises about metadata judge the records that were written before the run too, as far as they can without the requests.
     #[doc(hidden)]
     pub fn check_recorded_log(&mut self) {
-        if let Some(metadata) = &mut self.metadata {
-            metadata.history.includes_recorded_log = true;
+        if let Some(strict) = &mut self.strict {
+            strict.metadata.history.includes_recorded_log = true;
         }
     }
 
@@ -189,24 +199,30 @@ impl Invariants {
         &self.reports.summary
     }
 
-    fn checked_ids(&self) -> BTreeSet<&'static str> {
-        let strict = self.strict.iter().flat_map(|strict| strict.all());
-        let built_in = strict
-            .chain(self.checkers.all())
-            .chain(self.metadata.iter().flat_map(|metadata| metadata.all()))
-            .map(|(checker, _, coverage)| (checker.id(), coverage));
+    /// The id and the coverage of the checkers that start again with each cluster.
+    fn coverages_of_cluster(&self) -> impl Iterator<Item = (&'static str, &Coverage)> {
+        let promises = self
+            .strict
+            .iter()
+            .flat_map(|strict| strict.metadata.coverages());
         let custom = self
             .custom
             .iter()
             .map(|custom| (custom.current.id(), &custom.coverage));
-        let history_properties = self
-            .history
-            .iter()
-            .flat_map(|history| history.checked_properties());
-        built_in
-            .chain(custom)
+        promises.chain(self.checkers.coverages()).chain(custom)
+    }
+
+    fn checked_ids(&self) -> BTreeSet<&'static str> {
+        let strict = self.strict.iter().flat_map(|strict| {
+            strict
+                .checkers
+                .coverages()
+                .into_iter()
+                .chain(strict.history.coverages())
+        });
+        strict
+            .chain(self.coverages_of_cluster())
             .filter_map(|(id, coverage)| coverage.is_marked().then_some(id))
-            .chain(history_properties.map(|property| property.definition().0))
             .chain(self.reports.summary.checked.iter().copied())
             .collect()
     }
@@ -245,16 +261,14 @@ impl Invariants {
 
     /// The number of controller requests whose effect was compared with the model (LIN-3), and the number sent; 0 unless strict.
     pub fn effect_check_counts(&self) -> (u64, u64) {
-        self.history
-            .as_ref()
-            .map_or((0, 0), |history| history.effects.counts())
+        let strict = self.strict.as_ref();
+        strict.map_or_default(|strict| strict.history.effects.counts())
     }
 
     /// For each reason, the number of requests that reached an active controller and that LIN-3 could not check.
     pub fn unchecked_requests(&self) -> BTreeMap<Skip, u64> {
-        self.history
-            .as_ref()
-            .map_or_default(|history| history.effects.unchecked())
+        let strict = self.strict.as_ref();
+        strict.map_or_default(|strict| strict.history.effects.unchecked())
     }
 
     /// Adds a custom invariant, which receives all later observations.
@@ -278,21 +292,24 @@ impl Invariants {
             self.reports.add(now, Some(node), invariant, breach);
         };
         let mut notify = |observation: &Observation<'_>| {
-            self.checkers.observe(&self.logs, observation, &mut report);
+            let input = Input::Observed(&observation.what);
+            self.checkers.check(&self.logs, node, input, &mut report);
             if let Some(strict) = &mut self.strict {
-                strict.observe(&self.logs, observation, &mut report);
-            }
-            if let Some(metadata) = &mut self.metadata {
-                metadata.observe(now, &self.logs, observation, &mut report);
-            }
-            if let Some(history) = &mut self.history
-                && let Err(breach) = history.observe(&self.logs, observation)
-            {
-                report(StrictProperty::ResponsesMatch.definition(), breach);
+                strict.checkers.check(&self.logs, node, input, &mut report);
+                strict
+                    .metadata
+                    .check(now, &self.logs, node, input, &mut report);
+                if let Err(breach) = strict.history.observe(&self.logs, observation) {
+                    report(RESPONSES_MATCH.definition, breach);
+                }
             }
             for custom in &mut self.custom {
                 if let Err(message) = custom.observe(&self.logs, observation) {
-                    report(definition(&*custom.current), Breach::Own { what: message });
+                    let own = &custom.current;
+                    report(
+                        (own.id(), own.sentence(), own.source()),
+                        Breach::Own { what: message },
+                    );
                 }
             }
         };
@@ -303,7 +320,7 @@ impl Invariants {
         }
         self.observe_preconditions(now, observation, first_new_batch);
         self.record_skips(now, observation, first_new_batch);
-        self.explain_observation(now, observation);
+        self.explain(now, node, || Checked::of_observed(observation.what));
         self.violations().len() - initial_count
     }
 
@@ -320,25 +337,15 @@ impl Invariants {
         let initial_count = self.violations().len();
         self.logs.append_shared(node, batches);
         // No other built-in invariant looks at appended batches.
-        let Checkers {
-            log_matching,
-            one_voter_change,
-            ..
-        } = &mut self.checkers;
-        let mut report = |invariant, breach| self.reports.add(now, Some(node), invariant, breach);
-        let TrackedChecker { checker, coverage } = log_matching;
+        let mut report =
+            |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
+        let TrackedChecker { checker, coverage } = &mut self.checkers.log_matching;
         if let Err(breach) = checker.observe_shared(&self.logs, node, coverage) {
-            report(definition(checker), breach);
+            report(LogMatching::DEFINITION, breach);
         }
         for event in batches.quorum_changes().map(Observed::Appended) {
-            if let Err(breach) = one_voter_change.check(
-                &self.logs,
-                node,
-                &event,
-                Fact::from_observed(&event).as_ref(),
-            ) {
-                report(definition(&one_voter_change.checker), breach);
-            }
+            let checker = &mut self.checkers.one_voter_change;
+            checker.check(&self.logs, node, Input::Observed(&event), &mut report);
         }
         self.violations().len() - initial_count
     }
@@ -363,14 +370,9 @@ impl Invariants {
     pub fn set_initial_voters(&mut self, node: NodeId, end: i64, voters: Option<&VotersRecord>) {
         let checker = &mut self.checkers.one_voter_change.checker;
         checker.on_snapshot(node, end, voters);
-        if let Some((checks, voters)) = self.metadata.as_mut().zip(voters) {
-            checks.set_initial_voters(end, voters);
+        if let Some((strict, voters)) = self.strict.as_mut().zip(voters) {
+            strict.metadata.set_initial_voters(end, voters);
         }
-    }
-
-    /// Whether any invariant checks [`Observed::CheckpointContent`] at all. [`Self::needs_records_of_checkpoint`] decides per snapshot.
-    pub fn needs_checkpoint_records(&self) -> bool {
-        !self.custom.is_empty() || self.logs.replays.initial_records().is_some()
     }
 
     /// Whether the snapshot that ends at offset `end` must be decoded. First tries to verify it from its encoded records, `values`.
@@ -380,7 +382,8 @@ impl Invariants {
         values: impl Iterator<Item = impl AsRef<[u8]>>,
     ) -> bool {
         !self.custom.is_empty()
-            || (self.needs_checkpoint_records() && !self.logs.verify_snapshot(end, values))
+            || (self.logs.replays.initial_records().is_some()
+                && !self.logs.verify_snapshot(end, values))
     }
 
     /// Resets the invariants when every disk has been replaced externally. That starts a new cluster, to which the guarantees of the
@@ -409,10 +412,9 @@ impl Invariants {
                     self.earlier_has_confirmed |= std::mem::take(&mut self.has_confirmed);
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
-                    if let Some(history) = &mut self.history {
-                        history.begin_new_cluster();
-                        self.metadata =
-                            Some(Box::new(MetadataChecks::new(self.pedantic.is_some())));
+                    if let Some(strict) = &mut self.strict {
+                        strict.history.begin_new_cluster();
+                        *strict.metadata = MetadataChecks::new(self.pedantic.is_some());
                     }
                     for custom in &mut self.custom {
                         custom.current = custom.initial.clone();
@@ -435,7 +437,7 @@ impl Invariants {
             .find(|property| property.id == id);
         let property = property.expect("the id is that of a liveness property");
         let is_new = self.reports.add(now, None, property.definition(), breach);
-        self.record_mechanisms(Compared::Other);
+        self.record_mechanisms(|| Checked::Other);
         is_new
     }
 

@@ -24,7 +24,7 @@ use crate::observation::{
     Voters,
 };
 
-/// The part of an [`Observed`] event or of an [`Inspection`] that does not depend on a release's rules. These two document the fields.
+/// The part of an [`Observed`] event or of an [`Inspection`] that does not depend on a release's rules. These two document most fields.
 #[derive(Clone, Copy, Debug)]
 pub enum Fact<'a> {
     Started,
@@ -53,14 +53,6 @@ pub enum Fact<'a> {
     LeaderCommitted {
         offset: i64,
         voters: Voters<'a>,
-    },
-    /// The same event with the leader's epoch, in a strict run.
-    LeaderCommittedIn {
-        offset: i64,
-        epoch: i32,
-    },
-    PowerLoss {
-        end: i64,
     },
     Activated {
         epoch: i32,
@@ -92,34 +84,58 @@ pub enum Fact<'a> {
     },
     NotDurable(&'static str),
     Contract(ContractViolation),
+    /// The high watermark of the leader of `epoch` has advanced, in a strict run.
+    LeaderCommittedIn {
+        offset: i64,
+        epoch: i32,
+    },
+    /// The machine has lost power. Its log and its snapshots now reach this end offset. The loss is not yet observed otherwise.
+    PowerLoss {
+        end: i64,
+    },
+    /// A process has handled an event.
     Event {
         now: Time,
         process: Process<'a>,
+        /// The epoch in which its controller was active before the event.
         previous_active_epoch: Option<i32>,
+        /// Its latest durable snapshot.
         snapshot: Option<OffsetAndEpoch>,
+        /// Whether a disk fault or an unexpected error was injected.
         has_injected_error: bool,
     },
+    /// Reported once per [`PERIOD`](crate::inspection::PERIOD) for each process that is not paused.
     Periodic {
         process: Process<'a>,
+        /// The ids of the voters in its files, sorted.
         stored_voters: &'a [i32],
         files: LogFiles,
     },
+    /// What the process has sent since its start. Reported together with [`Self::Periodic`].
+    RequestsSent {
+        process: Process<'a>,
+        /// The number of `UPDATE_RAFT_VOTER` requests.
+        voter_updates: u32,
+        /// The longest time from a failure of `FETCH_SNAPSHOT` to raft's next request.
+        longest_snapshot_retry: Time,
+    },
+    /// Raft has taken a request from its queue.
     RaftRequest {
         process: Process<'a>,
         request: &'a HandledRequest,
+        /// The node's epoch before it handled the request.
         epoch: i32,
         was_leader: bool,
+        /// The candidate for which it had voted in that epoch.
         voted: Option<NodeId>,
     },
-    RequestsSent {
-        process: Process<'a>,
-        voter_updates: u32,
-        longest_snapshot_retry: Time,
-    },
+    /// The storage tool has ended, successfully or not, and a directory looks formatted.
+    LooksFormatted(UnusedDirectory<'a>),
+    /// A process with the controller role has started, and supports these feature levels; `None` if it has ended.
+    ControllerProcess(Option<&'a [(&'static str, VersionRange)]>),
     EventRate(EventRate),
     Elected(Elections<'a>),
     FormattedFiles(&'a FormattedFiles),
-    LooksFormatted(UnusedDirectory<'a>),
     /// The activation of this epoch has written bootstrap records.
     BootstrapIn {
         epoch: i32,
@@ -132,7 +148,6 @@ pub enum Fact<'a> {
     },
     /// A broker process has started with this incarnation id. Other registrations come from a scenario's own requests.
     BrokerStarted(Uuid),
-    ControllerProcess(Option<&'a [(&'static str, VersionRange)]>),
     Change(&'a Change<'a>),
     Operations(&'a Operations<'a>),
     RequestArrived {
@@ -199,55 +214,11 @@ impl<'a> Fact<'a> {
     #[inline]
     pub(crate) fn from_inspection(event: &Inspection<'a>) -> Option<Self> {
         Some(match *event {
-            Inspection::Committed { offset, epoch } => Fact::LeaderCommittedIn { offset, epoch },
-            Inspection::PowerLoss { end } => Fact::PowerLoss { end },
-            Inspection::Event {
-                now,
-                node,
-                previous_active_epoch,
-                snapshot,
-                has_injected_error,
-            } => Fact::Event {
-                now,
-                process: Process(node),
-                previous_active_epoch,
-                snapshot,
-                has_injected_error,
-            },
-            Inspection::Periodic {
-                node,
-                stored_voters,
-                files,
-            } => Fact::Periodic {
-                process: Process(node),
-                stored_voters,
-                files,
-            },
-            Inspection::RaftRequest {
-                node,
-                epoch,
-                was_leader,
-                voted,
-            } => Fact::RaftRequest {
-                process: Process(node),
-                request: node.handled_request()?,
-                epoch,
-                was_leader,
-                voted,
-            },
-            Inspection::RequestsSent {
-                node,
-                voter_updates,
-                longest_snapshot_retry,
-            } => Fact::RequestsSent {
-                process: Process(node),
-                voter_updates,
-                longest_snapshot_retry,
-            },
+            Inspection::Fact(fact) => fact,
             Inspection::Elected(elections) => Fact::Elected(elections),
             Inspection::EventRate(rate) => Fact::EventRate(rate),
             Inspection::FormattedFiles(files) => Fact::FormattedFiles(files),
-            Inspection::LooksFormatted(directory) => Fact::LooksFormatted(directory),
+
             Inspection::Activated {
                 epoch, bootstrap, ..
             } => Fact::BootstrapIn {
@@ -262,6 +233,12 @@ impl<'a> Fact<'a> {
 /// A running process: a [`NodeView`] without its rules.
 #[derive(Clone, Copy, Debug)]
 pub struct Process<'a>(NodeView<'a>);
+
+impl<'a> From<NodeView<'a>> for Process<'a> {
+    fn from(node: NodeView<'a>) -> Self {
+        Process(node)
+    }
+}
 
 impl<'a> Process<'a> {
     /// Only this part of the configuration is exposed, because the whole names the release.

@@ -2,12 +2,11 @@
 //! same symptom. The engine observes the mechanisms of exits.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use image::{Dialect, MetadataImage};
 use protocol::controller::ControllerRequest;
 use records::NodeId;
-use records::build::Schemas;
+
 use records::control::ControlRecord;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -22,20 +21,11 @@ use crate::entries::Key;
 use crate::inspection::Inspection;
 use crate::known_failures::Precondition;
 use crate::logs::Logs;
-use crate::mechanisms::Replay;
+use crate::mechanisms::{Checked, Replay};
 use crate::metadata_facts::{MIN_ISR, elr};
-use crate::observation::{Observation, Observed, ObservedImage};
+use crate::observation::{Observation, Observed};
 use crate::record_difference::{DifferingRecord, differing_records};
 use crate::violation::Violation;
-
-/// What a check has compared.
-#[derive(Clone, Copy)]
-pub(crate) enum Compared<'a> {
-    Image(ObservedImage<'a>),
-    Snapshot(i64, &'a [VersionedRecord]),
-    EncodedSnapshot(i64, &'a [Vec<u8>]),
-    Other,
-}
 
 /// The earlier steps of the mechanisms that take several.
 #[derive(Clone, Default)]
@@ -58,33 +48,15 @@ pub(crate) struct FindingMechanisms {
     pub(crate) erased_logs: BTreeMap<NodeId, i64>,
 }
 
-/// This output is hashed to detect equal simulation states, and no field affects the rest of a run.
-impl fmt::Debug for FindingMechanisms {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("FindingMechanisms").finish_non_exhaustive()
-    }
-}
-
 fn log_end(logs: &Logs, node: NodeId) -> i64 {
     logs.replica(node)
         .map_or(0, crate::logs::ReplicaLog::end_offset)
 }
 
 impl FindingMechanisms {
-    /// Follows an observation, and returns what it has given the checks to compare.
     #[inline]
-    pub(crate) fn observe<'a>(
-        &mut self,
-        logs: &Logs,
-        observation: &Observation<'a>,
-    ) -> Compared<'a> {
+    pub(crate) fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) {
         match observation.what {
-            Observed::Image(view) | Observed::Stable(view) | Observed::BrokerImage(view) => {
-                return Compared::Image(view);
-            }
-            Observed::CheckpointContent { id, records, .. } => {
-                return Compared::Snapshot(id.offset, records);
-            }
             Observed::DiskReplaced => _ = self.older_servers.remove(&observation.node),
             Observed::Activated(activation)
                 if self.older_servers.contains(&observation.node)
@@ -98,7 +70,6 @@ impl FindingMechanisms {
             }
             _ => {}
         }
-        Compared::Other
     }
 
     /// See [`Precondition::ErasedMajority`]. The voters are those of the last committed election.
@@ -129,28 +100,16 @@ impl FindingMechanisms {
         2 * lacking.len() > election.voters.len() && lacking.iter().any(is_erased)
     }
 
-    /// Like [`Self::observe`], for an inspection.
+    /// Follows an inspection, after its checks.
     #[inline]
-    pub(crate) fn inspect<'a>(&mut self, event: &Inspection<'a>) -> Compared<'a> {
+    pub(crate) fn inspect(&mut self, event: &Inspection<'_>) {
         match *event {
-            Inspection::AuditedImage(view) => return Compared::Image(view),
-            Inspection::AuditedSnapshot { end, values, .. } => {
-                return Compared::EncodedSnapshot(end, values);
-            }
             Inspection::Sent {
                 number,
                 request: Some(ControllerRequest::DeleteAcls(_)),
             } => _ = self.acl_deletions.insert(number),
+            Inspection::Received { number, .. } => _ = self.acl_deletions.remove(&number),
             _ => {}
-        }
-        Compared::Other
-    }
-
-    /// Forgets a request, after the checks of its response.
-    #[inline]
-    pub(crate) fn end_inspection(&mut self, event: &Inspection<'_>) {
-        if let Inspection::Received { number, .. } = event {
-            self.acl_deletions.remove(number);
         }
     }
 
@@ -159,7 +118,7 @@ impl FindingMechanisms {
         &mut self,
         (violation, release): (&Violation, Option<Release>),
         logs: &Logs,
-        compared: Compared<'_>,
+        checked: &Checked<'_>,
     ) -> Option<Precondition> {
         let is_older_server = violation
             .node
@@ -171,7 +130,7 @@ impl FindingMechanisms {
                 | Symptom::SnapshotDiffers
                 | Symptom::BrokerImageDiffers,
                 _,
-            ) => return self.mechanism_of_difference(logs, compared),
+            ) => return self.mechanism_of_difference(logs, checked),
             (
                 Symptom::ActiveWithoutVersion
                 | Symptom::RecordBeforeVersion
@@ -229,9 +188,9 @@ impl FindingMechanisms {
     fn mechanism_of_difference(
         &mut self,
         logs: &Logs,
-        compared: Compared<'_>,
+        checked: &Checked<'_>,
     ) -> Option<Precondition> {
-        let records = differences(logs, compared).filter(|records| !records.is_empty())?;
+        let records = differences(logs, checked).filter(|records| !records.is_empty())?;
         let is_kraft_version = |record: &DifferingRecord| matches!(&record.key, Key::Feature(name) if &**name == KRAFT_VERSION);
         let is_unknown_acl = |record: &DifferingRecord| {
             committed(logs).any(|(_, entry)| {
@@ -287,24 +246,19 @@ fn replay(logs: &Logs, offset: i64, dialect: &Dialect) -> Option<MetadataImage> 
 }
 
 /// The records in which an image or a snapshot differs from the log, except those that some releases leave out by design.
-fn differences(logs: &Logs, compared: Compared<'_>) -> Option<Vec<DifferingRecord>> {
-    let load = |end: i64, records: &[VersionedRecord]| {
-        let dialect = newest_dialect();
-        let image = ImageReplay::from_snapshot(end, records, &dialect).initial_image;
-        (end - 1, image, dialect)
-    };
-    let (offset, actual, dialect) = match compared {
-        Compared::Image(view) => (
+fn differences(logs: &Logs, checked: &Checked<'_>) -> Option<Vec<DifferingRecord>> {
+    let (offset, actual, dialect) = match checked {
+        Checked::Image(view) | Checked::Stable(view) => (
             view.offset,
             view.image.clone(),
             Dialect::from_rules(view.rules),
         ),
-        Compared::Snapshot(end, records) => load(end, records),
-        Compared::EncodedSnapshot(end, values) => {
-            let records = values.iter().map(|value| Schemas::Declared.decode(value));
-            load(end, &records.collect::<Result<Vec<_>, _>>().ok()?)
+        Checked::Snapshot(end, records) => {
+            let dialect = newest_dialect();
+            let image = ImageReplay::from_snapshot(*end, records, &dialect).initial_image;
+            (end - 1, image, dialect)
         }
-        Compared::Other => return None,
+        _ => return None,
     };
     let mut records = differing_records(&replay(logs, offset, &dialect)?, &actual, &dialect);
     records.retain(|record| match &record.key {

@@ -9,58 +9,22 @@ use determinism::Time;
 use node::{ExitReason, NodeView, ProcessedRequest};
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::OffsetAndEpoch;
-use records::feature::{FeatureTable, VersionRange};
+use records::feature::FeatureTable;
 use records::metadata::VersionedRecord;
 use releases::Rules;
 
 use crate::controller_model::ControllerState;
+pub use crate::fact::{Fact, Process};
 use crate::format_model::FormatOptions;
 use crate::known_failures::Precondition;
 use crate::observation::ObservedImage;
 
-/// An inspection of one node. Except for `PowerLoss` and the `Audited*` variants, inspections occur only in strict runs.
+/// An inspection of one node. Except for [`Fact::PowerLoss`] and the `Audited*` variants, inspections occur only in strict runs.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Inspection<'a> {
-    /// A leader's high watermark advanced.
-    Committed { offset: i64, epoch: i32 },
-    /// The machine has lost power. Its log and its snapshots now reach this end offset. The loss is not yet observed otherwise.
-    PowerLoss { end: i64 },
-    /// A process has handled an event.
-    Event {
-        now: Time,
-        node: NodeView<'a>,
-        /// The epoch in which its controller was active before the event.
-        previous_active_epoch: Option<i32>,
-        /// Its latest durable snapshot.
-        snapshot: Option<OffsetAndEpoch>,
-        /// Whether a disk fault or an unexpected error was injected.
-        has_injected_error: bool,
-    },
-    /// Reported once per [`PERIOD`] for each process that is not paused.
-    Periodic {
-        node: NodeView<'a>,
-        /// The ids of the voters in its files, sorted.
-        stored_voters: &'a [i32],
-        files: LogFiles,
-    },
-    /// What the process has sent since its start. Reported together with [`Self::Periodic`].
-    RequestsSent {
-        node: NodeView<'a>,
-        /// The number of `UPDATE_RAFT_VOTER` requests.
-        voter_updates: u32,
-        /// The longest time from a failure of `FETCH_SNAPSHOT` to raft's next request.
-        longest_snapshot_retry: Time,
-    },
-    /// Raft has taken a request from its queue.
-    RaftRequest {
-        node: NodeView<'a>,
-        /// The node's epoch before it handled the request.
-        epoch: i32,
-        was_leader: bool,
-        /// The candidate for which it had voted in that epoch.
-        voted: Option<records::NodeId>,
-    },
+    /// An inspection that does not depend on a release's rules.
+    Fact(Fact<'a>),
     /// The storage tool has run on an empty disk.
     Formatted {
         options: &'a FormatOptions<'a>,
@@ -70,8 +34,6 @@ pub enum Inspection<'a> {
     },
     /// The storage tool has run on any disk.
     FormattedFiles(&'a FormattedFiles),
-    /// The storage tool has ended, successfully or not, and a directory looks formatted.
-    LooksFormatted(UnusedDirectory<'a>),
     /// A sample of recent events, most of which belonged to this node.
     EventRate(EventRate),
     /// The node has won an election.
@@ -111,8 +73,6 @@ pub enum Inspection<'a> {
         /// The highest raft epoch among the nodes.
         highest_epoch: i32,
     },
-    /// A process with the controller role has started, and supports these feature levels; `None` if it has ended.
-    ControllerProcess(Option<&'a [(&'static str, VersionRange)]>),
     /// A controller has completed its activation.
     Activated {
         epoch: i32,
@@ -272,7 +232,7 @@ pub enum Damage {
     OtherCluster,
 }
 
-/// The time between two [`Inspection::Periodic`]. Time limits are measured in periods, so time spent paused is excluded.
+/// The time between two [`Fact::Periodic`]. Time limits are measured in periods, so time spent paused is excluded.
 pub const PERIOD: Time = Time::from_secs(1);
 
 /// The segments and the complete snapshots of a metadata log.

@@ -11,6 +11,7 @@ use super::inspection::Inspection;
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
 use super::skip::Skip;
+use super::violation::Definition;
 
 /// A rule that must hold in every run. It receives the observations in order.
 pub trait Invariant {
@@ -26,7 +27,7 @@ pub trait Invariant {
 
 /// The context in which a [`Checker`] handles one event.
 #[derive(Debug)]
-pub struct Context<'a> {
+pub(crate) struct Context<'a> {
     /// The logs of all replicas, after the event.
     pub(crate) logs: &'a Logs,
     pub(crate) node: NodeId,
@@ -74,8 +75,17 @@ impl CheckKind {
     }
 }
 
+/// A built-in invariant in the catalogue.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Check {
+    pub(crate) definition: Definition,
+    /// See [`Checker::EXERCISED_BY`].
+    pub(crate) input: &'static str,
+    pub(crate) kind: CheckKind,
+}
+
 /// A built-in invariant that states a guarantee. It receives only [`Fact`]s, which do not lead to a release's rules.
-pub trait Promise {
+pub(crate) trait Promise {
     const ID: &str;
     const STATEMENT: &str;
     /// The KIP or the document that gives the guarantee.
@@ -102,14 +112,15 @@ impl<P: Promise> Checker for P {
 
 /// A built-in invariant. A conformance check implements this trait, and a promise implements [`Promise`] instead.
 ///
-/// It describes a violation as a typed [`Breach`], which [`Invariant::observe`] converts to text.
-pub trait Checker {
+/// Unlike a custom [`Invariant`], it describes a violation as a typed [`Breach`].
+pub(crate) trait Checker {
     const KIND: CheckKind = CheckKind::Conformance;
     const ID: &str;
     const STATEMENT: &str;
     const SOURCE: &str;
     /// The input that this check needs from a run, as a noun phrase such as "a new snapshot".
     const EXERCISED_BY: &str;
+    const DEFINITION: Definition = (Self::ID, Self::STATEMENT, Self::SOURCE);
 
     /// Handles an observed event, and returns the violation that it reveals, if any.
     fn check(&mut self, _cx: &mut Context<'_>, _event: &Observed<'_>) -> Result<(), Breach> {
@@ -124,42 +135,6 @@ pub trait Checker {
     /// Like [`Self::check`], for the fact in an observed event or in an inspection.
     fn check_fact(&mut self, _cx: &mut Context<'_>, _fact: &Fact<'_>) -> Result<(), Breach> {
         Ok(())
-    }
-
-    /// Passes on an observed event and its `fact`, which the caller extracts once for all checkers.
-    #[inline]
-    fn on_observed(
-        &mut self,
-        cx: &mut Context<'_>,
-        event: &Observed<'_>,
-        fact: Option<&Fact<'_>>,
-    ) -> Result<(), Breach> {
-        self.check(cx, event)?;
-        fact.map_or(Ok(()), |fact| self.check_fact(cx, fact))
-    }
-}
-
-impl<T: Checker> Invariant for T {
-    fn id(&self) -> &'static str {
-        T::ID
-    }
-
-    fn sentence(&self) -> &'static str {
-        T::STATEMENT
-    }
-
-    fn source(&self) -> &'static str {
-        T::SOURCE
-    }
-
-    fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
-        let coverage = &mut Coverage::default();
-        let (cx, event) = (
-            &mut Context::new(logs, observation.node, coverage),
-            &observation.what,
-        );
-        self.on_observed(cx, event, Fact::from_observed(event).as_ref())
-            .map_err(|breach| breach.to_string())
     }
 }
 

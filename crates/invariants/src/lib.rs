@@ -12,7 +12,7 @@
 //! `conformance` do. `checker_groups` lists them all.
 //!
 //! LDR-3 and LIVE-1 to LIVE-4 are [liveness properties](LIVENESS_PROPERTIES), which are checked by waiting for a condition with a
-//! timeout. Each [`StrictProperty`] is checked only on request. LIN-2 and LIN-3 use the [`controller_model`], and TOOL-2 the
+//! timeout. Some others are checked only in a [strict](Invariants::strict) run. LIN-2 and LIN-3 use the [`controller_model`], and TOOL-2 the
 //! [`format_model`].
 //!
 //! Violations that known Kafka bugs cause are reported too. Callers can match them against [`known_failures`].
@@ -25,9 +25,6 @@
 //! Reading order: [`observation`] (the possible observations), [`logs`] (the logs of all replicas and the committed batches),
 //! `shared_batches` (a long imported log as one observation), `committed_history` (the two replays of the committed records), and then
 //! one file for each invariant.
-
-#[macro_use]
-mod strict_property;
 
 pub mod admin_model;
 mod breach;
@@ -76,16 +73,14 @@ mod record_difference;
 mod record_fields;
 mod replica_log;
 mod reports;
-#[cfg(test)]
-mod response_tests;
 mod shared_batches;
 mod signature;
 mod skip;
-#[cfg(test)]
-mod test_images;
+mod strict_property;
 #[cfg(test)]
 mod testing;
 mod transactional;
+mod unhashed;
 mod unknown_keys;
 mod violation;
 
@@ -94,9 +89,6 @@ pub use check_summary::CheckSummary;
 pub use checkers::Invariants;
 #[doc(hidden)]
 pub use checkers::recheck::Recheck;
-pub use conformance::{
-    bootstrap_as_formatted, formatted_as_requested, image_ladder, versions_allowed,
-};
 pub use content::{CommittedBatch, is_no_op, records, sets_metadata_version};
 #[doc(hidden)]
 pub use coverage::Comparison;
@@ -113,14 +105,11 @@ pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use logged_fault::LoggedFault;
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
 pub use process_exit::ProcessExit;
-pub use promise::{
-    acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, committed_is_kept,
-    log_matching, majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch,
-    one_voter_change, reported_features, responses_match_log, single_leader,
-};
+pub use promise::check_quorum;
 pub use raft_log::SourceKind;
 pub use shared_batches::SharedBatches;
 pub use signature::{signature, signature_covers};
 pub use skip::{Period, Skip, SkipKind, Subject};
 pub use strict_property::StrictProperty;
+use unhashed::Unhashed;
 pub use violation::Violation;

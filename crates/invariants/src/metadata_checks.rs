@@ -1,31 +1,21 @@
 //! [`MetadataChecks`]: the promises about the cluster's metadata, and the history that feeds them.
 
-use std::fmt;
-
 use determinism::Time;
 use records::NodeId;
 use records::control::VotersRecord;
 
-use crate::checker_groups::{MetadataPromises, PedanticPromises};
+use crate::checker_groups::{Input, MetadataPromises, PedanticPromises, Report};
 use crate::fact::Fact;
-use crate::inspection::Inspection;
+
+use crate::Coverage;
 use crate::logs::Logs;
 use crate::metadata_history::MetadataHistory;
-use crate::violation::Definition;
-use crate::{Breach, Coverage, Invariant, Observation};
 
 #[derive(Clone, Default)]
 pub(crate) struct MetadataChecks {
     pub(crate) history: MetadataHistory,
     promises: MetadataPromises,
     pedantic: Option<PedanticPromises>,
-}
-
-/// This output is hashed to detect equal simulation states. It omits the history, whose times would make all states differ.
-impl fmt::Debug for MetadataChecks {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("MetadataChecks").finish_non_exhaustive()
-    }
 }
 
 impl MetadataChecks {
@@ -36,10 +26,11 @@ impl MetadataChecks {
         }
     }
 
-    /// Returns each promise with its required input and its coverage.
-    pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, &Coverage)> {
-        let pedantic = self.pedantic.iter().flat_map(PedanticPromises::all);
-        self.promises.all().into_iter().chain(pedantic).collect()
+    /// The id and the coverage of each promise.
+    pub(crate) fn coverages(&self) -> Vec<(&'static str, &Coverage)> {
+        let mut all = self.promises.coverages();
+        all.extend(self.pedantic.iter().flat_map(PedanticPromises::coverages));
+        all
     }
 
     /// Passes the voters of a snapshot that a process finds at its start. The log may no longer have their record.
@@ -57,56 +48,27 @@ impl MetadataChecks {
     }
 
     #[inline]
-    pub(crate) fn observe(
-        &mut self,
-        now: Time,
-        logs: &Logs,
-        observation: &Observation<'_>,
-        report: &mut dyn FnMut(Definition, Breach),
-    ) {
-        let MetadataChecks {
-            history,
-            promises,
-            pedantic,
-        } = self;
-        let node = observation.node;
-        history.observe(now, logs, node, &observation.what, &mut |fact| {
-            promises.check_fact(logs, node, fact, report);
-            if let Some(pedantic) = pedantic {
-                pedantic.check_fact(logs, node, fact, report);
-            }
-        });
-    }
-
-    #[inline]
-    pub(crate) fn inspect(
+    pub(crate) fn check(
         &mut self,
         now: Time,
         logs: &Logs,
         node: NodeId,
-        event: &Inspection<'_>,
-        report: &mut dyn FnMut(Definition, Breach),
+        input: Input<'_>,
+        report: &mut Report<'_>,
     ) {
-        let MetadataChecks {
-            history,
-            promises,
-            pedantic,
-        } = self;
-        if let Inspection::Event { .. } = event {
-            if let Some((pedantic, fact)) = pedantic.as_mut().zip(Fact::from_inspection(event)) {
-                pedantic.check_fact(logs, node, &fact, report);
+        let mut emit = |fact: &Fact<'_>| {
+            // Only a pedantic promise looks at every event of a process.
+            if !matches!(fact, Fact::Event { .. }) {
+                self.promises.check(logs, node, Input::Fact(fact), report);
             }
-            return;
-        }
-        let mut check = |fact: &Fact<'_>| {
-            promises.check_fact(logs, node, fact, report);
-            if let Some(pedantic) = pedantic {
-                pedantic.check_fact(logs, node, fact, report);
+            if let Some(pedantic) = &mut self.pedantic {
+                pedantic.check(logs, node, Input::Fact(fact), report);
             }
         };
-        match event {
-            Inspection::Periodic { .. } => Fact::from_inspection(event).iter().for_each(check),
-            _ => history.inspect(now, node, event, &mut check),
+        match input {
+            Input::Observed(event) => self.history.observe(now, logs, node, event, &mut emit),
+            Input::Inspection(event) => self.history.inspect(now, node, event, &mut emit),
+            Input::Fact(fact) => emit(fact),
         }
     }
 }

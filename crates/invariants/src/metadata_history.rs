@@ -111,7 +111,9 @@ impl MetadataHistory {
                     });
                 }
             }
-            Inspection::ControllerProcess(levels) => emit(&Fact::ControllerProcess(levels)),
+            Inspection::Fact(
+                fact @ (Fact::ControllerProcess(_) | Fact::Event { .. } | Fact::Periodic { .. }),
+            ) => emit(&fact),
             Inspection::RequestArrived { key, request } => {
                 self.on_request(now, node, key, request);
                 emit(&Fact::RequestArrived { now, request });

@@ -152,31 +152,24 @@ pub(crate) fn batch_difference(
 
 #[cfg(test)]
 mod tests {
-    use records::metadata::{ConfigRecord, PartitionRecord};
+    use records::metadata::PartitionRecord;
     use releases::Release;
 
     use super::*;
-    use crate::testing::{data, metadata_version, replay};
+    use crate::testing::{config, data, metadata_version, replay};
 
     fn config_difference(
         key: &str,
         expected: Option<&str>,
         actual: Option<&str>,
     ) -> Option<String> {
-        let dialect = Dialect::from_rules(&Release::V4_0_2.rules());
+        let rules = Release::V4_0_2.rules();
         let [expected, actual] = [expected, actual].map(|value| {
-            let config = value.map(|value| ConfigRecord {
-                resource_type: 4,
-                resource_name: "1".into(),
-                name: key.into(),
-                value: Some(value.into()),
-                ..Default::default()
-            });
-            let config = config.map(|record| VersionedRecord::new(0, record));
+            let config = value.map(|_| config(4, "1", key, value));
             let records: Vec<_> = [metadata_version(20)].into_iter().chain(config).collect();
-            replay(&records, &dialect)
+            replay(&records, &rules)
         });
-        let records = differing_records(&expected, &actual, &dialect);
+        let records = differing_records(&expected, &actual, &Dialect::from_rules(&rules));
         describe(&records.iter().collect::<Vec<_>>(), &|_| None)
     }
 

@@ -203,7 +203,7 @@ pub(crate) fn hyphenate(text: &str) -> String {
 mod tests {
     use super::*;
     use crate::record_difference::describe_pair;
-    use crate::test_images::metadata_version;
+    use crate::testing::metadata_version;
 
     #[test]
     fn a_lambda_is_named_after_its_method() {

@@ -1,18 +1,68 @@
 //! Builds batches and observations for the tests of the invariants.
 
+use image::{Delta, Dialect, MetadataImage};
 use raft_log::batch::{Batch, BatchBuilder};
 use records::NodeId;
 use records::control::{ControlRecord, Voter, VotersRecord};
 use records::metadata::{
-    AbortTransactionRecord, BeginTransactionRecord, EndTransactionRecord, NoOpRecord,
-    VersionedRecord,
+    AbortTransactionRecord, BeginTransactionRecord, ConfigRecord, EndTransactionRecord, NoOpRecord,
+    VersionedRecord, feature_record,
 };
+use releases::Rules;
 
-use super::fact::Fact;
+use super::checker_groups::{Input, TrackedChecker};
 use super::logs::Logs;
-use super::observation::AdminChange;
-pub(super) use super::test_images::{metadata_version, replay};
-use super::{Checker, Context, Coverage, Observation, Observed};
+use super::observation::{AdminChange, ObservedImage};
+use super::{Checker, Invariants, Observation, Observed};
+
+pub(super) fn metadata_version(level: i16) -> VersionedRecord {
+    feature_record("metadata.version", level)
+}
+
+pub(super) fn config(
+    resource_type: i8,
+    resource: &str,
+    name: &str,
+    value: Option<&str>,
+) -> VersionedRecord {
+    let record = ConfigRecord {
+        resource_type,
+        resource_name: resource.to_owned(),
+        name: name.to_owned(),
+        value: value.map(str::to_owned),
+        ..ConfigRecord::default()
+    };
+    VersionedRecord::new(0, record)
+}
+
+pub(super) fn replay(records: &[VersionedRecord], rules: &Rules) -> MetadataImage {
+    let (mut image, dialect) = (MetadataImage::default(), Dialect::from_rules(rules));
+    for record in records {
+        image
+            .apply(record, &dialect, &mut Delta::default())
+            .unwrap();
+    }
+    image
+}
+
+pub(super) fn view<'a>(
+    offset: i64,
+    image: &'a MetadataImage,
+    rules: &'a Rules,
+) -> ObservedImage<'a> {
+    ObservedImage {
+        offset,
+        hash: image.hash(),
+        image,
+        rules,
+    }
+}
+
+/// Returns the number of new violations.
+pub(super) fn observe(run: &mut Invariants, node: i32, what: Observed<'_>) -> usize {
+    let node = NodeId(node);
+    run.observe(determinism::Time::ZERO, &Observation { node, what })
+}
 
 pub(super) fn begin() -> VersionedRecord {
     let record = BeginTransactionRecord {
@@ -65,8 +115,7 @@ pub(super) fn voters(offset: i64, epoch: i32, ids: &[i32]) -> Batch {
 /// Feeds observations to one checker, and maintains the logs that it reads.
 #[derive(Default)]
 pub(super) struct Harness<C> {
-    checker: C,
-    coverage: Coverage,
+    checker: TrackedChecker<C>,
     pub(super) logs: Logs,
 }
 
@@ -79,6 +128,17 @@ impl<C: Checker> Harness<C> {
     #[track_caller]
     pub(super) fn append(&mut self, node: i32, batch: &Batch) {
         self.accept(node, Observed::Appended(batch));
+    }
+
+    /// Appends one batch for each epoch and its records to the empty log of node 1, and commits them.
+    pub(super) fn commit(&mut self, batches: &[(i32, &[VersionedRecord])]) -> Result<(), String> {
+        let mut offset = 0;
+        for (epoch, records) in batches {
+            let batch = data(offset, *epoch, records);
+            offset = batch.next_offset();
+            self.append(1, &batch);
+        }
+        self.observe(1, Observed::HighWatermark(offset))
     }
 
     #[track_caller]
@@ -94,14 +154,13 @@ impl<C: Checker> Harness<C> {
     pub(super) fn observe(&mut self, node: i32, event: Observed<'_>) -> Result<(), String> {
         let node = NodeId(node);
         let first_new = self.logs.observe(&Observation { node, what: event });
-        let mut cx = Context::new(&self.logs, node, &mut self.coverage);
         let commits = self.logs.committed()[first_new..].iter();
-        std::iter::once(event)
-            .chain(commits.map(Observed::Committed))
-            .try_for_each(|event| {
-                self.checker
-                    .on_observed(&mut cx, &event, Fact::from_observed(&event).as_ref())
-            })
-            .map_err(|breach| breach.to_string())
+        let mut result = Ok(());
+        for event in std::iter::once(event).chain(commits.map(Observed::Committed)) {
+            let report = &mut |_, breach: crate::Breach| result = Err(breach.to_string());
+            self.checker
+                .check(&self.logs, node, Input::Observed(&event), report);
+        }
+        result
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use invariants::inspection::{Damage, Exit, Inspection};
+use invariants::inspection::{Damage, Exit, Fact};
 use invariants::known_failures::Precondition;
 use invariants::logs::Logs;
 use node::{ExitReason, NodeView, Termination};
@@ -243,7 +243,7 @@ impl MachineObserver<'_> {
         }
         let snapshot_end = latest_snapshot(self.machine).map_or(0, |id| id.offset);
         let end = log_reader::end_offset(self.machine).max(snapshot_end);
-        self.inspect(&Inspection::PowerLoss { end });
+        self.report_fact(Fact::PowerLoss { end });
     }
 
     /// Records the preconditions of known bugs that become true when a process starts.

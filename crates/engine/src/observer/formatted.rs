@@ -2,7 +2,7 @@
 
 use super::activation::has_empty_legacy_file;
 use determinism::Time;
-use invariants::inspection::{Inspection, UnusedDirectory};
+use invariants::inspection::{Fact, Inspection, UnusedDirectory};
 use invariants::known_failures::Precondition;
 use records::NodeId;
 use releases::storage::BootstrapFile;
@@ -39,6 +39,10 @@ impl super::Observer {
             found,
             expected,
         };
-        self.inspect(now, node, &Inspection::LooksFormatted(directory));
+        self.inspect(
+            now,
+            node,
+            &Inspection::Fact(Fact::LooksFormatted(directory)),
+        );
     }
 }

@@ -33,7 +33,7 @@ impl Observer {
         Observer::default()
     }
 
-    /// An observer that also checks each [`StrictProperty`](invariants::StrictProperty).
+    /// An observer that also checks the invariants of a [strict](Invariants::strict) run.
     pub(crate) fn strict(invariants: Invariants) -> Self {
         let mut observer = Observer::default();
         observer.results.invariants = invariants;

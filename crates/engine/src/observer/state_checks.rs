@@ -4,7 +4,7 @@ use determinism::Time;
 use disk::Disk as _;
 use image::MetadataImage;
 use invariants::check_quorum::CHECK_INTERVAL_MS;
-use invariants::inspection::Inspection;
+use invariants::inspection::Fact;
 use invariants::observation::{ElectionState, Leadership, LogStartState, ObservedImage, Voters};
 use invariants::{Comparison, Observed, Skip};
 use listener::ContractViolation;
@@ -278,7 +278,7 @@ impl MachineObserver<'_> {
         });
         if self.results.is_strict {
             let epoch = node.epoch();
-            self.inspect(&Inspection::Committed { offset, epoch });
+            self.report_fact(Fact::LeaderCommittedIn { offset, epoch });
         }
     }
 

@@ -1,6 +1,6 @@
 //! Reports node state to the additional invariants that only strict mode checks.
 
-use invariants::inspection::{Bootstrap, Inspection, LeaderSettings, PERIOD};
+use invariants::inspection::{Bootstrap, Fact, Inspection, LeaderSettings, PERIOD};
 use invariants::{Comparison, Observed, ObservedActivation, Skip, SourceKind, Subject};
 use node::NodeView;
 use raft::Role;
@@ -16,6 +16,10 @@ use super::results::InjectedFaults;
 impl MachineObserver<'_> {
     pub(super) fn inspect(&mut self, inspection: &Inspection<'_>) {
         self.results.inspect(self.now, self.id, inspection);
+    }
+
+    pub(super) fn report_fact(&mut self, fact: Fact<'_>) {
+        self.inspect(&Inspection::Fact(fact));
     }
 
     pub(super) fn injected_faults(&mut self) -> &mut InjectedFaults {
@@ -41,12 +45,13 @@ impl MachineObserver<'_> {
     pub(super) fn check_raft_request(&mut self, state: &MachineState, node: NodeView<'_>) {
         if let Some(epoch) = state.epoch
             && self.only_thread == Some(node::Thread::Raft)
-            && node.handled_request().is_some()
+            && let Some(request) = node.handled_request()
             && self.is_healthy()
         {
             let was_leader = state.role == Some(Role::Leader);
-            self.inspect(&Inspection::RaftRequest {
-                node,
+            self.report_fact(Fact::RaftRequest {
+                process: node.into(),
+                request,
                 epoch,
                 was_leader,
                 voted: state
@@ -66,7 +71,7 @@ impl MachineObserver<'_> {
                 .machine
                 .process()
                 .map(|_| table.supported_features(server.unstable_feature_versions));
-            self.inspect(&Inspection::ControllerProcess(levels.as_deref()));
+            self.report_fact(Fact::ControllerProcess(levels.as_deref()));
         }
     }
 
@@ -103,9 +108,9 @@ impl MachineObserver<'_> {
         let has_injected_error = has_renounced
             && (self.has_renounced_for_its_disk(state, node)
                 || self.injected_faults().was_error_injected);
-        self.inspect(&Inspection::Event {
+        self.report_fact(Fact::Event {
             now: self.now,
-            node,
+            process: node.into(),
             previous_active_epoch: state.claim_epoch.filter(|_| has_renounced),
             snapshot: state.checked.durable_snapshot,
             has_injected_error,
@@ -130,8 +135,8 @@ impl MachineObserver<'_> {
         self.forget_overwritten_damage(node);
         // The voters of a log without a voter set are read once, and kept until the log changes.
         state.voters.current(self.machine);
-        let inspection = Inspection::Periodic {
-            node,
+        let fact = Fact::Periodic {
+            process: node.into(),
             stored_voters: &state.voters.sorted_ids(self.machine),
             files: log_files(self.machine, node),
         };
@@ -140,14 +145,14 @@ impl MachineObserver<'_> {
         if disk_excuse(state, faults).is_some() {
             let invariants = &mut self.results.invariants;
             state.checked.has_matched_edited_files =
-                invariants.inspect_damaged(self.now, self.id, &inspection);
+                invariants.inspect_damaged(self.now, self.id, &fact);
         } else {
-            self.inspect(&inspection);
+            self.report_fact(fact);
         }
         if !faults.has_io_error && !faults.is_edited {
             let sent = self.machine.sent_requests();
-            self.inspect(&Inspection::RequestsSent {
-                node,
+            self.report_fact(Fact::RequestsSent {
+                process: node.into(),
                 voter_updates: sent.voter_updates,
                 longest_snapshot_retry: sent.longest_snapshot_retry,
             });

@@ -3,15 +3,14 @@
 use determinism::Time;
 use node::{Callback, Listener};
 use records::NodeId;
-use records::build::Schemas;
+
 use releases::{KnownBug, Release};
 
 use super::Invariants;
 use crate::explanation::Explanation;
-use crate::inspection::Inspection;
+
 use crate::known_failures::Precondition;
-use crate::mechanisms::{Checked, Compared};
-use crate::observation::{Observation, Observed};
+use crate::mechanisms::Checked;
 use crate::skip::Skip;
 use crate::violation::Violation;
 
@@ -43,73 +42,20 @@ impl Invariants {
         })
     }
 
-    /// Explains the violations that `observation` has caused.
+    /// Explains the violations that a check of `node` has just found. `checked` is called only if there is one.
     #[inline]
-    pub(super) fn explain_observation(&mut self, now: Time, observation: &Observation<'_>) {
-        if self.unexplained(now, observation.node).next().is_none() {
-            return;
-        }
-        let checked = match observation.what {
-            Observed::Image(view) | Observed::BrokerImage(view) => {
-                Checked::Metadata(Compared::Image(view.offset, view.image))
-            }
-            Observed::Stable(view) => Checked::Metadata(Compared::Stable(view.offset, view.image)),
-            Observed::CheckpointContent { id, records, .. } => {
-                Checked::Metadata(Compared::Snapshot(id.offset, records))
-            }
-            Observed::Responded { number, .. } => Checked::Response(number),
-            _ => Checked::Other,
-        };
-        self.explain(now, observation.node, checked);
-    }
-
-    /// Like [`Self::explain_observation`], for an inspection.
-    #[inline]
-    pub(super) fn explain_inspection(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) {
-        if self.unexplained(now, node).next().is_none() {
-            return;
-        }
-        match *event {
-            Inspection::AuditedImage(view) => {
-                let compared = Compared::Image(view.offset, view.image);
-                self.explain(now, node, Checked::Metadata(compared));
-            }
-            Inspection::AuditedSnapshot { end, values, .. } => {
-                self.explain_snapshot(now, node, end, values);
-            }
-            Inspection::Periodic { node: process, .. } => {
-                let cached_epoch_at = |offset| process.cached_epoch_at(offset);
-                self.explain(now, node, Checked::Epochs(&cached_epoch_at));
-            }
-            _ => self.explain(now, node, Checked::Other),
-        }
-    }
-
-    /// Like [`Self::explain_observation`], for the audit of a snapshot with these encoded records.
-    pub(super) fn explain_snapshot(
+    pub(super) fn explain<'a>(
         &mut self,
         now: Time,
         node: NodeId,
-        end: i64,
-        values: &[impl AsRef<[u8]>],
+        checked: impl FnOnce() -> Checked<'a>,
     ) {
-        if self.unexplained(now, node).next().is_none() {
-            return;
-        }
-        let records = values
-            .iter()
-            .map(|value| Schemas::Declared.decode(value.as_ref()));
-        match records.collect::<Result<Vec<_>, _>>() {
-            Ok(records) => self.explain(
-                now,
-                node,
-                Checked::Metadata(Compared::Snapshot(end, &records)),
-            ),
-            Err(_) => self.explain(now, node, Checked::Other),
+        if self.unexplained(now, node).next().is_some() {
+            self.explain_new(now, node, &checked());
         }
     }
 
-    fn explain(&mut self, now: Time, node: NodeId, checked: Checked<'_>) {
+    fn explain_new(&mut self, now: Time, node: NodeId, checked: &Checked<'_>) {
         let explained = self.unexplained(now, node).map(|violation| {
             let breach = &violation.breach;
             let explanation = self.mechanisms.explain(&self.logs, node, breach, checked);

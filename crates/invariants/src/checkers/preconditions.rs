@@ -5,12 +5,12 @@ use raft_log::batch::MAX_BATCH_SIZE_BYTES;
 use records::NodeId;
 
 use super::Invariants;
-use crate::finding_mechanisms::Compared;
 use crate::inspection::Inspection;
 use crate::known_failures::{
     BATCH_PRECONDITIONS, Precondition, clears_elr_after_deletion, is_ineffective_kraft_upgrade,
     repeats_quota_entity,
 };
+use crate::mechanisms::Checked;
 use crate::observation::Observation;
 
 #[doc(hidden)]
@@ -56,8 +56,8 @@ impl Invariants {
         observation: &Observation<'_>,
         first_new_batch: usize,
     ) {
-        let compared = self.findings.observe(&self.logs, observation);
-        self.record_mechanisms(compared);
+        self.findings.observe(&self.logs, observation);
+        self.record_mechanisms(|| Checked::of_observed(observation.what));
         let log = self.logs.committed();
         let (old_batches, new_batches) = log.split_at(first_new_batch);
         if new_batches.is_empty() {
@@ -97,17 +97,17 @@ impl Invariants {
         {
             self.begin_precondition(now, Precondition::RepeatedQuotaEntity);
         }
-        let compared = self.findings.inspect(event);
-        self.record_mechanisms(compared);
-        self.findings.end_inspection(event);
+        self.record_mechanisms(|| Checked::of_inspection(event));
+        self.findings.inspect(event);
     }
 
     /// Records the mechanism of each new violation, for its moment only, except that lost records stay lost.
     #[inline]
-    pub(super) fn record_mechanisms(&mut self, compared: Compared<'_>) {
+    pub(super) fn record_mechanisms<'a>(&mut self, checked: impl FnOnce() -> Checked<'a>) {
         if self.reports.unexamined == 0 {
             return;
         }
+        let checked = &checked();
         let violations = self.reports.summary.violations();
         let first = violations.len() - std::mem::take(&mut self.reports.unexamined);
         let mut new_violations = violations[first..].iter();
@@ -120,7 +120,7 @@ impl Invariants {
                 .and_then(|node| self.mechanisms.release_of(node));
             let mechanism = self
                 .findings
-                .mechanism_of((violation, release), &self.logs, compared);
+                .mechanism_of((violation, release), &self.logs, checked);
             Some((violation.at, mechanism?))
         });
         for (at, mechanism) in mechanisms.collect::<Vec<_>>() {

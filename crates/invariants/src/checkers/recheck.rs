@@ -10,15 +10,16 @@ use releases::Rules;
 
 use super::Invariants;
 use crate::breach::{Breach, Symptom};
-use crate::checker_groups::definition;
+use crate::checker_groups::{Input, TrackedChecker};
 use crate::conformance::audit;
 use crate::conformance::image_ladder::{
     ImagesMatchLog, StableStateIsCommitted, TransactionsAreHidden,
 };
 use crate::coverage::Coverage;
 use crate::fact::Fact;
-use crate::inspection::{Inspection, LogFiles};
-use crate::invariant::{Checker, Context};
+use crate::inspection::LogFiles;
+use crate::invariant::Checker;
+use crate::mechanisms::Checked;
 use crate::metadata::Metadata;
 use crate::observation::{Observation, Observed, ObservedImage};
 use crate::skip::{Skip, Subject};
@@ -63,33 +64,39 @@ impl Recheck<'_> {
             earliest_snapshot: None,
             latest_snapshot: None,
         };
-        let inspection = Inspection::Periodic {
-            node,
-            stored_voters,
-            files,
-        };
-        if let Some(strict) = &self.invariants.strict
-            && let Some(fact) = Fact::from_inspection(&inspection)
-        {
-            let checker = strict.memory_matches_log.checker.clone();
-            self.check(checker, |checker, cx| checker.check_fact(cx, &fact));
+        let process = node.into();
+        if let Some(strict) = &self.invariants.strict {
+            let checker = strict.checkers.memory_matches_log.checker.clone();
+            self.check(
+                checker,
+                Input::Fact(&Fact::Periodic {
+                    process,
+                    stored_voters,
+                    files,
+                }),
+            );
             self.invariants
-                .explain_inspection(self.now, self.node, &inspection);
+                .explain(self.now, self.node, || Checked::Epochs(process));
         }
     }
 
     /// SNAP-6: the bytes since the last snapshot.
     pub fn snapshot_backlog(&mut self, node: NodeView<'_>, files: LogFiles) {
-        let inspection = Inspection::Periodic {
-            node,
-            stored_voters: &[],
-            files,
-        };
-        if let Some(strict) = &self.invariants.strict
-            && let Some(fact) = Fact::from_inspection(&inspection)
-        {
-            let checker = strict.snapshots_continue.checker.without_elapsed_time();
-            self.check(checker, |checker, cx| checker.check_fact(cx, &fact));
+        if let Some(strict) = &self.invariants.strict {
+            let checker = strict
+                .checkers
+                .snapshots_continue
+                .checker
+                .without_elapsed_time();
+            let (process, stored_voters) = (node.into(), &[]);
+            self.check(
+                checker,
+                Input::Fact(&Fact::Periodic {
+                    process,
+                    stored_voters,
+                    files,
+                }),
+            );
         }
     }
 
@@ -118,7 +125,7 @@ impl Recheck<'_> {
         self.observe(self.invariants.checkers.broker_image.checker.clone(), what);
         let used = std::mem::replace(&mut self.invariants.logs.replays, replays);
         self.invariants
-            .explain_observation(self.now, &Observation { node, what });
+            .explain(self.now, node, || Checked::of_observed(what));
         for (skip, subject) in used.skipped {
             self.invariants.skip_once(self.now, skip, subject);
         }
@@ -128,7 +135,7 @@ impl Recheck<'_> {
     pub fn audit_image(&mut self, view: &ObservedImage<'_>) {
         self.audit(view.offset, view.hash, |state| audit::of_image(state, view));
         self.invariants
-            .explain_inspection(self.now, self.node, &Inspection::AuditedImage(*view));
+            .explain(self.now, self.node, || Checked::Image(*view));
     }
 
     /// SNAP-3: compares the snapshot that ends at `end` with the reference model, as each of `readers` loads its encoded records.
@@ -146,7 +153,7 @@ impl Recheck<'_> {
             audit::of_snapshot(state, end, values, readers())
         });
         self.invariants
-            .explain_snapshot(self.now, self.node, end, values);
+            .explain(self.now, self.node, || Checked::of_encoded(end, values));
     }
 
     /// Passes the model's state at `offset` to `compare`, unless content with this `hash` was compared with that state before.
@@ -172,14 +179,14 @@ impl Recheck<'_> {
             return self.skip(skip);
         }
         let count = logs.replays.reference.count_at(offset);
-        if !logs.replays.audited.0.insert((hash, count)) {
+        if !logs.replays.audited.insert((hash, count)) {
             return;
         }
         let replay = logs.replays.reference.at(logs.committed(), offset);
         let Err(breach) = compare(replay.stable()) else {
             return;
         };
-        let (definition, symptom) = (definition(&ImagesMatchLog::default()), breach.symptom());
+        let (definition, symptom) = (ImagesMatchLog::DEFINITION, breach.symptom());
         let reports = &self.invariants.reports;
         let has_symptom = |symptom| {
             let mut earlier = reports.summary.violations().iter();
@@ -206,22 +213,16 @@ impl Recheck<'_> {
     }
 
     fn observe(&mut self, checker: impl Checker, event: Observed<'_>) {
-        let fact = Fact::from_observed(&event);
-        self.check(checker, |checker, cx| {
-            checker.on_observed(cx, &event, fact.as_ref())
-        });
+        self.check(checker, Input::Observed(&event));
     }
 
     /// Runs a comparison of `checker`, which is a copy.
-    fn check<C: Checker>(
-        &mut self,
-        mut checker: C,
-        compare: impl FnOnce(&mut C, &mut Context<'_>) -> Result<(), Breach>,
-    ) {
-        let coverage = &mut Coverage::default();
-        let cx = &mut Context::new(&self.invariants.logs, self.node, coverage);
-        if let Err(breach) = compare(&mut checker, cx) {
-            self.report(definition(&checker), breach);
+    fn check<C: Checker>(&mut self, checker: C, input: Input<'_>) {
+        let (coverage, mut found) = (Coverage::default(), None);
+        let report = &mut |_, breach| found = Some(breach);
+        TrackedChecker { checker, coverage }.check(&self.invariants.logs, self.node, input, report);
+        if let Some(breach) = found {
+            self.report(C::DEFINITION, breach);
         }
     }
 

@@ -6,10 +6,11 @@ use records::build::Build;
 
 use super::Invariants;
 use crate::check_summary::CheckSummary;
+use crate::checker_groups::Input;
 use crate::conformance::audit;
 use crate::content::batch_hash;
-use crate::inspection::Inspection;
-use crate::metadata_checks::MetadataChecks;
+use crate::inspection::{Fact, Inspection};
+
 use crate::observation::{Observation, Observed};
 use crate::skip::{Skip, Subject};
 use crate::unknown_keys::checks_to_skip;
@@ -22,12 +23,13 @@ impl Invariants {
 
     /// Adds the exemptions that the checkers have counted. They are kept apart until now, so that they distinguish no states of a search.
     pub(super) fn add_exemptions(&self, summary: &mut CheckSummary) {
-        let strict = self.strict.iter().flat_map(|strict| strict.all());
-        let counts = strict
-            .flat_map(|(_, _, coverage)| coverage.excused())
-            .chain(self.history.iter().flat_map(|history| history.excused()))
-            .chain(self.exemptions_of_cluster());
-        for (skip, count) in counts {
+        let strict = self.strict.iter().flat_map(|strict| {
+            let coverages = strict.checkers.coverages().into_iter();
+            coverages
+                .flat_map(|(_, coverage)| coverage.excused())
+                .chain(strict.history.excused())
+        });
+        for (skip, count) in strict.chain(self.exemptions_of_cluster()) {
             summary.count_skip(skip, None, count);
         }
         let counted = summary.skip_counts.keys().map(|(skip, _)| *skip);
@@ -36,17 +38,14 @@ impl Invariants {
 
     /// The exemptions of the checkers that start again with each cluster.
     fn exemptions_of_cluster(&self) -> Vec<(Skip, u64)> {
-        let metadata = self.metadata.as_deref();
-        let checkers = self.checkers.all().into_iter();
-        checkers
-            .chain(metadata.into_iter().flat_map(MetadataChecks::all))
-            .flat_map(|(_, _, coverage)| coverage.excused())
-            .chain(
-                metadata
-                    .into_iter()
-                    .flat_map(|metadata| metadata.history.excused()),
-            )
-            .collect()
+        let unjudged = self
+            .strict
+            .iter()
+            .flat_map(|strict| strict.metadata.history.excused());
+        let excused = self
+            .coverages_of_cluster()
+            .flat_map(|(_, coverage)| coverage.excused());
+        excused.chain(unjudged).collect()
     }
 
     /// Records that a check leaves out `subject` at this moment.
@@ -69,10 +68,14 @@ impl Invariants {
     /// Like [`Self::inspect`], for a process whose disk fault can explain a violation. Returns whether there is none. If there is one, it
     /// is recorded as [`Skip::DamagedDisk`].
     #[doc(hidden)]
-    pub fn inspect_damaged(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) -> bool {
+    pub fn inspect_damaged(&mut self, now: Time, node: NodeId, fact: &Fact<'_>) -> bool {
         let mut holds = true;
         if let Some(strict) = &mut self.strict {
-            strict.inspect(&self.logs, node, event, &mut |_, _| holds = false);
+            strict
+                .checkers
+                .check(&self.logs, node, Input::Fact(fact), &mut |_, _| {
+                    holds = false;
+                });
         }
         if !holds {
             self.skip_once(now, Skip::DamagedDisk, Subject::Node(node));
@@ -108,8 +111,8 @@ impl Invariants {
             && self.logs.committed_at(end - 1).map(batch_hash) == Some(hash)
         {
             // The old cluster's checks have judged these records.
-            if let Some(metadata) = &mut self.metadata {
-                metadata.history.coverage.forget(Skip::RecordedLog);
+            if let Some(strict) = &mut self.strict {
+                strict.metadata.history.coverage.forget(Skip::RecordedLog);
             }
             let subject = Subject::RecordsBefore(end);
             for skip in [Skip::NewCluster, Skip::ChangedFiles] {

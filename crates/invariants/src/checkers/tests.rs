@@ -1,10 +1,5 @@
-use super::{Invariants, NodeId, Observation, Observed, Time};
-use crate::testing::{data, no_op};
-
-fn observe(invariants: &mut Invariants, node: i32, what: Observed<'_>) -> usize {
-    let node = NodeId(node);
-    invariants.observe(Time::ZERO, &Observation { node, what })
-}
+use super::{Invariants, Observed};
+use crate::testing::{data, no_op, observe};
 
 fn commit_one_batch(invariants: &mut Invariants) {
     let batch = data(0, 1, &[no_op()]);

@@ -20,13 +20,6 @@ pub(super) struct Digests {
     reference: (Arc<Metadata>, u64),
 }
 
-/// This output is hashed to detect equal simulation states, to which a cache makes no difference.
-impl std::fmt::Debug for Digests {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Digests").finish_non_exhaustive()
-    }
-}
-
 impl Digests {
     pub(super) fn of_image(&mut self, source: (NodeId, bool), image: &MetadataImage) -> u64 {
         let (old, sum) = self.images.entry(source).or_default();

@@ -25,6 +25,7 @@ use self::digests::{Digests, Entries};
 pub(crate) use self::image_replay::ImageReplay;
 pub(crate) use self::reference_replay::Follower;
 use self::reference_replay::ReferenceReplay;
+use crate::Unhashed;
 use crate::breach::Breach;
 use crate::content::CommittedBatch;
 use crate::entries::Key;
@@ -76,10 +77,10 @@ pub(super) struct CommittedHistory {
     /// One replay for each running release, because a few records have release-specific effects.
     by_release: BTreeMap<&'static str, ImageReplay>,
     /// It is empty unless the [initial records](Self::initial_records) are known.
-    pub(super) reference: Arc<ReferenceReplay>,
-    digests: Digests,
+    pub(super) reference: Unhashed<Arc<ReferenceReplay>>,
+    digests: Unhashed<Digests>,
     /// The hashes of the audited images and snapshots, each with the reference replay's count.
-    pub(super) audited: Audited,
+    pub(super) audited: Unhashed<BTreeSet<(u64, usize)>>,
     /// The offset from which all committed records are known.
     start: i64,
     /// The snapshot at which the replays begin if `start` is above 0. Without it, each begins at the first image of its release.
@@ -109,16 +110,6 @@ pub(super) struct CommittedHistory {
     verified_snapshot: Option<i64>,
 }
 
-#[derive(Clone, Default)]
-pub(super) struct Audited(pub(super) BTreeSet<(u64, usize)>);
-
-/// This output is hashed to detect equal simulation states, to which a cache makes no difference.
-impl std::fmt::Debug for Audited {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("_")
-    }
-}
-
 impl CommittedHistory {
     /// Begins again, because the records before `start` are unknown.
     pub(super) fn restart(&mut self, start: i64, snapshot: Option<InitialSnapshot>) {
@@ -126,10 +117,10 @@ impl CommittedHistory {
         self.initial_snapshot = snapshot.filter(|snapshot| snapshot.end >= start);
         self.initial_levels = None;
         self.by_release.clear();
-        self.audited.0.clear();
+        self.audited.clear();
         self.verified_images.clear();
         let snapshot = self.initial_snapshot.as_ref();
-        self.reference = snapshot.map_or_default(|snapshot| {
+        *self.reference = snapshot.map_or_default(|snapshot| {
             Arc::new(ReferenceReplay::from_snapshot(
                 snapshot.end,
                 &snapshot.records,

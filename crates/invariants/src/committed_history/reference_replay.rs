@@ -39,13 +39,6 @@ pub(crate) struct ReferenceReplay {
     last_commit: Vec<(i64, Replay, bool)>,
 }
 
-/// This output is hashed to detect equal simulation states, and the committed log determines all fields.
-impl std::fmt::Debug for ReferenceReplay {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ReferenceReplay").finish_non_exhaustive()
-    }
-}
-
 impl ReferenceReplay {
     /// A replay that begins with the records of a snapshot that ends at `end`.
     pub(super) fn from_snapshot(end: i64, records: &[VersionedRecord]) -> Self {

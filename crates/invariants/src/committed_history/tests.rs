@@ -2,33 +2,20 @@
 
 use std::sync::Arc;
 
-use determinism::Time;
-use image::Dialect;
-use records::metadata::{ConfigRecord, VersionedRecord};
+use image::parts::configs::TOPIC;
+use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 use releases::Release;
 
-use crate::observation::{LogStartState, ObservedImage};
-use crate::testing::{data, metadata_version, no_op, replay};
-use crate::{Invariants, Observation, Observed, Skip, Subject, signature, signature_covers};
+use crate::observation::LogStartState;
+use crate::testing::{self, data, metadata_version, no_op, observe, replay, view};
+use crate::{Invariants, Observed, Skip, Subject, signature, signature_covers};
 
 const KEEPS: Release = Release::V4_1_2;
 const DROPS: Release = Release::V4_4_0;
 
 fn config(name: &str) -> VersionedRecord {
-    let record = ConfigRecord {
-        resource_type: 2,
-        resource_name: "orders".into(),
-        name: name.into(),
-        value: Some("1".into()),
-        ..ConfigRecord::default()
-    };
-    VersionedRecord::new(0, record)
-}
-
-fn observe(run: &mut Invariants, node: i32, what: Observed<'_>) {
-    let node = NodeId(node);
-    run.observe(Time::ZERO, &Observation { node, what });
+    testing::config(TOPIC, "orders", name, Some("1"))
 }
 
 /// Commits one batch for each record, from `start` on.
@@ -54,18 +41,8 @@ fn show(
     records: &[VersionedRecord],
 ) -> Vec<&'static str> {
     let rules = &release.rules();
-    let image = &replay(records, &Dialect::from_rules(rules));
-    let hash = image.hash();
-    observe(
-        run,
-        node,
-        Observed::Image(ObservedImage {
-            offset,
-            hash,
-            image,
-            rules,
-        }),
-    );
+    let image = &replay(records, rules);
+    observe(run, node, Observed::Image(view(offset, image, rules)));
     run.violations()
         .iter()
         .map(|violation| violation.id)

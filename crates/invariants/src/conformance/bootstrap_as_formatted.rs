@@ -11,7 +11,7 @@ use crate::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, Obs
 
 /// Checks that the bootstrap records are committed once, atomically, and as expected from the disk and release of the leader.
 #[derive(Clone, Debug, Default)]
-pub struct BootstrapAsFormatted {
+pub(crate) struct BootstrapAsFormatted {
     /// Epoch and start offset of the open bootstrap transaction.
     open_transaction: Option<(i32, i64)>,
     open_transaction_records: Vec<VersionedRecord>,
@@ -260,14 +260,7 @@ mod tests {
     }
 
     fn commit_batches(batches: &[(i32, &[VersionedRecord])]) -> Result<(), String> {
-        let mut harness = Harness::<BootstrapAsFormatted>::default();
-        let mut offset = 0;
-        for (epoch, records) in batches {
-            let batch = data(offset, *epoch, records);
-            offset = batch.next_offset();
-            harness.observe(1, Observed::Appended(&batch))?;
-        }
-        harness.observe(1, Observed::HighWatermark(offset))
+        Harness::<BootstrapAsFormatted>::default().commit(batches)
     }
 
     #[test]
@@ -311,9 +304,8 @@ mod tests {
         let mut harness = Harness::<BootstrapAsFormatted>::default();
         let activation = activation(&[metadata_version(20)], &reported);
         harness.accept(1, Observed::Activated(&activation));
-        let batch = data(0, 1, &[begin(), metadata_version(21), end()]);
-        harness.append(1, &batch);
-        harness.reject(1, Observed::HighWatermark(3));
+        let committed = [begin(), metadata_version(21), end()];
+        assert!(harness.commit(&[(1, &committed)]).is_err());
     }
 
     #[test]
@@ -334,11 +326,8 @@ mod tests {
         let written = [begin(), metadata_version(20), end()];
         let activation = activation(&[metadata_version(20)], &written);
         harness.accept(1, Observed::Activated(&activation));
-        let batches = [data(0, 1, &written), data(3, 1, &[metadata_version(21)])];
-        for batch in &batches {
-            harness.append(1, batch);
-        }
-        harness.accept(1, Observed::HighWatermark(4));
+        let upgrade = [metadata_version(21)];
+        harness.commit(&[(1, &written), (1, &upgrade)]).unwrap();
     }
 
     #[test]

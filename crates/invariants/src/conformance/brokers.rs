@@ -106,8 +106,8 @@ impl Checker for BrokerFeatures {
 #[cfg(test)]
 mod tests {
     use super::{BrokerImage, Observed, Release};
-    use crate::observation::{ObservedImage, Voters};
-    use crate::testing::Harness;
+    use crate::observation::Voters;
+    use crate::testing::{Harness, view};
 
     #[test]
     fn a_broker_must_not_act_on_uncommitted_records() {
@@ -115,14 +115,7 @@ mod tests {
         let mut harness = Harness::<BrokerImage>::default();
         let voters = Voters::new(1, &[]);
         harness.accept(1, Observed::Commits { offset: 5, voters });
-        let view = |offset| {
-            Observed::BrokerImage(ObservedImage {
-                offset,
-                hash: 0,
-                image,
-                rules,
-            })
-        };
+        let view = |offset| Observed::BrokerImage(view(offset, image, rules));
         harness.accept(11, view(4));
         harness.reject(11, view(5));
     }

@@ -7,7 +7,11 @@ use crate::{Breach, Checker, Context};
 pub(crate) struct FormatMatches;
 
 impl Checker for FormatMatches {
-    property_constants!(FormatMatches);
+    const ID: &str = "TOOL-2";
+    const STATEMENT: &str = "The storage tool accepts exactly the documented combinations of options, and writes the given feature levels \
+        and credentials.";
+    const SOURCE: &str = "KIP-853; KIP-900; KIP-1022; 4.4:docs/operations/kraft.md";
+    const EXERCISED_BY: &str = "a controller that 3.9 or later formats";
 
     #[inline]
     fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {

@@ -9,7 +9,7 @@ use crate::{Breach, Checker, Context, Observed};
 
 /// The storage tool must write all requested voters, and the default level of each feature for which no other level was requested.
 #[derive(Clone, Debug, Default)]
-pub struct FormattedAsRequested;
+pub(crate) struct FormattedAsRequested;
 
 impl Checker for FormattedAsRequested {
     const ID: &str = "TOOL-1";

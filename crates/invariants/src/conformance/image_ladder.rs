@@ -16,7 +16,7 @@ pub(crate) type ImagesMatchLog = ImageChecker<SNAP_3>;
 /// Checks the invariant that `K` selects: TXN-1 (1), BOOT-2 (2) or SNAP-3 (3). All three compare a node with two independent replays of
 /// the log: one into a `MetadataImage`, and one into the reference model.
 #[derive(Clone, Debug, Default)]
-pub struct ImageChecker<const K: u8>;
+pub(crate) struct ImageChecker<const K: u8>;
 
 impl<const K: u8> Checker for ImageChecker<K> {
     const ID: &str = match K {
@@ -107,52 +107,37 @@ fn check_transaction(cx: &mut Context<'_>, offset: i64) -> Result<(), Breach> {
 
 #[cfg(test)]
 mod tests {
-    use image::{Dialect, MetadataImage};
+
     use records::OffsetAndEpoch;
     use records::metadata::VersionedRecord;
     use releases::Release;
 
     use super::{BOOT_2, ImageChecker, Observed, SNAP_3, TXN_1};
     use crate::observation::ObservedImage;
-    use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
+    use crate::testing::{Harness, abort, begin, end, metadata_version, no_op, replay, view};
 
-    fn log() -> [VersionedRecord; 6] {
-        [
+    fn harness<const K: u8>() -> Harness<ImageChecker<K>> {
+        let log = [
             metadata_version(20),
             begin(),
             metadata_version(21),
             abort(),
             begin(),
             end(),
-        ]
-    }
-
-    fn harness<const K: u8>() -> Harness<ImageChecker<K>> {
+        ];
+        let batches: Vec<_> = log.chunks(1).map(|records| (1, records)).collect();
         let mut harness = Harness::default();
-        for (offset, record) in (0..).zip(log()) {
-            let batch = data(offset, 1, &[record]);
-            harness.append(1, &batch);
-        }
-        harness.accept(1, Observed::HighWatermark(6));
+        harness.commit(&batches).unwrap();
         harness
-    }
-
-    fn image_of(records: &[VersionedRecord]) -> MetadataImage {
-        crate::testing::replay(records, &Dialect::from_rules(&Release::V4_0_2.rules()))
     }
 
     #[test]
     fn an_image_that_differs_from_the_replay_is_rejected() {
         let rules = Release::V4_0_2.rules();
-        let correct_image = &image_of(&[metadata_version(20)]);
-        let wrong_image = &image_of(&[metadata_version(21)]);
+        let correct_image = &replay(&[metadata_version(20)], &rules);
+        let wrong_image = &replay(&[metadata_version(21)], &rules);
         assert_ne!(correct_image, wrong_image);
-        let view = |offset, image| ObservedImage {
-            offset,
-            hash: MetadataImage::hash(image),
-            image,
-            rules: &rules,
-        };
+        let view = |offset, image| view(offset, image, &rules);
         let mut snapshots = harness::<SNAP_3>();
         snapshots.accept(2, Observed::Image(view(0, correct_image)));
         snapshots.accept(2, Observed::Image(view(3, correct_image)));
@@ -166,8 +151,8 @@ mod tests {
     #[test]
     fn wrong_content_is_found_even_if_the_hash_matches() {
         let rules = Release::V4_0_2.rules();
-        let correct_image = image_of(&[metadata_version(20)]);
-        let wrong_image = image_of(&[metadata_version(21)]);
+        let correct_image = replay(&[metadata_version(20)], &rules);
+        let wrong_image = replay(&[metadata_version(21)], &rules);
         let view = ObservedImage {
             offset: 0,
             hash: correct_image.hash(),
@@ -197,13 +182,8 @@ mod tests {
     #[test]
     fn an_image_from_inside_a_transaction_is_rejected() {
         let rules = Release::V4_0_2.rules();
-        let image = image_of(&[no_op()]);
-        let view = |offset| ObservedImage {
-            offset,
-            hash: image.hash(),
-            image: &image,
-            rules: &rules,
-        };
+        let image = replay(&[no_op()], &rules);
+        let view = |offset| view(offset, &image, &rules);
         let mut harness = harness::<TXN_1>();
         harness.reject(2, Observed::Image(view(2)));
         harness.accept(2, Observed::Image(view(3)));

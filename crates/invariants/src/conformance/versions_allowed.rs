@@ -16,7 +16,7 @@ use crate::{Breach, Checker, Context, Coverage, Observed, Skip};
 
 /// Checks record versions against metadata.version, voter sets against kraft.version, and request versions against the receiver.
 #[derive(Clone, Debug, Default)]
-pub struct VersionsAllowed {
+pub(crate) struct VersionsAllowed {
     /// The last committed level of each feature.
     levels: Transactional<BTreeMap<String, i16>>,
     kraft_version: i16,

@@ -52,7 +52,7 @@ impl<'a> RequestHandler<'a> {
         let is_usable = |id: &&i32| {
             self.before
                 .brokers
-                .get(id)
+                .get(*id)
                 .is_some_and(|broker| !(respects_cordons && broker.is_cordoned()))
         };
         let usable: BTreeSet<_> = replicas.iter().filter(is_usable).collect();

@@ -1,5 +1,5 @@
 use determinism::Time;
-use image::Dialect;
+
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
     Acl, AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ControllerResponse,
@@ -7,15 +7,15 @@ use protocol::controller::{
 };
 use records::Uuid;
 use records::metadata::{
-    AccessControlEntryRecord, ConfigRecord, MetadataRecord, PartitionRecord, RegisterBrokerRecord,
-    TopicRecord, VersionedRecord,
+    AccessControlEntryRecord, MetadataRecord, PartitionRecord, RegisterBrokerRecord, TopicRecord,
+    VersionedRecord,
 };
 
 use releases::Release;
 
 use super::*;
 use crate::Symptom;
-use crate::test_images::{metadata_version, replay};
+use crate::testing::{config, metadata_version, replay};
 
 const TEST_ID: Uuid = Uuid::from_bytes([7; 16]);
 
@@ -33,13 +33,13 @@ fn find_breach(
         ("controller.listener.names", "CONTROLLER"),
         ("controller.quorum.voters", "1@a:9093"),
     ];
-    let config = config::ServerConfig::parse(&rules, lines).unwrap();
+    let server = config::ServerConfig::parse(&rules, lines).unwrap();
     let mut log = vec![metadata_version(30)];
     let mut state = |records: Vec<MetadataRecord>| {
         for record in records {
             log.push(VersionedRecord::new(0, record));
         }
-        ControllerState::new(Time::ZERO, replay(&log, &Dialect::from_rules(&rules)), 0)
+        ControllerState::new(Time::ZERO, replay(&log, &rules), 0)
     };
     let brokers = (1..=3).map(|broker_id| {
         RegisterBrokerRecord {
@@ -53,7 +53,7 @@ fn find_breach(
     let before = state(brokers.collect());
     let (after, outcome) = (state(written), Ok(response));
     match Sessions::default().check(
-        Exchange::new(&config, request, &outcome, [&before, &after]),
+        Exchange::new(&server, request, &outcome, [&before, &after]),
         "request",
     ) {
         Conformance::Right => None,
@@ -125,13 +125,13 @@ fn each_item_must_have_its_own_response_and_effect() {
             )
         });
         let records = written.iter().map(|name| {
-            MetadataRecord::from(ConfigRecord {
-                resource_type: ResourceKind::Broker as i8,
-                resource_name: (*name).to_owned(),
-                name: "log.retention.ms".to_owned(),
-                value: Some("v".to_owned()),
-                ..Default::default()
-            })
+            config(
+                ResourceKind::Broker as i8,
+                name,
+                "log.retention.ms",
+                Some("v"),
+            )
+            .record
         });
         let response = ControllerResponse::ConfigsAltered(outcomes.collect());
         find_breach(&request, response, records.collect()).map(|(symptom, _)| symptom)

@@ -7,6 +7,8 @@
 
 mod effects;
 mod responses;
+#[cfg(test)]
+mod tests;
 
 use effects::Effects;
 use records::NodeId;
@@ -14,6 +16,7 @@ use records::control::ControlRecord;
 use records::metadata::MetadataRecord;
 use responses::{Origin, Responses};
 
+use crate::checker_groups::Report;
 use crate::committed_history::{Follower, ReplayResult};
 use crate::content::{CommittedBatch, voter_keys};
 use crate::controller_model::State;
@@ -21,7 +24,8 @@ use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::metadata::Metadata;
 use crate::observation::{AdminChange, ObservedImage};
-use crate::{Breach, Observation, Observed, Skip, StrictProperty};
+use crate::strict_property::{EFFECTS_MATCH, RESPONSES_MATCH};
+use crate::{Breach, Coverage, Observation, Observed, Skip};
 
 #[derive(Clone, Debug, Default)]
 struct Model {
@@ -52,14 +56,11 @@ pub(crate) struct History {
 }
 
 impl History {
-    /// Yields LIN-2 and LIN-3, each only if it has compared a response with the model.
-    pub(crate) fn checked_properties(&self) -> impl Iterator<Item = StrictProperty> {
+    pub(crate) fn coverages(&self) -> [(&'static str, &Coverage); 2] {
         [
-            (&self.responses.coverage, StrictProperty::ResponsesMatch),
-            (&self.effects.coverage, StrictProperty::EffectsMatch),
+            (RESPONSES_MATCH.definition.0, &self.responses.coverage),
+            (EFFECTS_MATCH.definition.0, &self.effects.coverage),
         ]
-        .into_iter()
-        .filter_map(|(coverage, property)| coverage.is_marked().then_some(property))
     }
 
     /// How often a request was not checked, or was let pass, for each reason.
@@ -76,11 +77,17 @@ impl History {
         self.effects = old.effects;
     }
 
-    /// Handles an inspection, and returns the result of LIN-3.
     #[inline]
-    pub(crate) fn inspect(&mut self, node: NodeId, event: &Inspection<'_>) -> Result<(), Breach> {
+    pub(crate) fn inspect(
+        &mut self,
+        node: NodeId,
+        event: &Inspection<'_>,
+        report: &mut Report<'_>,
+    ) {
         self.responses.inspect(event);
-        self.effects.inspect(node, event)
+        if let Err(breach) = self.effects.inspect(node, event) {
+            report(EFFECTS_MATCH.definition, breach);
+        }
     }
 
     /// Handles an observation, and returns the result of LIN-2.

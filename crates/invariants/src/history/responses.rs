@@ -17,12 +17,12 @@ use self::elr_configs::{ANY_KEY, BrokerConfigs, broker_configs};
 use self::pending::PendingRequest;
 use super::Model;
 use crate::admin_model::{Request, Response, Server};
-use crate::checkpoint_voters::voter_sets;
 use crate::content::CommittedBatch;
 use crate::controller_model::State;
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::{AdminChange, AdminOutcome};
+use crate::promise::checkpoint_voters::voter_sets;
 use crate::{Breach, Coverage, Observation, Observed, Skip};
 
 /// Where the metadata in the model come from.

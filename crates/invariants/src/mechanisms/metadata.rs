@@ -10,6 +10,7 @@ use records::NodeId;
 use records::metadata::{MetadataRecord, RemoveUserScramCredentialRecord, VersionedRecord};
 use releases::{KnownBug, Release, Rules, SupportedConfigs};
 
+use super::Checked;
 use crate::committed_history::ImageReplay;
 use crate::content::{CommittedBatch, batches_from};
 use crate::entries::Key;
@@ -19,17 +20,6 @@ use crate::record_difference::{DifferingRecord, differing_records};
 
 /// Limits the memory of a long run. Only the first violation of each kind is reported, so early triggers matter most.
 const MAX_TRIGGERS: usize = 256;
-
-/// The metadata that a check has compared with the committed log.
-#[derive(Clone, Copy)]
-pub(crate) enum Compared<'a> {
-    /// The image of a loader or a broker, after the record at this offset.
-    Image(i64, &'a MetadataImage),
-    /// The stable state of a controller.
-    Stable(i64, &'a MetadataImage),
-    /// The records of the snapshot with this end offset.
-    Snapshot(i64, &'a [VersionedRecord]),
-}
 
 /// What raft has delivered to the listeners, as far as it can trigger a bug.
 #[derive(Clone, Default)]
@@ -130,40 +120,39 @@ impl Deliveries {
         }
     }
 
-    /// Compares the records in which `compared` is wrong with those that the observed mechanisms make wrong.
+    /// Compares the records in which the `checked` metadata are wrong with those that the observed mechanisms make wrong.
     pub(super) fn explain(
         &self,
         logs: &Logs,
         (node, release): (NodeId, Release),
-        compared: Compared<'_>,
+        checked: &Checked<'_>,
     ) -> Option<Explanation> {
         let replay = Replay::new(logs, release)?;
-        let (offset, actual) = match compared {
-            Compared::Image(offset, image) | Compared::Stable(offset, image) => {
-                (offset, image.clone())
-            }
-            Compared::Snapshot(end, records) => (end - 1, replay.load(end, records, end - 1)),
+        let (offset, actual) = match checked {
+            Checked::Image(view) | Checked::Stable(view) => (view.offset, view.image.clone()),
+            Checked::Snapshot(end, records) => (end - 1, replay.load(*end, records, end - 1)),
+            _ => return None,
         };
         let expected = replay.image_at(offset);
         let difference = |image: &MetadataImage| replay.difference(&expected, image);
         let process = self.processes.get(&node).cloned().unwrap_or_default();
         let mut damage = Vec::new();
         for delta in &self.deltas {
-            let has_reached_node = match compared {
-                Compared::Snapshot(..) => true,
-                Compared::Image(..) if delta.node == Some(node) => true,
+            let has_reached_node = match checked {
+                Checked::Snapshot(..) => true,
+                Checked::Image(..) if delta.node == Some(node) => true,
                 _ => process.snapshot_end >= delta.offsets.end,
             };
             if has_reached_node && delta.offsets.end <= offset + 1 {
                 damage.extend(delta.damage(logs).unwrap_or_default());
             }
         }
-        if let (Compared::Stable(..), Some(lost)) = (compared, process.reverted_record(logs)) {
+        if let (Checked::Stable(..), Some(lost)) = (checked, process.reverted_record(logs)) {
             let image = replay.continued(lost + 1, replay.image_at(lost - 1), offset);
             damage.push((KnownBug::RECORD_AFTER_CHECKPOINT, difference(&image)));
         }
-        let last_snapshot = match compared {
-            Compared::Snapshot(end, _) => end,
+        let last_snapshot = match checked {
+            Checked::Snapshot(end, _) => *end,
             _ => process.snapshot_end,
         };
         let earlier = self.loaded_snapshots.range(..last_snapshot).copied();

@@ -7,23 +7,25 @@
 mod metadata;
 mod raft_state;
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use node::{Callback, ExitReason, Listener};
 use raft::message::Errors;
 use records::NodeId;
-use records::metadata::MetadataRecord;
+use records::build::Schemas;
+use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::{KnownBug, Release};
 
 use self::metadata::Deliveries;
-pub(crate) use self::metadata::{Compared, Replay};
+pub(crate) use self::metadata::Replay;
 use self::raft_state::RaftHistory;
 use crate::breach::{Breach, Symptom};
 use crate::content::{CommittedBatch, sets_metadata_version};
 use crate::explanation::Explanation;
+use crate::inspection::{Fact, Inspection, Process};
 use crate::logs::Logs;
-use crate::observation::{Observation, Observed};
+use crate::observation::{Observation, Observed, ObservedImage};
 
 /// A bug that only real nodes have: a controller that is not active calls an existing topic unknown.
 pub(crate) const STANDBY_REFUSES_DELETION: &str = "standby-refuses-deletion";
@@ -49,14 +51,50 @@ const SELF_EVIDENT: [(Symptom, &KnownBug); 4] = [
 ];
 
 /// What the failed check was given.
-#[derive(Clone, Copy)]
 pub(crate) enum Checked<'a> {
-    Metadata(Compared<'a>),
-    /// The leader epoch that a process has cached for an offset.
-    Epochs(&'a dyn Fn(i64) -> Option<i32>),
+    /// The image of a loader or a broker.
+    Image(ObservedImage<'a>),
+    /// The stable state of a controller.
+    Stable(ObservedImage<'a>),
+    /// The records of the snapshot with this end offset.
+    Snapshot(i64, Cow<'a, [VersionedRecord]>),
+    /// The leader epochs that a process has cached.
+    Epochs(Process<'a>),
     /// The response to the request with this number.
     Response(u32),
     Other,
+}
+
+impl<'a> Checked<'a> {
+    pub(crate) fn of_observed(event: Observed<'a>) -> Self {
+        match event {
+            Observed::Image(view) | Observed::BrokerImage(view) => Checked::Image(view),
+            Observed::Stable(view) => Checked::Stable(view),
+            Observed::CheckpointContent { id, records, .. } => {
+                Checked::Snapshot(id.offset, records.into())
+            }
+            Observed::Responded { number, .. } => Checked::Response(number),
+            _ => Checked::Other,
+        }
+    }
+
+    pub(crate) fn of_inspection(event: &Inspection<'a>) -> Self {
+        match *event {
+            Inspection::AuditedImage(view) => Checked::Image(view),
+            Inspection::AuditedSnapshot { end, values, .. } => Checked::of_encoded(end, values),
+            Inspection::Fact(Fact::Periodic { process, .. }) => Checked::Epochs(process),
+            _ => Checked::Other,
+        }
+    }
+
+    /// The snapshot with these encoded records.
+    pub(crate) fn of_encoded(end: i64, values: &[impl AsRef<[u8]>]) -> Self {
+        let records = values
+            .iter()
+            .map(|value| Schemas::Declared.decode(value.as_ref()));
+        let records: Result<_, _> = records.collect();
+        records.map_or(Checked::Other, |records| Checked::Snapshot(end, records))
+    }
 }
 
 #[derive(Clone, Default)]
@@ -69,13 +107,6 @@ pub(crate) struct Mechanisms {
     active: BTreeSet<NodeId>,
     /// The requests that were sent to any other real node.
     sent_to_standby: BTreeSet<(NodeId, u32)>,
-}
-
-/// This output is hashed to detect equal simulation states, and nothing here affects the rest of a run.
-impl fmt::Debug for Mechanisms {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Mechanisms").finish_non_exhaustive()
-    }
 }
 
 impl Mechanisms {
@@ -142,7 +173,7 @@ impl Mechanisms {
         logs: &Logs,
         node: NodeId,
         breach: &Breach,
-        checked: Checked<'_>,
+        checked: &Checked<'_>,
     ) -> Option<Explanation> {
         let release = *self.releases.get(&node)?;
         let bug = match (breach, checked) {
@@ -152,19 +183,19 @@ impl Mechanisms {
                 | Breach::ReplayDiffers { .. }
                 | Breach::SnapshotDiffers { .. }
                 | Breach::BrokerImageDiffers { .. },
-                Checked::Metadata(compared),
-            ) => return self.deliveries.explain(logs, (node, release), compared),
+                _,
+            ) => return self.deliveries.explain(logs, (node, release), checked),
             (Breach::WrongResponse { request, found, .. }, Checked::Response(number)) => {
                 let is_observed = *found == Errors::UNKNOWN_TOPIC_OR_PARTITION
                     && crate::signature::operation(request) == "delete-topic"
-                    && (self.sent_to_standby.contains(&(node, number))
+                    && (self.sent_to_standby.contains(&(node, *number))
                         || self.is_real_standby(node));
                 return is_observed.then(|| Explanation::Complete(vec![STANDBY_REFUSES_DELETION]));
             }
-            (Breach::EpochsIncomplete { offset, .. }, Checked::Epochs(cached_epoch_at)) => {
+            (Breach::EpochsIncomplete { offset, .. }, Checked::Epochs(process)) => {
                 let (history, log) = (self.raft.get(&node)?, logs.replica(node)?);
                 history
-                    .has_forgotten_epoch(log, *offset, cached_epoch_at)
+                    .has_forgotten_epoch(log, *offset, *process)
                     .then_some(KnownBug::MISSING_EPOCHS)?
             }
             _ if release.runs_on_jars() && lacks_version(breach) => {

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use raft_log::batch::Batch;
-use records::control::ControlRecord;
 use releases::KnownBug;
 
 use crate::breach::Breach;
+use crate::fact::Process;
 use crate::observation::Observed;
+use crate::promise::checkpoint_voters::voter_sets;
 use crate::replica_log::ReplicaLog;
 
 /// Retention moves the start of a log to a recent snapshot, so older ones need not be kept.
@@ -55,9 +55,9 @@ impl RaftHistory {
             Observed::Appended(batch) => {
                 let offset = batch.last_offset();
                 self.voter_sets
-                    .extend(voters_in(batch).map(|voters| VoterSet {
+                    .extend(voter_sets(batch).pop().map(|(_, members)| VoterSet {
                         offset,
-                        voters,
+                        voters: members.into_iter().map(|(id, _)| id).collect(),
                         is_unread: offset < self.truncated_from,
                         follows_snapshot: false,
                     }));
@@ -95,13 +95,14 @@ impl RaftHistory {
         &self,
         log: &ReplicaLog,
         offset: i64,
-        cached_epoch_at: &dyn Fn(i64) -> Option<i32>,
+        process: Process<'_>,
     ) -> bool {
         let mut later_ends = self.inherited_snapshot_ends.range(offset + 1..);
         later_ends.any(|end| {
             let stored = log.batch_at(*end).map(|stored| stored.batch.leader_epoch());
-            cached_epoch_at(end - 1).is_none()
-                && (*end == log.end_offset() || stored.is_some() && cached_epoch_at(*end) == stored)
+            process.cached_epoch_at(end - 1).is_none()
+                && (*end == log.end_offset()
+                    || stored.is_some() && process.cached_epoch_at(*end) == stored)
         })
     }
 
@@ -135,16 +136,4 @@ impl RaftHistory {
             .is_none_or(|set| set.voters == found)
             .then_some(KnownBug::VOTERS_AFTER_TRUNCATION)
     }
-}
-
-/// The sorted ids of the last voter set in a batch.
-fn voters_in(batch: &Batch) -> Option<Vec<i32>> {
-    let records = batch.shared_control_records().ok()?;
-    let set = records.iter().rev().find_map(|record| match record {
-        ControlRecord::KRaftVoters(set) => Some(set),
-        _ => None,
-    })?;
-    let mut voters: Vec<i32> = set.voters.iter().map(|voter| voter.voter_id).collect();
-    voters.sort_unstable();
-    Some(voters)
 }

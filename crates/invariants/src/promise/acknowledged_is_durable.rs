@@ -10,7 +10,7 @@ use crate::{Breach, Context};
 ///
 /// Batches that a process finds in its log at startup are excluded, because Kafka does not sync them again (see the [crate](crate)).
 #[derive(Clone, Debug, Default)]
-pub struct AcknowledgedIsDurable;
+pub(crate) struct AcknowledgedIsDurable;
 
 impl Promise for AcknowledgedIsDurable {
     const ID: &str = "DUR-1";

@@ -6,7 +6,7 @@ use crate::{Breach, Context};
 
 /// Checks one invariant: `K` is 1 for CB-1, 2 for CB-2 and 3 for CB-3.
 #[derive(Clone, Debug, Default)]
-pub struct CallbackContract<const K: u8>;
+pub(crate) struct CallbackContract<const K: u8>;
 
 impl<const K: u8> Promise for CallbackContract<K> {
     const ID: &str = match K {

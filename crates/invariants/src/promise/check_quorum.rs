@@ -11,7 +11,7 @@ use crate::{Breach, Context, Skip};
 /// Checks LDR-4. The leader resets its check-quorum timer (1.5 fetch timeouts) once a majority has fetched, so up to two timer periods
 /// can pass before it resigns. A paused process also needs time to notice that the timer has expired.
 #[derive(Clone, Debug, Default)]
-pub struct CheckQuorum {
+pub(crate) struct CheckQuorum {
     /// For each leader, its epoch and the number of consecutive observations in which its resignation was overdue.
     overdue: BTreeMap<NodeId, (i32, u32)>,
     /// The voter that each pending request removes, by request number.

@@ -9,7 +9,7 @@ use crate::{Breach, Context, Coverage, Skip};
 
 /// Compares the voter set in each new snapshot with the last voter set committed before its end offset.
 #[derive(Clone, Debug, Default)]
-pub struct CheckpointVoters {
+pub(crate) struct CheckpointVoters {
     committed_sets: Vec<(i64, Members)>, // (offset, voter set)
 }
 

@@ -16,7 +16,7 @@ use crate::{Breach, Context, Skip};
 /// For each process, the checker stores the high watermark, which must not decrease, and the offset up to which its log was
 /// compared with the committed records. A new leader must have all committed records.
 #[derive(Clone, Debug, Default)]
-pub struct CommittedIsKept {
+pub(crate) struct CommittedIsKept {
     processes: BTreeMap<NodeId, ProcessState>,
 }
 

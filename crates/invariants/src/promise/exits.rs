@@ -12,7 +12,11 @@ use crate::{Breach, Context, ExitJustification};
 pub(crate) struct NoExit;
 
 impl Promise for NoExit {
-    property_constants!(NoExit);
+    const ID: &str = "EXIT-1";
+    const STATEMENT: &str = "A process exits or refuses to start only because of a disk error, a change of its files from outside, a feature \
+        level in the log that is too new for its release, or an outage that keeps a broker from registering.";
+    const SOURCE: &str = "4.4:server-common/src/main/java/org/apache/kafka/server/fault/ProcessTerminatingFaultHandler.java";
+    const EXERCISED_BY: &str = "a started process";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -74,7 +78,11 @@ fn can_cause(damage: Damage, exit: &Exit) -> bool {
 pub(crate) struct NoUnexpectedError;
 
 impl Promise for NoUnexpectedError {
-    property_constants!(NoUnexpectedError);
+    const ID: &str = "EXIT-2";
+    const STATEMENT: &str =
+        "An active controller renounces only if raft no longer leads, or after an injected error.";
+    const SOURCE: &str = "4.4:metadata/src/main/java/org/apache/kafka/controller/errors/EventHandlerExceptionInfo.java";
+    const EXERCISED_BY: &str = "an active controller";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -14,7 +14,11 @@ use crate::{Breach, Context, Skip};
 pub(crate) struct FormatIsComplete;
 
 impl Promise for FormatIsComplete {
-    property_constants!(FormatIsComplete);
+    const ID: &str = "TOOL-4";
+    const STATEMENT: &str = "However a run of the storage tool ends, a controller's new metadata log directory that has a meta.properties also \
+        has all bootstrap records and initial voters of the format command.";
+    const SOURCE: &str = "KIP-785; KIP-853; KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java";
+    const EXERCISED_BY: &str = "a controller that the storage tool formats";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -53,7 +57,12 @@ enum Comparison {
 }
 
 impl Promise for BootstrapMatchesFormat {
-    property_constants!(BootstrapMatchesFormat);
+    const ID: &str = "BOOT-5";
+    const STATEMENT: &str = "The committed bootstrap has exactly the feature levels and SCRAM users of the command that formatted its \
+        controller, even if the bootstrap files were lost or never written.";
+    const SOURCE: &str = "KIP-778; KIP-900; KIP-1022; KIP-1170";
+    const EXERCISED_BY: &str =
+        "a committed bootstrap by a controller that has the files of its `format`, or none";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

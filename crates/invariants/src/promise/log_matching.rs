@@ -15,7 +15,7 @@ use crate::{Breach, Context, Coverage, Skip};
 /// For every position of a batch (last offset and epoch), the checker stores a digest of the batch and of all earlier ones,
 /// and the first node that had it. If a log does not begin at offset 0, its batches are compared without their prefixes.
 #[derive(Clone, Debug, Default)]
-pub struct LogMatching {
+pub(crate) struct LogMatching {
     /// Sorted by position. A log grows at its end, so most insertions are at the end of this list.
     batches: Vec<BatchDigest>,
     /// Ranges of batches imported from real log files, in observation order. For the same position, `batches` takes precedence.

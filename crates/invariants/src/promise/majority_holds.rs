@@ -1,7 +1,6 @@
 //! LOG-3: a majority of the voters has every committed record.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use raft_log::batch::Batch;
 use records::NodeId;
@@ -9,11 +8,15 @@ use records::NodeId;
 use super::{Fact, Promise};
 use crate::logs::Logs;
 use crate::observation::Voters;
-use crate::{Breach, Context};
+use crate::{Breach, Context, Unhashed};
 
 /// Checks that a majority of the current voters has the records that a leader treats as committed.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MajorityHolds(Unhashed<LastCommit>);
+
+/// The logs and the disks already tell these states apart.
 #[derive(Clone, Default)]
-pub struct MajorityHolds {
+struct LastCommit {
     /// The highest high watermark of a leader.
     committed_end: i64,
     /// The size of that leader's voter set, and its members that had their listed directories.
@@ -23,13 +26,6 @@ pub struct MajorityHolds {
     replaced_disks: BTreeSet<NodeId>,
     /// The log end offsets of the nodes that have not started since a power loss. [`Logs`] follows only running processes.
     ends_after_power_loss: BTreeMap<NodeId, i64>,
-}
-
-/// This output is hashed to detect equal simulation states, which the logs and the disks already tell apart.
-impl fmt::Debug for MajorityHolds {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("MajorityHolds").finish_non_exhaustive()
-    }
 }
 
 impl Promise for MajorityHolds {
@@ -43,18 +39,20 @@ impl Promise for MajorityHolds {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
-            Fact::LeaderCommitted { offset, voters } => return self.on_commit(cx, offset, voters),
+            Fact::LeaderCommitted { offset, voters } => {
+                return self.0.on_commit(cx, offset, voters);
+            }
             Fact::LeaderCommittedIn { offset, epoch } => return check_epoch(cx, offset, epoch),
-            Fact::PowerLoss { end } => return self.on_power_loss(cx, end),
-            Fact::Started => _ = self.ends_after_power_loss.remove(&cx.node),
-            Fact::DiskReplaced => _ = self.replaced_disks.insert(cx.node),
+            Fact::PowerLoss { end } => return self.0.on_power_loss(cx, end),
+            Fact::Started => _ = self.0.ends_after_power_loss.remove(&cx.node),
+            Fact::DiskReplaced => _ = self.0.replaced_disks.insert(cx.node),
             _ => {}
         }
         Ok(())
     }
 }
 
-impl MajorityHolds {
+impl LastCommit {
     fn on_commit(
         &mut self,
         cx: &mut Context<'_>,

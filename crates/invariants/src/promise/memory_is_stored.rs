@@ -6,7 +6,7 @@ use crate::{Breach, Context};
 
 /// Checks that the epoch, the leader, the vote and the log end offset of a process are the same in memory and on disk.
 #[derive(Clone, Debug, Default)]
-pub struct MemoryIsStored;
+pub(crate) struct MemoryIsStored;
 
 impl Promise for MemoryIsStored {
     const ID: &str = "DUR-2";

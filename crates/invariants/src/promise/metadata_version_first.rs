@@ -13,7 +13,7 @@ use crate::{Breach, Context, Coverage, Skip};
 
 /// Checks every committed record, and checks each controller activation once the records that it wrote are committed.
 #[derive(Clone, Debug, Default)]
-pub struct MetadataVersionFirst {
+pub(crate) struct MetadataVersionFirst {
     has_version: bool,
     /// Whether the committed log begins after offset 0, so that a snapshot replaces the earlier records.
     starts_after_zero: bool,
@@ -211,13 +211,8 @@ mod tests {
         batches: &[&[VersionedRecord]],
     ) -> (Harness<MetadataVersionFirst>, Result<(), String>) {
         let mut harness = Harness::default();
-        let mut offset = 0;
-        for records in batches {
-            let batch = data(offset, 1, records);
-            offset = batch.next_offset();
-            harness.append(1, &batch);
-        }
-        let outcome = harness.observe(1, Observed::HighWatermark(offset));
+        let batches: Vec<_> = batches.iter().map(|records| (1, *records)).collect();
+        let outcome = harness.commit(&batches);
         (harness, outcome)
     }
 

@@ -1,27 +1,19 @@
 //! LDR-2: the epoch of a replica never decreases.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use records::NodeId;
 
 use super::{Fact, Promise};
-use crate::{Breach, Context, Skip};
+use crate::{Breach, Context, Skip, Unhashed};
 
 /// The epoch of a replica must never decrease, in memory or on disk.
-#[derive(Clone, Default)]
-pub struct MonotonicEpoch {
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MonotonicEpoch {
     in_memory: BTreeMap<NodeId, i32>,
     on_disk: BTreeMap<NodeId, i32>,
     /// The epoch of each node before its files were changed, until its next process shows one.
-    replaced: BTreeMap<NodeId, i32>,
-}
-
-/// This output is hashed to detect equal simulation states, so it omits what only the count of an exemption needs.
-impl fmt::Debug for MonotonicEpoch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        (&self.in_memory, &self.on_disk).fmt(f)
-    }
+    replaced: Unhashed<BTreeMap<NodeId, i32>>,
 }
 
 impl Promise for MonotonicEpoch {

@@ -15,7 +15,7 @@ use crate::{Breach, Context, Skip};
 /// Checks that each change adds or removes one voter, and starts only after the previous voter set is committed, so that the majorities
 /// of the old and the new set overlap. Rewriting the same members with new endpoints is always allowed.
 #[derive(Clone, Debug, Default)]
-pub struct OneVoterChange {
+pub(crate) struct OneVoterChange {
     leader_epochs: BTreeMap<NodeId, i32>,
     /// The voter sets in the logs of the nodes, in order: the last offset of the batch, and the members.
     voter_history: BTreeMap<NodeId, Vec<(i64, Members)>>,

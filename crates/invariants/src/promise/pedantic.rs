@@ -9,11 +9,12 @@ use raft::Role;
 use raft::message::{ApiKey, Errors};
 use records::{NodeId, OffsetAndEpoch};
 
+use super::process::NoBusyLoop;
 use super::{Fact, Process};
 use crate::inspection::PERIOD;
 use crate::liveness_property::PROMPTNESS;
 use crate::violation::Definition;
-use crate::{Breach, StrictProperty};
+use crate::{Breach, Checker, StrictProperty};
 
 /// In any interval, a raft thread may spend at most this much more time busy-polling than waiting.
 const MAX_SPIN: Time = Time::from_millis(500);
@@ -56,10 +57,7 @@ impl PedanticChecks {
         let state = self.0.entry(id).or_default();
         match *fact {
             Fact::Event { now, process, .. } => {
-                report(
-                    StrictProperty::NoBusyLoop.definition(),
-                    state.check_spin(now, process),
-                );
+                report(NoBusyLoop::DEFINITION, state.check_spin(now, process));
                 if process.role() != Role::Leader && process.has_waiting_fetch() {
                     let epoch = process.epoch();
                     report(PROMPTNESS.definition(), Err(Breach::FetchWaits { epoch }));

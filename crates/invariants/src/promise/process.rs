@@ -9,7 +9,10 @@ use crate::{Breach, Context};
 pub(crate) struct MemoryMatchesLog;
 
 impl Promise for MemoryMatchesLog {
-    property_constants!(MemoryMatchesLog);
+    const ID: &str = "DUR-3";
+    const STATEMENT: &str = "The voter set and the leader epochs that a replica knows are those of its log and its snapshot.";
+    const SOURCE: &str = "KIP-101; KIP-853";
+    const EXERCISED_BY: &str = "a running replica";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -54,7 +57,11 @@ impl Promise for MemoryMatchesLog {
 pub(crate) struct NoBusyLoop;
 
 impl Promise for NoBusyLoop {
-    property_constants!(NoBusyLoop);
+    const ID: &str = "LIVE-5";
+    const STATEMENT: &str =
+        "No thread runs in a busy loop, and a raft thread does not poll without waiting.";
+    const SOURCE: &str = "4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClientDriver.java";
+    const EXERCISED_BY: &str = "a running process";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -81,7 +88,11 @@ const STORM_PERIOD: Time = Time::from_secs(60);
 pub(crate) struct LeaderLasts;
 
 impl Promise for LeaderLasts {
-    property_constants!(LeaderLasts);
+    const ID: &str = "LIVE-6";
+    const STATEMENT: &str =
+        "Without a fault or an operation, fewer than five elections take place within a minute.";
+    const SOURCE: &str = "KIP-595, and kraftsim's own limit";
+    const EXERCISED_BY: &str = "an election without a fault in force";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -34,7 +34,11 @@ struct Receiver {
 }
 
 impl Promise for RequestsAreValidated {
-    property_constants!(RequestsAreValidated);
+    const ID: &str = "RPC-1";
+    const STATEMENT: &str = "Raft refuses a request if and only if its cluster, its epoch or its receiver is wrong. It grants no vote as a \
+        leader, or to a candidate whose log is behind.";
+    const SOURCE: &str = "KIP-595; KIP-853; KIP-996";
+    const EXERCISED_BY: &str = "a raft request";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -17,7 +17,7 @@ type Levels = BTreeMap<String, i16>;
 /// kraft.version is not checked, because Kafka reports it before it is committed (`kraftVersion` in
 /// `4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
 #[derive(Clone, Debug, Default)]
-pub struct ReportedFeatures {
+pub(crate) struct ReportedFeatures {
     levels: Transactional<Levels>,
     /// Each change, with its offset and the levels after it.
     history: Vec<(i64, Levels)>,

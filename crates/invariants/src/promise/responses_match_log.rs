@@ -23,7 +23,7 @@ use crate::{Breach, Context, Skip};
 /// be committed if another request contained the same change. A controller confirms a change that is in effect already without a
 /// write, so a deposed one does so by the metadata at the end of its epoch.
 #[derive(Clone, Debug, Default)]
-pub struct ResponsesMatchLog {
+pub(crate) struct ResponsesMatchLog {
     pending: BTreeMap<u32, PendingRequest>,
     /// Changes that may appear in the log, because they were confirmed or their response was inconclusive.
     permitted: BTreeSet<AdminChange>,
@@ -283,7 +283,7 @@ impl ResponsesMatchLog {
 
 #[cfg(test)]
 mod tests {
-    use records::metadata::{FeatureLevelRecord, VersionedRecord};
+    use records::metadata::feature_record;
     use records::{NodeId, ReplicaKey, Uuid};
 
     use super::ResponsesMatchLog;
@@ -321,15 +321,7 @@ mod tests {
 
     #[test]
     fn only_a_deposed_leader_may_confirm_by_the_metadata_of_its_epoch() {
-        let level = |feature_level| {
-            let name = "group.version".to_owned();
-            let record = FeatureLevelRecord {
-                name,
-                feature_level,
-                ..FeatureLevelRecord::default()
-            };
-            VersionedRecord::new(0, record)
-        };
+        let level = |level| feature_record("group.version", level);
         for (responder, is_allowed) in [(1, true), (2, false)] {
             let mut harness = Harness::<ResponsesMatchLog>::default();
             for (node, feature_level) in [(1, 1), (2, 0)] {

@@ -231,8 +231,8 @@ mod tests {
             fenced: false,
             ..Default::default()
         };
-        let dialect = image::Dialect::from_rules(&releases::Release::V4_4_0.rules());
-        let image = replay(&[VersionedRecord::new(0, broker)], &dialect);
+        let rules = releases::Release::V4_4_0.rules();
+        let image = replay(&[VersionedRecord::new(0, broker)], &rules);
         let (logs, mut coverage, mut promise) =
             (Logs::default(), Coverage::default(), SessionsEnd::default());
         let mut cx = Context::new(&logs, NodeId(1), &mut coverage);

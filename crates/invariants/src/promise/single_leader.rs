@@ -1,32 +1,24 @@
 //! LDR-1: Raft's election safety property.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use node::HandledRequest;
 use records::NodeId;
 
 use super::{Fact, Promise};
 use crate::replica_log::ReplicaLog;
-use crate::{Breach, Context, Skip};
+use crate::{Breach, Context, Skip, Unhashed};
 
 /// There must be at most one leader in each epoch, and each node must have at most one durable vote in each epoch.
-#[derive(Clone, Default)]
-pub struct SingleLeader {
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SingleLeader {
     leaders: BTreeMap<i32, NodeId>,
     /// The latest durable vote of each node: the epoch and the candidate.
     votes: BTreeMap<NodeId, (i32, NodeId)>,
     /// The nodes whose file still has that vote, and whether each has just started. A running node may drop it once it knows the leader.
     stored: BTreeMap<NodeId, bool>,
     /// The epoch of each vote that a node need not keep, and why, until the node's next process has read its file.
-    released: BTreeMap<NodeId, (i32, Skip)>,
-}
-
-/// This output is hashed to detect equal simulation states, so it omits what only the count of an exemption needs.
-impl fmt::Debug for SingleLeader {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        (&self.leaders, &self.votes, &self.stored).fmt(f)
-    }
+    released: Unhashed<BTreeMap<NodeId, (i32, Skip)>>,
 }
 
 impl SingleLeader {

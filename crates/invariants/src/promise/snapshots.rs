@@ -26,7 +26,11 @@ struct ReaderState {
 }
 
 impl Promise for SnapshotsAreUsed {
-    property_constants!(SnapshotsAreUsed);
+    const ID: &str = "SNAP-5";
+    const STATEMENT: &str =
+        "If there is a snapshot, a new listener and a replica with an empty log begin with it.";
+    const SOURCE: &str = "KIP-630";
+    const EXERCISED_BY: &str = "a snapshot";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -98,7 +102,11 @@ struct WriterState {
 }
 
 impl Promise for SnapshotsContinue {
-    property_constants!(SnapshotsContinue);
+    const ID: &str = "SNAP-6";
+    const STATEMENT: &str = "A process writes a snapshot within twice the configured bytes or time, and deletes old ones if its log is \
+        larger than the retention.";
+    const SOURCE: &str = "KIP-630; KIP-876";
+    const EXERCISED_BY: &str = "a process that has loaded metadata";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -10,18 +10,20 @@ use protocol::controller::{
 };
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION};
 use records::metadata::{
-    BrokerFeature, BrokerRegistrationChangeRecord, ConfigRecord, PartitionChangeRecord,
-    PartitionRecord, RegisterBrokerRecord, TopicRecord, VersionedRecord, feature_record,
+    BrokerFeature, BrokerRegistrationChangeRecord, PartitionChangeRecord, PartitionRecord,
+    RegisterBrokerRecord, TopicRecord, VersionedRecord, feature_record,
 };
 use records::{NodeId, Uuid};
 
+use crate::checker_groups::Input;
 use crate::inspection::{Inspection, LeaderSettings};
 use crate::logs::Logs;
+pub(super) use crate::metadata::MIN_ISR;
 use crate::metadata_checks::MetadataChecks;
-use crate::{CommittedBatch, Observation, Observed, Skip, Symptom, testing};
+pub(super) use crate::testing::config;
+use crate::{CommittedBatch, Observed, Skip, Symptom, testing};
 
 pub(super) const SESSION: Time = Time::from_secs(9);
-pub(super) const MIN_ISR: &str = "min.insync.replicas";
 
 pub(super) fn id(number: i32) -> Uuid {
     Uuid::from_bytes([number as u8; 16])
@@ -119,29 +121,6 @@ pub(super) fn assignment(
     })
 }
 
-pub(super) fn config(
-    resource_type: i8,
-    resource: &str,
-    name: &str,
-    value: Option<&str>,
-) -> VersionedRecord {
-    let (resource_name, name, value) = (
-        resource.to_owned(),
-        name.to_owned(),
-        value.map(str::to_owned),
-    );
-    VersionedRecord::new(
-        0,
-        ConfigRecord {
-            resource_type,
-            resource_name,
-            name,
-            value,
-            ..Default::default()
-        },
-    )
-}
-
 pub(super) fn heartbeat(
     number: i32,
     broker_epoch: i64,
@@ -222,16 +201,14 @@ impl Cluster {
 
     /// The exemptions that the promises have needed.
     pub(super) fn excused(&self) -> Vec<(Skip, u64)> {
-        let promises = self.checks.all().into_iter();
+        let promises = self.checks.coverages().into_iter();
         promises
-            .flat_map(|(_, _, coverage)| coverage.excused())
+            .flat_map(|(_, coverage)| coverage.excused())
             .collect()
     }
 
     pub(super) fn inspect(&mut self, event: &Inspection<'_>) {
-        let report = &mut |_, breach: crate::Breach| self.symptoms.push(breach.symptom());
-        self.checks
-            .inspect(self.now, &Logs::default(), NodeId(1), event, report);
+        self.check(Input::Inspection(event));
     }
 
     pub(super) fn activate(&mut self, bootstrap: Option<crate::inspection::Bootstrap<'_>>) {
@@ -255,15 +232,17 @@ impl Cluster {
     }
 
     pub(super) fn observe(&mut self, what: Observed<'_>) -> &mut Self {
-        let node = NodeId(1);
-        let observation = Observation { node, what };
+        self.check(Input::Observed(&what))
+    }
+
+    fn check(&mut self, input: Input<'_>) -> &mut Self {
         let report = &mut |_, breach: crate::Breach| {
             if self.needs_causes || breach.symptom() != Symptom::Unrequested {
                 self.symptoms.push(breach.symptom());
             }
         };
         self.checks
-            .observe(self.now, &Logs::default(), &observation, report);
+            .check(self.now, &Logs::default(), NodeId(1), input, report);
         self
     }
 

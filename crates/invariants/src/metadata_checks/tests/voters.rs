@@ -4,7 +4,7 @@ use records::feature::METADATA_VERSION;
 use records::metadata::feature_record;
 
 use super::cluster::assert_only_if_wrong;
-use crate::inspection::Inspection;
+use crate::inspection::{Fact, Inspection};
 use crate::{Symptom, testing::voters_record};
 
 #[test]
@@ -17,7 +17,7 @@ fn an_unregistered_voter_counts_if_only_the_newest_snapshot_names_it() {
         cluster
             .checks
             .set_initial_voters(5, &voters_record(&[older]));
-        cluster.inspect(&Inspection::ControllerProcess(Some(&[])));
+        cluster.inspect(&Inspection::Fact(Fact::ControllerProcess(Some(&[]))));
         cluster.commit(&[feature_record(METADATA_VERSION, 24)])
     });
 }

@@ -5,13 +5,13 @@ use raft::message::Errors;
 use raft_log::batch::Batch;
 use records::NodeId;
 use records::feature::METADATA_VERSION;
-use records::metadata::{ConfigRecord, VersionedRecord};
+use records::metadata::VersionedRecord;
 use releases::Release;
 
 use crate::admin_model::{Request, Response, Server};
-use crate::observation::ObservedImage;
-use crate::testing::{data, metadata_version, no_op, replay, voters};
-use crate::{Invariants, Observation, Observed, Skip, Symptom};
+
+use crate::testing::{config, data, metadata_version, no_op, observe, replay, view, voters};
+use crate::{Invariants, Observed, Skip, Symptom};
 
 /// Feeds observations to all invariants, including the strict ones. Its methods return the symptom of the first LIN-2 violation.
 struct Harness(Invariants);
@@ -28,30 +28,16 @@ impl Harness {
     }
 
     fn observe(&mut self, node: i32, what: Observed<'_>) -> Result<(), Symptom> {
-        let node = NodeId(node);
-        self.0
-            .observe(determinism::Time::ZERO, &Observation { node, what });
-        let violation = self
-            .0
-            .violations()
-            .iter()
-            .find(|violation| violation.id == "LIN-2");
+        observe(&mut self.0, node, what);
+        let mut violations = self.0.violations().iter();
+        let violation = violations.find(|violation| violation.id == "LIN-2");
         violation.map_or(Ok(()), |violation| Err(violation.breach.symptom()))
     }
 }
 
 #[test]
 fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
-    let min_isr = |broker: &str, value: Option<&str>| {
-        let record = ConfigRecord {
-            resource_type: BROKER,
-            resource_name: broker.to_owned(),
-            name: "min.insync.replicas".to_owned(),
-            value: value.map(str::to_owned),
-            ..ConfigRecord::default()
-        };
-        VersionedRecord::new(0, record)
-    };
+    let min_isr = |broker, value| config(BROKER, broker, "min.insync.replicas", value);
     let check_upgrade = |existing: VersionedRecord, written: &[VersionedRecord]| {
         let mut harness = Harness(Invariants::strict());
         let request = &Request::UpdateFeatures {
@@ -156,7 +142,7 @@ fn describe_quorum_must_report_the_leader_the_high_watermark_and_the_voters() {
 #[test]
 fn a_log_with_an_unknown_beginning_is_checked_from_the_leaders_image() {
     let rules = &Release::V4_4_0.rules();
-    let image = &replay(&[metadata_version(30)], &image::Dialect::from_rules(rules));
+    let image = &replay(&[metadata_version(30)], rules);
     let mut harness = Harness(Invariants::strict());
     let batch = data(100, 1, &[no_op()]);
     for event in [
@@ -179,13 +165,9 @@ fn a_log_with_an_unknown_beginning_is_checked_from_the_leaders_image() {
             .skipped
             .contains(&Skip::UnknownState)
     );
-    let view = ObservedImage {
-        offset: 100,
-        hash: image.hash(),
-        image,
-        rules,
-    };
-    harness.observe(1, Observed::Stable(view)).unwrap();
+    harness
+        .observe(1, Observed::Stable(view(100, image, rules)))
+        .unwrap();
     assert_eq!(
         refuse_deletion(&mut harness, 2),
         Err(Symptom::WrongResponse)
