@@ -69,10 +69,6 @@ impl CheckSummary {
             .as_ref()
     }
 
-    pub fn preconditions_mut(&mut self) -> &mut BTreeSet<Precondition> {
-        &mut self.circumstances
-    }
-
     /// Returns the preconditions that held at time `at` for the cluster, and for the process that last exited with reason `exit`. If
     /// several processes exited simultaneously, only their common preconditions are included.
     pub fn preconditions_at(&self, at: Time, exit: Option<ExitReason>) -> BTreeSet<Precondition> {
@@ -125,7 +121,7 @@ impl CheckSummary {
     }
 
     pub(crate) fn begin_period(&mut self, now: Time, precondition: Precondition) {
-        self.preconditions_mut().insert(precondition);
+        self.circumstances.insert(precondition);
         let periods = self.periods.entry(precondition).or_default();
         if periods.last().is_none_or(|(_, to)| *to != Time::MAX) {
             periods.push((now, Time::MAX));
@@ -134,7 +130,7 @@ impl CheckSummary {
 
     /// Removes a precondition as if it had never held.
     pub(crate) fn retract(&mut self, precondition: Precondition) {
-        self.preconditions_mut().remove(&precondition);
+        self.circumstances.remove(&precondition);
         self.periods.remove(&precondition);
     }
 

@@ -75,7 +75,6 @@ impl Invariants {
     pub fn strict() -> Self {
         Invariants {
             strict: Some(Box::default()),
-
             ..Invariants::default()
         }
     }

@@ -94,6 +94,16 @@ pub(crate) fn voter_keys(record: &VotersRecord) -> BTreeSet<ReplicaKey> {
         .collect()
 }
 
+/// The level that a record gives to `feature`; `None` for any other record.
+pub(crate) fn level_in(record: &VersionedRecord, feature: &str) -> Option<i16> {
+    match &record.record {
+        MetadataRecord::FeatureLevel(record) if record.name == feature => {
+            Some(record.feature_level)
+        }
+        _ => None,
+    }
+}
+
 /// Whether a record sets metadata.version.
 pub fn sets_metadata_version(record: &VersionedRecord) -> bool {
     record.record.metadata_version().is_some()

@@ -1,7 +1,7 @@
 //! Converts records, images and the reference model's metadata to entries, by which they are compared at each change. An entry consists
 //! of a key, and a hash of the key and the value.
 //!
-//! Entries cover what every release and metadata.version keeps in a snapshot: the levels, the controllers, the epoch and the fencing of
+//! Entries leave out what a snapshot may lose at an old metadata.version. They cover the levels, the controllers, the epoch and the fencing of
 //! brokers, which topics and partitions exist, configs, credentials and producer ids. An audit compares the rest.
 
 use std::collections::BTreeSet;

@@ -218,7 +218,6 @@ impl<'a> Fact<'a> {
             Inspection::Elected(elections) => Fact::Elected(elections),
             Inspection::EventRate(rate) => Fact::EventRate(rate),
             Inspection::FormattedFiles(files) => Fact::FormattedFiles(files),
-
             Inspection::Activated {
                 epoch, bootstrap, ..
             } => Fact::BootstrapIn {

@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use image::{Dialect, MetadataImage};
 use protocol::controller::ControllerRequest;
 use records::NodeId;
-
 use records::control::ControlRecord;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -16,7 +15,7 @@ use releases::{Release, SupportedConfigs};
 
 use crate::breach::{Breach, Symptom};
 use crate::committed_history::ImageReplay;
-use crate::content::{CommittedBatch, sets_metadata_version};
+use crate::content::{CommittedBatch, level_in, sets_metadata_version};
 use crate::entries::Key;
 use crate::inspection::Inspection;
 use crate::known_failures::Precondition;
@@ -206,7 +205,9 @@ impl FindingMechanisms {
                     _ => false,
                 }
         };
-        if records.iter().all(is_kraft_version) && has_kraft_version_record(logs) {
+        if records.iter().all(is_kraft_version)
+            && committed(logs).any(|(_, record)| level_in(record, KRAFT_VERSION).is_some())
+        {
             Some(Precondition::MisreadKRaftVersion)
         } else if records.iter().all(is_unknown_acl) {
             Some(Precondition::MisreadAcl)
@@ -226,12 +227,6 @@ fn committed(logs: &Logs) -> impl Iterator<Item = (i64, &VersionedRecord)> {
     logs.committed()
         .iter()
         .flat_map(CommittedBatch::with_offsets)
-}
-
-fn has_kraft_version_record(logs: &Logs) -> bool {
-    committed(logs).any(|(_, entry)| {
-        matches!(&entry.record, MetadataRecord::FeatureLevel(level) if level.name == KRAFT_VERSION)
-    })
 }
 
 /// The dialect in which to read records whose reader is not known.
@@ -272,8 +267,7 @@ fn differences(logs: &Logs, checked: &Checked<'_>) -> Option<Vec<DifferingRecord
 /// Whether the partition that the record at `offset` changes had an ELR already when the feature was last enabled.
 fn has_stale_elr(logs: &Logs, offset: i64) -> Option<bool> {
     let enables_elr = |(at, entry): &(i64, &VersionedRecord)| {
-        matches!(&entry.record, MetadataRecord::FeatureLevel(level)
-            if *at < offset && level.name == ELIGIBLE_LEADER_REPLICAS_VERSION && level.feature_level > 0)
+        *at < offset && level_in(entry, ELIGIBLE_LEADER_REPLICAS_VERSION) > Some(0)
     };
     let (_, entry) = committed(logs).find(|(at, _)| *at == offset)?;
     let MetadataRecord::PartitionChange(change) = &entry.record else {

@@ -8,6 +8,7 @@ use records::feature::{
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::Breach;
+use crate::content::level_in;
 
 /// The options of `kafka-storage format` in Kafka 3.9 and later.
 #[derive(Clone, Copy, Debug, Default)]
@@ -228,14 +229,7 @@ impl FormatOptions<'_> {
     }
 
     fn check_records(&self, records: &[VersionedRecord]) -> Result<(), Breach> {
-        let written_level = |feature: &str| {
-            records.iter().find_map(|record| match &record.record {
-                MetadataRecord::FeatureLevel(record) if record.name == feature => {
-                    Some(record.feature_level)
-                }
-                _ => None,
-            })
-        };
+        let written_level = |feature| records.iter().find_map(|record| level_in(record, feature));
         let mut requested_features = self
             .features
             .iter()

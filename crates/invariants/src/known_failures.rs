@@ -25,7 +25,7 @@ pub use self::occasion::Occasion;
 pub(crate) use self::row::SignaturePattern;
 pub use self::row::{KnownFailure, Precondition};
 use crate::breach::Symptom;
-use crate::content::{CommittedBatch, sets_metadata_version};
+use crate::content::{CommittedBatch, level_in, sets_metadata_version};
 
 /// All known failures: the findings, and then the known bugs.
 pub const KNOWN_FAILURES: &[KnownFailure] = &{
@@ -87,46 +87,28 @@ pub(crate) fn is_ineffective_kraft_upgrade(
     batch: &CommittedBatch,
     earlier: &[CommittedBatch],
 ) -> bool {
-    let sets_kraft_version = |record: &VersionedRecord| match &record.record {
-        MetadataRecord::FeatureLevel(level) => level.name == KRAFT_VERSION,
-        _ => false,
-    };
+    let sets_kraft_version = |record| level_in(record, KRAFT_VERSION).is_some();
     let has_metadata_version =
         |batch: &CommittedBatch| batch.metadata().iter().any(sets_metadata_version);
     batch.metadata().iter().any(sets_kraft_version)
         && (!has_metadata_version(batch) || earlier.iter().any(has_metadata_version))
 }
 
-fn disables_elr(batch: &CommittedBatch) -> bool {
-    batch.metadata().iter().any(|record| {
-        matches!(&record.record, MetadataRecord::FeatureLevel(level)
-            if level.feature_level == 0 && level.name == ELIGIBLE_LEADER_REPLICAS_VERSION)
-    })
-}
-
-fn has_two_phase_commit_acl(batch: &CommittedBatch) -> bool {
-    batch.metadata().iter().any(|record| {
-        matches!(&record.record, MetadataRecord::AccessControlEntry(acl) if acl.operation == TWO_PHASE_COMMIT)
-    })
-}
-
-type BatchTest = fn(&CommittedBatch) -> bool;
-
-/// The preconditions that hold from the commit of one batch on.
-pub(crate) const BATCH_PRECONDITIONS: [(Precondition, BatchTest); 3] = [
-    (Precondition::DisabledElr, disables_elr),
-    (Precondition::TwoPhaseCommitAcl, has_two_phase_commit_acl),
-    (
-        Precondition::ElectionEndsRecovery,
-        has_election_that_ends_recovery,
-    ),
-];
-
-/// See [`Precondition::ElectionEndsRecovery`]. A record has only the fields that change.
-fn has_election_that_ends_recovery(batch: &CommittedBatch) -> bool {
-    batch.metadata().iter().any(|record| {
-        matches!(&record.record, MetadataRecord::PartitionChange(change) if change.leader >= 0 && change.leader_recovery_state == 0)
-    })
+/// The precondition that holds from the commit of this record on.
+pub(crate) fn precondition_of(record: &VersionedRecord) -> Option<Precondition> {
+    match &record.record {
+        MetadataRecord::AccessControlEntry(acl) if acl.operation == TWO_PHASE_COMMIT => {
+            Some(Precondition::TwoPhaseCommitAcl)
+        }
+        // A record has only the fields that change.
+        MetadataRecord::PartitionChange(change)
+            if change.leader >= 0 && change.leader_recovery_state == 0 =>
+        {
+            Some(Precondition::ElectionEndsRecovery)
+        }
+        _ => (level_in(record, ELIGIBLE_LEADER_REPLICAS_VERSION) == Some(0))
+            .then_some(Precondition::DisabledElr),
+    }
 }
 
 /// Whether a batch at index `first` or later clears the ELRs of all topics after a topic deletion.

@@ -4,10 +4,9 @@ use determinism::Time;
 use records::NodeId;
 use records::control::VotersRecord;
 
+use crate::Coverage;
 use crate::checker_groups::{Input, MetadataPromises, PedanticPromises, Report};
 use crate::fact::Fact;
-
-use crate::Coverage;
 use crate::logs::Logs;
 use crate::metadata_history::MetadataHistory;
 

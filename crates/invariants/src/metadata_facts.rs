@@ -115,8 +115,8 @@ pub struct Change<'a> {
     pub(crate) after: &'a Metadata,
     /// Whether the record could be applied.
     pub(crate) is_applied: bool,
-    /// All records of its batch.
-    pub(crate) batch: &'a [VersionedRecord],
+    /// The records of its batch, except those of partitions. There can be thousands of these, and each is judged by the others.
+    pub(crate) companions: &'a [&'a MetadataRecord],
     pub(crate) earlier: &'a EarlierPartitions,
     /// Whether the controller may have written other records of the same operation into another batch.
     pub(crate) may_be_split: bool,
@@ -138,9 +138,9 @@ impl<'a> Change<'a> {
         find(self.before).zip(find(self.after))
     }
 
-    /// Whether the record's operation may include a record for which `is_match` holds.
+    /// Whether the record's operation may include a record for which `is_match` holds, other than one of a partition.
     pub(crate) fn may_come_with(&self, is_match: impl Fn(&MetadataRecord) -> bool) -> bool {
-        self.may_be_split || self.batch.iter().any(|other| is_match(&other.record))
+        self.may_be_split || self.companions.iter().copied().any(is_match)
     }
 
     /// Whether the batch has changed the record's partition before, or the first partition of its topic.

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use determinism::Time;
-
 use protocol::controller::ControllerRequest;
 use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -28,7 +27,6 @@ pub(crate) struct MetadataHistory {
     metadata: Follower,
     /// If set, records up to this offset are unknown, and so are `metadata` until a node has published an image that includes them.
     unknown_until: Option<i64>,
-
     /// The operations that may be incomplete.
     operations: Option<Course>,
     /// The epochs and offsets at which an operation is known to begin. Only a modelled controller shows them, for its requests.
@@ -245,6 +243,7 @@ impl MetadataHistory {
             .unwrap_or(MAX_APPEND);
         let is_full = batch.metadata().len() >= limit && !batch.metadata().iter().all(is_no_op);
         let may_be_split = std::mem::replace(&mut self.was_last_batch_full, is_full) || is_full;
+        let companions = companions(batch);
         let mut earlier = EarlierPartitions::default();
         for (offset, record) in batch.with_offsets().filter(|(_, record)| !is_no_op(record)) {
             // A record of an unknown type may change anything.
@@ -273,7 +272,7 @@ impl MetadataHistory {
                 before: &before,
                 after: &self.metadata.current,
                 is_applied,
-                batch: batch.metadata(),
+                companions: &companions,
                 earlier: &earlier,
                 may_be_split,
                 leader: leader.as_ref(),
@@ -328,6 +327,15 @@ impl MetadataHistory {
             ));
         }
     }
+}
+
+/// See [`Change::companions`].
+fn companions(batch: &CommittedBatch) -> Vec<&MetadataRecord> {
+    use MetadataRecord::{NoOp, Partition, PartitionChange};
+    let records = batch.metadata().iter().map(|entry| &entry.record);
+    records
+        .filter(|record| !matches!(record, NoOp(_) | Partition(_) | PartitionChange(_)))
+        .collect()
 }
 
 /// A part of the metadata that requests change independently of the others.

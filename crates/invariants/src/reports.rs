@@ -114,7 +114,7 @@ impl Reports {
         {
             preconditions.insert(Precondition::UnregisteredVoter);
         }
-        self.summary.preconditions_mut().extend(&preconditions);
+        self.summary.circumstances.extend(&preconditions);
         self.summary.process_exits.push(ProcessExit {
             violation: Violation::new(at, Some(node), StrictProperty::NoExit.definition(), breach),
             is_refused_start: exit.is_refused_start,

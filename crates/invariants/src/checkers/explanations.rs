@@ -3,12 +3,10 @@
 use determinism::Time;
 use node::{Callback, Listener};
 use records::NodeId;
-
 use releases::{KnownBug, Release};
 
 use super::Invariants;
 use crate::explanation::Explanation;
-
 use crate::known_failures::Precondition;
 use crate::mechanisms::Checked;
 use crate::skip::Skip;

@@ -5,9 +5,10 @@ use raft_log::batch::MAX_BATCH_SIZE_BYTES;
 use records::NodeId;
 
 use super::Invariants;
+use crate::content::CommittedBatch;
 use crate::inspection::Inspection;
 use crate::known_failures::{
-    BATCH_PRECONDITIONS, Precondition, clears_elr_after_deletion, is_ineffective_kraft_upgrade,
+    Precondition, clears_elr_after_deletion, is_ineffective_kraft_upgrade, precondition_of,
     repeats_quota_entity,
 };
 use crate::mechanisms::Checked;
@@ -63,8 +64,6 @@ impl Invariants {
         if new_batches.is_empty() {
             return;
         }
-        let of_batches = BATCH_PRECONDITIONS
-            .map(|(precondition, holds)| (precondition, new_batches.iter().any(holds)));
         let is_ineffective = |batch| is_ineffective_kraft_upgrade(batch, old_batches);
         self.findings.committed_bytes +=
             new_batches.iter().map(|batch| batch.size()).sum::<usize>();
@@ -82,10 +81,12 @@ impl Invariants {
                 new_batches.iter().any(is_ineffective),
             ),
         ];
-        for (precondition, holds) in of_batches.into_iter().chain(of_log) {
-            if holds {
-                self.begin_precondition(now, precondition);
-            }
+        let records = new_batches.iter().flat_map(CommittedBatch::metadata);
+        let of_log = of_log
+            .into_iter()
+            .filter_map(|(precondition, holds)| holds.then_some(precondition));
+        for precondition in records.filter_map(precondition_of).chain(of_log) {
+            self.reports.summary.begin_period(now, precondition);
         }
     }
 

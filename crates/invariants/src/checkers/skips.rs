@@ -10,7 +10,6 @@ use crate::checker_groups::Input;
 use crate::conformance::audit;
 use crate::content::batch_hash;
 use crate::inspection::{Fact, Inspection};
-
 use crate::observation::{Observation, Observed};
 use crate::skip::{Skip, Subject};
 use crate::unknown_keys::checks_to_skip;

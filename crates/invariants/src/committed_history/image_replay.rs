@@ -134,7 +134,6 @@ impl ImageReplay {
                     let mut range_replay = ImageReplay {
                         first_offset: self.first_offset,
                         image: self.image.clone(),
-
                         ..ImageReplay::default()
                     };
                     for batch in range

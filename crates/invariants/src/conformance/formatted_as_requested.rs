@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use records::metadata::MetadataRecord;
-
+use crate::content::level_in;
 use crate::observation::FormattedDisk;
 use crate::{Breach, Checker, Context, Observed};
 
@@ -41,13 +40,10 @@ fn check_disk(disk: &FormattedDisk<'_>) -> Result<(), Breach> {
             found: written_ids,
         });
     }
-    let is_written = |name: &str, level: i16| {
-        disk.records.iter().any(|record| match &record.record {
-            MetadataRecord::FeatureLevel(record) => {
-                record.name == name && record.feature_level == level
-            }
-            _ => false,
-        })
+    let is_written = |name, level| {
+        disk.records
+            .iter()
+            .any(|record| level_in(record, name) == Some(level))
     };
     let mut expected = disk.levels.iter();
     match expected.find(|(name, level)| !is_written(name, *level)) {

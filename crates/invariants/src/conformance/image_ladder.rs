@@ -107,7 +107,6 @@ fn check_transaction(cx: &mut Context<'_>, offset: i64) -> Result<(), Breach> {
 
 #[cfg(test)]
 mod tests {
-
     use records::OffsetAndEpoch;
     use records::metadata::VersionedRecord;
     use releases::Release;

@@ -1,5 +1,4 @@
 use determinism::Time;
-
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
     Acl, AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ControllerResponse,
@@ -10,7 +9,6 @@ use records::metadata::{
     AccessControlEntryRecord, MetadataRecord, PartitionRecord, RegisterBrokerRecord, TopicRecord,
     VersionedRecord,
 };
-
 use releases::Release;
 
 use super::*;

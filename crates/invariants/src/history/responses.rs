@@ -17,7 +17,7 @@ use self::elr_configs::{ANY_KEY, BrokerConfigs, broker_configs};
 use self::pending::PendingRequest;
 use super::Model;
 use crate::admin_model::{Request, Response, Server};
-use crate::content::CommittedBatch;
+use crate::content::{CommittedBatch, level_in};
 use crate::controller_model::State;
 use crate::inspection::Inspection;
 use crate::logs::Logs;
@@ -384,10 +384,9 @@ impl Responses {
         self.needs_no_request = model.state.metadata.version() == 0
             || Some(self.last_committed_epoch) < self.first_epoch
             || batch.next_offset() <= self.first_log_end;
-        let enables_elr = batch.metadata().iter().any(|entry| {
-            matches!(&entry.record, MetadataRecord::FeatureLevel(feature)
-                if feature.name == ELIGIBLE_LEADER_REPLICAS_VERSION && feature.feature_level > 0)
-        });
+        let mut records = batch.metadata().iter();
+        let enables_elr =
+            records.any(|record| level_in(record, ELIGIBLE_LEADER_REPLICAS_VERSION) > Some(0));
         let is_upgrade =
             enables_elr && !self.needs_no_request && !model.follower.is_in_transaction();
         self.configs_before_elr = is_upgrade.then(|| broker_configs(&model.state));

@@ -9,7 +9,6 @@ use records::metadata::VersionedRecord;
 use releases::Release;
 
 use crate::admin_model::{Request, Response, Server};
-
 use crate::testing::{config, data, metadata_version, no_op, observe, replay, view, voters};
 use crate::{Invariants, Observed, Skip, Symptom};
 

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use image::parts::configs::{BROKER, TOPIC};
-
 use protocol::controller::ControllerRequest;
 use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};

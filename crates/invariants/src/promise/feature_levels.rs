@@ -124,7 +124,6 @@ impl LevelsAreSupported {
             (range.map_or(0, |(_, range)| range.max) < feature.feature_level).then_some(*id)
         });
         self.left_behind.extend(lacking.clone());
-
         lacking
             .filter(|id| self.voters.contains(&id.0))
             .find(|id| !change.before.controllers.contains_key(&id.0))

@@ -161,10 +161,10 @@ impl Exchange<'_> {
 
     fn check_node_request(&self, response: &ControllerResponse) -> Option<Result<(), Breach>> {
         use {ControllerRequest as Request, ControllerResponse as Response};
-        let cluster = self.after;
+        let after = self.after;
         Some(match (self.request, response) {
             (Request::RegisterBroker(request), Response::BrokerRegistered { epoch }) => {
-                let registered = cluster
+                let registered = after
                     .broker(request.broker_id.0)
                     .map(|broker| (broker.incarnation_id, broker.broker_epoch));
                 self.judge(
@@ -175,7 +175,7 @@ impl Exchange<'_> {
                 )
             }
             (Request::RegisterController(request), _) => {
-                let registered = cluster
+                let registered = after
                     .controllers
                     .get(&request.controller_id.0)
                     .map(|controller| controller.incarnation_id);
@@ -187,16 +187,15 @@ impl Exchange<'_> {
                 )
             }
             (Request::UnregisterBroker(id), _) => {
-                self.judge(true, cluster.broker(id.0).is_none(), false, || {
+                self.judge(true, after.broker(id.0).is_none(), false, || {
                     format!("broker {id}")
                 })
             }
-            (Request::UnregisterController(id), _) => self.judge(
-                true,
-                !cluster.controllers.contains_key(&id.0),
-                false,
-                || format!("controller {id}"),
-            ),
+            (Request::UnregisterController(id), _) => {
+                self.judge(true, !after.controllers.contains_key(&id.0), false, || {
+                    format!("controller {id}")
+                })
+            }
             (
                 Request::AllocateProducerIds { broker, .. },
                 Response::ProducerIds { first, count },
