@@ -163,8 +163,7 @@ impl Serialize for ReportRun<'_> {
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
         write_nodes(&mut map, outcome)?;
-        let first_events = &outcome.began; // The journal index at which each statement started.
-        let commands = zip(scenario.statements(), first_events).zip(&outcome.printed);
+        let commands = zip(scenario.statements(), &outcome.began).zip(&outcome.printed);
         let commands = commands.map(|((statement, first_event), printed)| {
             let LineColumn { line, .. } =
                 LineColumn::from_offset(text, statement.command.span.start);
