@@ -267,15 +267,10 @@ fn the_checkpoint_at_offset_0_is_loaded_only_up_to_4_2() {
     );
     assert_eq!(fixture.loader.provenance().last_contained_offset, -1);
     assert_eq!(fixture.loader.provenance().last_contained_log_time_ms, 77);
+    let load_bootstrap = Event::LoadBootstrap(zero_checkpoint.clone());
     for (release, event) in [
-        (
-            Release::V4_3_1,
-            Event::LoadBootstrap(zero_checkpoint.clone()),
-        ),
-        (
-            Release::V4_4_0,
-            Event::LoadBootstrap(zero_checkpoint.clone()),
-        ),
+        (Release::V4_3_1, load_bootstrap.clone()),
+        (Release::V4_4_0, load_bootstrap),
         (Release::Kip1170, Event::LoadSnapshot(zero_checkpoint)),
     ] {
         let mut fixture = Fixture::controller(release);

@@ -8,20 +8,21 @@ use records::{FieldKind, StructSchema};
 
 const JAR_SCHEMAS: &str = include_str!("../../../../tests/kafka-recordings/tables/kraft_rpcs.tsv");
 
+/// The rows of [`JAR_SCHEMAS`], with their cells by column name.
+pub(crate) fn jar_rows() -> impl Iterator<Item = BTreeMap<&'static str, &'static str>> {
+    let mut lines = JAR_SCHEMAS.lines().map(|line| line.split('\t'));
+    let header = lines.next().expect("a header");
+    lines.map(move |cells| header.clone().zip(cells).collect())
+}
+
 /// For each message, one row of text per field: `path: type versions nullable tag ignorable`.
 type FieldRows = BTreeMap<Kind, Vec<String>>;
 
 fn fields_from_jars() -> FieldRows {
-    let mut lines = JAR_SCHEMAS.lines();
-    let header: Vec<&str> = lines.next().expect("a header").split('\t').collect();
     let mut fields = FieldRows::new();
     let mut versions: BTreeMap<(Kind, String), (i16, i16)> = BTreeMap::new();
-    for line in lines {
-        let values: Vec<&str> = line.split('\t').collect();
-        let value = |name: &str| {
-            let column = header.iter().position(|column| *column == name);
-            values[column.expect("a column")]
-        };
+    for row in jar_rows() {
+        let value = |column: &str| row[column];
         let api = Api::all().find(|api| api.name() == value("api"));
         // Skip fields that 4.4 lacks: the old names of three `Vote` fields, and the topic names of `AlterPartition`.
         let absent_in_4_4 = value("differs") == "field not in 4.4";
@@ -158,19 +159,10 @@ fn schemas_match_the_released_jars() {
 
 #[test]
 fn flexible_versions_match_the_released_jars() {
-    let header: Vec<&str> = JAR_SCHEMAS
-        .lines()
-        .next()
-        .expect("a header")
-        .split('\t')
-        .collect();
-    let column = header.iter().position(|column| *column == "flexible");
-    let flexible_column = column.expect("a column");
-    for line in JAR_SCHEMAS.lines().filter(|line| line.starts_with("api\t")) {
-        let values: Vec<&str> = line.split('\t').collect();
-        if let Some(api) = Api::all().find(|api| api.name() == values[1]) {
+    for row in jar_rows().filter(|row| row["row"] == "api") {
+        if let Some(api) = Api::all().find(|api| api.name() == row["api"]) {
             let since = format!("{}+", api.first_flexible_version());
-            assert_eq!(since, values[flexible_column], "{api}");
+            assert_eq!(since, row["flexible"], "{api}");
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Proptest strategies for each kind of message.
 
+use std::fmt::Debug;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -330,59 +331,56 @@ fn registration_response() -> impl Strategy<Value = ControllerRegistrationRespon
     })
 }
 
+/// The values of `content`, wrapped in a variant of an enum.
+fn variant<S: Strategy + 'static, T: Debug + 'static>(
+    wrap: fn(S::Value) -> T,
+    content: S,
+) -> BoxedStrategy<T> {
+    content.prop_map(wrap).boxed()
+}
+
 fn raft_request(api: ApiKey) -> BoxedStrategy<Request> {
     match api {
-        ApiKey::Fetch => fetch_request().prop_map(Request::Fetch).boxed(),
+        ApiKey::Fetch => variant(Request::Fetch, fetch_request()),
         ApiKey::ApiVersions => Just(Request::ApiVersions).boxed(),
-        ApiKey::Vote => vote_request().prop_map(Request::Vote).boxed(),
-        ApiKey::BeginQuorumEpoch => begin_request().prop_map(Request::BeginQuorumEpoch).boxed(),
-        ApiKey::EndQuorumEpoch => end_request().prop_map(Request::EndQuorumEpoch).boxed(),
+        ApiKey::Vote => variant(Request::Vote, vote_request()),
+        ApiKey::BeginQuorumEpoch => variant(Request::BeginQuorumEpoch, begin_request()),
+        ApiKey::EndQuorumEpoch => variant(Request::EndQuorumEpoch, end_request()),
         ApiKey::DescribeQuorum => Just(Request::DescribeQuorum).boxed(),
-        ApiKey::FetchSnapshot => fetch_snapshot_request()
-            .prop_map(Request::FetchSnapshot)
-            .boxed(),
-        ApiKey::AddRaftVoter => add_request().prop_map(Request::AddRaftVoter).boxed(),
-        ApiKey::RemoveRaftVoter => remove_request().prop_map(Request::RemoveRaftVoter).boxed(),
-        ApiKey::UpdateRaftVoter => update_request().prop_map(Request::UpdateRaftVoter).boxed(),
+        ApiKey::FetchSnapshot => variant(Request::FetchSnapshot, fetch_snapshot_request()),
+        ApiKey::AddRaftVoter => variant(Request::AddRaftVoter, add_request()),
+        ApiKey::RemoveRaftVoter => variant(Request::RemoveRaftVoter, remove_request()),
+        ApiKey::UpdateRaftVoter => variant(Request::UpdateRaftVoter, update_request()),
     }
 }
 
 fn raft_response(api: ApiKey) -> BoxedStrategy<Response> {
     match api {
-        ApiKey::Fetch => fetch_response().prop_map(Response::Fetch).boxed(),
-        ApiKey::ApiVersions => api_versions_response()
-            .prop_map(Response::ApiVersions)
-            .boxed(),
-        ApiKey::Vote => vote_response().prop_map(Response::Vote).boxed(),
-        ApiKey::BeginQuorumEpoch => epoch_response()
-            .prop_map(Response::BeginQuorumEpoch)
-            .boxed(),
-        ApiKey::EndQuorumEpoch => epoch_response().prop_map(Response::EndQuorumEpoch).boxed(),
-        ApiKey::DescribeQuorum => describe_response()
-            .prop_map(Response::DescribeQuorum)
-            .boxed(),
-        ApiKey::FetchSnapshot => fetch_snapshot_response()
-            .prop_map(Response::FetchSnapshot)
-            .boxed(),
-        ApiKey::AddRaftVoter => voter_response().prop_map(Response::AddRaftVoter).boxed(),
-        ApiKey::RemoveRaftVoter => voter_response().prop_map(Response::RemoveRaftVoter).boxed(),
-        ApiKey::UpdateRaftVoter => update_response()
-            .prop_map(Response::UpdateRaftVoter)
-            .boxed(),
+        ApiKey::Fetch => variant(Response::Fetch, fetch_response()),
+        ApiKey::ApiVersions => variant(Response::ApiVersions, api_versions_response()),
+        ApiKey::Vote => variant(Response::Vote, vote_response()),
+        ApiKey::BeginQuorumEpoch => variant(Response::BeginQuorumEpoch, epoch_response()),
+        ApiKey::EndQuorumEpoch => variant(Response::EndQuorumEpoch, epoch_response()),
+        ApiKey::DescribeQuorum => variant(Response::DescribeQuorum, describe_response()),
+        ApiKey::FetchSnapshot => variant(Response::FetchSnapshot, fetch_snapshot_response()),
+        ApiKey::AddRaftVoter => variant(Response::AddRaftVoter, voter_response()),
+        ApiKey::RemoveRaftVoter => variant(Response::RemoveRaftVoter, voter_response()),
+        ApiKey::UpdateRaftVoter => variant(Response::UpdateRaftVoter, update_response()),
     }
 }
 
 pub(crate) fn message(kind: Kind) -> BoxedStrategy<Message> {
     match (kind.api, kind.side) {
-        (Api::Raft(api), Side::Request) => raft_request(api).prop_map(Message::Request).boxed(),
-        (Api::Raft(api), Side::Response) => raft_response(api).prop_map(Message::Response).boxed(),
+        (Api::Raft(api), Side::Request) => variant(Message::Request, raft_request(api)),
+        (Api::Raft(api), Side::Response) => variant(Message::Response, raft_response(api)),
         (Api::Controller(_), _) => unreachable!("the module `controller` tests these"),
-        (Api::ControllerRegistration, Side::Request) => registration()
-            .prop_map(Message::ControllerRegistrationRequest)
-            .boxed(),
-        (Api::ControllerRegistration, Side::Response) => registration_response()
-            .prop_map(Message::ControllerRegistrationResponse)
-            .boxed(),
+        (Api::ControllerRegistration, Side::Request) => {
+            variant(Message::ControllerRegistrationRequest, registration())
+        }
+        (Api::ControllerRegistration, Side::Response) => variant(
+            Message::ControllerRegistrationResponse,
+            registration_response(),
+        ),
     }
 }
 

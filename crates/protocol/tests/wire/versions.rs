@@ -7,6 +7,8 @@ use protocol::wire::{Api, version_between, version_for};
 use releases::raft::RaftApiVersions;
 use releases::{RaftRules, Release, RuleSet};
 
+use crate::schemas::jar_rows;
+
 /// The versions that at least one release supports.
 pub(crate) fn supported(api: Api) -> RangeInclusive<i16> {
     RaftApiVersions::versions_of_any(api.code()).expect("an API of the wire")
@@ -47,23 +49,15 @@ fn negotiation_picks_the_newest_common_version() {
     assert_eq!(version(Api::ControllerRegistration, "3.9.2", "4.4.0"), 0);
 }
 
-const JAR_SCHEMAS: &str = include_str!("../../../../tests/kafka-recordings/tables/kraft_rpcs.tsv");
-
 /// The versions of an API that the released jars support, according to `JAR_SCHEMAS`, a table extracted from them.
 fn released_versions(api: Api, release: Release) -> RangeInclusive<i16> {
     let rule_set = match release.rule_set() {
         RuleSet::Kip1170 => RuleSet::V4_4,
         rule_set => rule_set,
     };
-    let mut rows = JAR_SCHEMAS
-        .lines()
-        .map(|row| row.split('\t').collect::<Vec<_>>());
-    let header = rows.next().expect("a header");
-    let column_index = |name: &str| header.iter().position(|column| *column == name);
-    let key_column = column_index("api_key").expect("a column");
-    let versions_column = column_index(&format!("valid_{rule_set}")).expect("a column");
-    let row = rows.find(|row| row[0] == "api" && row[key_column] == api.code().to_string());
-    let range = row.expect("a row of the API")[versions_column];
+    let row =
+        jar_rows().find(|row| row["row"] == "api" && row["api_key"] == api.code().to_string());
+    let range = row.expect("a row of the API")[&*format!("valid_{rule_set}")];
     let (first, last) = range.split_once('-').unwrap_or((range, range));
     first.parse().expect("a number")..=last.parse().expect("a number")
 }

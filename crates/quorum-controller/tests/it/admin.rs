@@ -48,15 +48,8 @@ fn duplicate_topics_and_resources_are_rejected() {
         ))
     };
     let configs = |count| {
-        let resource = ConfigResource {
-            kind: ResourceKind::Broker,
-            name: String::new(),
-        };
         let change = ConfigChange::new("log.retention.ms", ConfigOperation::Delete, None);
-        ControllerRequest::AlterConfigs(AlterConfigs::new(
-            vec![(resource, vec![change]); count],
-            Execution::Apply,
-        ))
+        alter_configs(vec![(cluster(), vec![change]); count])
     };
     assert_eq!(
         run_request(topics(1)),
@@ -122,17 +115,8 @@ fn a_message_format_version_must_name_a_release() {
         ("2.8-IV9", ErrorCode::InvalidConfig),
         ("", ErrorCode::InvalidConfig),
     ] {
-        let resource = ConfigResource {
-            kind: ResourceKind::Topic,
-            name: "a".to_owned(),
-        };
-        let change = ConfigChange::new(
-            "message.format.version",
-            ConfigOperation::Set,
-            Some(value.to_owned()),
-        );
-        let request = AlterConfigs::new(vec![(resource, vec![change])], Execution::Apply);
-        let outcome = run_request_on(Release::V3_9_2, ControllerRequest::AlterConfigs(request));
+        let request = alter_configs(vec![(topic(), vec![set("message.format.version", value)])]);
+        let outcome = run_request_on(Release::V3_9_2, request);
         assert_eq!(outcome, (Some(error), 0), "{value}");
     }
 }
@@ -171,6 +155,20 @@ fn a_request_without_a_version_fails_even_at_a_standby() {
     }
 }
 
+fn topic() -> ConfigResource {
+    let (kind, name) = (ResourceKind::Topic, "a".to_owned());
+    ConfigResource { kind, name }
+}
+
+fn cluster() -> ConfigResource {
+    let (kind, name) = (ResourceKind::Broker, String::new());
+    ConfigResource { kind, name }
+}
+
+fn alter_configs(resources: Vec<(ConfigResource, Vec<ConfigChange>)>) -> ControllerRequest {
+    ControllerRequest::AlterConfigs(AlterConfigs::new(resources, Execution::Apply))
+}
+
 fn set(key: &str, value: &str) -> ConfigChange {
     ConfigChange::new(key, ConfigOperation::Set, Some(value.to_owned()))
 }
@@ -192,15 +190,10 @@ fn releases_differ_in_their_rules_for_tiered_topics() {
         config.static_config.insert(key, "true".to_owned());
         let mut env = TestEnv::with_config(&release.rules(), config, vec![version(21)]);
         env.become_leader(1).unwrap();
-        let resource = ConfigResource {
-            kind: ResourceKind::Topic,
-            name: "a".to_owned(),
-        };
         let pairs = configs.split(' ').filter_map(|pair| pair.split_once('='));
         let pairs = pairs.chain([("remote.storage.enable", "true")]);
         let changes = pairs.map(|(key, value)| set(key, value)).collect();
-        let request = AlterConfigs::new(vec![(resource, changes)], Execution::Apply);
-        env.process(ControllerRequest::AlterConfigs(request));
+        env.process(alter_configs(vec![(topic(), changes)]));
         env.commit_all().unwrap();
         let response = env.controller.poll_reply().unwrap().outcome.unwrap();
         // The configs are validated before the topic is looked up.
@@ -215,10 +208,6 @@ fn releases_differ_in_their_rules_for_tiered_topics() {
 /// The jars of 4.4.0 gave this order.
 #[test]
 fn a_legacy_request_deletes_in_the_order_of_kafkas_table() {
-    let cluster = || ConfigResource {
-        kind: ResourceKind::Broker,
-        name: String::new(),
-    };
     let keys = [
         "log.roll.ms",
         "max.connections",
@@ -232,8 +221,7 @@ fn a_legacy_request_deletes_in_the_order_of_kafkas_table() {
     let mut sorted = keys;
     sorted.sort_unstable();
     for key in sorted {
-        let request = AlterConfigs::new(vec![(cluster(), vec![set(key, "1")])], Execution::Apply);
-        env.process(ControllerRequest::AlterConfigs(request));
+        env.process(alter_configs(vec![(cluster(), vec![set(key, "1")])]));
     }
     let request = AlterConfigs::legacy(vec![(cluster(), Vec::new())], Execution::Apply);
     env.process(ControllerRequest::AlterConfigs(request));

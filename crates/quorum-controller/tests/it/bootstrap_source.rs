@@ -1,6 +1,8 @@
 //! Tests where each release takes its bootstrap records from: `bootstrap.checkpoint` (the legacy file), the snapshot at offset 0
 //! (the zero checkpoint) or a default. Also tests the rejection of invalid records.
 
+use std::assert_matches;
+
 use image::feature_record;
 use listener::Event;
 use quorum_controller::{
@@ -44,17 +46,10 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
     env.become_leader(1).unwrap();
     assert!(env.activation_message().contains("4.0-IV3"));
     // In 4.4 they replace the records of the legacy file. The draft implementation of KIP-1170 does the same, with a warning.
+    let checkpoint = zero_checkpoint(&records);
     for (release, event, warning_count) in [
-        (
-            Release::V4_4_0,
-            Event::LoadBootstrap(zero_checkpoint(&records)),
-            0,
-        ),
-        (
-            Release::Kip1170,
-            Event::LoadSnapshot(zero_checkpoint(&records)),
-            1,
-        ),
+        (Release::V4_4_0, Event::LoadBootstrap(checkpoint.clone()), 0),
+        (Release::Kip1170, Event::LoadSnapshot(checkpoint), 1),
     ] {
         let mut env = TestEnv::new(release, vec![version(25)]);
         env.deliver(event);
@@ -89,10 +84,7 @@ fn a_zero_checkpoint_without_a_version_is_fatal_in_4_4() {
     );
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(25)]);
     env.deliver(Event::LoadBootstrap(zero_checkpoint(&[scram])));
-    assert!(matches!(
-        env.run().unwrap_err(),
-        FatalFault::Checkpoint { .. }
-    ));
+    assert_matches!(env.run().unwrap_err(), FatalFault::Checkpoint { .. });
     assert_eq!(
         env.controller.next_event_at(),
         None,
@@ -111,19 +103,19 @@ fn levels_are_refused_at_start_or_at_activation() {
     };
     // 3.9 checks the level immediately, and requires at least 3.3-IV0. 4.0.0 also checks it immediately, and requires
     // a known level.
-    assert!(matches!(
+    assert_matches!(
         at_start(Release::V3_9_2, 3),
         Err(BootstrapError::BelowMinimum { .. })
-    ));
-    assert!(matches!(
+    );
+    assert_matches!(
         at_start(Release::V3_9_2, 25),
         Err(BootstrapError::UnknownLevel { .. })
-    ));
+    );
     assert!(at_start(Release::V3_9_2, 4).is_ok());
-    assert!(matches!(
+    assert_matches!(
         at_start(Release::V4_0_0, 4),
         Err(BootstrapError::UnknownLevel { .. })
-    ));
+    );
     let text = at_start(Release::V4_0_0, 27).unwrap_err().to_string();
     assert!(
         text.contains("level 27") && text.contains("7 to 26"),
@@ -136,8 +128,9 @@ fn levels_are_refused_at_start_or_at_activation() {
         (Release::V4_4_0, 200),
     ] {
         let mut env = TestEnv::new(release, vec![version(level)]);
-        assert!(
-            matches!(activation_error(&mut env), ActivationError::Bootstrap(_)),
+        assert_matches!(
+            activation_error(&mut env),
+            ActivationError::Bootstrap(_),
             "{release}"
         );
         let mut env = TestEnv::new(release, vec![version(level)]);
@@ -150,16 +143,13 @@ fn levels_are_refused_at_start_or_at_activation() {
 fn an_unstable_level_is_fatal_on_replay() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(34)]);
     let fault = env.become_leader(1).unwrap_err();
-    assert!(
-        matches!(
-            fault,
-            FatalFault::OwnRecord {
-                offset: 2,
-                base_offset: 1,
-                ..
-            }
-        ),
-        "{fault}"
+    assert_matches!(
+        fault,
+        FatalFault::OwnRecord {
+            offset: 2,
+            base_offset: 1,
+            ..
+        }
     );
     assert!(
         fault.to_string().contains("supports levels 7 to 33 only"),
@@ -179,10 +169,10 @@ fn records_without_a_version_are_refused() {
             Some(legacy_file(vec![elr_feature_record()])),
             None,
         );
-        assert!(matches!(
+        assert_matches!(
             result,
             Err(BootstrapError::NoMetadataVersion { records: 1, .. })
-        ));
+        );
     }
 }
 
@@ -192,25 +182,19 @@ fn a_missing_bootstrap_file_falls_back_to_default_records() {
         let bootstrap = BootstrapMetadata::at_start(&release.rules(), None, configured).unwrap();
         (bootstrap.source().description(), bootstrap.source().kind())
     };
-    let configured = "the configured metadata.version 3.9-IV0".to_owned();
-    assert_eq!(
-        default_source(Release::V3_9_2, None),
-        (configured, "configured")
-    );
-    let configured = "the configured metadata.version 3.5-IV2".to_owned();
-    assert_eq!(
-        default_source(Release::V3_9_2, Some("3.5")),
-        (configured, "configured")
-    );
-    let minimum = "the oldest metadata.version that may be, 3.3-IV0".to_owned();
-    assert_eq!(
-        default_source(Release::V3_9_2, Some("3.0")),
-        (minimum, "configured")
-    );
-    assert_eq!(
-        default_source(Release::V4_4_0, None),
-        ("the release's default".to_owned(), "default")
-    );
+    for (configured, expected) in [
+        (None, "the configured metadata.version 3.9-IV0"),
+        (Some("3.5"), "the configured metadata.version 3.5-IV2"),
+        (
+            Some("3.0"),
+            "the oldest metadata.version that may be, 3.3-IV0",
+        ),
+    ] {
+        let source = default_source(Release::V3_9_2, configured);
+        assert_eq!(source, (expected.to_owned(), "configured"));
+    }
+    let source = default_source(Release::V4_4_0, None);
+    assert_eq!(source, ("the release's default".to_owned(), "default"));
     let rules = Release::V4_4_0.rules();
     let bootstrap = BootstrapMetadata::at_start(&rules, None, None).unwrap();
     let mut env = TestEnv {

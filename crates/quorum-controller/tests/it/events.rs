@@ -1,5 +1,7 @@
 //! Tests the order of events: leadership changes, commits, requests, periodic records and failures.
 
+use std::assert_matches;
+
 use determinism::Time;
 use image::feature_record;
 use listener::{AppendError, CommittedBatches, Event, LeaderAndEpoch};
@@ -83,10 +85,7 @@ fn registration_requires_a_supporting_metadata_version() {
     let mut env = active_env(Release::V4_4_0, 14);
     env.process(registration());
     let outcome = env.controller.poll_reply().unwrap().outcome;
-    assert!(
-        matches!(outcome, Err(RequestError::UnsupportedVersion { .. })),
-        "{outcome:?}"
-    );
+    assert_matches!(outcome, Err(RequestError::UnsupportedVersion { .. }));
     assert!(env.controller.is_active() && env.controller.faults().is_empty());
     let mut env = active_env(Release::V3_9_2, 21);
     env.process(registration());
@@ -195,10 +194,7 @@ fn the_active_controller_treats_a_partly_committed_transaction_as_stable() {
         &[VersionedRecord::new(0, AbortTransactionRecord::default())],
     );
     let fault = env.commit_all().unwrap_err();
-    assert!(
-        matches!(fault, FatalFault::CommittedRecord { offset: 4, .. }),
-        "{fault}"
-    );
+    assert_matches!(fault, FatalFault::CommittedRecord { offset: 4, .. });
 }
 
 #[test]
@@ -244,19 +240,15 @@ fn a_snapshot_replaces_everything_and_its_exclusive_end_counts_as_committed() {
 
 #[test]
 fn loading_a_checkpoint_while_active_is_fatal() {
-    let mut env = active_env(Release::V4_4_0, 33);
     let reader = checkpoint(OffsetAndEpoch::new(9, 4), &[version(30)]);
-    env.deliver(Event::LoadSnapshot(reader.clone()));
-    assert!(matches!(
-        env.run(),
-        Err(FatalFault::CheckpointWhileActive { epoch: 1, .. })
-    ));
-    let mut env = active_env(Release::V4_4_0, 33);
-    env.deliver(Event::LoadBootstrap(reader));
-    assert!(matches!(
-        env.run(),
-        Err(FatalFault::CheckpointWhileActive { epoch: 1, .. })
-    ));
+    for load in [Event::LoadSnapshot, Event::LoadBootstrap] {
+        let mut env = active_env(Release::V4_4_0, 33);
+        env.deliver(load(reader.clone()));
+        assert_matches!(
+            env.run(),
+            Err(FatalFault::CheckpointWhileActive { epoch: 1, .. })
+        );
+    }
 }
 
 #[test]
@@ -264,16 +256,13 @@ fn a_replay_error_is_fatal_on_a_standby() {
     let mut env = TestEnv::new(Release::V4_2_1, vec![version(25)]);
     env.raft.replicate(1, &[version(25), version(33)]);
     let fault = env.commit_all().unwrap_err();
-    assert!(
-        matches!(
-            fault,
-            FatalFault::CommittedRecord {
-                offset: 1,
-                base_offset: 0,
-                ..
-            }
-        ),
-        "{fault}"
+    assert_matches!(
+        fault,
+        FatalFault::CommittedRecord {
+            offset: 1,
+            base_offset: 0,
+            ..
+        }
     );
     let mut env = TestEnv::new(Release::V4_0_2, vec![version(25)]);
     let id = OffsetAndEpoch::new(3, 1);
@@ -282,16 +271,13 @@ fn a_replay_error_is_fatal_on_a_standby() {
         &[version(25), version(33)],
     )));
     let fault = env.run().unwrap_err();
-    assert!(
-        matches!(
-            fault,
-            FatalFault::SnapshotRecord {
-                index: 2,
-                count: 2,
-                ..
-            }
-        ),
-        "{fault}"
+    assert_matches!(
+        fault,
+        FatalFault::SnapshotRecord {
+            index: 2,
+            count: 2,
+            ..
+        }
     );
 }
 
@@ -344,18 +330,13 @@ fn a_failed_append_is_a_fault_and_a_failover() {
     let mut env = active_env(Release::V4_4_0, 33);
     env.raft.next_append_error = Some(AppendError::TooManyBatches { waiting: 10 });
     env.process(registration());
-    assert!(matches!(
+    assert_matches!(
         env.controller.poll_reply().unwrap().outcome,
         Err(RequestError::Unknown(_))
-    ));
-    assert_eq!(env.controller.faults().len(), 1);
-    assert_eq!(
-        (
-            env.raft.resigned_epochs.as_slice(),
-            env.controller.is_active()
-        ),
-        ([1].as_slice(), false)
     );
+    assert_eq!(env.controller.faults().len(), 1);
+    assert_eq!(env.raft.resigned_epochs, [1]);
+    assert!(!env.controller.is_active());
     let mut env = active_env(Release::V4_4_0, 33);
     env.raft.next_append_error = Some(AppendError::NotLeader { epoch: 1 });
     env.process(registration());
@@ -403,15 +384,12 @@ fn a_replay_error_is_fatal_on_the_active_controller() {
         vec![version(33), feature_record("group.version", 7)],
     );
     let fault = env.become_leader(1).unwrap_err();
-    assert!(
-        matches!(
-            fault,
-            FatalFault::OwnRecord {
-                record: "FeatureLevelRecord",
-                ..
-            }
-        ),
-        "{fault}"
+    assert_matches!(
+        fault,
+        FatalFault::OwnRecord {
+            record: "FeatureLevelRecord",
+            ..
+        }
     );
     // A valid bootstrap record of another type is replayed.
     let broker = RegisterBrokerRecord {

@@ -1,5 +1,7 @@
 //! Tests the changes of finalized features.
 
+use std::assert_matches;
+
 use image::feature_record;
 use quorum_controller::request::{Execution, FeatureUpdate, UpgradeType};
 use quorum_controller::{
@@ -11,13 +13,15 @@ use releases::Release;
 
 use crate::support::{NODE, TestEnv, active_env, config};
 
-const UPDATED: Result<ControllerResponse, RequestError> = Ok(ControllerResponse::FeaturesUpdated);
+type Outcome = Result<ControllerResponse, RequestError>;
+
+const UPDATED: Outcome = Ok(ControllerResponse::FeaturesUpdated);
 
 fn update(
     env: &mut TestEnv,
     updates: &[(&str, i16, UpgradeType)],
     execution: Execution,
-) -> Result<ControllerResponse, RequestError> {
+) -> Outcome {
     let updates = updates
         .iter()
         .map(|(name, level, kind)| FeatureUpdate {
@@ -29,25 +33,20 @@ fn update(
     let request = ControllerRequest::UpdateFeatures(UpdateFeatures { updates, execution });
     env.process(request);
     env.commit_all().unwrap();
-    env.controller
-        .poll_reply()
-        .expect("the request has a reply")
-        .outcome
+    env.controller.poll_reply().expect("a reply").outcome
 }
 
-fn upgrade(env: &mut TestEnv, name: &str, level: i16) -> Result<ControllerResponse, RequestError> {
-    update(
-        env,
-        &[(name, level, UpgradeType::Upgrade)],
-        Execution::Apply,
-    )
+fn apply(env: &mut TestEnv, name: &str, level: i16, kind: UpgradeType) -> Outcome {
+    update(env, &[(name, level, kind)], Execution::Apply)
 }
 
-fn rejection(outcome: Result<ControllerResponse, RequestError>) -> String {
-    match outcome.unwrap_err() {
-        RequestError::InvalidUpdateVersion { reason, .. } => reason,
-        other => panic!("{other}"),
-    }
+fn upgrade(env: &mut TestEnv, name: &str, level: i16) -> Outcome {
+    apply(env, name, level, UpgradeType::Upgrade)
+}
+
+#[track_caller]
+fn assert_rejected(outcome: Outcome, text: &str) {
+    assert_matches!(outcome, Err(RequestError::InvalidUpdateVersion { reason, .. }) if reason.contains(text));
 }
 
 #[test]
@@ -57,8 +56,8 @@ fn an_upgrade_is_written_and_takes_effect() {
     assert_eq!(env.metadata_level(), Some(33));
     assert_eq!(upgrade(&mut env, "group.version", 1), UPDATED);
     assert_eq!(env.controller.image().features().level("group.version"), 1);
-    let downgrade = [("group.version", 0, UpgradeType::SafeDowngrade)];
-    assert_eq!(update(&mut env, &downgrade, Execution::Apply), UPDATED);
+    let outcome = apply(&mut env, "group.version", 0, UpgradeType::SafeDowngrade);
+    assert_eq!(outcome, UPDATED);
     assert_eq!(env.controller.image().features().level("group.version"), 0);
 }
 
@@ -74,24 +73,25 @@ fn a_dry_run_writes_nothing() {
 #[test]
 fn invalid_updates_are_rejected() {
     let mut env = active_env(Release::V4_4_0, 25);
-    assert!(
-        rejection(upgrade(&mut env, "metadata.version", 34))
-            .contains("supports levels 7 to 33 only")
+    let outcome = upgrade(&mut env, "metadata.version", 34);
+    assert_rejected(outcome, "supports levels 7 to 33 only");
+    let outcome = upgrade(&mut env, "metadata.version", 20);
+    assert_rejected(outcome, "asked for as one");
+    let outcome = apply(&mut env, "metadata.version", 33, UpgradeType::SafeDowngrade);
+    assert_rejected(outcome, "newer level");
+    let outcome = apply(&mut env, "metadata.version", 7, UpgradeType::SafeDowngrade);
+    assert_rejected(outcome, "might delete metadata");
+    let outcome = apply(
+        &mut env,
+        "metadata.version",
+        7,
+        UpgradeType::UnsafeDowngrade,
     );
-    assert!(rejection(upgrade(&mut env, "metadata.version", 20)).contains("asked for as one"));
-    let updates = [("metadata.version", 33, UpgradeType::SafeDowngrade)];
-    assert!(rejection(update(&mut env, &updates, Execution::Apply)).contains("newer level"));
-    let downgrade = [("metadata.version", 7, UpgradeType::SafeDowngrade)];
-    assert!(
-        rejection(update(&mut env, &downgrade, Execution::Apply)).contains("might delete metadata")
-    );
-    let downgrade = [("metadata.version", 7, UpgradeType::UnsafeDowngrade)];
-    assert!(rejection(update(&mut env, &downgrade, Execution::Apply)).contains("not supported"));
-    assert!(
-        rejection(upgrade(&mut env, "no.such.version", 1))
-            .contains("does not support this feature")
-    );
-    assert!(rejection(upgrade(&mut env, "group.version", -1)).contains("negative"));
+    assert_rejected(outcome, "not supported");
+    let outcome = upgrade(&mut env, "no.such.version", 1);
+    assert_rejected(outcome, "does not support this feature");
+    let outcome = upgrade(&mut env, "group.version", -1);
+    assert_rejected(outcome, "negative");
     assert!(env.controller.is_active() && env.controller.faults().is_empty());
 }
 
@@ -115,10 +115,8 @@ fn an_incompatible_broker_blocks_an_upgrade() {
     let mut env = TestEnv::new(Release::V4_4_0, records);
     env.become_leader(1).unwrap();
     env.commit_all().unwrap();
-    assert!(
-        rejection(upgrade(&mut env, "metadata.version", 33))
-            .contains("broker 5 supports levels 7 to 25 only")
-    );
+    let outcome = upgrade(&mut env, "metadata.version", 33);
+    assert_rejected(outcome, "broker 5 supports levels 7 to 25 only");
     assert_eq!(upgrade(&mut env, "metadata.version", 25), UPDATED);
 }
 
@@ -132,10 +130,8 @@ fn every_controller_of_the_quorum_has_to_be_registered() {
     let mut env = TestEnv::with_config(&Release::V4_4_0.rules(), config, records);
     env.become_leader(1).unwrap();
     env.commit_all().unwrap();
-    assert!(
-        rejection(upgrade(&mut env, "metadata.version", 33))
-            .contains("controller 2 has not registered")
-    );
+    let outcome = upgrade(&mut env, "metadata.version", 33);
+    assert_rejected(outcome, "controller 2 has not registered");
 }
 
 #[test]
@@ -169,8 +165,8 @@ fn kraft_version_goes_through_raft_from_4_1_on() {
     assert_eq!(upgrade(&mut env, "kraft.version", 1), UPDATED);
     assert_eq!(env.raft.kraft_version, 1);
     assert_eq!(env.raft.record_names().last(), Some(&"NoOpRecord"));
-    let downgrade = [("kraft.version", 0, UpgradeType::SafeDowngrade)];
-    assert!(rejection(update(&mut env, &downgrade, Execution::Apply)).contains("cannot go down"));
+    let outcome = apply(&mut env, "kraft.version", 0, UpgradeType::SafeDowngrade);
+    assert_rejected(outcome, "cannot go down");
     let mut env = active_env(Release::V4_0_2, 25);
     assert_eq!(upgrade(&mut env, "kraft.version", 1), UPDATED);
     assert_eq!(
@@ -184,7 +180,7 @@ fn kraft_version_goes_through_raft_from_4_1_on() {
 fn dependencies_are_checked_since_4_0() {
     let mut env = active_env(Release::V4_4_0, 22);
     let outcome = upgrade(&mut env, "eligible.leader.replicas.version", 1);
-    assert!(rejection(outcome).contains("depends on metadata.version level 23"));
+    assert_rejected(outcome, "depends on metadata.version level 23");
     let updates = [
         ("metadata.version", 33, UpgradeType::Upgrade),
         ("eligible.leader.replicas.version", 1, UpgradeType::Upgrade),

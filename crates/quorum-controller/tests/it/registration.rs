@@ -30,7 +30,7 @@ fn manager(release: Release) -> RegistrationManager {
     RegistrationManager::new(config, &release.rules(), Rng::from_seed(1))
 }
 
-fn publication(release: Release, records: &[VersionedRecord]) -> Publication {
+fn publish(manager: &mut RegistrationManager, release: Release, records: &[VersionedRecord]) {
     let rules = release.rules();
     let (mut image, mut delta) = (MetadataImage::empty(), Delta::default());
     for record in records {
@@ -42,12 +42,12 @@ fn publication(release: Release, records: &[VersionedRecord]) -> Publication {
         batches: 1,
         bytes: 1,
     };
-    Publication {
+    manager.on_publication(&Publication {
         image,
         provenance: Provenance::EMPTY,
         delta,
         manifest,
-    }
+    });
 }
 
 fn registration_record(incarnation: [u8; 16]) -> VersionedRecord {
@@ -64,10 +64,10 @@ fn registers_once_the_metadata_version_supports_registration() {
     let release = Release::V4_4_0;
     let mut manager = manager(release);
     manager.start();
-    manager.on_publication(&publication(release, &[version(14)]));
+    publish(&mut manager, release, &[version(14)]);
     assert_eq!(manager.poll_request(), None);
     assert!(manager.is_settled());
-    manager.on_publication(&publication(release, &[version(15)]));
+    publish(&mut manager, release, &[version(15)]);
     assert!(!manager.is_settled());
     let request = manager.poll_request().unwrap();
     assert_eq!(
@@ -95,19 +95,21 @@ fn registers_once_the_metadata_version_supports_registration() {
     let range = request.features[2].1;
     assert_eq!((range.min, range.max), (7, 33));
     manager.on_reply(Time::ZERO, &Ok(ControllerResponse::Done));
-    manager.on_publication(&publication(
+    publish(
+        &mut manager,
         release,
         &[version(15), registration_record([7; 16])],
-    ));
+    );
     assert!(
         manager.poll_request().is_some(),
         "the registration of another incarnation does not count"
     );
     manager.on_reply(Time::ZERO, &Ok(ControllerResponse::Done));
-    manager.on_publication(&publication(
+    publish(
+        &mut manager,
         release,
         &[version(15), registration_record(INCARNATION)],
-    ));
+    );
     assert!(manager.is_registered() && manager.is_settled());
     assert_eq!(manager.poll_request(), None);
 }
@@ -116,7 +118,7 @@ fn registers_once_the_metadata_version_supports_registration() {
 fn sends_no_request_before_start() {
     let release = Release::V3_9_2;
     let mut manager = manager(release);
-    manager.on_publication(&publication(release, &[version(21)]));
+    publish(&mut manager, release, &[version(21)]);
     assert_eq!(manager.poll_request(), None);
     manager.start();
     let request = manager.poll_request().unwrap();
@@ -136,7 +138,7 @@ fn retries_with_exponential_backoff() {
     let release = Release::V4_4_0;
     let mut manager = manager(release);
     manager.start();
-    manager.on_publication(&publication(release, &[version(33)]));
+    publish(&mut manager, release, &[version(33)]);
     let mut now = Time::ZERO;
     for round in 0..14u32 {
         assert!(manager.poll_request().is_some(), "round {round}");

@@ -192,10 +192,10 @@ fn keys_that_kafka_refuses_are_refused() {
 
 #[test]
 fn visitors_see_kafkas_names() {
-    let mut text = JsonWriter::default();
-    ControlRecord::from(voters_record()).accept(&mut text);
+    let mut json = JsonWriter::default();
+    ControlRecord::from(voters_record()).accept(&mut json);
     assert_eq!(
-        text.0,
+        json.text,
         r#"{"voters":[{"voterId":1,"voterDirectoryId":"i1vB--NXRZ6TvRQdHJ7H-g","endpoints":[{"name":"CONTROLLER","host":"127.0.0.1","port":19193}],"kRaftVersionFeature":{"minSupportedVersion":0,"maxSupportedVersion":1}}]}"#
     );
     assert_eq!(ControlKind::KRaftVoters.type_name(), "KRaftVoters");

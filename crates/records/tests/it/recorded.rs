@@ -46,9 +46,9 @@ fn recorded_metadata_records_read_as_kafka_printed_them() {
             (record.record.type_name(), record.version),
             (row.type_name, row.version)
         );
-        let mut text = JsonWriter::default();
-        record.accept(&mut text);
-        assert_eq!(text.0, row.json, "{}", row.type_name);
+        let mut json = JsonWriter::default();
+        record.accept(&mut json);
+        assert_eq!(json.text, row.json, "{}", row.type_name);
         let mut encoded = Vec::new();
         record.encode(&mut encoded).expect(row.json);
         assert_eq!(encoded, row.value, "{}", row.json);
@@ -67,9 +67,9 @@ fn recorded_control_records_read_as_kafka_printed_them() {
             (record.type_name(), record.version()),
             (row.type_name, Some(row.version))
         );
-        let mut text = JsonWriter::default();
-        record.accept(&mut text);
-        assert_eq!(text.0, row.json, "{}", row.type_name);
+        let mut json = JsonWriter::default();
+        record.accept(&mut json);
+        assert_eq!(json.text, row.json, "{}", row.type_name);
         let (mut encoded_key, mut encoded_value) = (Vec::new(), Vec::new());
         record.encode_key(&mut encoded_key);
         record.encode_value(&mut encoded_value).expect(row.json);

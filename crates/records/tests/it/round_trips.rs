@@ -274,9 +274,9 @@ fn control_records_round_trip() {
 /// The fields of `record` that `version` does not have and that do not hold their default value.
 fn lost_fields(record: &MetadataRecord, version: i16) -> Vec<&'static str> {
     let to_json = |record: &MetadataRecord| {
-        let mut text = crate::common::JsonWriter::default();
-        record.accept(i16::MAX, &mut text);
-        text.0
+        let mut json = crate::common::JsonWriter::default();
+        record.accept(i16::MAX, &mut json);
+        json.text
     };
     let with_defaults = to_json(&record.kind().default_record());
     let actual = to_json(record);

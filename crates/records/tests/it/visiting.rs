@@ -5,7 +5,6 @@ use records::metadata::{
     BrokerRegistrationChangeRecord, ClientQuotaRecord, ConfigRecord, EntityData, MetadataRecord,
     PartitionChangeRecord, RecordKind, RegisterBrokerRecord, UserScramCredentialRecord,
 };
-use records::visit::{Secrecy, Visitor};
 use records::{EncodeError, Exposure, Float64, TagProblem, TaggedFields, Uuid, metadata};
 
 use crate::common::JsonWriter;
@@ -13,33 +12,13 @@ use crate::common::JsonWriter;
 fn to_json(version: i16, record: impl Into<MetadataRecord>) -> String {
     let mut json = JsonWriter::default();
     record.into().accept(version, &mut json);
-    json.0
+    json.text
 }
 
 fn secret_fields(record: impl Into<MetadataRecord>) -> Vec<&'static str> {
-    #[derive(Default)]
-    struct Secrets(Vec<&'static str>);
-    impl Visitor for Secrets {
-        fn begin_struct(&mut self) {}
-        fn end_struct(&mut self) {}
-        fn field(&mut self, name: &'static str, secrecy: Secrecy) {
-            if secrecy == Secrecy::Secret {
-                self.0.push(name);
-            }
-        }
-        fn begin_array(&mut self, _: usize) {}
-        fn end_array(&mut self) {}
-        fn null(&mut self) {}
-        fn boolean(&mut self, _: bool) {}
-        fn integer(&mut self, _: i64) {}
-        fn float(&mut self, _: f64) {}
-        fn string(&mut self, _: &str) {}
-        fn bytes(&mut self, _: &[u8]) {}
-        fn uuid(&mut self, _: Uuid) {}
-    }
-    let mut visitor = Secrets::default();
-    record.into().accept(0, &mut visitor);
-    visitor.0
+    let mut json = JsonWriter::default();
+    record.into().accept(0, &mut json);
+    json.secret_fields
 }
 
 #[test]

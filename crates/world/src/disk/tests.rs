@@ -75,12 +75,8 @@ fn a_torn_power_loss_can_keep_any_prefix() {
 fn a_power_loss_before_a_sync_loses_the_append() {
     let mut d = disk();
     let pattern = NamePattern::any();
-    d.arm(fault(
-        Operation::Sync,
-        pattern,
-        0,
-        FaultEffect::PowerLoss(None),
-    ));
+    let effect = FaultEffect::PowerLoss(None);
+    d.arm(fault(Operation::Sync, pattern, 0, effect));
     d.put("/d/a", Bytes::from_static(b"one"));
     d.append("/d/a", &Bytes::from_static(b"two")).unwrap();
     assert_eq!(d.sync("/d/a"), Err(DiskError::Crash));
@@ -176,12 +172,8 @@ fn a_bit_flip_corrupts_only_one_read() {
     let mut disk = disk();
     disk.put("/d/log", Bytes::from_static(b"aaaa"));
     let pattern = NamePattern::new("log");
-    disk.arm(fault(
-        Operation::Read,
-        pattern,
-        1,
-        FaultEffect::FlipBit(32 + 8),
-    ));
+    let effect = FaultEffect::FlipBit(32 + 8);
+    disk.arm(fault(Operation::Read, pattern, 1, effect));
     let reads = [(); 3].map(|()| disk.read("/d/log").unwrap());
     assert_eq!(reads, ["aaaa", "a`aa", "aaaa"]);
 }

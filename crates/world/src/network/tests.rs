@@ -9,6 +9,10 @@ const ONE_TO_TWO: Direction = Direction {
     to: NodeId(2),
 };
 
+fn is_lost(network: &mut Network, direction: Direction, kind: &'static str) -> bool {
+    network.send(Time::ZERO, direction, &[kind], 1) == SendOutcome::Lost
+}
+
 #[test]
 fn a_link_keeps_order_when_its_delay_shrinks() {
     let mut network = Network::new(Time::from_millis(5));
@@ -24,14 +28,8 @@ fn cuts_are_directional_and_drop_rules_count_messages() {
     let mut network = Network::new(Time::from_millis(1));
     let reverse = ONE_TO_TWO.reversed();
     network.set_state(ONE_TO_TWO, LinkState::Cut);
-    assert_eq!(
-        network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1),
-        SendOutcome::Lost
-    );
-    assert_ne!(
-        network.send(Time::ZERO, reverse, &["a"], 1),
-        SendOutcome::Lost
-    );
+    assert!(is_lost(&mut network, ONE_TO_TWO, "a"));
+    assert!(!is_lost(&mut network, reverse, "a"));
     network.heal();
     let rule = |direction, kind, after, count| MessageRule {
         direction,
@@ -42,25 +40,13 @@ fn cuts_are_directional_and_drop_rules_count_messages() {
     };
     network.add_rule(rule(Some(ONE_TO_TWO), Some("a"), 0, 2));
     network.add_rule(rule(None, Some("b"), 1, 1));
-    let losses: Vec<bool> = ["a", "b", "a", "a", "b", "b"]
-        .iter()
-        .map(|k| network.send(Time::ZERO, ONE_TO_TWO, &[k], 1) == SendOutcome::Lost)
-        .collect();
+    let losses = ["a", "b", "a", "a", "b", "b"].map(|kind| is_lost(&mut network, ONE_TO_TWO, kind));
     assert_eq!(losses, [true, false, true, false, true, false]);
     network.add_rule(rule(None, None, 0, u64::MAX));
-    assert_eq!(
-        network.send(Time::ZERO, reverse, &["c"], 1),
-        SendOutcome::Lost
-    );
-    assert_eq!(
-        network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1),
-        SendOutcome::Lost
-    );
+    assert!(is_lost(&mut network, reverse, "c"));
+    assert!(is_lost(&mut network, ONE_TO_TWO, "a"));
     network.heal();
-    assert_ne!(
-        network.send(Time::ZERO, reverse, &["c"], 1),
-        SendOutcome::Lost
-    );
+    assert!(!is_lost(&mut network, reverse, "c"));
 }
 
 #[test]

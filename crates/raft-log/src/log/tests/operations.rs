@@ -64,17 +64,15 @@ fn an_append_must_begin_at_the_log_end() {
             found: 1
         }
     );
-    let replicate = |log: &mut MetadataLog, disk: &mut MemDisk, batches: &[Batch]| {
-        log.append_as_follower(disk, batches, 3, 0)
-    };
     let Fixture { disk, log } = &mut fixture;
-    assert_eq!(replicate(log, disk, &[]), Err(LogAppendError::Empty));
+    let mut replicate = |batches: &[Batch]| log.append_as_follower(disk, batches, 3, 0);
+    assert_eq!(replicate(&[]), Err(LogAppendError::Empty));
     let overlapping_batches = [batch_at(2, 1, 2, 0), batch_at(3, 1, 1, 0)];
     let error = LogAppendError::UnexpectedOffset {
         expected: 4,
         found: 3,
     };
-    assert_eq!(replicate(log, disk, &overlapping_batches), Err(error));
+    assert_eq!(replicate(&overlapping_batches), Err(error));
     assert_eq!(log.end_offset(), 2);
 }
 

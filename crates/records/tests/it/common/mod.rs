@@ -120,18 +120,21 @@ pub(crate) fn field_type_name(kind: &FieldKind) -> String {
 
 /// A visitor that writes all fields as JSON, including secrets.
 #[derive(Default)]
-pub(crate) struct JsonWriter(pub String);
+pub(crate) struct JsonWriter {
+    pub text: String,
+    pub secret_fields: Vec<&'static str>,
+}
 
 impl JsonWriter {
     fn write_separator(&mut self) {
-        if !self.0.is_empty() && !self.0.ends_with(['{', '[', ':']) {
-            self.0.push(',');
+        if !self.text.is_empty() && !self.text.ends_with(['{', '[', ':']) {
+            self.text.push(',');
         }
     }
 
     fn value(&mut self, text: impl std::fmt::Display) {
         self.write_separator();
-        let _ = write!(self.0, "{text}");
+        let _ = write!(self.text, "{text}");
     }
 }
 
@@ -141,10 +144,13 @@ impl Visitor for JsonWriter {
     }
 
     fn end_struct(&mut self) {
-        self.0.push('}');
+        self.text.push('}');
     }
 
-    fn field(&mut self, name: &'static str, _: Secrecy) {
+    fn field(&mut self, name: &'static str, secrecy: Secrecy) {
+        if secrecy == Secrecy::Secret {
+            self.secret_fields.push(name);
+        }
         self.value(format_args!("{name:?}:"));
     }
 
@@ -153,7 +159,7 @@ impl Visitor for JsonWriter {
     }
 
     fn end_array(&mut self) {
-        self.0.push(']');
+        self.text.push(']');
     }
 
     fn null(&mut self) {
@@ -186,9 +192,9 @@ impl Visitor for JsonWriter {
 }
 
 pub(crate) fn schema_default_json(field: &FieldSchema) -> String {
-    let mut text = JsonWriter::default();
-    (field.visit_default)(&mut text);
-    text.0
+    let mut json = JsonWriter::default();
+    (field.visit_default)(&mut json);
+    json.text
 }
 
 pub(crate) fn table_default_json(cell: &str) -> String {
