@@ -27,8 +27,6 @@
 //! # Ok::<(), disk::DiskError>(())
 //! ```
 
-use std::fmt;
-
 use bytes::Bytes;
 
 /// An entry of a directory.
@@ -65,45 +63,37 @@ pub enum Via {
 }
 
 /// An entry of a real directory that is neither a directory nor a regular file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum Special {
     /// A named pipe. Opening it waits for another process.
+    #[error("a FIFO, not a regular file")]
     Fifo,
+    #[error("a socket, not a regular file")]
     Socket,
     /// A device such as `/dev/zero`, which may never reach end of file.
+    #[error("a character device, not a regular file")]
     CharacterDevice,
     /// A device such as a disk partition.
+    #[error("a block device, not a regular file")]
     BlockDevice,
     /// A symbolic link to a file that does not exist.
+    #[error("a symbolic link to nothing")]
     BrokenLink,
     /// A symbolic link whose target cannot be examined.
+    #[error("a symbolic link that cannot be followed: {0}")]
     Unreachable(std::io::ErrorKind),
     /// A name that is not UTF-8. The listed name contains `�` instead of the invalid parts, so no operation can reach the
     /// entry.
+    #[error("a name that is not UTF-8")]
     NameNotUtf8,
     /// The system does not report the type.
+    #[error("not a regular file")]
     Unknown,
 }
 
-impl fmt::Display for Special {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Special::Fifo => "a FIFO, not a regular file",
-            Special::Socket => "a socket, not a regular file",
-            Special::CharacterDevice => "a character device, not a regular file",
-            Special::BlockDevice => "a block device, not a regular file",
-            Special::BrokenLink => "a symbolic link to nothing",
-            Special::Unreachable(kind) => {
-                return write!(f, "a symbolic link that cannot be followed: {kind}");
-            }
-            Special::NameNotUtf8 => "a name that is not UTF-8",
-            Special::Unknown => "not a regular file",
-        })
-    }
-}
-
 /// The name of a [`Disk`] operation, for faults and errors.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Operation {
     /// [`Disk::list`]
     List,
@@ -137,28 +127,18 @@ impl Operation {
 
     /// The keyword of the operation in scenarios, such as `crash 1 at sync 3 of quorum-state`.
     pub fn name(self) -> &'static str {
-        match self {
-            Operation::List => "list",
-            Operation::CreateDirectory => "create-directory",
-            Operation::Create => "create",
-            Operation::Append => "append",
-            Operation::Sync => "sync",
-            Operation::Rename => "rename",
-            Operation::SyncDirectory => "sync-directory",
-            Operation::Truncate => "truncate",
-            Operation::Remove => "remove",
-            Operation::Read => "read",
-            Operation::SetReadOnly => "set-read-only",
-        }
+        self.into()
     }
 }
 
 /// Why a disk operation failed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DiskError {
     /// The file or directory does not exist.
+    #[error("{path}: cannot {}: no such file or directory", operation.name())]
     NotFound { operation: Operation, path: String },
     /// The file system refused the operation. The disk may be full, access may be denied, or the path may be a directory.
+    #[error("{path}: cannot {}: {reason}", operation.name())]
     Failed {
         operation: Operation,
         path: String,
@@ -166,34 +146,24 @@ pub enum DiskError {
         reason: String,
     },
     /// A simulated crash killed the process during this operation. The caller must return at once, without using the disk again.
+    #[error("the process crashed at a disk operation")]
     Crash,
 }
 
-impl fmt::Display for DiskError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            DiskError::NotFound { operation, path } => {
-                write!(
-                    f,
-                    "{path}: cannot {}: no such file or directory",
-                    operation.name()
-                )
-            }
-            DiskError::Failed {
-                operation,
-                path,
-                reason,
-            } => {
-                write!(f, "{path}: cannot {}: {reason}", operation.name())
-            }
-            DiskError::Crash => write!(f, "the process crashed at a disk operation"),
+impl DiskError {
+    pub fn not_found(operation: Operation, path: &str) -> Self {
+        let path = path.to_owned();
+        DiskError::NotFound { operation, path }
+    }
+
+    pub fn failed(operation: Operation, path: &str, reason: &str) -> Self {
+        DiskError::Failed {
+            operation,
+            path: path.to_owned(),
+            reason: reason.to_owned(),
         }
     }
-}
 
-impl std::error::Error for DiskError {}
-
-impl DiskError {
     /// Replaces the path, so that an error about a parent directory reports the path that the caller passed.
     fn with_path(mut self, new_path: &str) -> DiskError {
         if let DiskError::NotFound { path, .. } | DiskError::Failed { path, .. } = &mut self {
@@ -204,11 +174,7 @@ impl DiskError {
 }
 
 fn refuse<T>(operation: Operation, path: &str, reason: &str) -> Result<T> {
-    Err(DiskError::Failed {
-        operation,
-        path: path.to_owned(),
-        reason: reason.to_owned(),
-    })
+    Err(DiskError::failed(operation, path, reason))
 }
 
 pub type Result<T> = std::result::Result<T, DiskError>;

@@ -63,13 +63,6 @@ impl MemDisk {
         path.is_empty() || path == "/" || self.directories.contains(path)
     }
 
-    fn not_found<T>(operation: Operation, path: &str) -> Result<T> {
-        Err(DiskError::NotFound {
-            operation,
-            path: path.to_owned(),
-        })
-    }
-
     fn file_mut(&mut self, operation: Operation, path: &str) -> Result<&mut MemFile> {
         let key = path::clean(path);
         if self.directory_exists(&key) {
@@ -77,7 +70,7 @@ impl MemDisk {
         }
         match self.files.get_mut(&key) {
             Some(file) => Ok(Arc::make_mut(file)),
-            None => Self::not_found(operation, path),
+            None => Err(DiskError::not_found(operation, path)),
         }
     }
 
@@ -95,7 +88,7 @@ impl MemDisk {
             return refuse(operation, path, "not a directory");
         }
         if !self.directory_exists(&key) {
-            return Self::not_found(operation, path);
+            return Err(DiskError::not_found(operation, path));
         }
         Ok(key)
     }

@@ -3,46 +3,30 @@
 //! [`sanitize_relative`] is the only function that validates untrusted names (from archives, scenarios and configurations) before
 //! they are joined to a directory.
 
-use std::fmt;
-
 /// Maximum length of an untrusted path, in bytes. It is the same as in Linux.
 pub const MAX_PATH_BYTES: usize = 4096;
 /// The maximum length of one component of an untrusted path, in bytes (Linux's `NAME_MAX`).
 pub const MAX_NAME_BYTES: usize = 255;
 
 /// Why an untrusted name cannot be joined to a directory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PathError {
     /// The name is empty.
+    #[error("an empty name")]
     Empty,
     /// The name begins with `/`.
+    #[error("an absolute path, which leads out of the directory")]
     Absolute,
     /// Path traversal: the name contains a `..` component.
+    #[error("a path with `..`, which leads out of the directory")]
     Upwards,
     /// The name contains a NUL byte, which ends a name in the file system.
+    #[error("a name with a NUL byte")]
     Nul,
     /// The name is longer than a file system allows.
+    #[error("a path of more than {MAX_PATH_BYTES} bytes, or a name of more than {MAX_NAME_BYTES}")]
     TooLong,
 }
-
-impl fmt::Display for PathError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            PathError::Empty => "an empty name",
-            PathError::Absolute => "an absolute path, which leads out of the directory",
-            PathError::Upwards => "a path with `..`, which leads out of the directory",
-            PathError::Nul => "a name with a NUL byte",
-            PathError::TooLong => {
-                return write!(
-                    f,
-                    "a path of more than {MAX_PATH_BYTES} bytes, or a name of more than {MAX_NAME_BYTES}"
-                );
-            }
-        })
-    }
-}
-
-impl std::error::Error for PathError {}
 
 /// Returns `name` as a relative path, without `.` and without double or trailing slashes. Names that could lead out
 /// of the directory are refused.

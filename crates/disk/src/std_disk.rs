@@ -25,14 +25,9 @@ pub struct StdDisk {
 }
 
 fn disk_error(operation: Operation, path: &str, error: &io::Error) -> DiskError {
-    let path = path.to_owned();
-    if error.kind() == io::ErrorKind::NotFound {
-        return DiskError::NotFound { operation, path };
-    }
-    DiskError::Failed {
-        operation,
-        path,
-        reason: error.to_string(),
+    match error.kind() {
+        io::ErrorKind::NotFound => DiskError::not_found(operation, path),
+        _ => DiskError::failed(operation, path, &error.to_string()),
     }
 }
 

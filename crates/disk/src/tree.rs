@@ -55,47 +55,28 @@ impl Budget {
 }
 
 /// The limit that was exceeded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LimitExceeded {
     /// [`MAX_ENTRIES`]
+    #[error("there are more than {MAX_ENTRIES} files and directories, which is the limit")]
     Entries,
     /// [`MAX_FILE_BYTES`]
+    #[error("it has {size} bytes; the limit of one file is {MAX_FILE_BYTES}")]
     File {
         /// Size of the file in bytes.
         size: u64,
     },
     /// [`MAX_BYTES`]
+    #[error(
+        "with its {size} bytes there would be more than {MAX_BYTES} in memory, which is the limit"
+    )]
     Bytes {
         /// Size of the file in bytes.
         size: u64,
     },
     /// [`MAX_DEPTH`]
+    #[error("it lies more than {MAX_DEPTH} directories deep, which is the limit")]
     Depth,
-}
-
-impl fmt::Display for LimitExceeded {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            LimitExceeded::Entries => write!(
-                f,
-                "there are more than {MAX_ENTRIES} files and directories, which is the limit"
-            ),
-            LimitExceeded::File { size } => {
-                write!(
-                    f,
-                    "it has {size} bytes; the limit of one file is {MAX_FILE_BYTES}"
-                )
-            }
-            LimitExceeded::Bytes { size } => write!(
-                f,
-                "with its {size} bytes there would be more than {MAX_BYTES} in memory, which is the limit"
-            ),
-            LimitExceeded::Depth => write!(
-                f,
-                "it lies more than {MAX_DEPTH} directories deep, which is the limit"
-            ),
-        }
-    }
 }
 
 /// How much of a directory entry to read.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use records::metadata::MetadataRecord;
 use records::{NodeId, Uuid};
 
 /// A component of the image for which a delta records only that it changed, not which entries did.
@@ -15,6 +16,22 @@ pub enum Part {
     Acls,
     Scram,
     DelegationTokens,
+}
+
+impl Part {
+    /// The part that every record of this type changes, whatever its content.
+    pub(crate) fn changed_by(record: &MetadataRecord) -> Option<Part> {
+        use MetadataRecord as Record;
+        Some(match record {
+            Record::Config(_) => Part::Configs,
+            Record::ClientQuota(_) => Part::ClientQuotas,
+            Record::ProducerIds(_) => Part::ProducerIds,
+            Record::AccessControlEntry(_) | Record::RemoveAccessControlEntry(_) => Part::Acls,
+            Record::UserScramCredential(_) | Record::RemoveUserScramCredential(_) => Part::Scram,
+            Record::DelegationToken(_) | Record::RemoveDelegationToken(_) => Part::DelegationTokens,
+            _ => return None,
+        })
+    }
 }
 
 /// The parts, brokers, controllers and topics that the records between two images touched.

@@ -116,9 +116,10 @@ impl MetadataImage {
         match record {
             MetadataRecord::Topic(r) => self.topics.add_topic(r, delta, hash),
             MetadataRecord::Partition(r) => self.topics.add_partition(r, delta, hash)?,
-            MetadataRecord::AccessControlEntry(r) => self.acls.add(r, delta, hash),
+            MetadataRecord::AccessControlEntry(r) => self.acls.add(r, hash),
             _ => return Ok(false),
         }
+        delta.parts.extend(Part::changed_by(record));
         Ok(true)
     }
 
@@ -129,6 +130,7 @@ impl MetadataImage {
         dialect: &Dialect,
         delta: &mut Delta,
     ) -> Result<(), ApplyError> {
+        delta.parts.extend(Part::changed_by(&record.record));
         let hash = &mut self.hash;
         match &record.record {
             MetadataRecord::RegisterBroker(r) => {
@@ -137,7 +139,7 @@ impl MetadataImage {
             MetadataRecord::UnregisterBroker(r) => self.cluster.unregister_broker(r, delta, hash),
             MetadataRecord::Topic(r) => self.topics.add_topic(r, delta, hash),
             MetadataRecord::Partition(r) => self.topics.add_partition(r, delta, hash)?,
-            MetadataRecord::Config(r) => self.configs.apply(r, dialect, delta, hash),
+            MetadataRecord::Config(r) => self.configs.apply(r, dialect, hash),
             MetadataRecord::PartitionChange(r) => self.topics.change_partition(r, delta, hash)?,
             MetadataRecord::FenceBroker(r) => {
                 self.cluster.set_fenced(r.id, r.epoch, true, delta, hash)?;
@@ -151,19 +153,19 @@ impl MetadataImage {
                     self.configs.remove_topic(&name, delta, hash);
                 }
             }
-            MetadataRecord::DelegationToken(r) => self.delegation_tokens.add(r, delta, hash),
-            MetadataRecord::UserScramCredential(r) => self.scram.add(r, delta, hash),
+            MetadataRecord::DelegationToken(r) => self.delegation_tokens.add(r, hash),
+            MetadataRecord::UserScramCredential(r) => self.scram.add(r, hash),
             MetadataRecord::FeatureLevel(r) => {
                 self.features.apply(r, dialect, hash)?;
                 delta.touch(Part::Features);
             }
-            MetadataRecord::ClientQuota(r) => self.client_quotas.apply(r, delta, hash),
-            MetadataRecord::ProducerIds(r) => self.producer_ids.apply(r, delta, hash),
+            MetadataRecord::ClientQuota(r) => self.client_quotas.apply(r, hash),
+            MetadataRecord::ProducerIds(r) => self.producer_ids.apply(r, hash),
             MetadataRecord::BrokerRegistrationChange(r) => {
                 self.cluster.change_registration(r, delta, hash)?;
             }
-            MetadataRecord::AccessControlEntry(r) => self.acls.add(r, delta, hash),
-            MetadataRecord::RemoveAccessControlEntry(r) => self.acls.remove(r, delta, hash)?,
+            MetadataRecord::AccessControlEntry(r) => self.acls.add(r, hash),
+            MetadataRecord::RemoveAccessControlEntry(r) => self.acls.remove(r, hash)?,
             MetadataRecord::NoOp(_) => {}
             MetadataRecord::ZkMigrationState(r) => {
                 self.features.apply_zk_state(r, dialect, hash)?;
@@ -171,9 +173,9 @@ impl MetadataImage {
                     delta.touch(Part::Features);
                 }
             }
-            MetadataRecord::RemoveUserScramCredential(r) => self.scram.remove(r, delta, hash),
+            MetadataRecord::RemoveUserScramCredential(r) => self.scram.remove(r, hash),
             MetadataRecord::RemoveDelegationToken(r) => {
-                self.delegation_tokens.remove(r, delta, hash);
+                self.delegation_tokens.remove(r, hash);
             }
             MetadataRecord::RegisterController(r)
                 if mutant!(dialect.mutants, OldRegistrationStays)

@@ -33,8 +33,6 @@ pub enum SnapshotDecision {
     Schedule(SnapshotReason),
     /// A snapshot is due, but the previous one is still being written.
     StillWriting(SnapshotReason),
-    /// A snapshot is due, but a fault or the shutdown has disabled snapshots.
-    Disabled(SnapshotReason),
     /// A snapshot is due, but the image ends inside a batch.
     NotBatchAligned(SnapshotReason),
 }
@@ -47,7 +45,6 @@ pub struct SnapshotGenerator {
     bytes_since_snapshot: u64,
     last_snapshot_at: Time,
     writing: bool,
-    disabled: bool,
 }
 
 impl SnapshotGenerator {
@@ -60,7 +57,6 @@ impl SnapshotGenerator {
             bytes_since_snapshot: 0,
             last_snapshot_at: now,
             writing: false,
-            disabled: false,
         }
     }
 
@@ -98,9 +94,6 @@ impl SnapshotGenerator {
         if self.rules.snapshot_counters == SnapshotCounters::ResetWhenScheduled {
             self.reset(now);
         }
-        if self.disabled {
-            return SnapshotDecision::Disabled(reason);
-        }
         let requires_alignment = self.rules.batch_alignment == BatchAlignment::Tracked;
         if requires_alignment && alignment == Alignment::WithinBatch {
             return SnapshotDecision::NotBatchAligned(reason);
@@ -119,11 +112,6 @@ impl SnapshotGenerator {
     /// Records that the scheduled snapshot was written or cancelled.
     pub fn writing_ended(&mut self) {
         self.writing = false;
-    }
-
-    /// Disables snapshots until the end of the process, after a fault or for a shutdown.
-    pub fn disable(&mut self) {
-        self.disabled = true;
     }
 
     /// Resets only the byte counter, to reproduce KAFKA-14300, in which a controller loses the count when it resigns.

@@ -4,7 +4,8 @@ use listener::{Event, LeaderAndEpoch};
 use records::OffsetAndEpoch;
 
 /// A component that registers with the raft client as a `RaftClient.Listener`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum Listener {
     Loader,
     Controller,
@@ -14,11 +15,7 @@ pub enum Listener {
 
 impl Listener {
     pub fn name(self) -> &'static str {
-        match self {
-            Listener::Loader => "loader",
-            Listener::Controller => "controller",
-            Listener::Recorder => "recorder",
-        }
+        self.into()
     }
 }
 

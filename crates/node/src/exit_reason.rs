@@ -10,8 +10,9 @@ use raft::{Assertion, RaftFault};
 use raft_log::log::LogAppendError;
 
 /// Why a process exited by itself, or did not start.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[non_exhaustive]
+#[strum(serialize_all = "kebab-case")]
 pub enum ExitReason {
     Configuration,
     /// The log directories are not formatted, or belong to another node.
@@ -27,6 +28,7 @@ pub enum ExitReason {
     Transaction,
     /// A record cannot be applied for another reason.
     Replay,
+    #[strum(serialize = "raft-assertion")]
     Assertion(Assertion),
     /// A batch is larger than a segment.
     BatchTooLarge,
@@ -48,26 +50,7 @@ pub enum ExitReason {
 impl ExitReason {
     /// The kebab-case name in JSON output.
     pub fn name(self) -> &'static str {
-        match self {
-            ExitReason::Configuration => "configuration",
-            ExitReason::Directories => "directories",
-            ExitReason::DiskError => "disk-error",
-            ExitReason::DamagedFile => "damaged-file",
-            ExitReason::LevelTooOld => "level-too-old",
-            ExitReason::LevelTooNew => "level-too-new",
-            ExitReason::NoMetadataVersion => "no-metadata-version",
-            ExitReason::Transaction => "transaction",
-            ExitReason::Replay => "replay",
-            ExitReason::Assertion(_) => "raft-assertion",
-            ExitReason::BatchTooLarge => "batch-too-large",
-            ExitReason::Raft => "raft",
-            ExitReason::Controller => "controller",
-            ExitReason::EndlessLoop => "endless-loop",
-            ExitReason::BrokerRegistration => "broker-registration",
-            ExitReason::PartitionFolders => "partition-folders",
-            ExitReason::TopicConfig => "topic-config",
-            ExitReason::Thrown(_) => "thrown",
-        }
+        self.into()
     }
 
     /// The camel-case name in saved `kraftsim explore` results. Unlike [`Self::name`], it includes the assertion or Java method.

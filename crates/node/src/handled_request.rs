@@ -77,26 +77,10 @@ impl HandledRequest {
     }
 
     pub(crate) fn on_response(&mut self, response: &Response) {
-        let partition_error = match response {
-            Response::Vote(body) => {
-                self.is_granted = body
-                    .partition
-                    .is_some_and(|partition| partition.vote_granted);
-                body.partition.map(|partition| partition.error_code)
-            }
-            Response::BeginQuorumEpoch(body) | Response::EndQuorumEpoch(body) => {
-                body.partition.map(|partition| partition.error_code)
-            }
-            Response::Fetch(body) => body
-                .partition
-                .as_ref()
-                .map(|partition| partition.error_code),
-            Response::FetchSnapshot(body) => body
-                .partition
-                .as_ref()
-                .map(|partition| partition.error_code),
-            _ => None,
-        };
+        if let Response::Vote(vote) = response {
+            self.is_granted = vote.partition.is_some_and(|answer| answer.vote_granted);
+        }
+        let partition_error = response.partition_error();
         self.error = Some(partition_error.unwrap_or(response.top_level_error()));
     }
 }

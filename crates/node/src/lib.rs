@@ -9,7 +9,7 @@
 //! This crate does not depend on the network or the simulation. It receives time, disk and random numbers as
 //! arguments, and returns messages as values.
 //!
-//! Start with [`Process`], the interface through which a caller drives a process. [`Node::start`] creates a simulated process from a
+//! Start with [`AnyNode`], through which a caller drives a process. [`Node::start`] creates a simulated process from a
 //! [`NodeConfig`]. The process runs one event of a [`Thread`] at a time, exchanges [`Payload`]s, and exits with a [`Termination`].
 //! [`NodeView`] and [`RaftObserver`] expose its state and its raft calls. The `external` module runs real Kafka classes instead.
 //!
@@ -78,7 +78,6 @@ mod legacy_file;
 mod metadata;
 mod node;
 mod node_view;
-mod process;
 mod raft_observer;
 mod registrar;
 mod requester;
@@ -102,7 +101,6 @@ pub use exit_reason::ExitReason;
 pub use handled_request::HandledRequest;
 pub use node::{Lifecycle, Node, RaftEvent};
 pub use node_view::{LoaderView, NodeView};
-pub use process::Process;
 pub use protocol::payload::{
     Connection, Destination, FinalizedFeatures, Payload, RequestId, Sender, Versions, error_code,
 };

@@ -14,7 +14,7 @@ use crate::external::message_bridge::MessageBridge;
 use crate::external::{ExternalNode, Fault};
 use crate::{
     Broker, Callback, ExitReason, HandledRequest, Lifecycle, Listener, Node, NodeConfig, Payload,
-    Process as _, RegistrationState, Thread,
+    RegistrationState, Thread,
 };
 
 /// A read-only view of a process, modelled or running real Kafka classes. [`Self::model`] exposes the model's internals.

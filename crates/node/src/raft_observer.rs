@@ -15,27 +15,13 @@ use crate::Listener;
 /// Observes the calls between raft and its listeners while a thread runs. `()` ignores all of them.
 pub trait RaftObserver {
     /// Called when raft has dispatched an event to a listener. The listener's thread handles the event later.
-    fn on_listener_event(&mut self, listener: Listener, event: &Event) {
-        self.told(listener, event);
-    }
+    fn on_listener_event(&mut self, _listener: Listener, _event: &Event) {}
 
     /// Called when the controller calls raft to append, resign or upgrade kraft.version.
-    fn on_raft_call(&mut self, call: RaftCall<'_>) {
-        self.asked(call);
-    }
+    fn on_raft_call(&mut self, _call: RaftCall<'_>) {}
 
     /// Called after the controller has run an event from its queue.
-    fn on_controller_event(&mut self, event: EventKind) {
-        self.ran(event);
-    }
-
-    // Deprecated names of the three methods above. They keep existing implementations working.
-    #[doc(hidden)]
-    fn told(&mut self, _listener: Listener, _event: &Event) {}
-    #[doc(hidden)]
-    fn asked(&mut self, _call: RaftCall<'_>) {}
-    #[doc(hidden)]
-    fn ran(&mut self, _event: EventKind) {}
+    fn on_controller_event(&mut self, _event: EventKind) {}
 }
 
 impl RaftObserver for () {}

@@ -1,32 +1,19 @@
-use std::fmt;
-
 use crate::Thread;
 
 /// Why a process has terminated.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Termination {
     /// The process halted itself after a fatal fault.
+    #[error("fatal fault in the {} thread: {reason}", thread.name())]
     Fault { thread: Thread, reason: String },
     /// A thread entered an infinite loop, in which real Kafka would hang. The simulated process
     /// terminates, and other nodes lose their connections to it.
+    #[error("endless loop in the {} thread: {reason}", thread.name())]
     Hangs { thread: Thread, reason: String },
     /// An injected crash killed the process during a disk operation.
+    #[error("crashed at a disk operation")]
     CrashedAtDisk,
     /// The process stopped cleanly, on request.
+    #[error("stopped")]
     Stopped,
-}
-
-impl fmt::Display for Termination {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Termination::Fault { thread, reason } => {
-                write!(f, "fatal fault in the {} thread: {reason}", thread.name())
-            }
-            Termination::Hangs { thread, reason } => {
-                write!(f, "endless loop in the {} thread: {reason}", thread.name())
-            }
-            Termination::CrashedAtDisk => f.write_str("crashed at a disk operation"),
-            Termination::Stopped => f.write_str("stopped"),
-        }
-    }
 }

@@ -1,5 +1,6 @@
 /// The threads of a process whose order of execution matters. Each handles one event at a time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum Thread {
     /// The thread of the raft client: elections, replication, the log.
     Raft,
@@ -23,12 +24,6 @@ impl Thread {
     ];
 
     pub fn name(self) -> &'static str {
-        match self {
-            Thread::Raft => "raft",
-            Thread::Loader => "loader",
-            Thread::Controller => "controller",
-            Thread::Registration => "registration",
-            Thread::Snapshots => "snapshots",
-        }
+        self.into()
     }
 }

@@ -15,7 +15,7 @@ use crate::api_error::{ApiError, ErrorCode};
 use crate::config::ControllerConfig;
 use crate::control_state::acl_content;
 use crate::request::{Acl, AclBinding, AclFilter, ControllerResponse};
-use crate::result::{ControllerResult, WriteFailure, api_failure, check_record_limit};
+use crate::result::{ControllerResult, OperationResult, api_failure, check_record_limit};
 use crate::rng::IdSource;
 use crate::view::View;
 
@@ -54,7 +54,7 @@ pub(crate) fn create_acls(
     cluster_names: ClusterNames,
     ids: &mut IdSource,
     acls: &[AclBinding],
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+) -> OperationResult {
     let (mut records, mut results, mut new_acls) = (Vec::new(), Vec::new(), BTreeSet::new());
     for acl in acls {
         let outcome = cluster_names
@@ -165,10 +165,7 @@ fn is_cidr_block(address: &str, prefix: &str) -> bool {
         && is_number(prefix, 2, 32)
 }
 
-pub(crate) fn delete_acls(
-    view: View<'_>,
-    filters: &[AclFilter],
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+pub(crate) fn delete_acls(view: View<'_>, filters: &[AclFilter]) -> OperationResult {
     let limit = ControllerConfig::MAX_RECORDS_PER_BATCH;
     let enforces_limit = view.rules.safeguards.large_deletion_is_refused.is_present();
     let all_acls = existing_acls(view);

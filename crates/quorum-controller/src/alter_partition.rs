@@ -18,7 +18,7 @@ use crate::request::{
     AlterPartition, AlteredTopic, AssignReplicas, ControllerResponse, IsrChange, PartitionOutcome,
     PartitionState, RequestError, TopicAddressing,
 };
-use crate::result::{ControllerResult, WriteFailure};
+use crate::result::{ControllerResult, OperationResult, WriteFailure};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
 
@@ -29,10 +29,7 @@ fn refuse<T>(error: ErrorCode, text: &str) -> Result<T, ApiError> {
     Err(ApiError::new(error, text))
 }
 
-pub(crate) fn alter_partition(
-    view: View<'_>,
-    request: &AlterPartition,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+pub(crate) fn alter_partition(view: View<'_>, request: &AlterPartition) -> OperationResult {
     current_registration(view, NodeId(request.broker), request.broker_epoch)?; // Rejects a stale broker epoch.
     let mut records = Vec::new();
     let mut results = Vec::new();
@@ -175,10 +172,7 @@ fn is_eligible_for_isr(view: View<'_>, (broker, epoch): (i32, i64)) -> bool {
             .is_some_and(|registration| epoch == -1 || registration.broker_epoch == epoch)
 }
 
-pub(crate) fn assign_replicas(
-    view: View<'_>,
-    request: &AssignReplicas,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+pub(crate) fn assign_replicas(view: View<'_>, request: &AssignReplicas) -> OperationResult {
     if !view.supports(Capability::DirectoryAssignment) {
         let version = version_name(view.rules.features, view.require_metadata_version()?);
         return Err(WriteFailure::Refused(RequestError::UnsupportedVersion {

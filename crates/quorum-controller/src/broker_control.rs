@@ -24,7 +24,9 @@ use crate::request::{
     BrokerHeartbeat, BrokerOrigin, BrokerRegistration, ControllerResponse, HeartbeatReply,
     RequestError,
 };
-use crate::result::{ControllerResult, MoreWork, WriteFailure, api_failure, check_record_limit};
+use crate::result::{
+    ControllerResult, MoreWork, OperationResult, WriteFailure, api_failure, check_record_limit,
+};
 use crate::sessions::BrokerIdAndEpoch;
 use crate::view::View;
 
@@ -38,7 +40,7 @@ pub(crate) fn register_broker(
     registration: &BrokerRegistration,
     kraft_version: i16,
     next_offset: Option<i64>,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+) -> OperationResult {
     let version = view.require_metadata_version()?;
     let id = registration.broker_id;
     let existing = view.image().cluster().broker(id).cloned();
@@ -107,7 +109,7 @@ pub(crate) fn refuse_foreign(
     now: Time,
     registration: &BrokerRegistration,
     origin: BrokerOrigin,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+) -> OperationResult {
     if origin == BrokerOrigin::OtherCluster {
         let text = "the broker has another cluster id";
         return Err(api_failure(ErrorCode::InconsistentClusterId, text));
@@ -263,7 +265,7 @@ pub(crate) fn process_heartbeat(
     heartbeats: &mut Heartbeats,
     now: Time,
     heartbeat: &BrokerHeartbeat,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+) -> OperationResult {
     let id = heartbeat.broker_id;
     let registered = current_registration(view, id, heartbeat.broker_epoch)?.clone();
     let registration_offset = view.state.registration_offsets.get(&id);
@@ -350,7 +352,7 @@ pub(crate) fn allocate_producer_ids(
     view: View<'_>,
     broker: NodeId,
     broker_epoch: i64,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+) -> OperationResult {
     current_registration(view, broker, broker_epoch)?; // Rejects a stale broker epoch.
     let first = view.state.next_producer_id.unwrap_or(0);
     let Some(next) = first.checked_add(PRODUCER_IDS_PER_BLOCK.into()) else {

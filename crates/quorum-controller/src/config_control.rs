@@ -19,7 +19,9 @@ use crate::request::{
     AlterConfigs, ConfigChange, ConfigForm, ConfigOperation, ConfigResource, ControllerResponse,
     ResourceKind, SetConfigs,
 };
-use crate::result::{ControllerResult, WriteFailure, check_record_limit, without_duplicates};
+use crate::result::{
+    ControllerResult, OperationResult, WriteFailure, check_record_limit, without_duplicates,
+};
 use crate::tiered_storage;
 use crate::topic_config::{check_topic_name, is_valid_config, new_or_static_value};
 use crate::view::View;
@@ -52,10 +54,7 @@ pub(crate) fn set_configs(
 /// Config keys with their new values, in the order in which their records are written; `None` deletes a key.
 type NewValues<'a> = Vec<(&'a str, Option<String>)>;
 
-pub(crate) fn alter_configs(
-    view: View<'_>,
-    request: &AlterConfigs,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+pub(crate) fn alter_configs(view: View<'_>, request: &AlterConfigs) -> OperationResult {
     let (resources, mut results) = without_duplicates(&request.resources, |resource| &resource.0);
     let mut records = Vec::new();
     for (resource, changes) in resources {

@@ -9,7 +9,9 @@ use crate::control_state::has_preferred_leader;
 use crate::partition_change::Election;
 use crate::replication_control::change_partition;
 use crate::request::{ControllerResponse, ElectLeaders, ElectionKind, PartitionOutcome};
-use crate::result::{ControllerResult, MoreWork, WriteFailure, check_record_limit};
+use crate::result::{
+    ControllerResult, MoreWork, OperationResult, WriteFailure, check_record_limit,
+};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
 
@@ -49,10 +51,7 @@ pub(crate) fn elect_unclean_leaders(
     Ok(attach_more_work_flag(records))
 }
 
-pub(crate) fn elect_leaders(
-    view: View<'_>,
-    request: &ElectLeaders,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+pub(crate) fn elect_leaders(view: View<'_>, request: &ElectLeaders) -> OperationResult {
     let mut records = Vec::new();
     let mut results = Vec::new();
     for (topic, partitions) in &request.partitions {
@@ -73,10 +72,7 @@ pub(crate) fn elect_leaders(
 }
 
 /// Runs an election in every partition that needs one. The topics are visited by name, whereas Kafka's order is that of a hash map.
-pub(crate) fn elect_all_leaders(
-    view: View<'_>,
-    kind: ElectionKind,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+pub(crate) fn elect_all_leaders(view: View<'_>, kind: ElectionKind) -> OperationResult {
     let topics = view.image().topics().iter().map(|topic| {
         let partitions = topic
             .partitions()

@@ -9,7 +9,7 @@ use crate::config::ControllerConfig;
 use crate::heartbeats::Heartbeats;
 use crate::java_map::JavaMap;
 use crate::request::{ControllerResponse, CreatePartitions, NewPartitions};
-use crate::result::{ControllerResult, WriteFailure, without_duplicates};
+use crate::result::{ControllerResult, OperationResult, without_duplicates};
 use crate::rng::ControllerRng;
 use crate::timeline_table::TimelineTable;
 use crate::topic_control::{
@@ -22,7 +22,7 @@ pub(crate) fn create_partitions(
     heartbeats: &Heartbeats,
     rng: &mut ControllerRng,
     request: &CreatePartitions,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+) -> OperationResult {
     let (topics, mut results) = without_duplicates(&request.topics, |spec| &spec.topic);
     if view
         .rules

@@ -5,7 +5,10 @@ use determinism::Time;
 use crate::config::{BackgroundWork, ControllerConfig};
 
 /// The periodic work of an active controller.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray,
+)]
+#[strum(serialize_all = "camelCase")]
 pub enum PeriodicTask {
     WriteNoOpRecord,
     /// Fences a broker whose session has expired.
@@ -37,27 +40,9 @@ const TOKEN_EXPIRY_INTERVAL: Time = Time::from_millis(3_600_000);
 const PERFORMANCE_INTERVAL: Time = Time::from_millis(60_000);
 
 impl PeriodicTask {
-    pub(crate) const ALL: [PeriodicTask; 6] = [
-        PeriodicTask::WriteNoOpRecord,
-        PeriodicTask::MaybeFenceStaleBroker,
-        PeriodicTask::ElectPreferred,
-        PeriodicTask::ElectUnclean,
-        PeriodicTask::ExpireDelegationTokens,
-        PeriodicTask::GeneratePeriodicPerformanceMessage,
-    ];
-
     /// Kafka's name of the task.
     pub fn name(self) -> &'static str {
-        match self {
-            PeriodicTask::WriteNoOpRecord => "writeNoOpRecord",
-            PeriodicTask::MaybeFenceStaleBroker => "maybeFenceStaleBroker",
-            PeriodicTask::ElectPreferred => "electPreferred",
-            PeriodicTask::ElectUnclean => "electUnclean",
-            PeriodicTask::ExpireDelegationTokens => "expireDelegationTokens",
-            PeriodicTask::GeneratePeriodicPerformanceMessage => {
-                "generatePeriodicPerformanceMessage"
-            }
-        }
+        self.into()
     }
 
     /// The interval of the task; `None` if the task is disabled.

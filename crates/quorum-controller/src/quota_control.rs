@@ -9,7 +9,7 @@ use records::metadata::{ClientQuotaRecord, EntityData, VersionedRecord};
 use crate::api_error::{ApiError, ErrorCode};
 use crate::java_map::JavaMap;
 use crate::request::{AlterClientQuotas, ControllerResponse, Outcomes, QuotaChanges, QuotaEntity};
-use crate::result::{ControllerResult, WriteFailure, check_record_limit};
+use crate::result::{ControllerResult, OperationResult, check_record_limit};
 use crate::view::View;
 
 /// A quota name, with `Some(maximum)` if values must be whole numbers, or else `None` (`4.4:server-common/…/config/QuotaConfig.java`).
@@ -24,10 +24,7 @@ const CLIENT_KEYS: &[QuotaKey] = &[
 ];
 const IP_KEYS: &[QuotaKey] = &[("connection_creation_rate", Some(2_147_483_647.0))];
 
-pub(crate) fn alter_quotas(
-    view: View<'_>,
-    request: &AlterClientQuotas,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+pub(crate) fn alter_quotas(view: View<'_>, request: &AlterClientQuotas) -> OperationResult {
     let (mut records, mut positions) = (Vec::new(), BTreeMap::new());
     let mut results: Outcomes<QuotaEntity> = Vec::new();
     for (entity, changes) in &request.entries {

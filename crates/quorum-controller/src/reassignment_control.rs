@@ -12,17 +12,14 @@ use crate::partition_change::Election;
 use crate::reassignment::{ReassignmentPlan, RevertedReassignment, is_in_progress};
 use crate::replication_control::change_partition;
 use crate::request::{ControllerResponse, PartitionOutcome, Reassign, ReplicationFactorChange};
-use crate::result::{ControllerResult, WriteFailure, check_record_limit};
+use crate::result::{ControllerResult, OperationResult, WriteFailure, check_record_limit};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
 
 /// The outer error fails the request, the inner one only this partition. `None` means that nothing changes.
 type ReassignResult = Result<Result<Option<VersionedRecord>, ApiError>, WriteFailure>;
 
-pub(crate) fn reassign(
-    view: View<'_>,
-    request: &Reassign,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+pub(crate) fn reassign(view: View<'_>, request: &Reassign) -> OperationResult {
     let mut records = Vec::new();
     let mut results = Vec::new();
     for (topic, partitions) in &request.topics {

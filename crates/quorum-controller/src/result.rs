@@ -2,7 +2,6 @@
 //! (`4.4:…/controller/ControllerResult.java`, `errors/EventHandlerExceptionInfo.java`).
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use records::digest_text::Text as _;
 use records::metadata::VersionedRecord;
@@ -11,6 +10,9 @@ use crate::api_error::{ApiError, ErrorCode};
 use crate::config::ControllerConfig;
 use crate::periodic_task::PeriodicTask;
 use crate::request::{ControllerResponse, Execution, Outcomes, RequestError};
+
+/// The records and the response of an operation, or its failure.
+pub(crate) type OperationResult = Result<(ControllerResult, ControllerResponse), WriteFailure>;
 
 /// Whether the records can be split into several appends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,35 +58,30 @@ impl ControllerResult {
 }
 
 /// A failure of a write that does not terminate the process.
-#[derive(Clone, Debug, PartialEq, Eq)]
+///
+/// Its text describes it as the cause of a failed task. Stored transcripts contain this wording.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum WriteFailure {
     /// This controller is not active. The client must find the active one.
+    #[error("NotController")]
     NotController,
     /// The operation is refused. The caller receives the error, and nothing else happens.
+    #[error("Refused({0})")]
     Refused(RequestError),
     /// This node is no longer the Raft leader. The controller renounces leadership, without reporting a fault.
+    #[error("NotController")]
     NotLeader,
     /// A periodic task failed. The controller reports a non-fatal fault, and runs the task again later.
+    #[error("{}: {}", .0.name(), .1)]
     TaskFailed(PeriodicTask, Box<WriteFailure>),
     /// An unexpected error. The controller reports a non-fatal fault, and renounces leadership.
+    #[error("Unexpected({})", .0.to_text())]
     Unexpected(String),
 }
 
 impl WriteFailure {
     pub(crate) fn causes_failover(&self) -> bool {
         matches!(self, WriteFailure::NotLeader | WriteFailure::Unexpected(_))
-    }
-}
-
-/// Describes the failure as the cause of a failed task. Stored transcripts contain this wording.
-impl fmt::Display for WriteFailure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NotController | Self::NotLeader => f.write_str("NotController"),
-            Self::Refused(error) => write!(f, "Refused({error})"),
-            Self::TaskFailed(task, cause) => write!(f, "{}: {cause}", task.name()),
-            Self::Unexpected(text) => write!(f, "Unexpected({})", text.to_text()),
-        }
     }
 }
 

@@ -43,8 +43,9 @@ pub enum RaftFault {
 }
 
 /// An invariant of Kafka's raft client whose violation is fatal. Each variant states what should hold.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[non_exhaustive]
+#[strum(serialize_all = "kebab-case")]
 pub enum Assertion {
     /// A replica that handles a fetch response with a leader is a follower.
     IsFollower,
@@ -65,15 +66,7 @@ pub enum Assertion {
 impl Assertion {
     /// The stable name that is used in stored files.
     pub fn name(self) -> &'static str {
-        match self {
-            Assertion::IsFollower => "is-follower",
-            Assertion::IsNotLeader => "is-not-leader",
-            Assertion::IsVoter => "is-voter",
-            Assertion::LeaderHasEndpoints => "leader-has-endpoints",
-            Assertion::LeaderIsConsistent => "leader-is-consistent",
-            Assertion::ResponderIsVoter => "responder-is-voter",
-            Assertion::RequestIsValid => "request-is-valid",
-        }
+        self.into()
     }
 }
 

@@ -3,8 +3,11 @@
 use std::fmt;
 
 /// This project's estimate of a bug's worst known consequence, however rare. A worse severity is greater.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr, strum::Display,
+)]
 #[non_exhaustive]
+#[strum(serialize_all = "lowercase")]
 pub enum Severity {
     /// It causes only a delay or a wrong response, a restart or a failover fixes it, or it needs an unsupported operation that is
     /// hard to do by accident, or a state that is not known to occur in practice.
@@ -21,18 +24,7 @@ pub enum Severity {
 impl Severity {
     /// The name in text and JSON, such as `high`.
     pub fn name(self) -> &'static str {
-        match self {
-            Severity::Low => "low",
-            Severity::Medium => "medium",
-            Severity::High => "high",
-            Severity::Critical => "critical",
-        }
-    }
-}
-
-impl fmt::Display for Severity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.name())
+        self.into()
     }
 }
 

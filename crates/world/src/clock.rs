@@ -1,5 +1,4 @@
 use determinism::Time;
-use node::Process as _;
 use raft::WallClock;
 use records::NodeId;
 

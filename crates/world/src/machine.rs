@@ -1,10 +1,9 @@
-use std::fmt;
 use std::sync::Arc;
 
 use determinism::Time;
 use disk::path;
 use node::{
-    AddressMatch, AnyNode, Destination, ExitReason, Node, NodeConfig, NodeView, Payload, Process,
+    AddressMatch, AnyNode, Destination, ExitReason, Node, NodeConfig, NodeView, Payload,
     StartRefusal, Termination, Thread,
 };
 use raft::{Address, WallClock};
@@ -21,12 +20,16 @@ use crate::sent_requests::SentRequests;
 pub const EPOCH_MS: i64 = 1_735_689_600_000;
 
 /// Why a machine has no running process.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DownReason {
+    #[error("never started")]
     NeverStarted,
+    #[error("{0}")]
     Refused(StartRefusal),
     /// The last process exited, either on its own or after a clean shutdown.
+    #[error("{0}")]
     Ended(Termination),
+    #[error("killed")]
     Killed,
 }
 
@@ -58,17 +61,6 @@ impl DownReason {
     }
 }
 
-impl fmt::Display for DownReason {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            DownReason::NeverStarted => f.write_str("never started"),
-            DownReason::Refused(refusal) => write!(f, "{refusal}"),
-            DownReason::Ended(termination) => write!(f, "{termination}"),
-            DownReason::Killed => f.write_str("killed"),
-        }
-    }
-}
-
 #[derive(Clone, Debug)]
 pub(super) enum ProcessState {
     Down(DownReason),
@@ -77,8 +69,8 @@ pub(super) enum ProcessState {
 }
 
 impl ProcessState {
-    /// The process, if it is running and not paused. The world drives it only through this interface.
-    pub(super) fn running(&mut self) -> Option<&mut impl Process> {
+    /// The process, if it is running and not paused.
+    pub(super) fn running(&mut self) -> Option<&mut AnyNode> {
         match self {
             ProcessState::Up(node) => Some(node),
             ProcessState::Paused(_) | ProcessState::Down(_) => None,

@@ -101,7 +101,7 @@ impl MessageSummary {
 pub(super) fn first_error(payload: &Payload) -> Option<Errors> {
     let error = match payload {
         Payload::RaftResponse { response, .. } => match response.top_level_error() {
-            Errors::NONE => partition_error(response)?,
+            Errors::NONE => response.partition_error()?,
             error => error,
         },
         Payload::RegistrationReply { outcome, .. }
@@ -116,19 +116,6 @@ pub(super) fn first_error(payload: &Payload) -> Option<Errors> {
         _ => return None,
     };
     (error != Errors::NONE).then_some(error)
-}
-
-fn partition_error(response: &Response) -> Option<Errors> {
-    Some(match response {
-        Response::Vote(vote) => vote.partition.as_ref()?.error_code,
-        Response::BeginQuorumEpoch(epoch) | Response::EndQuorumEpoch(epoch) => {
-            epoch.partition.as_ref()?.error_code
-        }
-        Response::Fetch(fetch) => fetch.partition.as_ref()?.error_code,
-        Response::FetchSnapshot(fetch) => fetch.partition.as_ref()?.error_code,
-        Response::DescribeQuorum(quorum) => quorum.partition.as_ref()?.error_code,
-        _ => return None,
-    })
 }
 
 fn request_fields(request: &Request) -> (Option<i32>, Content) {

@@ -4,8 +4,8 @@ use determinism::{Rng, Time};
 use disk::Disk as _;
 use node::external::ExternalNode;
 use node::{
-    AnyNode, Components, Connection, Node, NodeRng, NodeStart, Process as _, RequestId,
-    RunningState, StartError, Termination, Thread,
+    AnyNode, Components, Connection, Node, NodeRng, NodeStart, RequestId, RunningState, StartError,
+    Termination, Thread,
 };
 use raft::message::Errors;
 use records::NodeId;

@@ -2,7 +2,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{Lifecycle, Payload, Process as _, RaftObserver, Sender, Termination, Thread, Versions};
+use node::{Lifecycle, Payload, RaftObserver, Sender, Termination, Thread, Versions};
 use protocol::delivery::Wire;
 use protocol::transit;
 use raft::message::Response;

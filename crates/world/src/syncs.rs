@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use determinism::Time;
 use disk::DiskState;
-use node::{Callback, Listener, NodeView, Process, Thread};
+use node::{AnyNode, Callback, Listener, NodeView, Thread};
 use raft::Role;
 use records::NodeId;
 
@@ -108,7 +108,7 @@ impl World {
             }
         }
         let held_before = machine.held_messages.len();
-        while let Some((to, payload)) = machine.process.running().and_then(Process::poll_send) {
+        while let Some((to, payload)) = machine.process.running().and_then(AnyNode::poll_send) {
             machine.held_messages.push((until, to, payload));
         }
         if machine.held_messages.len() > held_before {

@@ -10,7 +10,7 @@ use records::metadata::{
 use records::{TaggedFields, Uuid};
 
 use crate::parts::{insert, remove};
-use crate::{ApplyError, Delta, Part, entry_hash};
+use crate::{ApplyError, entry_hash};
 
 /// All access control entries by id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -71,13 +71,7 @@ impl AclsImage {
         self.entries.is_empty()
     }
 
-    pub(crate) fn add(
-        &mut self,
-        record: &AccessControlEntryRecord,
-        delta: &mut Delta,
-        hash: &mut u64,
-    ) {
-        delta.touch(Part::Acls);
+    pub(crate) fn add(&mut self, record: &AccessControlEntryRecord, hash: &mut u64) {
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
         self.unindex(record.id);
@@ -91,10 +85,8 @@ impl AclsImage {
     pub(crate) fn remove(
         &mut self,
         record: &RemoveAccessControlEntryRecord,
-        delta: &mut Delta,
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
-        delta.touch(Part::Acls);
         self.unindex(record.id);
         match remove(&mut self.entries, &record.id, hash, HASHED_VERSION) {
             Some(_) => Ok(()),

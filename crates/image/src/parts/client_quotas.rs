@@ -4,7 +4,7 @@ use imbl::OrdMap;
 use records::Float64;
 use records::metadata::{ClientQuotaRecord, EntityData, VersionedRecord};
 
-use crate::{Delta, Part, entry_hash};
+use crate::entry_hash;
 
 /// The entity to which a quota applies: a map from entity type to name. `None` means the default of the type.
 pub type Entity = OrdMap<String, Option<String>>;
@@ -55,8 +55,7 @@ impl ClientQuotasImage {
         self.quotas.is_empty()
     }
 
-    pub(crate) fn apply(&mut self, record: &ClientQuotaRecord, delta: &mut Delta, hash: &mut u64) {
-        delta.touch(Part::ClientQuotas);
+    pub(crate) fn apply(&mut self, record: &ClientQuotaRecord, hash: &mut u64) {
         let entity: Entity = record
             .entity
             .iter()

@@ -84,14 +84,7 @@ impl ConfigsImage {
         self.resources.is_empty()
     }
 
-    pub(crate) fn apply(
-        &mut self,
-        record: &ConfigRecord,
-        dialect: &Dialect,
-        delta: &mut Delta,
-        hash: &mut u64,
-    ) {
-        delta.touch(Part::Configs);
+    pub(crate) fn apply(&mut self, record: &ConfigRecord, dialect: &Dialect, hash: &mut u64) {
         if !dialect
             .supported_configs
             .contains(record.resource_type, &record.name)

@@ -9,7 +9,6 @@ use records::metadata::{DelegationTokenRecord, RemoveDelegationTokenRecord, Vers
 
 use crate::parts::{insert, remove};
 use crate::write_options::WriteOptions;
-use crate::{Delta, Part};
 
 /// All tokens by id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,26 +29,14 @@ impl DelegationTokensImage {
         self.tokens.is_empty()
     }
 
-    pub(crate) fn add(
-        &mut self,
-        record: &DelegationTokenRecord,
-        delta: &mut Delta,
-        hash: &mut u64,
-    ) {
-        delta.touch(Part::DelegationTokens);
+    pub(crate) fn add(&mut self, record: &DelegationTokenRecord, hash: &mut u64) {
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
         let id = record.token_id.clone();
         insert(&mut self.tokens, id, entry, hash, HASHED_VERSION);
     }
 
-    pub(crate) fn remove(
-        &mut self,
-        record: &RemoveDelegationTokenRecord,
-        delta: &mut Delta,
-        hash: &mut u64,
-    ) {
-        delta.touch(Part::DelegationTokens);
+    pub(crate) fn remove(&mut self, record: &RemoveDelegationTokenRecord, hash: &mut u64) {
         remove(&mut self.tokens, &record.token_id, hash, HASHED_VERSION);
     }
 

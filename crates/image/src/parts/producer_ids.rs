@@ -2,7 +2,7 @@
 
 use records::metadata::{ProducerIdsRecord, VersionedRecord};
 
-use crate::{Delta, Part, entry_hash};
+use crate::entry_hash;
 
 /// Holds the first producer id that has not been allocated to a broker.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,8 +24,7 @@ impl ProducerIdsImage {
         self.next.is_none()
     }
 
-    pub(crate) fn apply(&mut self, record: &ProducerIdsRecord, delta: &mut Delta, hash: &mut u64) {
-        delta.touch(Part::ProducerIds);
+    pub(crate) fn apply(&mut self, record: &ProducerIdsRecord, hash: &mut u64) {
         self.set(
             Some(record.next_producer_id).filter(|next| *next != -1),
             hash,

@@ -12,7 +12,6 @@ use records::metadata::{
 
 use crate::parts::{insert, remove};
 use crate::write_options::WriteOptions;
-use crate::{Delta, Part};
 
 /// All credentials by mechanism and user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -61,13 +60,7 @@ impl ScramImage {
         self.credentials.is_empty()
     }
 
-    pub(crate) fn add(
-        &mut self,
-        record: &UserScramCredentialRecord,
-        delta: &mut Delta,
-        hash: &mut u64,
-    ) {
-        delta.touch(Part::Scram);
+    pub(crate) fn add(&mut self, record: &UserScramCredentialRecord, hash: &mut u64) {
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
         entry.mechanism = normalize_mechanism(record.mechanism);
@@ -75,13 +68,7 @@ impl ScramImage {
         insert(&mut self.credentials, key, entry, hash, HASHED_VERSION);
     }
 
-    pub(crate) fn remove(
-        &mut self,
-        record: &RemoveUserScramCredentialRecord,
-        delta: &mut Delta,
-        hash: &mut u64,
-    ) {
-        delta.touch(Part::Scram);
+    pub(crate) fn remove(&mut self, record: &RemoveUserScramCredentialRecord, hash: &mut u64) {
         let key = (normalize_mechanism(record.mechanism), record.name.clone());
         remove(&mut self.credentials, &key, hash, HASHED_VERSION);
     }

@@ -112,11 +112,3 @@ fn loading_a_snapshot_resets_the_counters() {
     assert_eq!(generator.on_publication(Time::ZERO, &snapshot), NotDue);
     assert_eq!(publish(&mut generator, Time::ZERO, 99), NotDue);
 }
-
-#[test]
-fn a_disabled_generator_schedules_nothing() {
-    let mut generator = generator(Release::V4_4_0);
-    generator.disable();
-    let decision = publish(&mut generator, Time::ZERO, 100);
-    assert_eq!(decision, SnapshotDecision::Disabled(SnapshotReason::Bytes));
-}

@@ -21,8 +21,7 @@ use super::stable_state::StableState;
 use crate::config::endpoint_of;
 use crate::{
     Callback, Destination, ExitReason, Lifecycle, Listener, NodeConfig, NodeStart, Payload,
-    Process, RaftEvent, RaftObserver, RequestId, Sender, StartError, StartRefusal, Termination,
-    Thread,
+    RaftEvent, RaftObserver, RequestId, Sender, StartError, StartRefusal, Termination, Thread,
 };
 
 /// A controller that runs real Kafka classes through a [`Driver`]. Clones share the external process, so only one clone may keep running.
@@ -272,29 +271,30 @@ fn find_start_failure(outputs: &[Output]) -> Result<Box<StartFailure>, DriverErr
     faults.next().map(Box::new).ok_or_else(no_outcome_error)
 }
 
-impl Process for ExternalNode {
-    fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
+/// The operations to which [`AnyNode`](crate::AnyNode) delegates.
+impl ExternalNode {
+    pub(crate) fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
         let input = self.bridge.receive(now, sender, payload, &self.rules);
         self.queue_input(input);
     }
 
-    fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
+    pub(crate) fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
         let input = self.bridge.on_request_failed(now, request, error);
         self.queue_input(Ok(input));
     }
 
-    fn begin_stop(&mut self, _: Time) {
+    pub(crate) fn begin_stop(&mut self, _: Time) {
         if self.lifecycle == Lifecycle::Running {
             self.lifecycle = Lifecycle::Stopping;
             self.inputs[Thread::Raft as usize].push_front(Input::Stop);
         }
     }
 
-    fn set_clock(&mut self, _: Time, clock: WallClock) {
+    pub(crate) fn set_clock(&mut self, _: Time, clock: WallClock) {
         self.clock = clock;
     }
 
-    fn next_at(&self, thread: Thread) -> Time {
+    pub(crate) fn next_at(&self, thread: Thread) -> Time {
         let due = self.reported.state.next_at[thread as usize];
         match thread {
             _ if !self.inputs[thread as usize].is_empty() => Time::ZERO,
@@ -303,7 +303,7 @@ impl Process for ExternalNode {
         }
     }
 
-    fn run(
+    pub(crate) fn run(
         &mut self,
         thread: Thread,
         _: RaftEvent,
@@ -323,11 +323,11 @@ impl Process for ExternalNode {
         })
     }
 
-    fn poll_send(&mut self) -> Option<(Destination, Payload)> {
+    pub(crate) fn poll_send(&mut self) -> Option<(Destination, Payload)> {
         self.bridge.outbox.pop_front()
     }
 
-    fn lifecycle(&self) -> Lifecycle {
+    pub(crate) fn lifecycle(&self) -> Lifecycle {
         self.lifecycle
     }
 }

@@ -5,7 +5,11 @@ use std::fmt;
 use super::Execution;
 
 /// A type of resource that can be configured. The discriminants are Kafka's resource type ids.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, strum::FromRepr,
+)]
+#[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
+#[repr(i8)]
 pub enum ResourceKind {
     /// A type that Kafka does not know.
     Unknown = 0,
@@ -18,12 +22,7 @@ pub enum ResourceKind {
 impl ResourceKind {
     /// Kafka's name of the type.
     pub fn name(self) -> &'static str {
-        match self {
-            ResourceKind::Unknown => "UNKNOWN",
-            ResourceKind::Topic => "TOPIC",
-            ResourceKind::Broker => "BROKER",
-            ResourceKind::BrokerLogger => "BROKER_LOGGER",
-        }
+        self.into()
     }
 }
 
@@ -133,8 +132,9 @@ impl fmt::Debug for ConfigChange {
 }
 
 /// Kafka's `AlterConfigOp.OpType`, with its ids as discriminants.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::FromRepr)]
 #[non_exhaustive]
+#[repr(i8)]
 pub enum ConfigOperation {
     Set = 0,
     Delete = 1,

@@ -1,9 +1,10 @@
-use std::fmt;
-
 use releases::RaftRules;
 
 /// An API that Raft uses. [`Self::code`] returns its numeric key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr, strum::Display,
+)]
+#[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
 pub enum ApiKey {
     Fetch,
     ApiVersions,
@@ -39,18 +40,7 @@ impl ApiKey {
 
     /// Kafka's name in upper case, which the scenario language also uses.
     pub fn name(self) -> &'static str {
-        [
-            "FETCH",
-            "API_VERSIONS",
-            "VOTE",
-            "BEGIN_QUORUM_EPOCH",
-            "END_QUORUM_EPOCH",
-            "DESCRIBE_QUORUM",
-            "FETCH_SNAPSHOT",
-            "ADD_RAFT_VOTER",
-            "REMOVE_RAFT_VOTER",
-            "UPDATE_RAFT_VOTER",
-        ][self as usize]
+        self.into()
     }
 
     /// The newest version of this API in the Kafka release that `rules` describes; −1 if the release lacks the API.
@@ -62,12 +52,6 @@ impl ApiKey {
     /// The newest version that both Kafka releases support; −1 if either lacks the API.
     pub fn common_version(self, local: &RaftRules, remote: &RaftRules) -> i16 {
         self.latest_version(local).min(self.latest_version(remote))
-    }
-}
-
-impl fmt::Display for ApiKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
     }
 }
 

@@ -73,4 +73,18 @@ impl Response {
             Self::DescribeQuorum(r) => r.error_code,
         }
     }
+
+    /// The error code of the partition; `None` if the response has no partition.
+    pub fn partition_error(&self) -> Option<Errors> {
+        Some(match self {
+            Self::Vote(vote) => vote.partition.as_ref()?.error_code,
+            Self::BeginQuorumEpoch(epoch) | Self::EndQuorumEpoch(epoch) => {
+                epoch.partition.as_ref()?.error_code
+            }
+            Self::Fetch(fetch) => fetch.partition.as_ref()?.error_code,
+            Self::FetchSnapshot(fetch) => fetch.partition.as_ref()?.error_code,
+            Self::DescribeQuorum(quorum) => quorum.partition.as_ref()?.error_code,
+            _ => return None,
+        })
+    }
 }

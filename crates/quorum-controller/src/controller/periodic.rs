@@ -7,6 +7,7 @@ use records::feature::{Capability, METADATA_VERSION};
 use records::metadata::{MetadataRecord, NoOpRecord, VersionedRecord};
 use releases::controller::PeriodicTasks;
 use releases::replication::UncleanElections;
+use strum::VariantArray as _;
 
 use super::Controller;
 use super::event::ControllerEvent;
@@ -28,7 +29,7 @@ impl Controller {
     pub(super) fn start_periodic_tasks(&mut self, now: Time) {
         match self.rules.controller.periodic_tasks {
             PeriodicTasks::TaskManager => {
-                let mut tasks = PeriodicTask::ALL;
+                let mut tasks = PeriodicTask::VARIANTS.to_vec();
                 // Kafka schedules the tasks in the iteration order of a hash map that is keyed by name.
                 HashTable::new().sort(&mut tasks, |task| hash_string(task.name()));
                 for task in tasks {
@@ -45,7 +46,7 @@ impl Controller {
     }
 
     pub(super) fn cancel_periodic_tasks(&mut self) {
-        for task in PeriodicTask::ALL {
+        for &task in PeriodicTask::VARIANTS {
             self.queue.cancel(task);
         }
         self.preferred_election_schedule = TaskSchedule::RunAfterInterval;

@@ -18,7 +18,7 @@ use crate::request::{
     AclBinding, BrokerHeartbeat, BrokerOrigin, BrokerRegistration, ControllerRequest,
     ControllerResponse, CreateTopics, RequestError, RequestId,
 };
-use crate::result::{Atomicity, ControllerResult, RequestResult, WriteFailure};
+use crate::result::{Atomicity, ControllerResult, OperationResult, RequestResult, WriteFailure};
 use crate::zk_migration::PRE_MIGRATION;
 use crate::{
     acl_control, alter_partition, broker_control, cluster_control, config_control, election,
@@ -26,21 +26,12 @@ use crate::{
     scram_control, topic_control,
 };
 
+#[derive(Debug, thiserror::Error)]
 enum WriteError {
-    Fatal(FatalFault),
-    Failed(WriteFailure),
-}
-
-impl From<FatalFault> for WriteError {
-    fn from(fault: FatalFault) -> Self {
-        WriteError::Fatal(fault)
-    }
-}
-
-impl From<WriteFailure> for WriteError {
-    fn from(failure: WriteFailure) -> Self {
-        WriteError::Failed(failure)
-    }
+    #[error(transparent)]
+    Fatal(#[from] FatalFault),
+    #[error(transparent)]
+    Failed(#[from] WriteFailure),
 }
 
 impl Controller {
@@ -264,7 +255,7 @@ impl Controller {
         now: Time,
         registration: &BrokerRegistration,
         raft: &impl RaftClient,
-    ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    ) -> OperationResult {
         let next_offset = self.offsets.next_write_offset();
         let kraft_version = raft.kraft_version();
         let (view, active) = self.active_state()?;
@@ -285,34 +276,24 @@ impl Controller {
         now: Time,
         registration: &BrokerRegistration,
         origin: BrokerOrigin,
-    ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    ) -> OperationResult {
         let (view, active) = self.active_state()?;
         broker_control::refuse_foreign(view, active.heartbeats, now, registration, origin)
     }
 
-    fn process_heartbeat(
-        &mut self,
-        now: Time,
-        heartbeat: &BrokerHeartbeat,
-    ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    fn process_heartbeat(&mut self, now: Time, heartbeat: &BrokerHeartbeat) -> OperationResult {
         let (view, active) = self.active_state()?;
         let outcome = broker_control::process_heartbeat(view, active.heartbeats, now, heartbeat)?;
         self.reschedule_fencing(now);
         Ok(outcome)
     }
 
-    fn create_topics(
-        &mut self,
-        request: &CreateTopics,
-    ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    fn create_topics(&mut self, request: &CreateTopics) -> OperationResult {
         let (view, active) = self.active_state()?;
         topic_control::create_topics(view, active.heartbeats, active.rng, request)
     }
 
-    fn create_acls(
-        &mut self,
-        acls: &[AclBinding],
-    ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    fn create_acls(&mut self, acls: &[AclBinding]) -> OperationResult {
         let cluster_names = self.cluster_names;
         let (view, active) = self.active_state()?;
         let (result, response) =

@@ -56,11 +56,8 @@ impl MetadataLog {
         if !self.is_offline {
             return Ok(());
         }
-        Err(DiskError::Failed {
-            operation,
-            path: self.dir.clone(),
-            reason: "the log directory is offline after an earlier error".to_owned(),
-        })
+        let reason = "the log directory is offline after an earlier error";
+        Err(DiskError::failed(operation, &self.dir, reason))
     }
 
     /// The position of the batch that contains an offset. At or beyond the log end offset, it is the end of the last segment.

@@ -154,14 +154,6 @@ impl Replica {
             .map(|(offset, _)| offset)
     }
 
-    /// The start offset of the epoch, if this replica leads it.
-    pub fn epoch_start_offset(&self) -> Option<i64> {
-        match &self.role {
-            State::Leader(leader) => Some(leader.epoch_start_offset()),
-            _ => None,
-        }
-    }
-
     /// The source of random numbers, so that the caller can override or inspect them.
     pub fn draws_mut(&mut self) -> &mut Draws {
         &mut self.shared.draws

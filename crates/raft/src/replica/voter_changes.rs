@@ -26,6 +26,10 @@ fn success() -> VoterChangeResponse {
     VoterChangeResponse::failed(Errors::NONE)
 }
 
+fn refuse<T>(error: Errors, message: impl Into<String>) -> Result<T, ErrorResponse> {
+    Err(ErrorResponse::with_message(error, message.into()))
+}
+
 impl Replica {
     /// The local leader, if it may begin a change of the voters.
     pub(super) fn leader_for_voter_change(
@@ -36,10 +40,7 @@ impl Replica {
             let actual = cluster_id.unwrap_or_default();
             let local = &self.shared.config.cluster_id;
             let message = format!("cluster id {actual} was given, this cluster's is {local}");
-            return Err(ErrorResponse::with_message(
-                Errors::INCONSISTENT_CLUSTER_ID,
-                message,
-            ));
+            return refuse(Errors::INCONSISTENT_CLUSTER_ID, message);
         }
         let epoch = self.role.epoch();
         self.leader_for_epoch(epoch).map_err(ErrorResponse::failed)
@@ -81,33 +82,26 @@ impl Leader {
         now_ms: i64,
         action: &str,
     ) -> Result<VoterSet, ErrorResponse> {
-        let timed_out = |message: &str| {
-            ErrorResponse::with_message(Errors::REQUEST_TIMED_OUT, message.to_owned())
-        };
+        let timed_out = |message| refuse(Errors::REQUEST_TIMED_OUT, message);
         self.expire_voter_changes(shared, now_ms);
         let allows_overlap = mutant!(shared.rules, TwoVoterChanges);
         if (self.add_voter.is_some() || self.remove_voter.is_some()) && !allows_overlap {
-            return Err(timed_out("another change of voters is under way"));
+            return timed_out("another change of voters is under way");
         }
         let Some(high_watermark) = self.high_watermark() else {
-            return Err(timed_out(
-                "the leader has not committed a record of its epoch yet",
-            ));
+            return timed_out("the leader has not committed a record of its epoch yet");
         };
         let kraft_version = shared.partition.last_kraft_version();
         if !is_reconfig_supported(kraft_version) {
             let message =
                 format!("{action} a voter needs kraft.version 1, and it is {kraft_version}");
-            return Err(ErrorResponse::with_message(
-                Errors::UNSUPPORTED_VERSION,
-                message,
-            ));
+            return refuse(Errors::UNSUPPORTED_VERSION, message);
         }
         match shared.partition.last_voter_set_entry() {
             Some((offset, voters)) if offset < high_watermark || allows_overlap => {
                 Ok(voters.clone())
             }
-            _ => Err(timed_out("the last change of voters is not committed yet")),
+            _ => timed_out("the last change of voters is not committed yet"),
         }
     }
 
@@ -119,27 +113,20 @@ impl Leader {
         context: &RequestContext,
         request: AddRaftVoterRequest,
     ) -> Result<(), ErrorResponse> {
-        let invalid =
-            |message: String| ErrorResponse::with_message(Errors::INVALID_REQUEST, message);
         let voter_key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         if request.voter_id < 0 || voter_key.directory_id.is_none() {
-            return Err(invalid(
-                "the request names no voter with its directory".to_owned(),
-            ));
+            let message = "the request names no voter with its directory";
+            return refuse(Errors::INVALID_REQUEST, message);
         }
         let listener = &shared.config.listener_name;
         let Some(address) = request.listeners.address(listener).cloned() else {
-            return Err(invalid(format!(
-                "the request has no endpoint for listener {listener}"
-            )));
+            let message = format!("the request has no endpoint for listener {listener}");
+            return refuse(Errors::INVALID_REQUEST, message);
         };
         let voters = self.check_voter_change_allowed(shared, cx.now_ms, "adding")?;
         if voters.voter(voter_key.id).is_some() {
             let message = format!("{voter_key} has the id of one of the voters {voters}");
-            return Err(ErrorResponse::with_message(
-                Errors::DUPLICATE_VOTER,
-                message,
-            ));
+            return refuse(Errors::DUPLICATE_VOTER, message);
         }
         let to = Node {
             id: voter_key.id.0,
@@ -148,10 +135,7 @@ impl Leader {
         let result = shared.maybe_send_request(cx.now_ms, &to, |_| Ok(Request::ApiVersions))?;
         if !result.request_sent {
             let message = format!("{voter_key} cannot be asked for its versions now");
-            return Err(ErrorResponse::with_message(
-                Errors::REQUEST_TIMED_OUT,
-                message,
-            ));
+            return refuse(Errors::REQUEST_TIMED_OUT, message);
         }
         self.add_voter = Some(AddVoter {
             voter_key,
@@ -229,19 +213,13 @@ impl Leader {
     ) -> Result<(), ErrorResponse> {
         let key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         if request.voter_id < 0 || key.directory_id.is_none() {
-            let message = "the request names no voter with its directory".to_owned();
-            return Err(ErrorResponse::with_message(
-                Errors::INVALID_REQUEST,
-                message,
-            ));
+            let message = "the request names no voter with its directory";
+            return refuse(Errors::INVALID_REQUEST, message);
         }
         let voters = self.check_voter_change_allowed(shared, cx.now_ms, "removing")?;
         let Some(new_voters) = voters.remove_voter(key) else {
             let message = format!("{key} cannot be removed from the voters {voters}");
-            return Err(ErrorResponse::with_message(
-                Errors::VOTER_NOT_FOUND,
-                message,
-            ));
+            return refuse(Errors::VOTER_NOT_FOUND, message);
         };
         let timeout_ms = i64::from(shared.config.request_timeout_ms);
         let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &new_voters);

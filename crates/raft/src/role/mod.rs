@@ -31,7 +31,9 @@ pub(crate) use resigned::Resigned;
 pub(crate) use unattached::Unattached;
 
 /// The name of a replica's role.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr, strum::Display,
+)]
 pub enum Role {
     /// The replica knows no leader, or not its endpoints. It may have voted.
     Unattached,
@@ -49,20 +51,7 @@ pub enum Role {
 impl Role {
     /// The name of the role in Kafka's state classes.
     pub fn name(self) -> &'static str {
-        match self {
-            Role::Unattached => "Unattached",
-            Role::Prospective => "Prospective",
-            Role::Candidate => "Candidate",
-            Role::Follower => "Follower",
-            Role::Leader => "Leader",
-            Role::Resigned => "Resigned",
-        }
-    }
-}
-
-impl std::fmt::Display for Role {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(self.name())
+        self.into()
     }
 }
 

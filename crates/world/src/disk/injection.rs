@@ -5,7 +5,7 @@ use determinism::Rng;
 use disk::{DiskError, DiskState, Operation, Result};
 
 use super::fault::FaultEffect;
-use super::sim_disk::{CrashState, SimDisk, io_error};
+use super::sim_disk::{CrashState, SimDisk};
 
 pub(super) const NO_SPACE: &str = "no space left on device";
 
@@ -66,7 +66,7 @@ impl SimDisk {
                 self.errors += 1;
                 self.degraded_operations += 1;
                 self.record_fault(reason, operation);
-                return Err(io_error(operation, path, reason));
+                return Err(DiskError::failed(operation, path, reason));
             }
         }
         if self.faults.is_empty() {
@@ -145,7 +145,7 @@ impl SimDisk {
                 self.pending_flip = Some(bit);
                 Ok(())
             }
-            FaultEffect::Fail(reason) => Err(io_error(operation, path, &reason)),
+            FaultEffect::Fail(reason) => Err(DiskError::failed(operation, path, &reason)),
         }
     }
 }

@@ -1,12 +1,15 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use disk::{Disk, DiskState, Entry, EntryKind, Operation, Result, SharedFiles, Via, path as paths};
+use disk::{
+    Disk, DiskError, DiskState, Entry, EntryKind, Operation, Result, SharedFiles, Via,
+    path as paths,
+};
 
 use super::file::{File, Mode};
 use super::injection::NO_SPACE;
 use super::names::{DirEntry, children, descendants, is_root, normalize, prefix_of};
-use super::sim_disk::{SimDisk, io_error, not_found};
+use super::sim_disk::SimDisk;
 
 impl Disk for SimDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {
@@ -33,11 +36,8 @@ impl Disk for SimDisk {
         let mut ancestor = dir;
         while !is_root(ancestor) {
             if let Some(DirEntry::File(_)) = self.names.get(ancestor) {
-                return Err(io_error(
-                    Operation::CreateDirectory,
-                    ancestor,
-                    "not a directory",
-                ));
+                let operation = Operation::CreateDirectory;
+                return Err(DiskError::failed(operation, ancestor, "not a directory"));
             }
             ancestor = paths::parent(ancestor);
         }
@@ -71,7 +71,7 @@ impl Disk for SimDisk {
             self.content_changed(id, false);
             self.errors += 1;
             self.degraded_operations += 1;
-            return Err(io_error(Operation::Append, path, NO_SPACE));
+            return Err(DiskError::failed(Operation::Append, path, NO_SPACE));
         }
         let (content, shared) = self.content_mut(id);
         content.append_shared(bytes, shared);
@@ -98,13 +98,13 @@ impl Disk for SimDisk {
         self.check_faults_for_paths(Operation::Rename, to, Some(from))?;
         let first_new = self.unlinked.len();
         match self.names.get(from).copied() {
-            None => return Err(not_found(Operation::Rename, from)),
+            None => return Err(DiskError::not_found(Operation::Rename, from)),
             Some(DirEntry::Directory) => {
-                return Err(io_error(Operation::Rename, from, "is a directory"));
+                return Err(DiskError::failed(Operation::Rename, from, "is a directory"));
             }
             Some(DirEntry::File(id)) => {
                 if is_root(to) || self.names.get(to) == Some(&DirEntry::Directory) {
-                    return Err(io_error(Operation::Rename, to, "is a directory"));
+                    return Err(DiskError::failed(Operation::Rename, to, "is a directory"));
                 }
                 self.require_directory(Operation::Rename, paths::parent(to))?;
                 let to: Arc<str> = to.into();
@@ -138,7 +138,7 @@ impl Disk for SimDisk {
         let id = self.writable_file(Operation::Truncate, path)?;
         if size > self.file_mut(id).written.size() {
             let reason = "the file is shorter than that";
-            return Err(io_error(Operation::Truncate, path, reason));
+            return Err(DiskError::failed(Operation::Truncate, path, reason));
         }
         self.truncate_file(id, size);
         Ok(())

@@ -408,9 +408,9 @@ impl SimDisk {
     pub(super) fn existing_file(&mut self, operation: Operation, path: &str) -> Result<FileId> {
         match self.names.get(path) {
             Some(DirEntry::File(id)) => Ok(*id),
-            Some(DirEntry::Directory) => Err(io_error(operation, path, "is a directory")),
-            None if is_root(path) => Err(io_error(operation, path, "is a directory")),
-            None => Err(not_found(operation, path)),
+            Some(DirEntry::Directory) => Err(DiskError::failed(operation, path, "is a directory")),
+            None if is_root(path) => Err(DiskError::failed(operation, path, "is a directory")),
+            None => Err(DiskError::not_found(operation, path)),
         }
     }
 
@@ -418,29 +418,16 @@ impl SimDisk {
         let id = self.existing_file(operation, path)?;
         match self.file_mut(id).mode {
             Mode::Writable => Ok(id),
-            Mode::ReadOnly => Err(io_error(operation, path, "permission denied")),
+            Mode::ReadOnly => Err(DiskError::failed(operation, path, "permission denied")),
         }
     }
 
     pub(super) fn require_directory(&self, operation: Operation, path: &str) -> Result<()> {
         match self.names.get(path) {
             Some(DirEntry::Directory) => Ok(()),
-            Some(DirEntry::File(_)) => Err(io_error(operation, path, "not a directory")),
+            Some(DirEntry::File(_)) => Err(DiskError::failed(operation, path, "not a directory")),
             None if is_root(path) => Ok(()),
-            None => Err(not_found(operation, path)),
+            None => Err(DiskError::not_found(operation, path)),
         }
-    }
-}
-
-pub(super) fn not_found(operation: Operation, path: &str) -> DiskError {
-    let path = path.to_owned();
-    DiskError::NotFound { operation, path }
-}
-
-pub(super) fn io_error(operation: Operation, path: &str, reason: &str) -> DiskError {
-    DiskError::Failed {
-        operation,
-        path: path.to_owned(),
-        reason: reason.to_owned(),
     }
 }

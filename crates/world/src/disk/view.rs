@@ -84,11 +84,6 @@ impl SimDisk {
         }
     }
 
-    /// Whether the whole current content of the file would survive a power loss. Returns true for a missing file.
-    pub fn is_durable(&self, path: &str) -> bool {
-        self.file(path).is_none_or(|file| file.is_durable())
-    }
-
     /// The content of a file from byte `at` on.
     pub fn peek_from(&self, path: &str, at: u64) -> Option<Bytes> {
         let file = self.files.get(&self.file(path)?.id)?;

@@ -15,7 +15,7 @@ use crate::controller::{
 };
 use crate::message::Errors;
 use crate::wire::controller_rpc::{
-    BrokerHeartbeatResponse, ControllerMessage, UpdateFeaturesResponse, with_controller_apis,
+    BrokerHeartbeatResponse, ControllerMessage, UpdateFeaturesResponse,
 };
 use crate::wire::{DecodeError, Message};
 
@@ -36,7 +36,7 @@ pub(super) fn to_outcome(
             status_only_response(status!(data))
         }
         (_, Message::Controller(data)) => {
-            require_default("throttleTimeMs", throttle_time_ms(data))?;
+            require_default("throttleTimeMs", data.throttle_time_ms())?;
             convert_response(request, data, version)
         }
         _ => return Err(api_mismatch(request.name())),
@@ -51,19 +51,6 @@ pub(super) fn to_outcome(
 pub(super) fn api_mismatch(request: &str) -> DecodeError {
     unexpected("apiKey", "a request of this API", request)
 }
-
-macro_rules! define_throttle_time_ms {
-    ($($api:ident = $code:literal, flexible since $flexible:literal: $request:ident, $response:ident;)*) => {
-        fn throttle_time_ms(message: &ControllerMessage) -> i32 {
-            match message {
-                $(ControllerMessage::$response(data) => data.throttle_time_ms,)*
-                _ => 0,
-            }
-        }
-    };
-}
-
-with_controller_apis!(define_throttle_time_ms);
 
 fn request_error(request: &ControllerRequest, status: Status) -> DecodeResult<RequestError> {
     match (request, status.code) {

@@ -214,16 +214,7 @@ fn alter_configs(data: IncrementalAlterConfigsRequest) -> Result<AlterConfigs, U
 }
 
 fn config_resource(resource_type: i8, name: String) -> Result<ConfigResource, Unmodelled> {
-    let kinds = [
-        ResourceKind::Unknown,
-        ResourceKind::Topic,
-        ResourceKind::Broker,
-        ResourceKind::BrokerLogger,
-    ];
-    let kind = kinds
-        .into_iter()
-        .find(|kind| *kind as i8 == resource_type)
-        .ok_or(Unmodelled("another resource type"))?;
+    let kind = ResourceKind::from_repr(resource_type).ok_or(Unmodelled("another resource type"))?;
     Ok(ConfigResource { kind, name })
 }
 
@@ -231,13 +222,8 @@ fn config_changes(
     resource: AlterableResource,
 ) -> Result<(ConfigResource, Vec<ConfigChange>), Unmodelled> {
     let changes = resource.configs.into_iter().map(|config| {
-        let operation = match config.config_operation {
-            0 => ConfigOperation::Set,
-            1 => ConfigOperation::Delete,
-            2 => ConfigOperation::Append,
-            3 => ConfigOperation::Subtract,
-            _ => return Err(Unmodelled("an unknown config operation")),
-        };
+        let operation = ConfigOperation::from_repr(config.config_operation)
+            .ok_or(Unmodelled("an unknown config operation"))?;
         Ok(ConfigChange::new(config.name, operation, config.value))
     });
     Ok((

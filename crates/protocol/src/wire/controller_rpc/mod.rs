@@ -75,6 +75,14 @@ macro_rules! controller_apis {
         }
 
         impl ControllerMessage {
+            /// The throttle time of a response; 0 for a request.
+            pub(crate) fn throttle_time_ms(&self) -> i32 {
+                match self {
+                    $(Self::$response(body) => body.throttle_time_ms,)*
+                    _ => 0,
+                }
+            }
+
             /// Resets the ignorable fields that `version` lacks. Fails if it lacks a non-ignorable field that is set.
             fn reduce(&mut self, version: i16) -> Result<(), records::EncodeError> {
                 match self { $(Self::$request(body) => body.reduce(version), Self::$response(body) => body.reduce(version),)* }
