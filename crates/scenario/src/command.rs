@@ -150,25 +150,21 @@ impl Command {
 
     /// Whether the command sends an admin request, immediately or deferred.
     pub fn is_request(&self) -> bool {
-        self.client_action().is_some() && self.can_be_refused()
+        use ClientAction::{InjectException, StartBroker, StopBroker};
+        // These only control the simulation.
+        let is_control =
+            |action: &_| matches!(action, StartBroker(..) | StopBroker(_) | InjectException);
+        !self.client_action().is_none_or(is_control)
     }
 
     /// Whether Kafka can reject the command: true for `format`, for commands that start a process, and for requests.
     pub(crate) fn can_be_refused(&self) -> bool {
-        use ClientAction::{StartBroker, StopBroker};
         match self.deferred().unwrap_or(self) {
-            Command::Action(Action::Client(request)) | Command::Timing(Timing::Admin(request)) => {
-                // These only control the simulation.
-                !matches!(
-                    *request,
-                    StartBroker(..) | StopBroker(_) | ClientAction::InjectException
-                )
-            }
             Command::Action(
                 Action::Disk(DiskAction::Format(_)) | Action::Process(ProcessAction::Start(..)),
             )
             | Command::Timing(Timing::Restart(..) | Timing::Upgrade(..)) => true,
-            _ => false,
+            _ => self.is_request(),
         }
     }
 

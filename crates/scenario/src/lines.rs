@@ -3,6 +3,7 @@
 use std::iter::Peekable;
 use std::vec;
 
+use itertools::Itertools;
 use winnow::combinator::alt;
 use winnow::prelude::*;
 use winnow::stream::{Stateful, Stream, TokenSlice};
@@ -26,10 +27,10 @@ pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
     }
     let version = check_version(text)?;
     let mut reader = Reader {
-        lines: source_lines(text).into_iter().peekable(),
+        lines: lines(text).collect_vec().into_iter().peekable(),
         parameters: Parameters::of(text)?,
         version,
-        end: 0,
+        end: text.len(),
     };
     let lines = reader.body(&[])?;
     Ok(Scenario { lines })
@@ -37,9 +38,7 @@ pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
 
 /// Parses one command, as written on a line of a scenario.
 pub fn parse_command(text: &str) -> Result<Command, Problem> {
-    let (start, end) = (0, text.len());
-    let line = SourceLine { text, start, end };
-    match parse_line(&line, &Parameters::default(), VERSION)? {
+    match parse_line(text, 0, &Parameters::default(), VERSION)? {
         // Reject a `try` or `refused` prefix: it sets the statement's expected outcome (`demand`), which a `Command` cannot hold.
         ParsedLine::Statement(statement)
             if statement.expected_outcome() == ExpectedOutcome::Effect =>
@@ -50,31 +49,10 @@ pub fn parse_command(text: &str) -> Result<Command, Problem> {
     }
 }
 
-/// A line without its terminator. `start..end` is its byte range in the file, including the terminator.
-#[derive(Clone)]
-struct SourceLine<'a> {
-    text: &'a str,
-    start: usize,
-    end: usize,
-}
-
-impl SourceLine<'_> {
-    /// The text after the `|` of a line of expected output.
-    fn output(&self) -> Option<&str> {
-        let output = self.text.trim_start().strip_prefix('|')?;
-        Some(output.strip_prefix(' ').unwrap_or(output).trim_end())
-    }
-}
-
-fn source_lines(text: &str) -> Vec<SourceLine<'_>> {
-    let mut end = 0;
-    let lines = text.split_inclusive('\n').map(|line| {
-        let start = end;
-        end += line.len();
-        let text = line.trim_end_matches(['\n', '\r']);
-        SourceLine { text, start, end }
-    });
-    lines.collect()
+/// The text after the `|` of a line of expected output.
+fn output_of(line: &str) -> Option<&str> {
+    let output = line.trim_start().strip_prefix('|')?;
+    Some(output.strip_prefix(' ').unwrap_or(output).trim_end())
 }
 
 enum ParsedLine {
@@ -86,29 +64,36 @@ enum ParsedLine {
 }
 
 struct Reader<'a> {
-    lines: Peekable<vec::IntoIter<SourceLine<'a>>>,
+    lines: Peekable<vec::IntoIter<(&'a str, usize)>>,
     parameters: Parameters,
     version: u32,
-    /// The byte offset after the last line that was consumed.
+    /// The length of the text.
     end: usize,
 }
 
 impl Reader<'_> {
+    /// The byte offset after the last line that was consumed.
+    fn position(&mut self) -> usize {
+        self.lines.peek().map_or(self.end, |(_, start)| *start)
+    }
     /// Parses lines up to the end of the text, or up to the `end` of the innermost `repeat`, the last of `open_repeats`.
     fn body(&mut self, open_repeats: &[Span]) -> Result<Vec<ScenarioLine>, Problem> {
         let mut body = Vec::new();
-        while let Some(line) = self.lines.next() {
-            self.end = line.end;
-            let error = |message| Problem::new(line.start..line.start + line.text.len(), message);
-            body.push(match parse_line(&line, &self.parameters, self.version)? {
-                ParsedLine::Other(line) => line,
-                ParsedLine::Output => return Err(error("there is no command above this output")),
-                ParsedLine::End if !open_repeats.is_empty() => return Ok(body),
-                ParsedLine::End => return Err(error("this `end` has no `repeat`")),
-                ParsedLine::Statement(statement) => {
-                    ScenarioLine::Statement(self.finish(statement, open_repeats)?)
-                }
-            });
+        while let Some((line, start)) = self.lines.next() {
+            let error = |message| Problem::new(start..start + line.len(), message);
+            body.push(
+                match parse_line(line, start, &self.parameters, self.version)? {
+                    ParsedLine::Other(line) => line,
+                    ParsedLine::Output => {
+                        return Err(error("there is no command above this output"));
+                    }
+                    ParsedLine::End if !open_repeats.is_empty() => return Ok(body),
+                    ParsedLine::End => return Err(error("this `end` has no `repeat`")),
+                    ParsedLine::Statement(statement) => {
+                        ScenarioLine::Statement(self.finish(statement, open_repeats)?)
+                    }
+                },
+            );
         }
         match open_repeats.last() {
             Some(span) => Err(Problem::new(span.clone(), "this `repeat` has no `end`")),
@@ -125,41 +110,42 @@ impl Reader<'_> {
             }
             *body = self.body(&[repeats, &[span]].concat())?;
         }
-        let (start, mut last_start, mut output) = (self.end, 0, Vec::new());
-        while let Some(line) = self.lines.next_if(|line| line.output().is_some()) {
-            output.extend(line.output().map(str::to_owned));
-            (last_start, self.end) = (line.start, line.end);
+        let (start, mut last_start, mut output) = (self.position(), 0, Vec::new());
+        while let Some((line, start)) = self.lines.next_if(|line| output_of(line.0).is_some()) {
+            output.extend(output_of(line).map(str::to_owned));
+            last_start = start;
         }
         if !repeats.is_empty() && !output.is_empty() {
             let message = "write the output of a `repeat` below its `end`";
-            return Err(Problem::new(last_start..self.end, message));
+            return Err(Problem::new(last_start..self.position(), message));
         }
-        statement.expected = Spanned::new(output, start..self.end);
+        statement.expected = Spanned::new(output, start..self.position());
         Ok(statement)
     }
 }
 
 fn parse_line(
-    line: &SourceLine<'_>,
+    line: &str,
+    start: usize,
     parameters: &Parameters,
     version: u32,
 ) -> Result<ParsedLine, Problem> {
-    let text = line.text.trim_start();
-    if line.output().is_some() {
+    let text = line.trim_start();
+    if output_of(line).is_some() {
         return Ok(ParsedLine::Output);
     }
-    if line.text.len() > MAX_LINE_BYTES {
-        let length = line.text.len();
+    let length = line.len();
+    if length > MAX_LINE_BYTES {
         let message =
             format!("this line has {length} bytes, and at most {MAX_LINE_BYTES} are read");
-        return Err(Problem::new(line.start..line.start, message));
+        return Err(Problem::new(start..start, message));
     }
     // A printed scenario has the values in its commands, so the declaration only says where they came from.
     if parameters.is_declared_by(text) {
         let comment = format!(" {}", text.trim_end());
         return Ok(ParsedLine::Other(ScenarioLine::Comment(comment)));
     }
-    let mut lexed = tokenize(line.text, line.start)?;
+    let mut lexed = tokenize(line, start)?;
     lexed.tokens = parameters.substitute(lexed.tokens);
     crate::old::convert_tokens(&mut lexed.tokens, version);
     let (Some(first), Some(last)) = (lexed.tokens.first(), lexed.tokens.last()) else {

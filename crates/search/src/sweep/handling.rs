@@ -24,8 +24,8 @@ pub(super) struct Handling {
     wait: Option<(usize, Statement)>,
     /// The index of an `admin` line that may be refused, and the wait and the second attempt that follow it.
     retry: Option<(usize, [Statement; 2])>,
-    /// Starts of the nodes that a `start old-leader` misses.
-    pub(super) starts: Vec<Command>,
+    /// The start of a node that a `start old-leader` misses.
+    pub(super) start: Option<Command>,
     /// The number of lines at the end of the scenario that come after the recovery.
     pub(super) trailing_line_count: usize,
 }
@@ -36,7 +36,7 @@ impl Handling {
             restart,
             wait: None,
             retry: None,
-            starts: Vec::new(),
+            start: None,
             trailing_line_count: 0,
         }
     }
@@ -92,9 +92,9 @@ impl Sweep<'_> {
         if !is_safe || !trial.run.outcome().is_failure() {
             return false;
         }
-        if handling.starts.is_empty() {
-            handling.starts = self.missed_starts(trial, crash.map(|(node, _)| node));
-            if !handling.starts.is_empty() {
+        if handling.start.is_none() {
+            handling.start = self.missed_start(trial, crash.map(|(node, _)| node));
+            if handling.start.is_some() {
                 return true;
             }
         }
@@ -184,9 +184,10 @@ impl Sweep<'_> {
     /// The index of the top-level line with this command.
     fn line_at(&self, span: &Span) -> Option<usize> {
         let mut lines = self.scenario.lines.iter();
-        lines.position(
-            |line| matches!(line, ScenarioLine::Statement(other) if other.command.span == *span),
-        )
+        lines.position(|line| {
+            line.as_statement()
+                .is_some_and(|it| it.command.span == *span)
+        })
     }
 
     /// Lets the cluster recover before the final expectations are checked, if they have failed during the downtime.
@@ -203,7 +204,7 @@ impl Sweep<'_> {
     }
 
     /// The fault can cause one more election. `old-leader` is then another node than the one that the scenario has stopped.
-    fn missed_starts(&self, trial: &SweepTrial, crashed: Option<NodeId>) -> Vec<Command> {
+    fn missed_start(&self, trial: &SweepTrial, crashed: Option<NodeId>) -> Option<Command> {
         let is_missed = |outage: &&DownAfterStatement| {
             (Some(outage.node) != crashed || outage.crash_step.is_none())
                 && self
@@ -214,12 +215,9 @@ impl Sweep<'_> {
                     .iter()
                     .all(|usual| usual.statement != outage.statement)
         };
-        let missed = trial.overlaps.outages.iter().flatten().find(is_missed);
-        let start = |outage: &DownAfterStatement| {
-            let start = ProcessAction::Start(Nodes::single(outage.node), None);
-            after_step(outage.step, Command::Action(start.into()))
-        };
-        missed.map(start).into_iter().collect()
+        let missed = trial.overlaps.outages.iter().flatten().find(is_missed)?;
+        let start = ProcessAction::Start(Nodes::single(missed.node), None);
+        Some(after_step(missed.step, Command::Action(start.into())))
     }
 
     fn command_at(&self, span: &Span) -> Option<&Command> {

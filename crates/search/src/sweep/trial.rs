@@ -38,7 +38,7 @@ impl Sweep<'_> {
         options: &Options,
     ) -> SweepTrial {
         let mut fault = self.planner.commands(point, handling.restart);
-        fault.extend(handling.starts.iter().cloned());
+        fault.extend(handling.start.clone());
         let scenario = self.with_commands(handling.apply_to(&self.scenario.lines), fault.clone());
         let mut overlaps = CrashOverlaps::with_outages();
         let insertions = handling.insertions().into_iter().map(|(line, statement)| {
