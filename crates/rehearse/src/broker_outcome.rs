@@ -3,15 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use config::ProcessRole;
 use engine::describe::counted;
 use engine::run::{PartitionStates, Run};
 use node::NodeView;
 use records::NodeId;
 use releases::Release;
 use scenario::condition::PartitionState;
+use serde::Serialize;
 use world::Machine;
 
-use crate::facts::QuorumFacts;
+use crate::facts::{QuorumFacts, broker_ids, machines_with, partition_in, serving_brokers};
 use crate::messages::electable;
 use crate::stranded::{Outlooks, StrandedMonitor};
 
@@ -54,7 +56,7 @@ pub struct OldBroker {
 }
 
 /// The partitions that clients cannot fully use.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Availability {
     /// The partitions without a leader.
@@ -64,7 +66,7 @@ pub struct Availability {
 }
 
 /// A number of partitions, with the names of the first ones.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct PartitionList {
     pub count: usize,
@@ -86,20 +88,22 @@ impl fmt::Display for PartitionList {
 /// Maps a topic and partition number to `true` if the partition is offline, or `false` if it is only below `min.insync.replicas`.
 type UnavailablePartitions = BTreeMap<(String, i32), bool>;
 
+fn partitions(unavailable: &UnavailablePartitions, offline: bool) -> Vec<&(String, i32)> {
+    let keys = unavailable.keys();
+    keys.filter(|key| unavailable[*key] == offline).collect()
+}
+
+fn name((topic, number): &(String, i32)) -> String {
+    format!("{topic}-{number}")
+}
+
 fn availability(unavailable: &UnavailablePartitions) -> Availability {
     let list = |offline: bool| {
-        let all = unavailable
-            .iter()
-            .filter(|(_, is_offline)| **is_offline == offline);
-        let mut all: Vec<_> = all.map(|(partition, _)| partition).collect();
+        let mut all = partitions(unavailable, offline);
         all.sort_by_key(|(topic, _)| crate::text::is_internal(topic));
-        let first = all
-            .iter()
-            .take(MAX_LISTED)
-            .map(|(topic, number)| format!("{topic}-{number}"));
         PartitionList {
             count: all.len(),
-            first: first.collect(),
+            first: all.into_iter().take(MAX_LISTED).map(name).collect(),
         }
     };
     Availability {
@@ -121,9 +125,8 @@ impl BrokerMonitor {
     /// Records the unavailable partitions after the nodes `ids` have stopped.
     pub(crate) fn record_outage(&mut self, run: &Run, ids: &[NodeId], has_quorum: bool) {
         let is_broker = |id: &NodeId| {
-            run.world()
-                .machine(*id)
-                .is_none_or(|machine| machine.has_role(config::ProcessRole::Broker))
+            let machine = run.world().machine(*id);
+            machine.is_none_or(|machine| machine.has_role(ProcessRole::Broker))
         };
         if ids.iter().any(is_broker) {
             add_unavailable(run, has_quorum, &mut self.during);
@@ -140,48 +143,23 @@ impl BrokerMonitor {
         });
         self.at_last_phase_end.clear();
         let under_replicated = add_unavailable(run, true, &mut self.at_last_phase_end);
-        let fenced = run.brokers().filter_map(|broker| {
-            let why = run.why_fenced(broker)?;
-            let leader = run.active_process();
-            let is_unregistered =
-                leader.is_some_and(|node| node.image().cluster().broker(broker.id()).is_none());
-            let state = if is_unregistered {
-                "not registered"
-            } else {
-                "fenced"
-            };
-            // The controller's response has only the level, without its feature.
-            let refused = run
-                .world()
-                .machine(broker.id())
-                .filter(|_| broker.refusal().is_some());
-            let level = leader.zip(refused).and_then(|(node, machine)| {
-                QuorumFacts::of_node(node).unsupported_by(machine.rules())
-            });
-            let why = level.map_or(why, |level| format!("the cluster has {level}"));
-            Some((broker.id(), format!("{state}, because {why}")))
-        });
+        let fenced = run
+            .brokers()
+            .filter_map(|broker| Some((broker.id(), describe_fencing(run, broker)?)));
         let exited = run.registered_brokers().iter().filter_map(|(id, broker)| {
             Some((*id, format!("exited, because {}", broker.fault.as_ref()?)))
         });
         let warnings = run.brokers().flat_map(|broker| {
-            broker
-                .warnings()
-                .iter()
-                .map(|text| (broker.id(), text.clone()))
+            let warnings = broker.warnings().iter();
+            warnings.map(|text| (broker.id(), text.clone()))
         });
         let (implied_roll, old_brokers) = self.implied_roll.take().unzip();
-        let offline = self
-            .at_last_phase_end
-            .iter()
-            .filter_map(|(partition, is_offline)| is_offline.then_some(partition));
-        let is_serving = |id| {
-            run.brokers()
-                .any(|broker| broker.id() == id && run.why_fenced(broker).is_none())
-        };
-        let machines = run.world().machines();
-        let given =
-            machines.filter(|machine| run.has_role(machine.id(), config::ProcessRole::Broker));
+        let (offline, serving) = (
+            partitions(&self.at_last_phase_end, true),
+            serving_brokers(run),
+        );
+        let given = machines_with(run.world(), ProcessRole::Broker).map(Machine::id);
+        let brokers = registered_brokers(run).chain(given);
         let outcome = BrokerOutcome {
             not_serving: fenced.chain(exited).chain(slow_heartbeats(run)).collect(),
             warnings: warnings
@@ -191,15 +169,10 @@ impl BrokerMonitor {
             at_end: availability(&self.at_last_phase_end),
             under_replicated,
             implied_roll,
-            offline_by_candidates: count_by_candidates(run, offline.clone()),
-            offline_at_end: offline
-                .map(|(topic, number)| format!("{topic}-{number}"))
-                .collect(),
-            down_at_end: registered_brokers(run)
-                .chain(given.map(world::Machine::id))
-                .filter(|id| !is_serving(*id))
-                .collect(),
-            has_serving_broker: run.brokers().any(|broker| run.why_fenced(broker).is_none()),
+            offline_by_candidates: count_by_candidates(run, &offline),
+            offline_at_end: offline.into_iter().map(name).collect(),
+            down_at_end: brokers.filter(|id| !serving.contains(id)).collect(),
+            has_serving_broker: !serving.is_empty(),
             has_partitions: best_informed(run)
                 .is_some_and(|node| !node.image().topics().is_empty()),
             stranded: run
@@ -210,16 +183,30 @@ impl BrokerMonitor {
     }
 }
 
-fn count_by_candidates<'a>(
-    run: &Run,
-    partitions: impl Iterator<Item = &'a (String, i32)>,
-) -> BTreeMap<BTreeSet<NodeId>, usize> {
+/// `None` if the broker serves clients.
+fn describe_fencing(run: &Run, broker: &node::Broker) -> Option<String> {
+    let (id, mut why, mut state) = (broker.id(), run.why_fenced(broker)?, "fenced");
+    if let Some(leader) = run.active_process() {
+        if leader.image().cluster().broker(id).is_none() {
+            state = "not registered";
+        }
+        // The controller's response has only the level, without its feature.
+        if broker.refusal().is_some()
+            && let Some(machine) = run.world().machine(id)
+            && let Some(level) = QuorumFacts::of_node(leader).unsupported_by(machine.rules())
+        {
+            why = format!("the cluster has {level}");
+        }
+    }
+    Some(format!("{state}, because {why}"))
+}
+
+fn count_by_candidates(run: &Run, offline: &[&(String, i32)]) -> BTreeMap<BTreeSet<NodeId>, usize> {
     let (node, mut counts) = (best_informed(run), BTreeMap::new());
-    for (topic, number) in partitions {
-        let record = node.and_then(|node| node.image().topics().by_name(topic)?.partition(*number));
-        *counts
-            .entry(record.into_iter().flat_map(electable).collect())
-            .or_default() += 1;
+    for (topic, number) in offline {
+        let record = node.and_then(|node| partition_in(node, topic, *number));
+        let candidates = record.into_iter().flat_map(electable).collect();
+        *counts.entry(candidates).or_default() += 1;
     }
     counts
 }
@@ -227,20 +214,14 @@ fn count_by_candidates<'a>(
 /// The active controller, or else the node with the most recent metadata image.
 fn best_informed(run: &Run) -> Option<NodeView<'_>> {
     let offset = |node: &NodeView<'_>| node.loader().map(|loader| loader.offset);
-    let newest = || {
-        run.world()
-            .machines()
-            .filter_map(Machine::last_process)
-            .max_by_key(offset)
-    };
-    run.active_process().or_else(newest)
+    let processes = run.world().machines().filter_map(Machine::last_process);
+    run.active_process()
+        .or_else(|| processes.max_by_key(offset))
 }
 
 fn registered_brokers(run: &Run) -> impl Iterator<Item = NodeId> {
-    let brokers = best_informed(run)
-        .into_iter()
-        .flat_map(|node| node.image().cluster().brokers());
-    brokers.map(|broker| NodeId(broker.broker_id))
+    let node = best_informed(run).into_iter();
+    node.flat_map(|node| broker_ids(node.image()))
 }
 
 /// Adds the unavailable partitions to `unavailable`, and returns the number of under-replicated partitions.
@@ -260,15 +241,7 @@ fn add_unavailable(
     // This visits only the partitions that lack a replica or a leader.
     PartitionStates::of_process(run, node).visit(&down, |topic, number, state| {
         under_replicated += 1;
-        let leader = || {
-            Some(
-                node.image()
-                    .topics()
-                    .by_name(topic)?
-                    .partition(number)?
-                    .leader,
-            )
-        };
+        let leader = || partition_in(node, topic, number).map(|record| record.leader);
         let is_offline = state == PartitionState::Offline
             || !can_fail_over && leader().is_some_and(|id| down.contains(&NodeId(id)));
         if is_offline || state != PartitionState::UnderReplicated {
@@ -284,11 +257,7 @@ fn slow_heartbeats(run: &Run) -> impl Iterator<Item = (NodeId, String)> {
     let timeout = run
         .active_process()
         .map(|node| node.config().server().quorum.broker_session_timeout_ms);
-    let brokers = run
-        .world()
-        .machines()
-        .filter_map(Machine::process)
-        .filter(|node| node.broker().is_some());
+    let brokers = run.processes().filter(|node| node.broker().is_some());
     brokers.filter_map(move |node| {
         let interval = node.config().server().quorum.broker_heartbeat_interval_ms;
         let timeout = timeout.filter(|timeout| *timeout <= interval)?;

@@ -10,7 +10,7 @@ use scenario::action::ClientAction;
 use world::STOP_TIMEOUT;
 
 use crate::broker_outcome::OldBroker;
-use crate::facts::{max_level, supported_range, underlying_feature};
+use crate::facts::{is_supported, max_level, underlying_feature};
 use crate::plan::{NodeChanges, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 
@@ -66,8 +66,7 @@ impl PlanRunner<'_> {
         if !self.stop_registered_broker(id) {
             return false;
         }
-        self.cluster.act(ClientAction::StartBroker(id, release));
-        self.cluster.run_for(Time::ZERO);
+        self.act_now(ClientAction::StartBroker(id, release));
         true
     }
 
@@ -86,24 +85,21 @@ impl PlanRunner<'_> {
     /// may have left them out of the path as well. Does nothing if the plan has its own broker roll, or if no active controller supports
     /// the level. Returns whether the plan can continue.
     pub(super) fn roll_absent_brokers(&mut self, step: &Step) -> bool {
-        let updates = step.feature_updates();
-        let Some(&(feature, level, _)) = updates.first().filter(|_| step.needs_success()) else {
+        let Some(&(feature, level, _)) = step.feature_updates().first() else {
             return true;
         };
-        let feature = underlying_feature(feature);
-        let has_broker_roll = self
-            .plan
-            .steps
-            .iter()
-            .any(|step| step.broker_release().is_some());
-        let active = self.run().active_process().filter(|node| {
-            supported_range(feature, node.rules()).is_some_and(|range| range.contains(level))
-        });
-        let Some(active) = active.filter(|_| !has_broker_roll) else {
+        let Some(active) = self.run().active_process() else {
             return true;
         };
+        let (feature, mut steps) = (underlying_feature(feature), self.plan.steps.iter());
+        if !step.needs_success()
+            || steps.any(|step| step.broker_release().is_some())
+            || !is_supported(feature, level, active.rules())
+        {
+            return true;
+        }
         let mut absent = self.broker_only_nodes();
-        absent.retain(|id| self.run().world().machine(*id).is_none());
+        absent.retain(|id| self.machine(*id).is_none());
         let old = absent.into_iter().filter_map(|id| {
             let max_level = max_level(active.image().cluster().broker(id)?, feature);
             (max_level < level).then_some(OldBroker { max_level, id })

@@ -17,6 +17,7 @@ use crate::expectations::FailedLine;
 use crate::facts::quorum_needs;
 use crate::plan::{CommandStep, NodeChanges, RollOrder, StartOrder};
 use crate::plan_runner::PlanRunner;
+use crate::stored::has_files;
 
 /// The responses after which a change can still be committed, and which are therefore no refusal.
 const UNDECIDED: [&str; 5] = [
@@ -60,32 +61,27 @@ impl PlanRunner<'_> {
         {
             return Err(format!("jars cannot run it: {what}"));
         }
+        let changes = &step.changes;
         match command {
             Command::Action(Action::Client(request)) | Command::Timing(Timing::Admin(request)) => {
-                self.send_expecting(request, step.outcome)
+                self.send_expecting(request, step.outcome)?;
             }
-            Command::Action(Action::Process(action)) => self.execute_process(action, &step.changes),
-            Command::Action(Action::Disk(action)) => self.change_disks(action, &step.changes),
-            Command::Action(action) => self.inject(action),
-            Command::Timing(timing) => self.execute_timing(timing, &step.changes),
+            Command::Action(Action::Process(action)) => self.execute_process(action, changes)?,
+            Command::Action(Action::Disk(action)) => self.change_disks(action, changes)?,
+            Command::Action(action) => self.inject(action)?,
+            Command::Timing(timing) => self.execute_timing(timing, changes)?,
             Command::Judging(Assertion::Expect(condition, _)) => {
                 let run = self.run();
-                ensure(run.holds(condition), || run.explain(condition))
+                ensure(run.holds(condition), || run.explain(condition))?;
             }
             Command::Judging(Assertion::Never(condition)) => {
                 self.expectations.forbid(command, condition);
-                Ok(())
             }
-            Command::Declaration(start_time) => {
-                self.cluster.declare(start_time.clone());
-                Ok(())
-            }
-            Command::Judging(Assertion::Audit) => {
-                self.cluster.audit();
-                Ok(())
-            }
+            Command::Declaration(start_time) => self.cluster.declare(start_time.clone()),
+            Command::Judging(Assertion::Audit) => self.cluster.audit(),
             _ => unreachable!("a path does not take `{command}`"),
         }
+        Ok(())
     }
 
     fn execute_timing(&mut self, timing: &Timing, changes: &NodeChanges) -> Executed {
@@ -184,8 +180,7 @@ impl PlanRunner<'_> {
             }
         }
         *action.nodes_mut() = Nodes::from_ids(ids.to_vec());
-        self.cluster.act(action);
-        self.cluster.run_for(Time::ZERO);
+        self.act_now(action);
         self.run_until(self.plan.wait_limit(), |run| run.active().is_some());
         self.record_outage(ids);
         self.stopped.extend(ids);
@@ -215,14 +210,8 @@ impl PlanRunner<'_> {
                 ..format.clone()
             };
             let output = self.perform_now(DiskAction::Format(format).into())?;
-            let has_files = self
-                .cluster
-                .machine(id)
-                .disk()
-                .files_in("")
-                .next()
-                .is_some();
-            ensure(has_files, || output.join("; "))?;
+            let disk = self.cluster.machine(id).disk();
+            ensure(has_files(disk, ""), || output.join("; "))?;
         }
         Ok(())
     }

@@ -10,6 +10,7 @@ use std::fmt;
 use config::{MIN_ISR, ProcessRole, ServerConfig};
 use engine::describe::nodes;
 use engine::run::Run;
+use itertools::join;
 use node::NodeView;
 use quorum_controller::request::ResourceKind;
 use records::NodeId;
@@ -17,6 +18,8 @@ use records::feature::Capability;
 use serde::Serialize;
 use world::Machine;
 
+use crate::facts::{broker_ids, has_capability, machines_with};
+use crate::lists::{agreeing, grouped};
 use crate::plan::{Edit, Plan};
 use crate::serial;
 
@@ -78,16 +81,16 @@ impl ConfigOverride {
 
     /// Describes the change, as in `lowers min.insync.replicas from 2 to 1`.
     fn change(&self, is_certain: bool) -> String {
-        let verb = if self.in_force < self.replaced {
+        let (key, replaced, in_force) = (self.key, self.replaced, self.in_force);
+        if self.cause != Cause::ElrEnabled {
+            return format!("leaves {key} at {in_force}, although a file has {replaced}");
+        }
+        let verb = if in_force < replaced {
             "lower"
         } else {
             "raise"
         };
         let (can, ending) = if is_certain { ("", "s") } else { ("can ", "") };
-        let (key, replaced, in_force) = (self.key, self.replaced, self.in_force);
-        if self.cause != Cause::ElrEnabled {
-            return format!("leaves {key} at {in_force}, although a file has {replaced}");
-        }
         let dynamic = if self.is_dynamic {
             "the dynamic value "
         } else {
@@ -99,37 +102,24 @@ impl ConfigOverride {
 
 impl fmt::Display for ConfigOverride {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (brokers, change) = (nodes(&self.nodes), self.change(true));
-        let key = self.key;
-        match self.cause {
-            Cause::ElrEnabled => write!(
-                f,
-                "{brokers}: with eligible leader replicas, the controller {change}"
+        let (key, change) = (self.key, self.change(true));
+        let effect = match self.cause {
+            Cause::ElrEnabled => format!("with eligible leader replicas, the controller {change}"),
+            Cause::WrittenEarlier => format!(
+                "the cluster-wide {key}, which the controller wrote for eligible leader replicas, overrides the file"
             ),
-            Cause::WrittenEarlier => write!(
-                f,
-                "{brokers}: the cluster-wide {key}, which the controller wrote for eligible leader replicas, overrides the file"
+            Cause::UnknownOrigin => format!(
+                "a lower cluster-wide {key} overrides the file, and no given log shows who set it"
             ),
-            Cause::UnknownOrigin => write!(
-                f,
-                "{brokers}: a lower cluster-wide {key} overrides the file, and no given log shows who set it"
-            ),
-            Cause::FileChanged => write!(
-                f,
-                "{brokers}: the cluster-wide {key} overrides the changed file"
-            ),
-        }?;
+            Cause::FileChanged => format!("the cluster-wide {key} overrides the changed file"),
+        };
+        write!(f, "{}: {effect}", nodes(&self.nodes))?;
         if !self.if_active.is_empty() {
-            let any = if self.if_active.len() == 1 {
-                ""
-            } else {
-                "one of "
-            };
+            let any = agreeing(self.if_active.len(), "", "one of ");
             write!(f, " if {any}{} is active", nodes(&self.if_active))?;
         }
-        let in_file = self
-            .in_file
-            .map_or("none".to_owned(), |value| value.to_string());
+        let in_file = self.in_file.map(|value| value.to_string());
+        let in_file = in_file.as_deref().unwrap_or("none");
         write!(f, " (in the file: {in_file}; in force: {})", self.in_force)
     }
 }
@@ -144,17 +134,14 @@ pub(crate) fn worst_change(overrides: &[ConfigOverride]) -> Option<String> {
 /// How to get one value that lowers that of no given broker. A cluster that `is_new` takes no request before its bootstrap.
 pub(crate) fn remedy(overrides: &[ConfigOverride], is_new: bool) -> Option<String> {
     let kept = overrides.iter().max_by_key(|config| config.advised)?;
-    let setting = format!("{}={}", kept.key, kept.advised);
-    let command = set_for_cluster(&setting);
-    let is_in_force = overrides
-        .iter()
-        .all(|config| config.cause != Cause::ElrEnabled);
+    let (key, value) = (kept.key, kept.advised.to_string());
+    let setting = format!("{key}={value}");
+    let command = releases::KafkaCommand::SetClusterConfig.with(&[("KEY", key), ("VALUE", &value)]);
+    let causes = || overrides.iter().map(|config| config.cause);
+    let is_in_force = causes().all(|cause| cause != Cause::ElrEnabled);
     Some(if is_in_force && kept.advised == kept.in_force {
         format!("set {setting}, which is in force, in the files of all brokers")
-    } else if overrides
-        .iter()
-        .all(|config| config.cause == Cause::UnknownOrigin)
-    {
+    } else if causes().all(|cause| cause == Cause::UnknownOrigin) {
         let in_force = kept.in_force;
         format!(
             "if {in_force} is intended, set it in the files of all brokers; otherwise run {command}"
@@ -174,18 +161,12 @@ pub(crate) fn remedy(overrides: &[ConfigOverride], is_new: bool) -> Option<Strin
     })
 }
 
-fn set_for_cluster(setting: &str) -> String {
-    let (key, value) = setting.split_once('=').unwrap_or((setting, "VALUE"));
-    releases::KafkaCommand::SetClusterConfig.with(&[("KEY", key), ("VALUE", value)])
-}
-
 /// Describes what is unknown if the controller writes one of `values` for brokers whose files are not given; `None` if there is none.
 pub(crate) fn describe_unchecked(values: &BTreeSet<i32>) -> Option<String> {
     values.first()?;
-    let values: Vec<_> = values.iter().map(ToString::to_string).collect();
     Some(format!(
         "the {MIN_ISR} of brokers that are not given, which becomes {} with eligible leader replicas; to keep another, set it in the controllers' files first",
-        values.join(" or ")
+        join(values, " or ")
     ))
 }
 
@@ -222,8 +203,7 @@ fn dynamic_value(leader: NodeView<'_>, broker: Option<NodeId>) -> Option<i32> {
 }
 
 fn brokers(run: &Run) -> impl Iterator<Item = &Machine> {
-    let machines = run.world().machines();
-    machines.filter(|machine| machine.config().server().has_role(ProcessRole::Broker))
+    machines_with(run.world(), ProcessRole::Broker)
 }
 
 /// The value in a node's file; `None` if it has Kafka's default.
@@ -235,20 +215,12 @@ fn value_in_file(server: &ServerConfig) -> Option<i32> {
 /// The dynamic values that were set before the run. The cluster's value is not among them if the run's bootstrap has written it.
 fn requested_values(run: &Run, leader: NodeView<'_>, author: Option<Author>) -> DynamicValues {
     let is_given = author.is_some() || !leader.image().features().is_elr_enabled();
-    let registered = leader.image().cluster().brokers();
-    let registered = registered.map(|broker| NodeId(broker.broker_id));
+    let registered = broker_ids(leader.image());
     let owners = brokers(run).map(Machine::id).chain(registered).map(Some);
     let owners = owners.chain(is_given.then_some(None));
     owners
         .filter_map(|owner| Some((owner, dynamic_value(leader, owner)?)))
         .collect()
-}
-
-/// Whether ELR is enabled, or can have been enabled earlier.
-fn supports_elr(leader: NodeView<'_>) -> bool {
-    let version = leader.image().features().metadata_version();
-    let features = leader.rules().features;
-    version.is_some_and(|version| features.supports(version, Capability::ElrRecords))
 }
 
 impl OverrideMonitor {
@@ -295,10 +267,11 @@ impl OverrideMonitor {
         }
         // The effects of ELR already cover the files if the controller has just written the value.
         if !enables_elr || requested.contains_key(&None) {
+            let may_have_had_elr = has_capability(leader, Capability::ElrRecords);
             let cause = |id, in_file| match author_at_start {
                 _ if changed_files.contains(&id) => Some(Cause::FileChanged),
                 Some(Author::Controller) => Some(Cause::WrittenEarlier),
-                Some(Author::Unknown) if in_file > in_force && supports_elr(leader) => {
+                Some(Author::Unknown) if in_file > in_force && may_have_had_elr => {
                     Some(Cause::UnknownOrigin)
                 }
                 _ => None,
@@ -332,10 +305,8 @@ impl Overrides {
         let mut possible = BTreeMap::new();
         if !requested.contains_key(&None) {
             possible = values_of_voters(run, leader);
-            let mut registered = leader.image().cluster().brokers();
-            if brokers(run).next().is_none()
-                || registered.any(|broker| run.world().machine(NodeId(broker.broker_id)).is_none())
-            {
+            let is_absent = |id| run.world().machine(id).is_none();
+            if brokers(run).next().is_none() || broker_ids(leader.image()).any(is_absent) {
                 self.of_other_brokers.extend(possible.keys());
             }
         }
@@ -352,22 +323,21 @@ impl Overrides {
         });
         let chosen = chosen.chain(requested.get(&None).copied()).max();
         let advised = chosen.unwrap_or_else(|| possible.keys().copied().fold(written, i32::max));
+        // With only one possible value, it does not matter which controller is active.
+        if possible.len() == 1 {
+            possible.values_mut().for_each(Vec::clear);
+        }
         for machine in brokers(run) {
             let (id, server) = (machine.id(), machine.config().server());
             let replaced = dynamic(id).unwrap_or(server.min_insync_replicas);
             for (value, writers) in possible.iter().filter(|(value, _)| **value != replaced) {
-                let is_certain = possible.len() == 1;
                 self.add(ConfigOverride {
                     key: MIN_ISR,
                     in_file: value_in_file(server),
                     replaced,
                     is_dynamic: dynamic(id).is_some(),
                     in_force: *value,
-                    if_active: if is_certain {
-                        Vec::new()
-                    } else {
-                        writers.clone()
-                    },
+                    if_active: writers.clone(),
                     nodes: vec![id],
                     cause: Cause::ElrEnabled,
                     advised,
@@ -388,12 +358,12 @@ impl Overrides {
             .filter(|machine| dynamic_value(leader, Some(machine.id())).is_none())
             .filter_map(|machine| Some((machine.id(), value_in_file(machine.config().server())?)))
             .collect();
-        let advised = files
-            .iter()
-            .map(|(_, value)| *value)
-            .fold(in_force, i32::max);
+        let values = files.iter().map(|(_, value)| *value);
+        let advised = values.fold(in_force, i32::max);
         for (id, in_file) in files {
-            if let Some(cause) = cause(id, in_file).filter(|_| in_file != in_force) {
+            if in_file != in_force
+                && let Some(cause) = cause(id, in_file)
+            {
                 self.add(ConfigOverride {
                     key: MIN_ISR,
                     in_file: Some(in_file),
@@ -448,13 +418,8 @@ impl Overrides {
 
 /// The running voters by the value in their files. Any of them could have been active, even if no seed shows that.
 fn values_of_voters(run: &Run, leader: NodeView<'_>) -> BTreeMap<i32, Vec<NodeId>> {
-    let mut values = BTreeMap::<_, Vec<_>>::new();
-    for machine in run.world().machines() {
-        let id = machine.id();
-        if id == leader.id() || run.is_up(id) && leader.voters().voter(id).is_some() {
-            let value = machine.config().server().min_insync_replicas;
-            values.entry(value).or_default().push(id);
-        }
-    }
-    values
+    let can_lead = |id| id == leader.id() || run.is_up(id) && leader.voters().voter(id).is_some();
+    let machines = run.world().machines();
+    let voters = machines.filter(|machine| can_lead(machine.id()));
+    grouped(voters.map(|machine| (machine.config().server().min_insync_replicas, machine.id())))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use world::{Machine, TraceEvent, TraceOptions};
 
-use super::plan::{CrashPoint, Plan, Step};
+use super::plan::{CrashPoint, Plan};
 use super::plan_runner::PlanRunner;
 
 /// Returns a crash point for every disk operation of a plan, and for every message arrival before the cluster has settled in each phase.
@@ -15,11 +15,9 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
         ..TraceOptions::default()
     });
     let mut busy_periods = Vec::new();
-    let steps = plan.steps.iter().map(Some);
-    // `None` is the first phase: the initial start of the cluster.
-    for (phase, step) in std::iter::once(None::<&Step>).chain(steps).enumerate() {
+    for phase in 0..=plan.steps.len() {
         let start = runner.run().now();
-        runner.run_phase(step, plan.steps.get(phase));
+        runner.run_phase(plan.step_of(phase), plan.steps.get(phase));
         busy_periods.push(start..=runner.quiet_since);
     }
     let run = runner.run();

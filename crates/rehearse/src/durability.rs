@@ -10,6 +10,8 @@ use image::parts::configs::{BROKER, TOPIC};
 use image::parts::topics::TopicImage;
 use records::NodeId;
 
+use crate::facts::broker_ids;
+use crate::lists::{agreeing, non_empty};
 use crate::messages::{UNCLEAN_ELECTION, is_true};
 use crate::text::truncated_list;
 
@@ -42,15 +44,9 @@ impl Durability {
         let config = |kind, name: &str, key| image.configs().get(kind, name, key);
         let min_isr = |kind, name: &str| config(kind, name, MIN_ISR)?.trim().parse::<i32>().ok();
         let unclean = |kind, name: &str| Some(is_true(Some(config(kind, name, UNCLEAN_ELECTION)?)));
-        let servers = || {
-            run.world()
-                .machines()
-                .map(|machine| machine.config().server())
-        };
-        let registered = image.cluster().brokers();
-        let mut files: BTreeMap<_, _> = registered
-            .map(|broker| (NodeId(broker.broker_id), None))
-            .collect();
+        let server = |machine| world::Machine::config(machine).server();
+        let servers = || run.world().machines().map(server);
+        let mut files: BTreeMap<_, _> = broker_ids(image).map(|id| (id, None)).collect();
         let given = servers().filter(|server| server.has_role(ProcessRole::Broker));
         files.extend(given.map(|server| (server.node_id, Some(server.min_insync_replicas))));
         let in_force = files.into_iter().filter_map(|(id, in_file)| {
@@ -125,8 +121,9 @@ impl Durability {
         let topics = topics.filter(|(name, is_unclean)| {
             **is_unclean && before.unclean_topics.get(*name) == Some(&false)
         });
-        let names: Vec<String> = topics.map(|(name, _)| name.clone()).collect();
-        (!names.is_empty()).then(|| topic_list(&names))
+        Some(topic_list(&non_empty(
+            topics.map(|(name, _)| name.clone()),
+        )?))
     }
 }
 
@@ -141,6 +138,6 @@ fn worst_fall<T>(changes: impl Iterator<Item = (T, i32, i32)>) -> Option<(Vec<T>
 }
 
 fn topic_list(names: &[String]) -> String {
-    let plural = if names.len() == 1 { "" } else { "s" };
+    let plural = agreeing(names.len(), "", "s");
     format!("topic{plural} {}", truncated_list(names))
 }

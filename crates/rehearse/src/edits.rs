@@ -3,9 +3,8 @@
 use std::borrow::Cow;
 
 use config::ServerConfig;
-use determinism::Time;
 use disk::{Disk, path};
-use node::{AdvertisedRouting, NodeConfig};
+use node::NodeConfig;
 use raft_log::quorum_state;
 use records::NodeId;
 use scenario::action::{DiskAction, Nodes};
@@ -13,12 +12,12 @@ use world::SimDisk;
 
 use super::plan::{Edit, Plan, PlannedNode};
 use super::plan_runner::PlanRunner;
+use crate::configs::{node_config, set_line};
 
 pub(super) const NODE_ID: &str = "node.id";
 
 impl Plan {
-    /// The plan with only the nodes that start, and with their edited configurations. A configuration that its release rejects stays
-    /// unchanged.
+    /// The plan with only the nodes that start, and with their edited configurations.
     pub(super) fn with_edited_configs(&self) -> Cow<'_, Plan> {
         if self.edits.is_empty() {
             return Cow::Borrowed(self);
@@ -27,9 +26,7 @@ impl Plan {
         let is_stopped = |id| self.edits.contains(&Edit::KeepStopped(id));
         plan.nodes.retain(|node| !is_stopped(node.id()));
         for node in &mut plan.nodes {
-            if let Some(config) = self.edited_config(node) {
-                node.config = config;
-            }
+            node.config = self.start_config(node);
         }
         Cow::Owned(plan)
     }
@@ -38,17 +35,28 @@ impl Plan {
     pub fn edited_config(&self, node: &PlannedNode) -> Option<NodeConfig> {
         let mut lines = node.server().lines.clone();
         for (key, value) in self.property_edits(node.id()) {
-            match value {
-                Some(value) => lines.insert(key.to_owned(), value.to_owned()),
-                None => lines.remove(key),
-            };
+            set_line(&mut lines, key, value);
         }
         if lines == node.server().lines {
             return Some(node.config.clone());
         }
         let rules = self.bug_overrides().rules(node.release).ok()?;
-        let server = ServerConfig::parse(&rules, lines).ok()?;
-        Some(NodeConfig::new(server).with_advertised(AdvertisedRouting::AlsoMapped))
+        ServerConfig::parse(&rules, lines).ok().map(node_config)
+    }
+
+    /// Like [`Self::edited_config`], but a configuration that its release rejects stays unchanged.
+    pub(crate) fn start_config(&self, node: &PlannedNode) -> NodeConfig {
+        let edited = self.edited_config(node);
+        edited.unwrap_or_else(|| node.config.clone())
+    }
+
+    /// The nodes that start after the others have a leader, by their ids after the edits.
+    pub(crate) fn late_nodes(&self) -> Vec<NodeId> {
+        let late = self.edits.iter().filter_map(|edit| match edit {
+            Edit::StartLast(id) => Some(self.renumbered(*id)),
+            _ => None,
+        });
+        late.collect()
     }
 
     /// The id with which a node starts after the edits.
@@ -59,9 +67,9 @@ impl Plan {
             .map_or(id, NodeId)
     }
 
-    fn property_edits(&self, id: NodeId) -> impl Iterator<Item = (&str, Option<&str>)> {
+    fn property_edits(&self, id: NodeId) -> impl Iterator<Item = (&str, Option<&String>)> {
         self.edits.iter().filter_map(move |edit| match edit {
-            Edit::Set { node, key, value } if *node == id => Some((key.as_str(), value.as_deref())),
+            Edit::Set { node, key, value } if *node == id => Some((key.as_str(), value.as_ref())),
             _ => None,
         })
     }
@@ -91,17 +99,14 @@ impl PlanRunner<'_> {
                 if nodes.0.len() == format.nodes.0.len() {
                     format.nodes = nodes;
                 }
-                self.cluster.act(DiskAction::Format(format));
-                self.cluster.run_for(Time::ZERO);
+                self.act_now(DiskAction::Format(format));
             }
         }
     }
 
     fn copy_log(&mut self, from: NodeId, to: NodeId) {
-        let world = self.run().world();
-        let [Some(source), Some(target)] =
-            [from, to].map(|id| world.machine(self.plan.renumbered(id)))
-        else {
+        let machine = |id| self.machine(self.plan.renumbered(id));
+        let (Some(source), Some(target)) = (machine(from), machine(to)) else {
             return;
         };
         let [dir, target_dir] = [source, target].map(|machine| machine.partition_dir().to_owned());

@@ -7,7 +7,9 @@ use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
 
-use crate::facts::{QuorumFacts, level_name, names_kraft_version, requested_levels};
+use crate::facts::{
+    QuorumFacts, is_registered_controller, level_name, names_kraft_version, requested_levels,
+};
 use crate::plan::{NodeChanges, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 
@@ -101,10 +103,7 @@ impl PlanRunner<'_> {
                 .then_some(MissingEffect::NotVoter(*id)),
             Step::RemoveVoter(id) => voters.voter(*id).map(|_| MissingEffect::StillVoter(*id)),
             Step::UnregisterController(id) => {
-                let mut controllers = image.cluster().controllers();
-                controllers
-                    .any(|controller| controller.controller_id == id.0)
-                    .then_some(MissingEffect::StillRegistered(*id))
+                is_registered_controller(active, *id).then_some(MissingEffect::StillRegistered(*id))
             }
             Step::UnregisterBroker(id) => image
                 .cluster()
@@ -121,14 +120,14 @@ impl PlanRunner<'_> {
             }));
         } else {
             // Skip brokers that are simulated from their registrations: if one fails to start on the release, the roll stops.
-            ids.retain(|id| self.run().world().machine(*id).is_some());
+            ids.retain(|id| self.machine(*id).is_some());
         }
         ids.into_iter()
             .find_map(|id| self.missing_release(id, release))
     }
 
     fn running_process(&self, id: NodeId) -> Option<NodeView<'_>> {
-        self.run().world().machine(id)?.process()
+        self.machine(id)?.process()
     }
 
     fn runs_release(&self, id: NodeId, release: Release) -> bool {
@@ -173,9 +172,8 @@ impl PlanRunner<'_> {
         let is_changed = |id, release| self.release_before(phase, id) != Some(release);
         let mut ids = self.cluster.ids();
         ids.sort_by_key(|id| !is_listed(*id));
-        let rolls_all_controllers = ids
-            .iter()
-            .all(|id| is_listed(*id) || !self.is_controller(*id));
+        let is_left_out = |id: &NodeId| !is_listed(*id) && self.is_controller(*id);
+        let rolls_all_controllers = !ids.iter().any(is_left_out);
         for &id in &ids {
             let Some(&release) = changes.releases.get(&id) else {
                 continue;
@@ -195,7 +193,7 @@ impl PlanRunner<'_> {
             }
         }
         changes.configs.iter().find_map(|(id, config)| {
-            let machine = self.run().world().machine(*id)?;
+            let machine = self.machine(*id)?;
             let is_used = machine.config().server().lines == config.server().lines
                 && (machine.process().is_some() || starts_node(later, *id, None));
             (!is_used).then_some(MissingEffect::Configuration(*id))
@@ -212,10 +210,10 @@ fn starts_node(steps: &[Step], node: NodeId, release: Option<Release>) -> bool {
         Step::Reformat(id) => *id == node,
         Step::Command(step) => {
             let own = step.changes.releases.get(&node);
-            step.started().contains(&node)
-                && own
-                    .zip(release)
-                    .is_none_or(|(own, release)| *own == release)
+            let has_release = own
+                .zip(release)
+                .is_none_or(|(own, release)| *own == release);
+            step.started().contains(&node) && has_release
         }
         _ => false,
     })

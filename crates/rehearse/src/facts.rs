@@ -1,15 +1,19 @@
 //! The voters and finalized features according to the leader of a quorum.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use config::ProcessRole;
 use engine::run::{Run, version_name};
+use image::MetadataImage;
+use image::parts::topics::TopicImage;
+use itertools::Itertools as _;
 use node::NodeView;
 use raft::Role;
 use records::feature::{
-    FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataVersion, ReleaseLine,
+    Capability, FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataVersion, ReleaseLine,
     UnstableFeatureVersions, VersionRange,
 };
-use records::metadata::RegisterBrokerRecord;
+use records::metadata::{PartitionRecord, RegisterBrokerRecord};
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
 use scenario::action::{RELEASE_VERSION, UpgradeType};
@@ -28,13 +32,51 @@ pub(crate) fn replica_key(node: NodeView<'_>) -> ReplicaKey {
     ReplicaKey::new(node.id(), node.directory_id())
 }
 
+/// The brokers that the metadata has registered.
+pub(crate) fn broker_ids(image: &MetadataImage) -> impl Iterator<Item = NodeId> {
+    let brokers = image.cluster().brokers();
+    brokers.map(|broker| NodeId(broker.broker_id))
+}
+
+/// The brokers that run and are unfenced.
+pub(crate) fn serving_brokers(run: &Run) -> BTreeSet<NodeId> {
+    let is_serving = |broker: &&node::Broker| run.why_fenced(broker).is_none();
+    let serving = run.brokers().filter(is_serving);
+    serving.map(node::Broker::id).collect()
+}
+
+pub(crate) fn machines_with(world: &World, role: ProcessRole) -> impl Iterator<Item = &Machine> {
+    let machines = world.machines();
+    machines.filter(move |machine| machine.has_role(role))
+}
+
+pub(crate) fn partition_in<'a>(
+    node: NodeView<'a>,
+    topic: &str,
+    number: i32,
+) -> Option<&'a PartitionRecord> {
+    node.image().topics().by_name(topic)?.partition(number)
+}
+
+/// Whether the metadata.version of the node's image has a capability.
+pub(crate) fn has_capability(node: NodeView<'_>, capability: Capability) -> bool {
+    let version = node.image().features().metadata_version();
+    version.is_some_and(|version| node.rules().features.supports(version, capability))
+}
+
+pub(crate) fn is_registered_controller(node: NodeView<'_>, id: NodeId) -> bool {
+    let mut controllers = node.image().cluster().controllers();
+    controllers.any(|controller| controller.controller_id == id.0)
+}
+
 /// The finalized features and the voters, according to the leader's replica and its committed metadata.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct QuorumFacts {
     /// The level of metadata.version, or `None` if no record sets one.
     pub metadata_version: Option<i16>,
     /// The levels of all other features above 0, kraft.version included.
     pub features: BTreeMap<String, i16>,
+    #[serde(serialize_with = "crate::serial::ids")]
     pub voters: Vec<NodeId>,
 }
 
@@ -46,16 +88,17 @@ impl QuorumFacts {
 
     pub(crate) fn of_node(node: NodeView<'_>) -> Self {
         let features = node.image().features();
-        let levels = features
-            .levels()
-            .map(|(name, level)| (name.to_owned(), level));
-        let mut levels: BTreeMap<String, i16> = levels.collect();
+        let levels = features.levels();
+        let mut levels: BTreeMap<_, _> = levels
+            .map(|(name, level)| (name.to_owned(), level))
+            .collect();
         levels.insert(KRAFT_VERSION.to_owned(), node.log_kraft_version());
         levels.retain(|_, level| *level > 0);
+        let voters = node.voters().iter().map(|voter| voter.voter_key.id);
         QuorumFacts {
             metadata_version: features.metadata_version().map(|version| version.0),
             features: levels,
-            voters: voters(node),
+            voters: voters.sorted().collect(),
         }
     }
 
@@ -78,30 +121,27 @@ impl QuorumFacts {
 
 /// Describes a level that a release does not support, with the range that it does support. Returns `None` for a supported level.
 pub(super) fn unsupported(name: &str, level: i16, rules: &Rules) -> Option<String> {
-    let range = supported_range(name, rules);
-    if range.is_some_and(|range| range.contains(level)) {
+    if is_supported(name, level, rules) {
         return None;
     }
     let label = |level| level_name(name, level);
-    let support = range.map_or_else(
-        || "does not know that feature".to_owned(),
-        |range| format!("supports {} to {}", label(range.min), label(range.max)),
-    );
-    Some(format!(
-        "{name} {}: {} {support}",
-        label(level),
-        rules.release
-    ))
+    let support = match supported_range(name, rules) {
+        Some(range) => format!("supports {} to {}", label(range.min), label(range.max)),
+        None => "does not know that feature".to_owned(),
+    };
+    let (level, release) = (label(level), rules.release);
+    Some(format!("{name} {level}: {release} {support}"))
+}
+
+pub(crate) fn is_supported(name: &str, level: i16, rules: &Rules) -> bool {
+    supported_range(name, rules).is_some_and(|range| range.contains(level))
 }
 
 /// The stable levels of a feature that a release supports; `None` if it does not know the feature.
 pub fn supported_range(name: &str, rules: &Rules) -> Option<VersionRange> {
-    let features = rules.features;
-    let mut all = features
-        .supported_features(UnstableFeatureVersions::Disabled)
-        .into_iter();
-    all.find(|(known, _)| *known == name)
-        .map(|(_, range)| range)
+    let stable = UnstableFeatureVersions::Disabled;
+    let mut all = rules.features.supported_features(stable).into_iter();
+    all.find_map(|(known, range)| (known == name).then_some(range))
 }
 
 /// Maps the pseudo-feature `release-version`, whose level is a metadata.version level, to metadata.version. Other names are unchanged.
@@ -117,11 +157,11 @@ pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
     let mut levels = Vec::new();
     for (feature, level, change) in step.feature_updates() {
         levels.push((underlying_feature(feature), level));
-        let newest = ReleaseLine::ALL.last();
-        if let Some(newest) = newest.filter(|_| feature == RELEASE_VERSION) {
-            for (name, level) in
-                FeatureTable::for_line(*newest).default_levels(MetadataVersion(level))
-            {
+        if feature == RELEASE_VERSION
+            && let Some(newest) = ReleaseLine::ALL.last()
+        {
+            let defaults = FeatureTable::for_line(*newest).default_levels(MetadataVersion(level));
+            for (name, level) in defaults {
                 if change != UpgradeType::Upgrade || level > 0 {
                     levels.push((name, level));
                 }
@@ -133,10 +173,8 @@ pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
 
 /// Whether the step asks for kraft.version itself. `release-version` raises it as a side effect.
 pub(crate) fn names_kraft_version(step: &Step) -> bool {
-    let updates = step.feature_updates();
-    updates
-        .iter()
-        .any(|(feature, ..)| *feature == KRAFT_VERSION)
+    let mut updates = step.feature_updates().into_iter();
+    updates.any(|(feature, ..)| feature == KRAFT_VERSION)
 }
 
 /// Formats a level as Kafka's tools do: by name for metadata.version, and as a number for other features.
@@ -157,7 +195,7 @@ pub(super) fn replaced_voters(run: &Run) -> Vec<NodeId> {
     let is_replaced = |node: &NodeView<'_>| {
         voters.voter(node.id()).is_some() && !voters.is_voter(replica_key(*node))
     };
-    let nodes = run.world().machines().filter_map(Machine::process);
+    let nodes = run.processes();
     nodes.filter(is_replaced).map(NodeView::id).collect()
 }
 
@@ -165,21 +203,11 @@ pub(super) fn replaced_voters(run: &Run) -> Vec<NodeId> {
 pub(super) fn quorum_needs(run: &Run, ids: &[NodeId]) -> bool {
     run.leading_process().is_some_and(|leader| {
         let voters = leader.voters();
-        let others = run.world().machines().filter_map(Machine::process);
-        let others = others
-            .filter(|node| !ids.contains(&node.id()) && has_running_leader(run.world(), *node));
-        others
-            .filter(|node| voters.is_voter(replica_key(*node)))
-            .count()
-            <= voters.len() / 2
+        let others = run.processes().filter(|node| !ids.contains(&node.id()));
+        let others = others.filter(|node| has_running_leader(run.world(), *node));
+        let others = others.filter(|node| voters.is_voter(replica_key(*node)));
+        others.count() <= voters.len() / 2
     })
-}
-
-fn voters(node: NodeView<'_>) -> Vec<NodeId> {
-    let voters = node.voters();
-    let mut ids: Vec<NodeId> = voters.iter().map(|voter| voter.voter_key.id).collect();
-    ids.sort_unstable();
-    ids
 }
 
 /// The highest level of a feature that a broker has registered, or 0.
@@ -206,10 +234,8 @@ pub(super) fn unused_brokers(run: &Run, absent_brokers: &[NodeId]) -> Vec<NodeId
         || brokers
             .any(|broker| !broker.fenced || !absent_brokers.contains(&NodeId(broker.broker_id)));
     let has_replica = |id: i32| {
-        image.topics().iter().any(|topic| {
-            let mut partitions = topic.partitions();
-            partitions.any(|partition| partition.replicas.contains(&id))
-        })
+        let mut partitions = image.topics().iter().flat_map(TopicImage::partitions);
+        partitions.any(|partition| partition.replicas.contains(&id))
     };
     registrations()
         .filter(|broker| broker.fenced)

@@ -73,11 +73,8 @@ impl Host for StepHost<'_, '_> {
                 let ids = self.run().select_all(&nodes);
                 self.runner.start(&ids, &StartOrder::default());
             }
-            Action::Client(request) => {
-                self.runner.cluster.act(request);
-                // Let the request be sent, because the condition that all requests are answered holds until then.
-                self.runner.cluster.run_for(Time::ZERO);
-            }
+            // Let the request be sent, because the condition that all requests are answered holds until then.
+            Action::Client(request) => self.runner.act_now(request),
             other => self.runner.cluster.act(other),
         }
         Ok(())
@@ -105,7 +102,7 @@ impl Host for StepHost<'_, '_> {
 
     fn roll_node(&mut self, id: NodeId) -> Result<Option<bool>, Infallible> {
         let is_kept_stopped = self.runner.stopped.contains(&id);
-        if self.run().world().machine(id).is_none() {
+        if self.runner.machine(id).is_none() {
             let (release, pacing) = (self.changes.releases.get(&id), self.runner.pacing());
             let has_restarted = self.runner.restart_registered_broker(id, release.copied());
             return Ok(Some(

@@ -7,7 +7,9 @@ use node::NodeView;
 use records::NodeId;
 use records::feature::Capability;
 
-use crate::facts::{max_level, requested_levels, supported_range};
+use crate::facts::{
+    has_capability, is_registered_controller, is_supported, max_level, requested_levels,
+};
 use crate::plan::Step;
 use crate::plan_runner::PlanRunner;
 
@@ -50,10 +52,9 @@ impl PlanRunner<'_> {
         };
         let mut requested = step.map_or_default(requested_levels);
         // If the active controller does not support the level, the update is rejected regardless of the registrations.
-        let is_supported = requested.iter().all(|(feature, level)| {
-            supported_range(feature, active.rules()).is_some_and(|range| range.contains(*level))
-        });
-        if !is_supported || self.run().last_request_succeeded() {
+        let is_possible =
+            |&(feature, level): &(&str, i16)| is_supported(feature, level, active.rules());
+        if !requested.iter().all(is_possible) || self.run().last_request_succeeded() {
             requested.clear();
         }
         let leftover = |id, owner, max_level: &dyn Fn(&str) -> i16| LeftoverRegistration {
@@ -78,17 +79,11 @@ impl PlanRunner<'_> {
         }
         for broker in cluster.brokers() {
             let id = NodeId(broker.broker_id);
-            let machine = self.run().world().machine(id);
+            let machine = self.machine(id);
             let lost_role =
                 machine.is_some_and(|machine| !machine.has_role(config::ProcessRole::Broker));
-            if lost_role
-                || self.stopped.contains(&id)
-                || self
-                    .unused_brokers
-                    .iter()
-                    .flatten()
-                    .any(|unused| *unused == id)
-            {
+            let is_unused = self.unused_brokers.iter().any(|ids| ids.contains(&id));
+            if lost_role || self.stopped.contains(&id) || is_unused {
                 let mut leftover = leftover(id, NodeKind::Broker, &|name| max_level(broker, name));
                 leftover.is_stopped |= lost_role;
                 leftovers.push(leftover);
@@ -104,19 +99,15 @@ impl PlanRunner<'_> {
         let Some(active) = self.run().active_process() else {
             return BTreeSet::new();
         };
-        let (image, features) = (active.image(), active.rules().features);
-        let version = image.features().metadata_version();
-        let has_registrations = version
-            .is_some_and(|version| features.supports(version, Capability::ControllerRegistration));
+        let has_registrations = has_capability(active, Capability::ControllerRegistration);
         let machines = self.run().world().machines();
         let voters = machines
             .filter(|machine| has_registrations && active.voters().voter(machine.id()).is_some());
         let listed = voters.flat_map(|machine| &machine.config().server().quorum_voters);
         let is_gone = |id: &NodeId| {
-            let mut registered = image.cluster().controllers();
             active.log_kraft_version() > 0
                 && active.voters().voter(*id).is_none()
-                && !registered.any(|controller| controller.controller_id == id.0)
+                && !is_registered_controller(active, *id)
         };
         listed.map(|(id, _)| *id).filter(is_gone).collect()
     }
@@ -126,11 +117,8 @@ fn controller_kind(active: NodeView<'_>, id: NodeId) -> NodeKind {
     if active.voters().voter(id).is_some() {
         return NodeKind::Voter;
     }
-    let table = active.rules().features;
-    let version = active.image().features().metadata_version();
     NodeKind::Controller {
-        can_unregister: version
-            .is_some_and(|version| table.supports(version, Capability::ControllerUnregistration)),
+        can_unregister: has_capability(active, Capability::ControllerUnregistration),
         is_quorum_static: active.log_kraft_version() == 0,
     }
 }

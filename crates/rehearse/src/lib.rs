@@ -11,6 +11,7 @@ mod broker_roll;
 mod command_runner;
 mod command_step;
 mod config_override;
+mod configs;
 mod crash;
 pub mod diagnose;
 mod durability;
@@ -18,11 +19,11 @@ mod edits;
 mod effect;
 mod expectations;
 mod facts;
-mod feature_update;
 mod host;
 pub mod input;
 mod inventory;
 mod leftover;
+mod lists;
 mod log_differences;
 mod loss;
 mod membership;
@@ -41,6 +42,7 @@ mod running;
 mod runs;
 mod serial;
 mod settling;
+mod stored;
 mod stranded;
 mod text;
 mod timeouts;
@@ -61,10 +63,9 @@ pub use messages::{
 pub use outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal, Rollback,
 };
-pub use plan::CommandStep;
 pub use plan::{
-    CrashPoint, Edit, NodeChanges, PhaseFault, Plan, PlannedNode, RollOrder, RollbackCheck,
-    StartEvent, StartOrder, Step,
+    CommandStep, CrashPoint, Edit, NodeChanges, PhaseFault, Plan, PlannedNode, RollOrder,
+    RollbackCheck, StartEvent, StartOrder, Step,
 };
 pub use raft_log::SegmentOffsets;
 pub use run::{first_leader, rehearse, rehearse_against, rehearse_in};

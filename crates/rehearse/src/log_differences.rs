@@ -9,6 +9,7 @@ use records::NodeId;
 
 use super::inventory::{Inventory, Relation, StoredLog};
 use super::loss::changes_state;
+use crate::lists::agreeing;
 
 impl Inventory {
     /// Describes how the input logs differ, one sentence per difference. The result is empty if they differ only in records that every
@@ -30,11 +31,7 @@ impl Inventory {
             if let Some(offset) = snapshot_fork.or_else(|| self.first_state_change(log, common_end))
             {
                 let both = nodes(&[longest.node, log.node]);
-                let location = if snapshot_fork.is_some() {
-                    "at or before"
-                } else {
-                    "at"
-                };
+                let location = snapshot_fork.map_or("at", |_| "at or before");
                 differences.push(format!(
                     "the logs of {both} diverge {location} offset {offset}"
                 ));
@@ -49,22 +46,20 @@ impl Inventory {
         }
         let last = content_end(longest) - 1;
         for (end, ids) in &behind {
-            let (verb, pronoun) = if ids.len() == 1 {
-                ("is", "its log")
-            } else {
-                ("are", "their logs")
-            };
+            let (behind_nodes, verb) = (nodes(ids), agreeing(ids.len(), "is", "are"));
             let mut unused_logs = self.sources().iter().filter(|log| !log.is_configured);
             let location = if behind.keys().any(|other| other > end)
                 || unused_logs.any(|log| log.end > *end)
             {
-                format!("are not in {pronoun}")
+                format!(
+                    "are not in {}",
+                    agreeing(ids.len(), "its log", "their logs")
+                )
             } else {
                 format!("are only in the log of {}", nodes(&up_to_date))
             };
             differences.push(format!(
-                "{} {verb} behind: offsets {end} to {last} {location}",
-                nodes(ids)
+                "{behind_nodes} {verb} behind: offsets {end} to {last} {location}"
             ));
         }
         differences

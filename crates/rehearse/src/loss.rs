@@ -8,6 +8,7 @@ use raft_log::batch::Batch;
 use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
+use serde::{Serialize, Serializer};
 
 /// Records that some log held before a phase, and that the cluster does not have after it.
 ///
@@ -21,6 +22,18 @@ pub struct Loss {
     /// The epoch of the first record, or 0 if it is unknown. No leader has epoch 0.
     pub epoch: i32,
     pub cause: LossCause,
+}
+
+impl Serialize for Loss {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let object = serde_json::json!({
+            "held_by": crate::serial::numbers(&self.held_by),
+            "first_offset": self.offsets.0,
+            "last_offset": self.offsets.1,
+            "epoch": self.epoch,
+        });
+        object.serialize(serializer)
+    }
 }
 
 /// How the records were lost.

@@ -8,11 +8,12 @@ use scenario::action::{
 
 use crate::plan::StartOrder;
 use crate::plan_runner::PlanRunner;
+use crate::stored::has_files;
 
 impl PlanRunner<'_> {
     /// Stops a node, or a broker that is known only from its registration. Later restarts and rolls skip it.
     pub(super) fn keep_stopped(&mut self, id: NodeId) {
-        if self.run().world().machine(id).is_some() {
+        if self.machine(id).is_some() {
             self.stop(&[id]);
         } else if self.run().brokers().any(|broker| broker.id() == id) {
             self.stop_registered_broker(id);
@@ -22,10 +23,9 @@ impl PlanRunner<'_> {
 
     /// Starts a stopped node, and formats it first if its disk is empty.
     pub(super) fn start_stopped(&mut self, id: NodeId, release: Release) {
-        let disk = self.cluster.machine(id).disk();
-        if disk.files_in("").next().is_none() {
-            self.cluster
-                .act(DiskAction::Format(self.format(id, release)));
+        if !has_files(self.cluster.machine(id).disk(), "") {
+            let format = self.format(id, release);
+            self.cluster.act(DiskAction::Format(format));
         }
         self.stopped.remove(&id);
         self.cluster.director.set_next_release(id, release);
@@ -56,11 +56,10 @@ impl PlanRunner<'_> {
 
     pub(super) fn unregister_broker(&mut self, id: NodeId) {
         // A broker that is not in the input is simulated from its registration alone, so stop it before unregistering it.
-        if self.run().world().machine(id).is_none() {
+        if self.machine(id).is_none() {
             self.keep_stopped(id);
         }
-        self.send(&ClientAction::Metadata(MetadataRequest::UnregisterBroker(
-            id,
-        )));
+        let request = MetadataRequest::UnregisterBroker(id);
+        self.send(&ClientAction::Metadata(request));
     }
 }

@@ -78,7 +78,8 @@ pub struct PhaseOutcome {
 }
 
 /// The state of the quorum at the end of a phase.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum PhaseVerdict {
     /// A controller is active.
     Active,
@@ -91,11 +92,7 @@ pub enum PhaseVerdict {
 impl PhaseVerdict {
     /// The name in reports: `active`, `no-leader` or `exited`.
     pub fn name(self) -> &'static str {
-        match self {
-            PhaseVerdict::Active => "active",
-            PhaseVerdict::NoLeader => "no-leader",
-            PhaseVerdict::Exited => "exited",
-        }
+        self.into()
     }
 }
 
@@ -131,8 +128,9 @@ pub struct NodeOutcome {
 }
 
 /// Whether a cluster can roll back to a release.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Rollback {
+    #[serde(serialize_with = "crate::serial::release")]
     pub release: Release,
     /// Why the rollback is impossible: a finalized level that the release does not support, or the error of a process. `None` if a restart
     /// of all nodes on that release results in an active controller and loses nothing.

@@ -1,6 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use config::{ProcessRole, ServerConfig};
 use determinism::Time;
 use engine::run::BugOverrides;
 use node::NodeConfig;
@@ -11,6 +12,8 @@ use releases::Release;
 use scenario::action::{ClientAction, DiskPoint, Format, UpgradeType};
 use scenario::{Command, ExpectedOutcome, Spanned};
 use world::{EPOCH_MS, SimDisk};
+
+use crate::stored;
 
 /// The operations to simulate: a first start of all nodes, then steps. The first start and each step are one phase each.
 #[derive(Clone, Debug)]
@@ -203,6 +206,12 @@ impl Step {
             _ => None,
         }
     }
+
+    /// The configurations that the step gives to nodes.
+    pub(crate) fn new_configs(&self) -> impl Iterator<Item = &NodeConfig> {
+        let changes = self.node_changes().into_iter();
+        changes.flat_map(|changes| changes.configs.values())
+    }
 }
 
 impl NodeChanges {
@@ -232,15 +241,22 @@ impl PlannedNode {
         self.config.node_id()
     }
 
-    pub(crate) fn server(&self) -> &config::ServerConfig {
+    pub(crate) fn server(&self) -> &ServerConfig {
         self.config.server()
     }
 
     /// The topic id in the `partition.metadata` of a folder; `None` if that file is missing or damaged.
     pub(crate) fn topic_id_in(&self, folder: &str) -> Option<Uuid> {
-        let file = disk::path::join(folder, partition_metadata::FILE_NAME);
-        let metadata = PartitionMetadata::parse(&file, &self.disk.peek(&file)?).ok()?;
-        Some(metadata.topic_id)
+        let (name, parse) = (partition_metadata::FILE_NAME, PartitionMetadata::parse);
+        Some(stored::read(&self.disk, folder, name, parse)?.topic_id)
+    }
+
+    pub(crate) fn is_controller(&self) -> bool {
+        self.server().has_role(ProcessRole::Controller)
+    }
+
+    pub(crate) fn is_broker(&self) -> bool {
+        self.server().has_role(ProcessRole::Broker)
     }
 }
 
@@ -265,7 +281,7 @@ impl Plan {
         self.nodes.iter().map(PlannedNode::id)
     }
 
-    pub(crate) fn servers(&self) -> impl Iterator<Item = &config::ServerConfig> {
+    pub(crate) fn servers(&self) -> impl Iterator<Item = &ServerConfig> {
         self.nodes.iter().map(PlannedNode::server)
     }
 
@@ -279,25 +295,24 @@ impl Plan {
         node: &'a PlannedNode,
     ) -> impl Iterator<Item = (&'a NodeConfig, Release)> {
         let (id, mut config, mut release) = (node.id(), &node.config, node.release);
-        std::iter::once(None)
-            .chain(self.steps.iter().map(Some))
-            .map(move |step| {
-                if let Some(changes) = step.and_then(Step::node_changes) {
-                    config = changes.configs.get(&id).unwrap_or(config);
-                    release = changes.releases.get(&id).copied().unwrap_or(release);
-                }
-                if let Some(new) = step.and_then(Step::broker_release)
-                    && !config.server().has_role(config::ProcessRole::Controller)
-                {
-                    release = new;
-                }
-                if let Some(Step::Start(started, new)) = step
-                    && *started == id
-                {
-                    release = *new;
-                }
-                (config, release)
-            })
+        (0..=self.steps.len()).map(move |phase| {
+            let step = self.step_of(phase);
+            if let Some(changes) = step.and_then(Step::node_changes) {
+                config = changes.configs.get(&id).unwrap_or(config);
+                release = changes.releases.get(&id).copied().unwrap_or(release);
+            }
+            if let Some(new) = step.and_then(Step::broker_release)
+                && !config.server().has_role(ProcessRole::Controller)
+            {
+                release = new;
+            }
+            if let Some(Step::Start(started, new)) = step
+                && *started == id
+            {
+                release = *new;
+            }
+            (config, release)
+        })
     }
 
     /// The nodes that are left out of the first start: a [`Step::Start`] starts them, and no earlier step stops them.
@@ -320,9 +335,28 @@ impl Plan {
     /// The configurations of the first start, and those of later steps.
     #[doc(hidden)]
     pub fn all_configs(&self) -> impl Iterator<Item = &NodeConfig> {
-        let later = self.steps.iter().filter_map(Step::node_changes);
         let first = self.nodes.iter().map(|node| &node.config);
-        first.chain(later.flat_map(|changes| changes.configs.values()))
+        first.chain(self.steps.iter().flat_map(Step::new_configs))
+    }
+
+    pub(crate) fn all_servers(&self) -> impl Iterator<Item = &ServerConfig> {
+        self.all_configs().map(NodeConfig::server)
+    }
+
+    /// Those of [`Self::all_configs`] that have the controller role.
+    pub(crate) fn controller_configs(&self) -> impl Iterator<Item = &NodeConfig> {
+        let configs = self.all_configs();
+        configs.filter(|config| config.server().has_role(ProcessRole::Controller))
+    }
+
+    /// Whether a node of the plan begins with the controller role.
+    pub(crate) fn has_controller(&self, id: NodeId) -> bool {
+        self.node(id).is_some_and(PlannedNode::is_controller)
+    }
+
+    /// The step of a phase; `None` for the first start.
+    pub(crate) fn step_of(&self, phase: usize) -> Option<&Step> {
+        self.steps.get(phase.checked_sub(1)?)
     }
 
     /// A plan that only starts `nodes`, with seed 1 and a limit of 12 simulated seconds per phase.

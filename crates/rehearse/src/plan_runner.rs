@@ -10,7 +10,7 @@ use engine::run::{ClusterSpec, Run};
 use node::NodeConfig;
 use records::NodeId;
 use scenario::action::{ClientAction, DiskPoint, Nodes, ProcessAction};
-use scenario::{Command, Spanned};
+use scenario::{Action, Command, Spanned};
 use search::workload::{Cluster, Faults, Supervision, selector};
 use world::{Machine, World};
 
@@ -20,7 +20,7 @@ use super::facts::quorum_needs;
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{
-    CrashPoint, Edit, NodeChanges, PhaseFault, Plan, RollOrder, StartEvent, StartOrder, Step,
+    CrashPoint, NodeChanges, PhaseFault, Plan, RollOrder, StartEvent, StartOrder, Step,
     update_request,
 };
 use super::preamble;
@@ -132,6 +132,17 @@ impl<'a> PlanRunner<'a> {
         &self.cluster.run
     }
 
+    /// The machine of a node; `None` for a broker that is known only from its registration.
+    pub(super) fn machine(&self, id: NodeId) -> Option<&Machine> {
+        self.run().world().machine(id)
+    }
+
+    /// Performs an action, and the events that it causes at once.
+    pub(super) fn act_now(&mut self, action: impl Into<Action>) {
+        self.cluster.act(action);
+        self.cluster.run_for(Time::ZERO);
+    }
+
     /// Runs the simulation, including partition replication, until a condition holds. Returns `false` on a timeout.
     pub(super) fn run_until(&mut self, within: Time, mut until: impl FnMut(&Run) -> bool) -> bool {
         self.cluster.run_until(within, |run| {
@@ -149,21 +160,14 @@ impl<'a> PlanRunner<'a> {
             None => self.first_start(),
             Some(step) => self.execute_step(step),
         }
-        let is_timed = step
-            .zip(next)
-            .is_some_and(|(step, next)| step.is_timed(next));
+        let is_timed = matches!((step, next), (Some(step), Some(next)) if step.is_timed(next));
         is_timed && self.is_under_fault() || self.settle()
     }
 
     fn first_start(&mut self) {
         self.apply_disk_edits();
-        let is_last = |id: &NodeId| {
-            self.plan.edits.iter().any(
-                |edit| matches!(edit, Edit::StartLast(node) if self.plan.renumbered(*node) == *id),
-            )
-        };
-        let (last, first): (Vec<NodeId>, Vec<NodeId>) =
-            self.nodes_to_start().into_iter().partition(is_last);
+        let (ids, late) = (self.nodes_to_start(), self.plan.late_nodes());
+        let (last, first): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| late.contains(id));
         self.start(&first, &self.plan.order);
         if !last.is_empty() {
             self.settle();

@@ -1,7 +1,5 @@
 //! Builds the declarations at the top of a scenario file from the nodes of a plan.
 
-use std::collections::BTreeMap;
-
 use config::ProcessRole;
 use engine::run::ClusterSpec;
 use records::NodeId;
@@ -10,20 +8,14 @@ use scenario::Spanned;
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
 use super::plan::Plan;
-
-/// The values in a `server.properties`, by key.
-type Settings = BTreeMap<String, String>;
+use crate::configs::Lines;
+use crate::lists::distinct;
 
 pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
-    let ids = |role| {
-        let configs = plan.all_configs();
-        let mut ids: Vec<Spanned<NodeId>> = Vec::new();
-        for config in configs.filter(|config| config.server().has_role(role)) {
-            if ids.iter().all(|id| id.value != config.node_id()) {
-                ids.push(Spanned::unspanned(config.node_id()));
-            }
-        }
-        ids
+    let ids = |role| -> Vec<_> {
+        let servers = plan.all_servers().filter(|server| server.has_role(role));
+        let ids = distinct(servers.map(|server| server.node_id));
+        ids.into_iter().map(Spanned::unspanned).collect()
     };
     let release = plan.nodes.first().map(|node| node.server().release);
     let mut declarations = vec![
@@ -51,7 +43,7 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
 
 /// The declarations that change a node's `server.properties` from `before` to `after`. Secrets and unknown properties are omitted, so a
 /// written scenario does not reproduce a failure that a wrong password causes.
-pub(super) fn config_changes(id: NodeId, before: &Settings, after: &Settings) -> Vec<Declaration> {
+pub(super) fn config_changes(id: NodeId, before: &Lines, after: &Lines) -> Vec<Declaration> {
     let node = Some(Spanned::unspanned(id));
     let spanned = |key: &str| Spanned::unspanned(key.to_owned());
     let unset = before.keys().filter(|key| !after.contains_key(*key));

@@ -7,6 +7,8 @@ use records::NodeId;
 use scenario::condition::Fact;
 use world::Machine;
 
+use crate::facts::broker_ids;
+
 const QUIET_PERIOD: Time = Time::from_millis(1_500);
 
 /// Why a cluster with an active controller has not settled at the end of a step.
@@ -91,13 +93,12 @@ impl ClusterState {
         let mut digest = Digest::new();
         let mut running_count = 0_u64;
         let mut settled = false;
-        let nodes = || run.world().machines().filter_map(Machine::process);
-        for node in nodes() {
+        for node in run.processes() {
             running_count += 1;
             settled |= node.is_active();
             node.digest_stable_state(&mut digest);
         }
-        settled &= nodes().all(|node| {
+        settled &= run.processes().all(|node| {
             node.registration_state() != RegistrationState::Pending && !node.waits_to_join()
         });
         settled &= run.world().remaining_start_time() == Time::ZERO;
@@ -113,18 +114,14 @@ impl ClusterState {
 
 /// The brokers that are known only from the metadata, other than those in `except`. Empty once any such broker has been started.
 pub(super) fn brokers_to_start(run: &Run, except: &[NodeId]) -> Vec<NodeId> {
-    let active = run
-        .active_process()
-        .filter(|_| run.registered_brokers().is_empty());
-    let loaded = active
-        .and_then(NodeView::loader)
-        .filter(|loader| !loader.is_catching_up);
-    let ids = loaded
-        .into_iter()
-        .flat_map(|loader| loader.image.cluster().brokers())
-        .map(|broker| NodeId(broker.broker_id));
-    let is_excluded = |id: NodeId| run.world().machine(id).is_some() || except.contains(&id);
-    ids.filter(|id| !is_excluded(*id)).collect()
+    match run.active_process().and_then(NodeView::loader) {
+        Some(loader) if !loader.is_catching_up && run.registered_brokers().is_empty() => {
+            let is_excluded = |id| run.world().machine(id).is_some() || except.contains(&id);
+            let ids = broker_ids(loader.image);
+            ids.filter(|id| !is_excluded(*id)).collect()
+        }
+        _ => Vec::new(),
+    }
 }
 
 /// The extra time that a broker may need after a phase: it cannot register until the session of its previous process expires.

@@ -97,17 +97,13 @@ fn rollback_obstacle(
     let Some(active) = run.active() else {
         return Some("no controller becomes active".to_owned());
     };
-    if let Some((id, why)) = run
-        .brokers()
-        .find_map(|broker| Some((broker.id(), run.why_fenced(broker)?)))
-    {
+    let fencing = |broker: &node::Broker| Some((broker.id(), run.why_fenced(broker)?));
+    if let Some((id, why)) = run.brokers().find_map(fencing) {
         return Some(format!("broker {id} is fenced: {why}"));
     }
-    let missing = auditor
-        .compare(run, &runner.replication, &mut Vec::new())
-        .missing;
-    if !missing.is_empty() {
-        return Some(format!("it loses {}", entity_list(&missing)));
+    let audit = auditor.compare(run, &runner.replication, &mut Vec::new());
+    if !audit.missing.is_empty() {
+        return Some(format!("it loses {}", entity_list(&audit.missing)));
     }
     let is_lost = !losses(&before, run, Some(active), auditor.inventory).is_empty()
         || !runner.replication.compare(run).losses.is_empty();

@@ -6,22 +6,22 @@ use engine::observer::{EventData, JournalEvent};
 use node::NodeView;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
+use scenario::Action;
 use search::workload::Cluster;
 use world::{DownReason, Machine, SimDisk, World};
 
 use super::diagnose::{
     Finding, findings, resignation_finding, short_fetch_timeout, timeouts_without_leader,
 };
-use super::facts::{QuorumFacts, has_running_leader, replaced_voters};
+use super::facts::{QuorumFacts, has_running_leader, level_name, replaced_voters};
 use super::inventory::{Audit, Auditor, Inventory, losses};
 use super::loss::LogsByNode;
 use super::messages::{Placement, Replication};
 use super::outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal,
 };
-use super::plan::{PhaseFault, Plan, RollbackCheck, Step};
+use super::plan::{PhaseFault, Plan, RollbackCheck, Step, update_request};
 use super::plan_runner::PlanRunner;
-use super::quiet::Instability;
 use super::rollback::{PastReleases, rollbacks};
 use super::tools;
 
@@ -69,9 +69,8 @@ fn run_phases(
     let mut past_releases = PastReleases::default();
     let log_end = |runner: &PlanRunner<'_>| {
         let logs = runner.logs();
-        let ends = logs
-            .values()
-            .filter_map(|log| Some(log.last()?.next_offset()));
+        let last_batches = logs.values().filter_map(|log| log.last());
+        let ends = last_batches.map(raft_log::batch::Batch::next_offset);
         ends.max().unwrap_or(0)
     };
     let initial_end = log_end(&runner);
@@ -153,7 +152,7 @@ fn run_phase(
         journal_len: runner.run().observer().journal().len(),
     };
     let fault = runner.plan.faults().get(&phase);
-    let step = phase.checked_sub(1).map(|step| &runner.plan.steps[step]);
+    let step = runner.plan.step_of(phase);
     if let Some(fault) = fault {
         runner.begin_fault(fault);
     }
@@ -179,13 +178,25 @@ fn run_phase(
         has_settled = runner.settle();
     }
     let mut outcome = observe_phase(runner, &before, has_settled, auditor.inventory);
-    crate::feature_update::insert_level_name(step, &mut outcome.answers);
+    if let Some(Step::UpdateFeature {
+        feature,
+        level,
+        change,
+    }) = step
+    {
+        // The request has the number of the level, and the report shows its name.
+        let [sent, shown] = [level.to_string(), level_name(feature, *level)]
+            .map(|level| Action::Client(update_request(feature, level, *change)).to_string());
+        let requests = outcome.answers.iter_mut().map(|(request, _)| request);
+        requests
+            .filter(|request| **request == sent)
+            .for_each(|request| request.clone_from(&shown));
+    }
     // `troubled` records that the fault occurred. Replacing a disk disarms a pending crash, so a crash is confirmed by the crash count.
     let is_crash = matches!(fault, Some(PhaseFault::Crash(..)));
     outcome.troubled =
         has_fired && (!is_crash || runner.run().observer().crashes_at_disk() > crashes_before);
     let (brokers, old_brokers) = runner.brokers.end_phase(&runner.cluster.run);
-    let changes = step.and_then(Step::node_changes);
     let is_last = phase == runner.plan.steps.len();
     if is_last {
         runner.expectations.finish();
@@ -197,7 +208,7 @@ fn run_phase(
         stopped: runner.stopped.clone(),
         missing_effect: runner.missing_effect(phase),
         has_late_voter: std::mem::take(&mut runner.has_late_voter)
-            && changes.is_some_and(|changes| !changes.configs.is_empty()),
+            && step.is_some_and(|step| step.new_configs().next().is_some()),
         harmful_start: runner.harmful_start(),
         unregistered_former_voters: runner.unregistered_former_voters(),
         leftovers: runner.leftovers(step),
@@ -243,17 +254,13 @@ fn add_findings(runner: &mut PlanRunner<'_>, outcome: &mut PhaseOutcome) {
         outcome.findings = timeouts_without_leader(world);
     }
     if let Some(instability) = instability {
-        record_instability(outcome, instability, world);
+        // A node that is down, or a finding, explains already why the cluster has not settled.
+        let is_explained = outcome.leader.is_none()
+            || outcome.unhealthy().next().is_some()
+            || !outcome.findings.is_empty();
+        outcome.audit.instability = (!is_explained).then_some(instability);
+        outcome.findings.extend(short_fetch_timeout(world));
     }
-}
-
-/// Records why the cluster has not settled, unless a node that is down or a finding explains that already.
-fn record_instability(outcome: &mut PhaseOutcome, instability: Instability, world: &World) {
-    let is_explained = outcome.leader.is_none()
-        || outcome.unhealthy().next().is_some()
-        || !outcome.findings.is_empty();
-    outcome.audit.instability = (!is_explained).then_some(instability);
-    outcome.findings.extend(short_fetch_timeout(world));
 }
 
 /// Removes the directory id after a replica id, as in `2@…`, because it is random and differs between runs.
@@ -329,22 +336,20 @@ fn node_outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
     let process = machine.last_process();
     let activations = process.map_or(&[][..], NodeView::activations);
     let warnings = process.map_or(&[][..], NodeView::warnings);
+    let down = |is_kind: fn(&DownReason) -> bool| {
+        let reason = machine.down_reason().filter(|down| is_kind(down));
+        reason.map(ToString::to_string)
+    };
     let outcome = NodeOutcome {
         release: machine.rules().release,
-        refusal: machine
-            .down_reason()
-            .filter(|down| down.is_error_exit())
-            .map(ToString::to_string),
+        refusal: down(DownReason::is_error_exit),
         exit: machine.exit_reason(),
         exception: machine.exit_exception(),
         leader: machine
             .process()
             .filter(|node| has_running_leader(world, *node))
             .and_then(|node| node.leader_and_epoch().leader),
-        hangs: machine
-            .down_reason()
-            .filter(|down| down.hangs())
-            .map(ToString::to_string),
+        hangs: down(DownReason::hangs),
         warnings: warnings.to_vec(),
         activations: activations.iter().map(activation).collect(),
         disk: recovered_disk(machine),
@@ -359,13 +364,11 @@ fn activation(activation: &quorum_controller::Activation) -> ActivationOutcome {
             MetadataRecord::AbortTransaction(_) | MetadataRecord::BeginTransaction(_)
         )
     };
+    let records = activation.records.iter().skip_while(is_transaction_marker);
     ActivationOutcome {
         epoch: activation.epoch,
         source: observer::source(activation),
-        records: activation
-            .records
-            .iter()
-            .skip_while(is_transaction_marker)
+        records: records
             .take(activation.bootstrap_records)
             .cloned()
             .collect(),

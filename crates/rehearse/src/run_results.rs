@@ -3,14 +3,12 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use invariants::Symptom;
 use records::NodeId;
 
 use super::config_override::Overrides;
-use super::facts::QuorumFacts;
-use super::inventory::{Audit, RunAudit};
+use super::inventory::RunAudit;
 use super::loss::Loss;
-use super::outcome::{PhaseOutcome, PhaseVerdict, Rehearsal};
+use super::outcome::{PhaseOutcome, Rehearsal};
 use super::plan::CrashPoint;
 
 /// Rehearsals of one plan with several seeds, grouped by outcome.
@@ -32,12 +30,12 @@ pub struct RunResults {
 
 /// Runs with the same outcome: the same verdicts, losses, exits, responses and finalized levels in every phase. The leader may differ.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct RunGroup {
     /// The runs with this outcome, in the order in which they ran.
     pub runs: Vec<RunKey>,
     /// The first of these runs.
     pub example: Rehearsal,
-    signature: Signature,
 }
 
 /// Identifies one run of a plan.
@@ -61,6 +59,11 @@ impl RunResults {
         &self.endings
     }
 
+    /// The first run of each group.
+    pub fn examples(&self) -> impl Iterator<Item = &Rehearsal> {
+        self.endings.iter().map(|group| &group.example)
+    }
+
     /// Adds a rehearsal to the group with the same outcome, or to a new group.
     pub fn add(&mut self, rehearsal: Rehearsal) {
         for loss in rehearsal.phases.iter().flat_map(|phase| &phase.losses) {
@@ -73,9 +76,8 @@ impl RunResults {
             *counts.entry(phase.leader).or_default() += 1;
         }
         let Rehearsal { seed, crash, .. } = rehearsal;
-        let signature = Signature::of(&rehearsal);
         let mut groups = self.groups().iter();
-        match groups.position(|group| group.signature == signature) {
+        match groups.position(|group| have_same_outcome(&group.example, &rehearsal)) {
             Some(index) => {
                 self.endings[index].runs.push(RunKey { seed, crash });
                 self.endings.sort_by_key(|group| Reverse(group.runs.len()));
@@ -83,15 +85,13 @@ impl RunResults {
             None => self.endings.push(RunGroup {
                 runs: vec![RunKey { seed, crash }],
                 example: rehearsal,
-                signature,
             }),
         }
     }
 
     /// The results of the data loss checks, from one example run per group.
     pub(crate) fn audits(&self) -> Vec<RunAudit<'_>> {
-        let audits = self.groups().iter().map(|group| {
-            let phases = &group.example.phases;
+        let audits = self.examples().map(|Rehearsal { phases, .. }| {
             let mut logs = phases.iter().map(|phase| phase.audit.logs.as_slice());
             RunAudit {
                 logs: logs.find(|logs| !logs.is_empty()).unwrap_or_default(),
@@ -108,19 +108,17 @@ impl RunResults {
 
     /// The phase with this index in one run of each group.
     pub(crate) fn phase_outcomes(&self, index: usize) -> impl Iterator<Item = &PhaseOutcome> {
-        let groups = self.groups().iter();
-        groups.map(move |group| &group.example.phases[index])
+        self.examples().map(move |run| &run.phases[index])
     }
 
     /// How enabling eligible leader replicas changes the `min.insync.replicas` of brokers in any run.
     pub(crate) fn effects_of_elr(&self) -> Overrides {
-        let phases = self.groups().iter().flat_map(|group| &group.example.phases);
+        let phases = self.examples().flat_map(|run| &run.phases);
         Overrides::effects_of_elr(phases.map(|phase| &phase.audit.overrides))
     }
 
     pub(crate) fn last_phases(&self) -> impl Iterator<Item = &PhaseOutcome> {
-        let groups = self.groups().iter();
-        groups.filter_map(|group| group.example.phases.last())
+        self.examples().filter_map(|run| run.phases.last())
     }
 
     pub fn count(&self) -> usize {
@@ -135,60 +133,30 @@ impl RunResults {
     }
 }
 
-/// The values that two runs must share to have the same outcome.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Signature {
-    phases: Vec<PhaseSignature>,
-    violations: BTreeSet<(&'static str, Symptom)>,
+fn have_same_outcome(run: &Rehearsal, other: &Rehearsal) -> bool {
+    let symptoms = |run: &Rehearsal| -> BTreeSet<_> {
+        let violations = run.violations.iter();
+        violations
+            .map(|violation| (violation.id, violation.breach.symptom()))
+            .collect()
+    };
+    let phases = run.phases.iter().map(signature);
+    phases.eq(other.phases.iter().map(signature)) && symptoms(run) == symptoms(other)
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct PhaseSignature {
-    verdict: PhaseVerdict,
-    losses: Vec<(Vec<NodeId>, (i64, i64))>,
-    /// Nodes whose process exited or hangs.
-    down: Vec<NodeId>,
-    unhealthy: Vec<NodeId>,
-    replaced_voters: Vec<NodeId>,
-    audit: Audit,
-    responses: Vec<String>,
-    facts: Option<QuorumFacts>,
-    has_completed_roll: bool,
-}
-
-impl Signature {
-    fn of(rehearsal: &Rehearsal) -> Self {
-        let phases = rehearsal.phases.iter().map(|phase| PhaseSignature {
-            verdict: phase.verdict,
-            losses: phase.losses.iter().map(holders_and_offsets).collect(),
-            down: phase
-                .nodes
-                .iter()
-                .filter(|(_, node)| node.is_down())
-                .map(|(id, _)| *id)
-                .collect(),
-            unhealthy: phase.unhealthy().collect(),
-            replaced_voters: phase.replaced.clone(),
-            audit: phase.audit.clone(),
-            responses: phase
-                .answers
-                .iter()
-                .map(|(_, response)| response.clone())
-                .collect(),
-            facts: phase.facts.clone(),
-            has_completed_roll: phase.stopped_after.is_none(),
-        });
-        Signature {
-            phases: phases.collect(),
-            violations: rehearsal
-                .violations
-                .iter()
-                .map(|violation| (violation.id, violation.breach.symptom()))
-                .collect(),
-        }
-    }
-}
-
-fn holders_and_offsets(loss: &Loss) -> (Vec<NodeId>, (i64, i64)) {
-    (loss.held_by.clone(), loss.offsets)
+/// The values of a phase that two runs with the same outcome share.
+fn signature(phase: &PhaseOutcome) -> impl PartialEq {
+    let losses = phase.losses.iter();
+    let down = phase.nodes.keys().filter(|id| phase.nodes[id].is_down());
+    (
+        phase.verdict,
+        Vec::from_iter(losses.map(|loss| (&loss.held_by, loss.offsets))),
+        Vec::from_iter(down),
+        Vec::from_iter(phase.unhealthy()),
+        &phase.replaced,
+        &phase.audit,
+        Vec::from_iter(phase.answers.iter().map(|(_, response)| response)),
+        &phase.facts,
+        phase.stopped_after.is_none(),
+    )
 }

@@ -9,7 +9,7 @@ use crate::crash::crash_points;
 use crate::outcome::Rehearsal;
 use crate::plan::{Plan, RollbackCheck};
 use crate::run::{first_leader, rehearse_against};
-use crate::run_results::{RunKey, RunResults};
+use crate::run_results::{RunGroup, RunKey, RunResults};
 use crate::verdict::{Inputs, Problem, ProblemKind, Requirement, Verdict};
 
 /// The number of seeds, unless the user asks for another.
@@ -193,6 +193,15 @@ impl Runs {
             is_interrupted: workers.is_interrupted(),
             requirements: settings.requirements.clone(),
         })
+    }
+
+    /// The groups of runs with equal outcomes, each with its plan.
+    pub fn groups<'a>(
+        &'a self,
+        plans: &'a [Plan],
+    ) -> impl Iterator<Item = (&'a Plan, &'a RunGroup)> {
+        let per_plan = plans.iter().zip(&self.per_plan);
+        per_plan.flat_map(|(plan, results)| std::iter::repeat(plan).zip(results.groups()))
     }
 
     /// The verdict on each plan that ran. The first is the worst, and decides.

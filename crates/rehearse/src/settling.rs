@@ -6,7 +6,6 @@ use node::NodeView;
 use records::NodeId;
 use scenario::action::ClientAction;
 use scenario::condition::Fact;
-use world::Machine;
 
 use crate::facts::{has_running_leader, unused_brokers};
 use crate::plan_runner::PlanRunner;
@@ -93,7 +92,7 @@ impl PlanRunner<'_> {
 }
 
 fn has_followed_leader(run: &Run) -> bool {
-    let mut nodes = run.world().machines().filter_map(Machine::process);
+    let mut nodes = run.processes();
     run.active_process().is_some_and(NodeView::has_loaded)
         && nodes.all(|node| has_running_leader(run.world(), node))
 }

@@ -60,12 +60,11 @@ impl fmt::Display for PhaseFault {
 }
 
 fn describe_changes(changes: &NodeChanges, preposition: &str) -> String {
-    let mut text = String::new();
-    if !changes.releases.is_empty() {
-        text.push_str(preposition);
-        text.push_str(&describe_releases(&changes.releases));
+    if changes.releases.is_empty() {
+        return describe_configs(changes);
     }
-    text + &describe_configs(changes)
+    let releases = describe_releases(&changes.releases);
+    format!("{preposition}{releases}{}", describe_configs(changes))
 }
 
 fn describe_configs(changes: &NodeChanges) -> String {
@@ -78,8 +77,7 @@ fn describe_configs(changes: &NodeChanges) -> String {
 
 /// Formats the common release, or the release of each node if they differ.
 pub fn describe_releases(releases: &BTreeMap<NodeId, Release>) -> String {
-    let first = releases.values().next();
-    if let Some(common) = first.filter(|first| releases.values().all(|release| release == *first)) {
+    if let Ok(common) = releases.values().all_equal_value() {
         return common.to_string();
     }
     let entries = releases.iter();

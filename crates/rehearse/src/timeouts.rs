@@ -91,7 +91,7 @@ impl QuorumTimeout {
 impl Plan {
     /// How much longer than by default a leader can hold back its records.
     pub(crate) fn extra_linger(&self) -> Time {
-        let settings = self.all_configs().map(|config| &config.server().quorum);
+        let settings = self.all_servers().map(|server| &server.quorum);
         let excess_ms = settings.map(|settings| LINGER.excess_ms(settings)).max();
         Time::from_millis(excess_ms.unwrap_or(0))
     }
@@ -99,7 +99,7 @@ impl Plan {
     /// The limit of each wait: `phase_limit`, which suits the default timeouts, and the time that longer ones can add.
     pub(crate) fn wait_limit(&self) -> Time {
         let extra_waits = QUORUM_TIMEOUTS.iter().filter_map(|timeout| {
-            let settings = self.all_configs().map(|config| &config.server().quorum);
+            let settings = self.all_servers().map(|server| &server.quorum);
             settings.map(|settings| timeout.extra_wait(settings)).max()
         });
         let extra = extra_waits.fold(Time::ZERO, |sum, wait| sum + wait);

@@ -25,18 +25,19 @@ pub struct ToolOutput {
 pub(super) fn outputs(mut copy: PlanRunner<'_>) -> Vec<ToolOutput> {
     copy.send(&ClientAction::DescribeQuorum);
     let run = copy.run();
-    let mut outputs = Vec::new();
-    let mut add = |command, lines: Option<Vec<String>>| {
-        outputs.extend(lines.map(|lines| ToolOutput { command, lines }));
+    let quorum = match run.responses().last() {
+        Some((_, AdminResponse::Raft(Response::DescribeQuorum(quorum)))) => Some(quorum),
+        _ => None,
     };
-    if let Some((_, AdminResponse::Raft(Response::DescribeQuorum(quorum)))) = run.responses().last()
-    {
-        let (status, replication) = (status(run, quorum), replication(quorum));
-        add("kafka-metadata-quorum describe --status", status);
-        add("kafka-metadata-quorum describe --replication", replication);
-    }
-    add("kafka-features describe", features(run));
-    outputs
+    let output = |command, lines: Option<_>| lines.map(|lines| ToolOutput { command, lines });
+    let status = quorum.and_then(|quorum| status(run, quorum));
+    let replication = quorum.and_then(replication);
+    let outputs = [
+        output("kafka-metadata-quorum describe --status", status),
+        output("kafka-metadata-quorum describe --replication", replication),
+        output("kafka-features describe", features(run)),
+    ];
+    outputs.into_iter().flatten().collect()
 }
 
 /// The output of `describe --status`; `None` without a leader. Source: `tools/…/MetadataQuorumCommand.java`, `handleDescribeStatus`.
@@ -57,21 +58,17 @@ fn status(run: &Run, response: &DescribeQuorumResponse) -> Option<Vec<String>> {
     };
     let machine = run.world().machine(leader.replica.id)?;
     let cluster_id = machine.process()?.cluster_id();
+    let lag = leader.log_end_offset - slowest.log_end_offset;
+    let json = |replicas| replicas_json(replicas, &response.nodes);
     let lines = [
         ("ClusterId", escape_unprintable(cluster_id).into_owned()),
         ("LeaderId", quorum.leader_id.to_string()),
         ("LeaderEpoch", quorum.leader_epoch.to_string()),
         ("HighWatermark", quorum.high_watermark.to_string()),
-        (
-            "MaxFollowerLag",
-            (leader.log_end_offset - slowest.log_end_offset).to_string(),
-        ),
+        ("MaxFollowerLag", lag.to_string()),
         ("MaxFollowerLagTimeMs", lag_ms.to_string()),
-        ("CurrentVoters", replicas_json(voters, &response.nodes)),
-        (
-            "CurrentObservers",
-            replicas_json(&quorum.observers, &response.nodes),
-        ),
+        ("CurrentVoters", json(voters)),
+        ("CurrentObservers", json(&quorum.observers)),
     ];
     let lines = lines.map(|(name, value)| format!("{:24}{value}", format!("{name}:")));
     Some(lines.to_vec())
@@ -80,10 +77,7 @@ fn status(run: &Run, response: &DescribeQuorumResponse) -> Option<Vec<String>> {
 fn replicas_json(replicas: &[ReplicaStateInfo], nodes: &[VoterListeners]) -> String {
     let mut rows = replicas.iter().map(|state| {
         let id = state.replica.id;
-        let directory = match directory_id(state) {
-            Some(directory) => format!("\"{directory}\""),
-            None => "null".to_owned(),
-        };
+        let directory = directory_id(state).map_or("null".to_owned(), |id| format!("\"{id}\""));
         let node = nodes.iter().find(|node| node.node_id == id);
         let addresses = node.into_iter().flat_map(|node| node.listeners.iter());
         let addresses =

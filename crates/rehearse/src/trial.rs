@@ -1,31 +1,46 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
+use serde::{Serialize, Serializer};
 
 use crate::inventory::Entity;
 use crate::loss::Loss;
 use crate::messages::Messages;
 use crate::outcome::PhaseOutcome;
 use crate::run_results::RunResults;
+use crate::serial;
 
 /// A summary of the runs of one plan with several seeds.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Trial {
     pub runs: usize,
     /// The number of runs in which each node is the final leader.
+    #[serde(serialize_with = "counts_by_node")]
     pub led_by: BTreeMap<NodeId, usize>,
     /// The unhealthy nodes: those that are down, fenced or know no leader at the end of some run.
+    #[serde(serialize_with = "serial::ids")]
     pub left_out: BTreeSet<NodeId>,
     /// The number of runs that end with a leader that has no metadata.version.
+    #[serde(rename = "without_metadata_version")]
     pub without_version: usize,
-    /// Records that are lost in some run.
-    pub losses: Vec<Loss>,
     /// The metadata entities, such as topics and configs, that are lost in some run.
     pub missing: BTreeSet<Entity>,
+    /// Records that are lost in some run.
+    pub losses: Vec<Loss>,
     /// The topic messages that any phase of a run loses, or that are unknown at its end.
     pub messages: Messages,
     /// The largest number of partitions without a leader at the end of a run.
+    #[serde(rename = "offline_partitions")]
     pub offline: usize,
+}
+
+/// The ids are in the order of their texts.
+fn counts_by_node<S: Serializer>(
+    counts: &BTreeMap<NodeId, usize>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    let counts = counts.iter().map(|(id, count)| (id.to_string(), count));
+    counts.collect::<BTreeMap<_, _>>().serialize(serializer)
 }
 
 impl Trial {
@@ -35,7 +50,7 @@ impl Trial {
 
     /// Summarizes the runs of one plan.
     pub fn of(results: &RunResults) -> Self {
-        let runs = || results.groups().iter().map(|group| &group.example.phases);
+        let runs = || results.examples().map(|run| &run.phases);
         let unhealthy = results.last_phases().flat_map(PhaseOutcome::unhealthy);
         let missing = runs().flatten().flat_map(|phase| &phase.audit.missing);
         let without_version = results.count_where(|run| {
@@ -45,11 +60,9 @@ impl Trial {
         let final_leaders = results.active.last().into_iter().flatten();
         let mut messages = Messages::default();
         for (last, earlier) in runs().filter_map(|phases| phases.split_last()) {
-            for phase in earlier {
-                messages
-                    .losses
-                    .extend(phase.audit.messages.losses.iter().cloned());
-                messages.has_cleared_elr |= phase.audit.messages.has_cleared_elr;
+            for earlier in earlier.iter().map(|phase| &phase.audit.messages) {
+                messages.losses.extend(earlier.losses.iter().cloned());
+                messages.has_cleared_elr |= earlier.has_cleared_elr;
             }
             messages.add(&last.audit.messages);
         }

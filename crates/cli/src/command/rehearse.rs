@@ -34,7 +34,6 @@ pub use self::args::{CopiesArgs, RehearseArgs};
 use self::prepared::{Judged, Prepared};
 use super::outcomes;
 use crate::builds::Builds;
-use crate::verdict::junit::Case;
 use crate::verdict::{self, VerdictArgs};
 
 /// Runs the command.
@@ -84,19 +83,14 @@ fn report(
     if args.output.detail() == Detail::Verbose {
         summary.extend(verbose::sections(&cluster.sources, &runs.first));
     }
-    let mut batch = Batch::default();
-    let mut cases = Vec::new();
+    let (batch, mut cases) = (answer::batch(&verdicts), Vec::new());
     for (number, verdict) in (1..).zip(&verdicts) {
-        batch.merge(verdict.batch());
         let order = (verdicts.len() > 1).then(|| format!("order {number}: "));
-        cases.extend(
-            phases::test_cases(verdict, runs)
-                .into_iter()
-                .map(|case| Case {
-                    name: order.clone().unwrap_or_default() + &case.name,
-                    ..case
-                }),
-        );
+        cases.extend(phases::test_cases(
+            verdict,
+            runs,
+            &order.unwrap_or_default(),
+        ));
     }
     let answer = verdict::CommandOutcome {
         cases,
@@ -104,7 +98,7 @@ fn report(
     };
     let exit = args.output.give(console, &answer, || {
         let secrets = Secrets::shown_if(args.show_secrets);
-        document::document(cluster, runs, &verdicts[0], unused_rules, builds, secrets)
+        document::document(cluster, runs, &verdicts[0], &unused_rules, builds, secrets)
     })?;
     write_result?;
     Ok(exit)

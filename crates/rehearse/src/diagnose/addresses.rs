@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use config::{Listener, ProcessRole};
 use engine::describe::nodes;
+use itertools::Itertools as _;
 use node::{AddressMatch, NodeConfig, NodeView};
 use raft::Address;
 use records::NodeId;
@@ -17,25 +18,25 @@ use super::directories::VOTERS;
 use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::Quorum;
+use crate::configs::all_listeners;
+use crate::lists::non_empty;
 use crate::plan::Edit;
 
 type VoterAddressList = [(NodeId, Address)];
 
 pub(super) fn voter_addresses(node: NodeView<'_>) -> Vec<(NodeId, Address)> {
     let listener = node.config().controller_listener();
-    let voters = node.voters().iter();
-    voters
-        .filter_map(|voter| {
-            let address = voter.listeners.address(&listener)?;
-            Some((voter.voter_key.id, address.clone()))
-        })
-        .collect()
+    let addresses = node.voters().iter().filter_map(|voter| {
+        let address = voter.listeners.address(&listener)?;
+        Some((voter.voter_key.id, address.clone()))
+    });
+    addresses.collect()
 }
 
 /// The voters that the node reads at startup, from its log or from its configuration.
 pub(super) fn voters_at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Address)> {
     let server = config.server();
-    let Some((_, voters)) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0) else {
+    let Some(voters) = facts.dynamic_voters() else {
         let voters = server.quorum_voters.iter();
         return voters
             .map(|(id, endpoint)| (*id, Address::new(endpoint.host.as_str(), endpoint.port)))
@@ -71,11 +72,7 @@ fn has_address(config: &NodeConfig, address: &Address) -> bool {
             && listener.port == i32::from(address.port)
             && listener.host.as_deref().is_some_and(is_host)
     };
-    server
-        .listeners
-        .iter()
-        .chain(server.advertised_listeners.iter().flatten())
-        .any(matches_address)
+    all_listeners(server).any(matches_address)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -97,11 +94,10 @@ fn check_address(config: &NodeConfig, address: &Address) -> AddressCheck {
         // Either a listener has this address, or the port is simply wrong, which `is_unreachable` and the simulation detect.
         _ => return AddressCheck::Verified,
     };
-    let bound = listener
-        .host
-        .as_deref()
-        .filter(|_| !listener.binds_all_interfaces())
-        .and_then(parse_ip);
+    let bound = match &listener.host {
+        Some(host) if !listener.binds_all_interfaces() => parse_ip(host),
+        _ => None,
+    };
     match (bound, parse_ip(&address.host)) {
         (Some(local), Some(target)) if local.is_loopback() && target.is_loopback() => {
             AddressCheck::Wrong
@@ -132,12 +128,10 @@ fn node_at_address<'a>(
     quorum: &Quorum<'a>,
     (id, address): &(NodeId, Address),
 ) -> Option<&'a Machine> {
-    let is_own = quorum
-        .world
-        .machine(*id)
-        .is_some_and(|machine| has_address(machine.config(), address));
+    let has_it = |machine: &Machine| has_address(machine.config(), address);
     let mut machines = quorum.world.machines();
-    machines.find(|machine| !is_own && has_address(machine.config(), address))
+    let is_own = quorum.world.machine(*id).is_some_and(has_it);
+    machines.find(|machine| !is_own && has_it(machine))
 }
 
 /// Returns the findings about wrong voter addresses, and an assumption for those that cannot be verified. `config_override` returns a
@@ -184,8 +178,7 @@ pub(super) fn before_start<'a>(
             }
         }
     }
-    let addresses: Vec<_> = assumed.into_iter().collect();
-    let assumption = (!addresses.is_empty()).then_some(Assumption::VoterAddresses {
+    let assumption = non_empty(assumed).map(|addresses| Assumption::VoterAddresses {
         addresses,
         decides_leader: is_needed_for_quorum,
     });
@@ -222,12 +215,9 @@ fn wrong_address_finding(
         || "and no configuration given has a controller listener there".to_owned(),
         |other| format!("where node {} listens", other.id()),
     );
-    let description = format!(
-        "voter {} is expected at {}, {actual_listener}",
-        voter.0, voter.1
-    );
-    let finding =
-        Finding::new(Cause::OtherAddress, description).with_node_and_tag(Some(voter.0), "");
+    let (id, address) = voter;
+    let description = format!("voter {id} is expected at {address}, {actual_listener}");
+    let finding = Finding::new(Cause::OtherAddress, description).about(*id);
     if quorum.is_static(source.node) && source.kraft_version == 0 {
         // If the list has an unknown id, the operator probably meant the id of the node that listens at that address.
         let intended = voters.iter().map(|voter| {
@@ -235,12 +225,11 @@ fn wrong_address_finding(
                 node_at_address(quorum, voter).filter(|_| quorum.world.machine(voter.0).is_none());
             other.map_or(voter.0, Machine::id)
         });
-        let intended = Vec::from_iter(intended.collect::<BTreeSet<_>>());
+        let intended = intended.sorted().dedup().collect_vec();
         return finding.with_procedures(set_static_voters(quorum, voters, &intended));
     }
-    let location = source.voters.as_ref().map(|(location, _)| location.clone());
     finding
-        .with_evidence(location)
+        .with_evidence(source.voters_location())
         .with_procedures(move_listeners(quorum, voters))
 }
 
@@ -251,53 +240,40 @@ pub(super) fn set_static_voters(
     voters: &[NodeId],
 ) -> Option<RecoveryProcedure> {
     let address = |id: &NodeId| {
-        let configured_endpoint = quorum
-            .world
-            .machine(*id)
-            .and_then(|machine| machine.config().endpoints().iter().next());
-        let listed_address = addresses
-            .iter()
-            .find(|(voter, _)| voter == id)
-            .map(|(_, endpoint)| endpoint);
-        Some(format!(
-            "{id}@{}",
-            configured_endpoint
-                .map(|(_, endpoint)| endpoint)
-                .or(listed_address)?
-        ))
+        let machine = quorum.world.machine(*id);
+        let configured = machine.and_then(|machine| machine.config().endpoints().iter().next());
+        let listed = addresses.iter().find(|(voter, _)| voter == id);
+        let address = configured
+            .map(|(_, address)| address)
+            .or(listed.map(|entry| &entry.1))?;
+        Some(format!("{id}@{address}"))
     };
     let entries: Option<Vec<String>> = voters.iter().map(address).collect();
-    let value = entries.filter(|entries| !entries.is_empty())?.join(",");
+    let value = non_empty(entries?)?.join(",");
     // Keep unlisted controllers stopped: they would exit with the new list, and could form a second quorum with the old one.
     let controllers = quorum.controllers();
     let keeps_running = |id: &NodeId| voters.contains(id) || !controllers.contains(id);
     let ids = quorum.world.machines().map(Machine::id);
     let (running, others): (Vec<_>, Vec<_>) = ids.partition(keeps_running);
 
-    let edits = running
-        .iter()
-        .map(|id| Edit::set(*id, VOTERS, Some(value.clone())));
-    let edits = edits.chain(others.iter().copied().map(Edit::KeepStopped));
-    let suffix = others
-        .first()
-        .map(|_| format!(" only, and keep {} stopped", nodes(&others)));
-    let title = format!(
-        "set {VOTERS}={value} on {}{}",
-        nodes(&running),
-        suffix.unwrap_or_default()
-    );
-    Some(RecoveryProcedure::new(title, edits.collect()))
+    let set = |id: &NodeId| Edit::set(*id, VOTERS, Some(value.clone()));
+    let stops = others.iter().copied().map(Edit::KeepStopped);
+    let mut title = format!("set {VOTERS}={value} on {}", nodes(&running));
+    if !others.is_empty() {
+        title = format!("{title} only, and keep {} stopped", nodes(&others));
+    }
+    let edits = running.iter().map(set).chain(stops);
+    Some(RecoveryProcedure::new(title, edits))
 }
 
 /// A procedure that moves the controller listener of each unreachable voter to the address in the voters record; `None` if none of
 /// them is in the input.
 fn move_listeners(quorum: &Quorum<'_>, voters: &VoterAddressList) -> Option<RecoveryProcedure> {
     let (mut edits, mut title) = (Vec::new(), Vec::new());
-    for (id, address) in voters
-        .iter()
-        .filter(|voter| has_wrong_address(quorum, voter))
-    {
-        if let Some(machine) = quorum.world.machine(*id) {
+    for voter @ (id, address) in voters {
+        if has_wrong_address(quorum, voter)
+            && let Some(machine) = quorum.world.machine(*id)
+        {
             title.push(format!("node {id} at {address}"));
             for key in ["listeners", "advertised.listeners"] {
                 let value =

@@ -2,25 +2,25 @@
 
 use std::sync::Arc;
 
-use config::{ProcessRole, meta_properties};
 use disk::path;
 use engine::describe::nodes;
 use itertools::Itertools as _;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
-use records::NodeId;
 use world::Machine;
 
 use super::cause::Cause;
-use super::directories::{misplaced_log_procedures, resync};
+use super::directories::{LOG_DIRS, misplaced_log_procedures, resync};
 use super::facts::FileLocation;
 use super::finding::{Finding, RecoveryProcedure};
 use super::logs::{copy_log, log_difference_findings, restore_log};
 use super::quorum::Quorum;
-use super::shared_procedures::{move_away, newest_release};
-use crate::inventory::{DamageKind, Inventory, Relation, StoredLog, directory_id_in};
+use super::shared_procedures::{move_away, newest_release, set_property};
+use crate::inventory::{DamageKind, Inventory, Relation, StoredLog};
+use crate::lists::non_empty;
 use crate::plan::{Edit, Plan, PlannedNode};
 use crate::plan_runner::PlanRunner;
+use crate::stored::{directory_id_in, is_formatted};
 
 /// Finds corrupt files, mixed clusters, and logs or partitions in directories that no node reads.
 pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
@@ -41,10 +41,9 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let quorum = Quorum::of(runner.run().world());
     // Any cluster id can be the correct one, because the majority of the nodes may have been reformatted.
     let mut clusters = Vec::from_iter(clusters);
-    let logs = || inventory.logs_in_use();
     clusters.sort_by_key(|id| {
-        logs()
-            .filter(|log| log.cluster_id.as_deref() != Some(*id))
+        let logs = inventory.logs_in_use();
+        logs.filter(|log| log.cluster_id.as_ref() != Some(*id))
             .count()
     });
     for cluster in clusters {
@@ -58,18 +57,13 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
         if log.name != METADATA_LOG_DIR_NAME {
             findings.extend(renamed_log(inventory, machine, log));
         } else if !log.is_configured && !is_redundant_backup(inventory, plan, log) {
-            let fact = format!(
-                "has a metadata log in {}, but looks for it in {}",
-                log.dir,
-                machine.metadata_dir()
-            );
+            let (dir, configured) = (&log.dir, machine.metadata_dir());
+            let fact = format!("has a metadata log in {dir}, but looks for it in {configured}");
             let finding = Finding::for_node(Cause::LogElsewhere, log.node, &fact)
-                .with_evidence(Some(FileLocation::whole_file(log.folder())));
-            findings.push(
-                finding
-                    .with_procedures(misplaced_log_procedures(&quorum, machine, &log.dir))
-                    .with_procedures(leftover_log_procedure(inventory, log)),
-            );
+                .with_evidence(FileLocation::whole_file(log.folder()))
+                .with_procedures(misplaced_log_procedures(&quorum, machine, dir))
+                .with_procedures(leftover_log_procedure(inventory, log));
+            findings.push(finding);
         }
     }
     findings
@@ -105,9 +99,7 @@ fn superseding_log<'a>(
     inventory: &'a Inventory,
     log: &StoredLog,
 ) -> Option<(&'a StoredLog, Arc<Relation>)> {
-    let configured = inventory
-        .logs_in_use()
-        .find(|other| other.node == log.node)?;
+    let configured = inventory.log_of(log.node)?;
     let relation = Relation::of(configured, log);
     (configured.end >= log.end && relation.fork.is_none()).then_some((configured, relation))
 }
@@ -128,29 +120,20 @@ fn cluster_id_mismatch(
     inventory: &Inventory,
     cluster: &str,
 ) -> Option<Finding> {
-    let formatted = inventory
+    let matching = inventory
         .logs_in_use()
-        .filter(|log| log.cluster_id.is_some());
-    let (matching, others): (Vec<&StoredLog>, Vec<&StoredLog>) =
-        formatted.partition(|log| log.cluster_id.as_deref() == Some(cluster));
-    let newest = matching
-        .into_iter()
-        .filter(|log| log.end > 0)
-        .max_by_key(|log| log.position())?;
-    let mut others: Vec<NodeId> = others.iter().map(|log| log.node).collect();
-    others.first()?;
-    others.sort_unstable();
-    let procedure = restore_log(quorum, newest.node, &others);
+        .filter(|log| log.end > 0 && log.cluster_id.as_deref() == Some(cluster));
+    let newest = matching.max_by_key(|log| log.position())?.node;
+    let is_other = |log: &&StoredLog| log.cluster_id.as_ref().is_some_and(|id| id != cluster);
+    let others = inventory.logs_in_use().filter(is_other);
+    let others = non_empty(others.map(|log| log.node).sorted())?;
     let description = format!(
-        "the cluster.id of {} is not {cluster}, whose metadata node {} has",
-        nodes(&others),
-        newest.node
+        "the cluster.id of {} is not {cluster}, whose metadata node {newest} has",
+        nodes(&others)
     );
-    Some(
-        Finding::new(Cause::OtherClusterId, description)
-            .with_node_and_tag(Some(newest.node), "source")
-            .with_procedures(procedure),
-    )
+    let finding = Finding::new(Cause::OtherClusterId, description).about(newest);
+    let procedures = restore_log(quorum, newest, &others);
+    Some(finding.with_tag("source").with_procedures(procedures))
 }
 
 fn find_misplaced_partitions(inventory: &Inventory, node: &PlannedNode) -> Option<Finding> {
@@ -160,24 +143,13 @@ fn find_misplaced_partitions(inventory: &Inventory, node: &PlannedNode) -> Optio
         unused_dirs.remove(path::clean(dir).as_str());
     }
     unused_dirs.retain(|dir| !is_outdated_copy(inventory, node, dir));
-    let first = unused_dirs
-        .first()
-        .filter(|_| server.has_role(ProcessRole::Broker))?;
+    let first = unused_dirs.first().filter(|_| node.is_broker())?;
     let fact = format!("has partition folders in {first}, which is not in log.dirs");
-    let is_formatted = |dir: &&str| {
-        node.disk
-            .peek(&path::join(dir, meta_properties::FILE_NAME))
-            .is_some()
-    };
-    let kept = server
-        .log_dirs
-        .iter()
-        .map(String::as_str)
-        .filter(is_formatted);
+    let dirs = server.log_dirs.iter().map(String::as_str);
+    let kept = dirs.filter(|dir| is_formatted(&node.disk, dir));
     let value = kept.chain(unused_dirs).join(",");
-    let title = format!("set log.dirs={value} in the configuration of node {id}");
-    let edit = Edit::set(id, "log.dirs", Some(value));
-    Some(Finding::for_node(Cause::PartitionsElsewhere, id, &fact).with_edits(title, [edit]))
+    let finding = Finding::for_node(Cause::PartitionsElsewhere, id, &fact);
+    Some(finding.with_procedures([set_property(id, LOG_DIRS, &value)]))
 }
 
 /// A procedure that moves `log` away, as a leftover copy. `None` unless the node's configured log supersedes it.
@@ -193,36 +165,27 @@ fn leftover_log_procedure(inventory: &Inventory, log: &StoredLog) -> Option<Reco
 }
 
 fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Vec<Finding> {
-    let intact = inventory
-        .logs_in_use()
-        .filter(|other| !other.is_corrupt() && other.end > 0);
-    let newest_intact = intact
-        .max_by_key(|other| other.position())
-        .filter(|_| log.is_configured);
-    let damage = log
-        .damage
-        .iter()
-        .filter(|damage| damage.kind == DamageKind::Corrupt);
+    let newest_intact = inventory.intact_logs().max_by_key(|other| other.position());
+    let damage = log.damage.iter();
+    let damage = damage.filter(|damage| damage.kind == DamageKind::Corrupt);
     let findings = damage.map(|damage| {
         let kind = FileKind::from_name(path::file_name(&damage.file));
         // `Legacy` is `bootstrap.checkpoint`.
         let is_dispensable = matches!(kind, FileKind::Checkpoint | FileKind::Legacy) && log.end > 0;
         let why = "the node starts from its other files";
         let move_aside = is_dispensable.then(|| move_away(log.node, &damage.file, why));
-        let source = newest_intact.filter(|_| kind != FileKind::Legacy);
+        let source = newest_intact.filter(|_| log.is_configured && kind != FileKind::Legacy);
         let replacements = source.map(|from| [copy_log(from.node, &[log.node]), resync(machine)]);
-        let rename_back =
-            FileKind::original_segment_name(path::file_name(&damage.file)).map(|name| {
-                let (node, from) = (log.node, damage.file.clone());
-                let to = path::join(&log.folder(), name);
-                RecoveryProcedure::new(
-                    format!("rename {from} of node {node} to {name}"),
-                    vec![Edit::Move { node, from, to }],
-                )
-            });
+        let original = FileKind::original_segment_name(path::file_name(&damage.file));
+        let rename_back = original.map(|name| {
+            let (node, from) = (log.node, damage.file.clone());
+            let title = format!("rename {from} of node {node} to {name}");
+            let to = path::join(&log.folder(), name);
+            RecoveryProcedure::new(title, [Edit::Move { node, from, to }])
+        });
         Finding::new(Cause::DamagedFile, damage.to_string())
-            .with_node_and_tag(Some(log.node), "")
-            .with_evidence(Some(FileLocation::whole_file(damage.file.clone())))
+            .about(log.node)
+            .with_evidence(FileLocation::whole_file(damage.file.clone()))
             .with_procedures(rename_back)
             .with_procedures(move_aside)
             .with_procedures(replacements.into_iter().flatten())

@@ -1,6 +1,5 @@
 //! Findings that follow from the configurations alone.
 
-use config::ProcessRole;
 use config::preflight::{Effect, Fix, has_unknown_principal, rejection};
 use records::NodeId;
 use world::{Machine, World};
@@ -25,7 +24,9 @@ pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
         };
         let description = format!("{when}{problem}; {}", problem.fix);
         let finding = Finding::new(Cause::Configuration, description);
-        let finding = finding.with_node_and_tag(problem.nodes.first().copied(), problem.name());
+        let finding = finding
+            .about(problem.nodes.first().copied())
+            .with_tag(problem.name());
         let Fix::Change(changes) = &problem.fix else {
             return finding;
         };
@@ -45,9 +46,8 @@ pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
 
 /// A single controller needs no votes, so its principal does not decide an election.
 pub(super) fn principals_assumption(plan: &Plan, inventory: &Inventory) -> Option<Assumption> {
-    let is_controller = |server: &&config::ServerConfig| server.has_role(ProcessRole::Controller);
-    let servers = plan.all_configs().map(node::NodeConfig::server);
-    let is_unknown = servers.filter(is_controller).any(|server| {
+    let mut servers = plan.controller_configs().map(node::NodeConfig::server);
+    let is_unknown = servers.any(|server| {
         // A rejection is a finding, and needs no assumption.
         has_unknown_principal(server) && rejection(server, server, None, None).is_none()
     });
@@ -56,5 +56,6 @@ pub(super) fn principals_assumption(plan: &Plan, inventory: &Inventory) -> Optio
     } else {
         Assumption::Principals
     };
-    (is_unknown && plan.servers().filter(is_controller).count() > 1).then_some(assumption)
+    let controllers = plan.nodes.iter().filter(|node| node.is_controller());
+    (is_unknown && controllers.count() > 1).then_some(assumption)
 }

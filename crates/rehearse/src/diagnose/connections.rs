@@ -12,6 +12,7 @@ use releases::config::UnadvertisedController;
 use super::assumption::Assumption;
 use super::cause::Cause;
 use super::created_node::listeners_with_address;
+use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::Quorum;
 use crate::plan::{Edit, Plan, Step};
@@ -20,23 +21,17 @@ use crate::plan::{Edit, Plan, Step};
 pub(super) fn findings(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
     let findings = all.iter().filter_map(|from| {
         let mut others = all.iter().filter(|to| to.node_id != from.node_id);
-        let description = others.find_map(|to| {
+        let fact = others.find_map(|to| {
             port_conflict(from, to, isolated)
                 .or_else(|| controller_rejection(from, to))
                 .or_else(|| fetch_failure(from, to, isolated))
         })?;
-        Some(Finding::for_node(
-            Cause::Configuration,
-            from.node_id,
-            &description,
-        ))
+        Some(Finding::for_node(Cause::Configuration, from.node_id, &fact))
     });
-    findings
-        .chain(
-            all.iter()
-                .filter_map(|server| advertised_loopback(server, all, isolated)),
-        )
-        .collect()
+    let loopbacks = all
+        .iter()
+        .filter_map(|server| advertised_loopback(server, all, isolated));
+    findings.chain(loopbacks).collect()
 }
 
 /// Reports a controller that advertises a loopback address to other hosts. A leader announces its advertised address, and followers use
@@ -48,25 +43,18 @@ fn advertised_loopback(
 ) -> Option<Finding> {
     const KEY: &str = "advertised.listeners";
     let (id, name) = (server.node_id, server.controller_listener_names.first()?);
-    let voter = server
-        .quorum_voter(id)
-        .filter(|voter| !is_loopback(&voter.host))?;
-    let advertised = server
-        .advertised_listeners
-        .iter()
-        .flatten()
-        .find(|listener| listener.name == *name)?;
-    let host = advertised
-        .host
-        .as_deref()
-        .filter(|host| is_loopback(host))?;
+    let mut listeners = server.advertised_listeners.iter().flatten();
+    let advertised = listeners.find(|listener| listener.name == *name)?;
+    let (voter, host) = (server.quorum_voter(id)?, advertised.host.as_deref()?);
+    if is_loopback(&voter.host) || !is_loopback(host) {
+        return None;
+    }
     // A controller that binds the same port must be on another host, or the two would conflict.
     let is_on_other_host = |other: &ServerConfig| {
+        let mut listeners = other.controller_listeners();
         isolated.contains(&other.node_id)
             || are_on_different_hosts(server, other)
-            || other
-                .controller_listeners()
-                .any(|listener| listener.port == advertised.port)
+            || listeners.any(|listener| listener.port == advertised.port)
     };
     all.iter().find(|other| {
         other.node_id != id && other.has_role(ProcessRole::Controller) && is_on_other_host(other)
@@ -76,31 +64,25 @@ fn advertised_loopback(
     );
     let address = voter.to_string();
     let procedure = listeners_with_address(server, KEY, &address).map(|value| {
-        RecoveryProcedure::new(
-            format!("advertise {name}://{address} on node {id}"),
-            vec![Edit::set(id, KEY, Some(value))],
-        )
+        let title = format!("advertise {name}://{address} on node {id}");
+        RecoveryProcedure::new(title, [Edit::set(id, KEY, Some(value))])
     });
-    Some(
-        Finding::for_node(Cause::Configuration, id, &description)
-            .with_headline("a controller advertises a loopback address to other hosts".to_owned())
-            .with_procedures(procedure),
-    )
+    let headline = "a controller advertises a loopback address to other hosts";
+    let finding = Finding::for_node(Cause::Configuration, id, &description);
+    Some(finding.with_headline(headline).with_procedures(procedure))
 }
 
 /// Warns of voters whose stored address is, or becomes, a loopback address in a quorum that is reached by other addresses. Without a
 /// host in the listener, `add-controller` stores `localhost` (`4.4:tools/…/MetadataQuorumCommand.java`).
 pub(super) fn loopback_voters(plan: &Plan, quorum: &Quorum<'_>) -> Vec<Finding> {
-    let newest = quorum.newest_log().filter(|facts| facts.kraft_version > 0);
-    let stored = newest.and_then(|facts| facts.voters.as_ref());
-    let stored = stored
-        .iter()
-        .flat_map(|(_, voters)| voters.iter().filter(|_| voters.len() > 1));
-    let stored = stored.filter(|voter| {
-        voter
-            .endpoints
-            .first()
-            .is_some_and(|first| is_loopback(&first.host))
+    if plan.servers().all(has_loopback_quorum) {
+        return Vec::new();
+    }
+    let stored = quorum.newest_log().and_then(NodeFacts::dynamic_voters);
+    let stored = stored.filter(|voters| voters.len() > 1).unwrap_or_default();
+    let stored = stored.iter().filter(|voter| {
+        let first = voter.endpoints.first();
+        first.is_some_and(|first| is_loopback(&first.host))
     });
     let stored = stored.map(|voter| (NodeId(voter.voter_id), "is"));
     let lacks_host = |config: &NodeConfig| {
@@ -118,12 +100,12 @@ pub(super) fn loopback_voters(plan: &Plan, quorum: &Quorum<'_>) -> Vec<Finding> 
         })
     });
     let voters = stored.chain(added.map(|node| (node.id(), "gets")));
-    let findings = voters.filter(|_| !plan.servers().all(has_loopback_quorum)).map(|(id, verb)| {
+    let findings = voters.map(|(id, verb)| {
         let fact = format!(
             "{verb} stored as a voter at a loopback address, where nodes on other hosts reach themselves: give its controller listener a host in advertised.listeners"
         );
         Finding::for_node(Cause::OtherAddress, id, &fact)
-            .with_headline("a voter has a loopback address".to_owned())
+            .with_headline("a voter has a loopback address")
     });
     findings.collect()
 }
@@ -214,8 +196,8 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
     let description = "has no given controller in controller.quorum.bootstrap.servers, and may not find a new leader";
     servers
         .map(|server| Finding::for_node(Cause::OtherAddress, server.node_id, description))
-        .map(|finding| finding.dismissed_by(Assumption::VOTER_ADDRESSES))
-        .map(|finding| finding.with_headline("a node may not find the next leader".to_owned()))
+        .map(|finding| finding.with_tag(Assumption::VOTER_ADDRESSES))
+        .map(|finding| finding.with_headline("a node may not find the next leader"))
         .collect()
 }
 
@@ -238,16 +220,11 @@ fn port_conflict(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) ->
                 || shared_ip.is_some_and(|ip| !ip.is_loopback()))
     };
     // Only broker listeners are checked here: `config::preflight` reports two controllers at one address.
-    let is_broker_listener = |server: &ServerConfig, listener: &Listener| {
-        !server.controller_listener_names.contains(&listener.name)
+    let is_taken = |own: &&Listener| {
+        !from.controller_listener_names.contains(&own.name)
+            && to.listeners.iter().any(|other| collide(own, other))
     };
-    let mut broker_listeners = from
-        .listeners
-        .iter()
-        .filter(|listener| is_broker_listener(from, listener));
-    let port = broker_listeners
-        .find(|own| to.listeners.iter().any(|other| collide(own, other)))?
-        .port;
+    let port = from.listeners.iter().find(is_taken)?.port;
     Some(format!(
         "listens on port {port}, as another node on its machine does, so one of them exits: correct listeners"
     ))

@@ -2,10 +2,10 @@ use config::ServerConfig;
 use config::meta_properties::{self, MetaProperties};
 use disk::path;
 use itertools::Itertools as _;
-use node::{AdvertisedRouting, NodeConfig};
 use records::{NodeId, Uuid};
 use world::SimDisk;
 
+use crate::configs::node_config;
 use crate::plan::{Plan, PlannedNode};
 
 /// A node whose disk is lost, recreated with its old ids so that the other voters accept it as the same voter.
@@ -36,13 +36,11 @@ impl CreatedNode {
         let config = ServerConfig::parse(&template.release.rules(), lines).ok()?;
         let meta = MetaProperties::v1(&self.cluster_id, self.node, self.directory);
         let mut disk = SimDisk::default();
-        disk.put(
-            &path::join(&server.metadata_log_dir, meta_properties::FILE_NAME),
-            meta.to_bytes(""),
-        );
+        let file = path::join(&server.metadata_log_dir, meta_properties::FILE_NAME);
+        disk.put(&file, meta.to_bytes(""));
         disk.sync_all();
         Some(PlannedNode {
-            config: NodeConfig::new(config).with_advertised(AdvertisedRouting::AlsoMapped),
+            config: node_config(config),
             disk,
             release: template.release,
         })

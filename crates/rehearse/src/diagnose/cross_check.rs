@@ -19,7 +19,9 @@ use super::quorum::{Quorum, directory_id};
 use super::shared_procedures::write_meta_properties;
 use super::voter_sets::split_quorum;
 use super::{addresses, connections, epoch_checkpoint};
+use crate::facts::machines_with;
 use crate::inventory::Inventory;
+use crate::lists::{distinct, non_empty};
 use crate::messages::{BrokerStart, Effect, Placement};
 use crate::plan::{Plan, Step};
 use crate::plan_runner::PlanRunner;
@@ -31,16 +33,14 @@ pub(crate) struct CrossCheck {
     /// Findings that are harmful only if a run shows their effect.
     pub(crate) warnings: Vec<Finding>,
     /// The warnings that a step causes, each with the index of its phase, in ascending order.
-    pub(crate) step_warnings: Vec<(usize, Finding)>,
+    pub(crate) step_warnings: Vec<(usize, Vec<Finding>)>,
     pub(crate) assumptions: Vec<Assumption>,
     pub(crate) start: BrokerStart,
 }
 
 fn low_limits_assumption(plan: &Plan) -> Option<Assumption> {
-    let servers = plan.all_configs().map(node::NodeConfig::server);
-    let keys: BTreeSet<_> = servers.flat_map(config::preflight::low_limits).collect();
-    let keys = Vec::from_iter(keys);
-    (!keys.is_empty()).then_some(Assumption::LowLimits { keys })
+    let keys = plan.all_servers().flat_map(config::preflight::low_limits);
+    non_empty(BTreeSet::from_iter(keys)).map(|keys| Assumption::LowLimits { keys })
 }
 
 /// In a roll, the leader of a dynamic quorum learns each new address in time. So only full restarts are checked, and the last files of
@@ -51,11 +51,7 @@ fn later_address_assumptions(plan: &Plan, quorum: &Quorum<'_>) -> Vec<Assumption
         if let Step::Restart(changes, _) = step {
             assumptions.extend(addresses::before_start(quorum, |id| changes.configs.get(&id)).1);
         }
-        last.extend(
-            step.node_changes()
-                .into_iter()
-                .flat_map(|changes| &changes.configs),
-        );
+        last.extend(step.new_configs().map(|config| (config.node_id(), config)));
     }
     if !last.is_empty() && quorum.facts.values().all(|facts| facts.kraft_version == 0) {
         assumptions.extend(addresses::before_start(quorum, |id| last.get(&id).copied()).1);
@@ -70,10 +66,8 @@ impl CrossCheck {
         runner.apply_disk_edits();
         let quorum = Quorum::of(runner.run().world());
         let (mut faults, assumption) = addresses::before_start(&quorum, |_| None);
-        let mut assumptions = Vec::from_iter(assumption);
-        for assumption in later_address_assumptions(plan, &quorum) {
-            assumptions.extend(Some(assumption).filter(|new| !assumptions.contains(new)));
-        }
+        let later = later_address_assumptions(plan, &quorum);
+        let mut assumptions = distinct(assumption.into_iter().chain(later));
         let mut advertisers = addresses::controllers_advertising_hostname(&quorum);
         advertisers.retain(|id| !containers.contains(id));
         if let Some(release) = advertisers.first().map(|id| quorum.releases()[id]) {
@@ -121,10 +115,8 @@ impl CrossCheck {
     /// Checks the connections of brokers, at the start and after each step. The `isolated` nodes each have their own loopback interface.
     pub(crate) fn add_connections(&mut self, plan: &Plan, input_count: usize, isolated: &[NodeId]) {
         // Nodes after the first `input_count` were added by a procedure. Skip them: the operator has yet to write their configurations.
-        let edited = plan.nodes.iter().take(input_count).map(|node| {
-            plan.edited_config(node)
-                .unwrap_or_else(|| node.config.clone())
-        });
+        let given = plan.nodes.iter().take(input_count);
+        let edited = given.map(|node| plan.start_config(node));
         let mut configs: BTreeMap<NodeId, NodeConfig> =
             edited.map(|config| (config.node_id(), config)).collect();
         let later = plan.steps.iter().filter_map(Step::node_changes);
@@ -146,11 +138,7 @@ impl CrossCheck {
 /// Reports brokers that share a directory id. The controller registers only one of them.
 fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
     let mut holders: BTreeMap<Uuid, Vec<(NodeId, &String)>> = BTreeMap::new();
-    for machine in quorum
-        .world
-        .machines()
-        .filter(|machine| machine.has_role(ProcessRole::Broker))
-    {
+    for machine in machines_with(quorum.world, ProcessRole::Broker) {
         for dir in &machine.config().server().log_dirs {
             if let Some(id) = directory_id(machine, dir) {
                 holders.entry(id).or_default().push((machine.id(), dir));
@@ -160,37 +148,24 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
     let findings = holders.into_iter().filter_map(|(id, mut holders)| {
         holders.dedup_by_key(|(node, _)| *node);
         let ids: Vec<NodeId> = holders.iter().map(|(node, _)| *node).collect();
-        let has_registered = |node| {
-            inventory
-                .registered_directories
-                .get(node)
-                .is_some_and(|dirs| dirs.contains(&id))
-        };
-        let owner = ids
-            .iter()
-            .find(|node| has_registered(*node))
-            .unwrap_or(&ids[0]);
-        let rewrites = holders
-            .iter()
-            .filter(|(node, _)| node != owner)
-            .map(|(node, dir)| {
-                let facts = &quorum.facts[node];
-                let directory = quorum
-                    .voter_directory(*node)
-                    .filter(|_| facts.metadata_dir == **dir);
-                write_meta_properties(*node, dir, facts.cluster_id.as_deref(), directory)
-            });
+        let registered = |node| inventory.registered_directories.get(node);
+        let has_registered = |node| registered(node).is_some_and(|dirs| dirs.contains(&id));
+        let owner = ids.iter().find(|node| has_registered(*node));
+        let owner = *owner.unwrap_or(&ids[0]);
+        holders.retain(|(node, _)| *node != owner);
+        let rewrites = holders.iter().map(|(node, dir)| {
+            let (facts, directory) = (&quorum.facts[node], quorum.voter_directory(*node));
+            let directory = directory.filter(|_| facts.metadata_dir == **dir);
+            write_meta_properties(*node, dir, facts.cluster_id.as_deref(), directory)
+        });
         let procedure = rewrites.reduce(|all, next| all.and(&next))?;
         let description = format!(
             "{} have the same directory.id, {id}, as after cloning a disk: \
                 the controller registers only one of these brokers",
             nodes(&ids)
         );
-        Some(
-            Finding::new(Cause::DuplicateDirectoryId, description)
-                .with_node_and_tag(Some(*owner), "")
-                .with_procedures([procedure]),
-        )
+        let finding = Finding::new(Cause::DuplicateDirectoryId, description);
+        Some(finding.about(owner).with_procedures([procedure]))
     });
     findings.collect()
 }
@@ -210,11 +185,7 @@ fn undersized_index(machine: &world::Machine) -> Option<Finding> {
 /// Advice for a voter without the controller role. Even if it was added by mistake, its vote may be needed to remove it.
 fn role_advice(quorum: &Quorum<'_>, id: NodeId) -> String {
     let port = || {
-        let (_, voters) = quorum
-            .newest_log()
-            .filter(|facts| facts.kraft_version > 0)?
-            .voters
-            .as_ref()?;
+        let voters = quorum.newest_log()?.dynamic_voters()?;
         let voter = voters.iter().find(|voter| voter.voter_id == id.0)?;
         Some(voter.endpoints.first()?.port)
     };
@@ -252,15 +223,10 @@ fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
 impl Plan {
     /// The nodes that have partition folders, and whose new configuration in this phase lacks the broker role.
     pub fn loses_replicas_with_role(&self, phase: usize, inventory: &Inventory) -> Vec<NodeId> {
-        let step = phase.checked_sub(1).and_then(|index| self.steps.get(index));
-        let configs = step
-            .and_then(Step::node_changes)
-            .into_iter()
-            .flat_map(|changes| &changes.configs);
-        let former = configs.filter(|(id, config)| {
-            !config.server().has_role(ProcessRole::Broker)
-                && !inventory.partition_dirs(**id).is_empty()
-        });
-        former.map(|(id, _)| *id).collect()
+        let configs = self.step_of(phase).into_iter().flat_map(Step::new_configs);
+        let others = configs.filter(|config| !config.server().has_role(ProcessRole::Broker));
+        let ids = others.map(NodeConfig::node_id);
+        ids.filter(|id| !inventory.partition_dirs(*id).is_empty())
+            .collect()
     }
 }

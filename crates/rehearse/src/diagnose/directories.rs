@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use config::ProcessRole;
 use config::meta_properties::FILE_NAME as META;
-use disk::{Disk as _, EntryKind, path};
+use disk::path;
 use engine::describe::nodes;
 use raft_log::legacy;
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
@@ -18,11 +18,11 @@ use world::unloaded_copies::is_renamed_by_kafka;
 
 use super::finding::RecoveryProcedure;
 use super::quorum::{Quorum, bootstrap_level, meta_property};
-use super::shared_procedures::supports;
+use super::shared_procedures::{set_property, supports};
 use crate::edits::NODE_ID;
 use crate::facts::level_name;
-use crate::inventory::meta_property_in;
 use crate::plan::{Edit, Step};
+use crate::stored::{folders_in, is_formatted, meta_property_in};
 
 pub(super) const METADATA_LOG_DIR: &str = "metadata.log.dir";
 const NEVER_FORMATTED: &str = with_commands!(
@@ -57,12 +57,8 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
             let keys = keys.filter(|key| *key == NODE_ID || server.lines.contains_key(*key));
             id_edits.extend(keys.map(|key| Edit::set(node, key, Some(id.to_string()))));
         }
-        if server
-            .quorum_voters
-            .iter()
-            .any(|(id, _)| old.contains_key(id))
-        {
-            let voters = server.quorum_voters.iter();
+        let voters = server.quorum_voters.iter();
+        if voters.clone().any(|(id, _)| old.contains_key(id)) {
             let mut voters = voters.map(|(id, at)| format!("{}@{at}", old.get(id).unwrap_or(id)));
             let value = voters.join(",");
             list_edits.push(Edit::set(node, VOTERS, Some(value)));
@@ -72,14 +68,14 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
         .iter()
         .map(|(configured, old)| format!("to {old} in the configuration that has {configured}"));
     let title = format!("set {NODE_ID} back {}", changes.join(", "));
-    let with_lists = (!list_edits.is_empty()).then(|| {
-        RecoveryProcedure::new(
-            format!("{title}, also in {VOTERS}, where the brokers need the same list"),
-            [id_edits.clone(), list_edits].concat(),
-        )
-    });
-    let mut procedures = vec![RecoveryProcedure::new(title, id_edits)];
-    procedures.extend(with_lists);
+    let mut procedures = vec![RecoveryProcedure::new(&title, id_edits.clone())];
+    if !list_edits.is_empty() {
+        let title = format!("{title}, also in {VOTERS}, where the brokers need the same list");
+        procedures.push(RecoveryProcedure::new(
+            title,
+            [id_edits, list_edits].concat(),
+        ));
+    }
     procedures
 }
 
@@ -94,27 +90,26 @@ pub(super) fn misplaced_log_procedures(
         .log_dirs
         .iter()
         .position(|log_dir| path::clean(log_dir) == dir);
-    let set_property = |key: &str, value: Option<&str>| {
-        let title = match value {
-            Some(value) => format!("set {key}={value} in the configuration of node {node}"),
-            None => format!("undo the setting: remove {key} from the configuration of node {node}"),
-        };
-        RecoveryProcedure::new(title, vec![Edit::set(node, key, value.map(str::to_owned))])
+    let set = |key| set_property(node, key, dir);
+    let mut procedures = match index {
+        Some(0) => {
+            let title = format!(
+                "undo the setting: remove {METADATA_LOG_DIR} from the configuration of node {node}"
+            );
+            vec![RecoveryProcedure::new(
+                title,
+                [Edit::set(node, METADATA_LOG_DIR, None)],
+            )]
+        }
+        None if !server.lines.contains_key(METADATA_LOG_DIR) => {
+            vec![set(LOG_DIRS), set(METADATA_LOG_DIR)]
+        }
+        _ => vec![set(METADATA_LOG_DIR)],
     };
-    let mut procedures = vec![match index {
-        Some(0) => set_property(METADATA_LOG_DIR, None),
-        None if !server.lines.contains_key(METADATA_LOG_DIR) => set_property(LOG_DIRS, Some(dir)),
-        _ => set_property(METADATA_LOG_DIR, Some(dir)),
-    }];
-    if index.is_none() && !server.lines.contains_key(METADATA_LOG_DIR) {
-        procedures.push(set_property(METADATA_LOG_DIR, Some(dir)));
-    }
     // A dynamic voter's directory id must move with its log, unless the broker's partitions are assigned to that id too.
     let holds_partitions = index.is_some() && server.has_role(ProcessRole::Broker);
     let moves_directory_id = !quorum.is_static(node) && !holds_partitions;
-    let names = [Some(LOG), moves_directory_id.then_some(META)]
-        .into_iter()
-        .flatten();
+    let names = std::iter::once(LOG).chain(moves_directory_id.then_some(META));
     let to = machine.metadata_dir();
     let title = format!(
         "move {} of node {node} from {dir} into {to}, and format the emptied directory",
@@ -131,7 +126,7 @@ pub(super) fn misplaced_log_procedures(
     };
     procedures.push(RecoveryProcedure::new(
         title,
-        moves.chain([Edit::Format(format)]).collect(),
+        moves.chain([Edit::Format(format)]),
     ));
     procedures
 }
@@ -171,13 +166,13 @@ pub(super) fn remove_log_dirs(machine: &Machine, dirs: &[String]) -> Option<Reco
         removed.join(" and ")
     );
     (!removed.is_empty() && !kept.is_empty())
-        .then(|| RecoveryProcedure::new(title, vec![Edit::set(id, LOG_DIRS, Some(value))]))
+        .then(|| RecoveryProcedure::new(title, [Edit::set(id, LOG_DIRS, Some(value))]))
 }
 
 /// The procedures for configured directories without `meta.properties`.
 pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<RecoveryProcedure> {
     let (id, server) = (machine.id(), machine.config().server());
-    let is_unformatted = |dir: &String| machine.disk().peek(&path::join(dir, META)).is_none();
+    let is_unformatted = |dir: &String| !is_formatted(machine.disk(), dir);
     let mut unformatted = server.all_directories();
     unformatted.retain(is_unformatted);
     if unformatted.is_empty() {
@@ -199,12 +194,9 @@ pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<R
     if is_new_cluster(quorum) && quorum.ids().first() == Some(&id) {
         title = format!("{title} ({NEVER_FORMATTED})");
     }
-    let mut format =
-        RecoveryProcedure::new(title, vec![Edit::Format(format_action(quorum, machine))]);
-    let others_have_a_log = quorum
-        .facts
-        .values()
-        .any(|facts| facts.node != id && facts.log_end() > 0);
+    let mut format = RecoveryProcedure::new(title, [Edit::Format(format_action(quorum, machine))]);
+    let mut all = quorum.facts.values();
+    let others_have_a_log = all.any(|facts| facts.node != id && facts.log_end() > 0);
     if is_unformatted(&server.metadata_log_dir) && others_have_a_log {
         format = format.and(&start_last(id));
         if quorum.voter_directory(id).is_some() {
@@ -232,14 +224,12 @@ pub(super) fn empty_dirs_precondition(dirs: &[String]) -> String {
 /// Delays a node's start. Before the others have a leader, a node with a short log could help to elect one that lacks committed records.
 pub(super) fn start_last(id: NodeId) -> RecoveryProcedure {
     let title = format!("start node {id} once the other nodes have a leader");
-    RecoveryProcedure::new(title, vec![Edit::StartLast(id)])
+    RecoveryProcedure::new(title, [Edit::StartLast(id)])
 }
 
 pub(super) fn replace_voter(id: NodeId) -> RecoveryProcedure {
     let title = format!("remove voter {id} with its old directory id, and add node {id} again");
-    RecoveryProcedure::new(title, Vec::new())
-        .then(Step::RemoveVoter(id))
-        .then(Step::AddVoter(id))
+    RecoveryProcedure::new(title, []).then([Step::RemoveVoter(id), Step::AddVoter(id)])
 }
 
 /// Moves a node's metadata log aside, so that the node keeps its ids and fetches the log again.
@@ -249,7 +239,7 @@ pub(super) fn resync(machine: &Machine) -> RecoveryProcedure {
         "move {} of node {id} aside, so that it fetches the log again",
         path::join(dir, LOG)
     );
-    RecoveryProcedure::new(title, vec![move_aside(id, dir, LOG)]).and(&start_last(id))
+    RecoveryProcedure::new(title, [move_aside(id, dir, LOG)]).and(&start_last(id))
 }
 
 /// Creates a new, empty metadata log for the whole cluster. Doing so on only some controllers would create a second cluster.
@@ -277,8 +267,7 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
         } else if format.voters.is_some() {
             edits.push(Edit::StartLast(id));
             // Kafka refuses to add a controller that has joined by itself.
-            let joins = server.quorum.auto_join == config::AutoJoin::Enabled
-                && machine.rules().raft.auto_join == releases::raft::AutoJoin::Configurable;
+            let joins = crate::configs::joins_by_itself(server, machine.rules());
             steps.extend((!joins).then_some(Step::AddVoter(id)));
         }
         edits.extend(
@@ -293,51 +282,36 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
         format!("move the metadata files of {names} aside, and format a new, empty cluster")
     };
     let condition = format!("no backup, broker or other directory has a copy of {LOG}");
-    Some(RecoveryProcedure {
-        steps,
-        ..RecoveryProcedure::new(title, edits).only_if(condition)
-    })
+    let procedure = RecoveryProcedure::new(title, edits).only_if(condition);
+    Some(procedure.then(steps))
 }
 
 /// Moves away the non-partition folders that keep a broker from starting, such as `lost+found`. A folder with a topic id may be the
 /// only copy of a partition, so it stays unless the partition's original folder exists too.
 pub(super) fn remove_foreign_folders(machine: &Machine) -> Option<RecoveryProcedure> {
     let is_foreign = |name: &str| {
-        let number = name
-            .rsplit_once('-')
-            .filter(|(topic, _)| !topic.is_empty())
-            .map(|(_, number)| number.parse::<i32>());
-        !is_renamed_by_kafka(name)
-            && !matches!(number, Some(Ok(_)))
-            && name != "remote-log-index-cache"
+        let (topic, number) = name.rsplit_once('-').unwrap_or_default();
+        let is_partition = !topic.is_empty() && number.parse::<i32>().is_ok();
+        !is_renamed_by_kafka(name) && !is_partition && name != "remote-log-index-cache"
     };
-    let (id, mut disk, mut folders) = (machine.id(), machine.disk().clone(), Vec::new());
+    let (id, disk, mut folders) = (machine.id(), machine.disk(), Vec::new());
     for dir in &machine.config().server().log_dirs {
-        let entries = disk.list(dir).unwrap_or_default().into_iter();
-        let names = entries
-            .filter(|entry| entry.kind == EntryKind::Directory)
-            .map(|entry| entry.name);
+        let names = folders_in(disk, dir).into_iter();
         let (foreign, valid): (Vec<String>, Vec<String>) = names.partition(|name| is_foreign(name));
-        let is_expendable = |name: &&String| {
-            let topic_id = path::join(
-                &path::join(dir, name),
-                raft_log::partition_metadata::FILE_NAME,
-            );
-            disk.peek(&topic_id).is_none() || valid.iter().any(|original| name.contains(original))
-        };
-        for name in foreign.iter().filter(is_expendable) {
-            folders.push(path::join(dir, name));
+        for name in foreign {
+            let folder = path::join(dir, &name);
+            let topic_id = path::join(&folder, raft_log::partition_metadata::FILE_NAME);
+            if disk.peek(&topic_id).is_none()
+                || valid.iter().any(|original| name.contains(original))
+            {
+                folders.push(folder);
+            }
         }
     }
-    let title = format!(
-        "move {} of node {id} out of {LOG_DIRS}",
-        folders.join(" and ")
-    );
-    let edits: Vec<Edit> = folders
-        .into_iter()
-        .map(|file| Edit::Remove { node: id, file })
-        .collect();
-    (!edits.is_empty()).then(|| RecoveryProcedure::new(title, edits))
+    let names = folders.join(" and ");
+    let title = format!("move {names} of node {id} out of {LOG_DIRS}");
+    let remove = |file| Edit::Remove { node: id, file };
+    (!folders.is_empty()).then(|| RecoveryProcedure::new(title, folders.into_iter().map(remove)))
 }
 
 /// Whether a disk has no files except hidden ones, such as the `.lock` of a failed start.

@@ -16,7 +16,7 @@ use crate::plan::Edit;
 pub(super) fn check(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
     let (disk, node) = (machine.disk(), facts.node);
     let file = path::join(machine.partition_dir(), leader_epochs::FILE_NAME);
-    let entries = leader_epochs::parse(&file, &disk.peek(&file)?).ok()?;
+    let entries = crate::stored::epochs_in(disk, machine.partition_dir())?;
     let snapshots = disk
         .files_in(machine.partition_dir())
         .filter_map(|file| parse_name(file.name).ok()?)
@@ -29,7 +29,7 @@ pub(super) fn check(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
     );
     let evidence = FileLocation::whole_file(file.clone());
     let title = format!("move {file} of node {node} aside");
-    let finding = Finding::for_node(Cause::DamagedFile, node, &fact).with_evidence(Some(evidence));
+    let finding = Finding::for_node(Cause::DamagedFile, node, &fact).with_evidence(evidence);
     Some(finding.with_edits(title, [Edit::Remove { node, file }]))
 }
 

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use config::ProcessRole;
 use disk::path;
 use engine::describe::nodes;
+use itertools::Itertools as _;
 use node::{DirectoryRefusal, ExitReason, NodeView, StartRefusal, Termination};
-use raft_log::checkpoint::{parse_name, snapshot_file_name};
-use raft_log::quorum_state::{self, QuorumStateFile, QuorumStateVersion};
+use raft_log::quorum_state::{self, QuorumStateVersion};
 use raft_log::{FileKind, legacy};
 use records::NodeId;
 use records::feature::METADATA_VERSION;
@@ -25,10 +25,12 @@ use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::{Quorum, directory_id, meta_property};
 use super::shared_procedures::{
     missing_version_procedures, move_away, newer_release, raise_level_on_older_release,
-    write_meta_properties,
+    set_property, write_meta_properties,
 };
 use crate::facts::{QuorumFacts, unsupported};
+use crate::lists::{distinct, non_empty};
 use crate::plan::Edit;
+use crate::stored::{quorum_state_in, snapshot_id};
 
 /// Explains why a machine's process is down, unless it was stopped on purpose.
 pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding> {
@@ -62,71 +64,39 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     {
         return Some(finding);
     }
-    if let Some(former) = former_voters(machine).filter(|_| {
-        facts.damage.is_empty() && !matches!(down, DownReason::Refused(StartRefusal::Config(_)))
-    }) {
-        let procedures = changed_voters_procedures(quorum, &former);
-        return Some(
-            exit_finding(Cause::OtherVoters, &down.to_string()).with_procedures(procedures),
-        );
+    if facts.damage.is_empty()
+        && !matches!(down, DownReason::Refused(StartRefusal::Config(_)))
+        && let Some(former) = former_voters(machine)
+    {
+        let finding = exit_finding(Cause::OtherVoters, &down.to_string());
+        return Some(finding.with_procedures(changed_voters_procedures(quorum, &former)));
     }
-    let log = facts.log_location();
-    let (cause, why, evidence) = match classify_exit(quorum, machine, facts, down) {
-        Reason::Damage(location, why) => {
-            let why = format!("{} cannot be used: {why}", path::file_name(&location.file));
-            (Cause::DamagedFile, why, Some(location))
-        }
-        Reason::UnsupportedLevel(location, _, why) => {
-            let why = format!("{} has {why}", path::file_name(&location.file));
-            (Cause::UnsupportedMetadataVersion, why, Some(location))
-        }
-        Reason::TooEarly => {
-            let why = "its log is empty, and it learned of a leader before it knew the voters: it has to start after the others";
-            (Cause::StartedTooEarly, why.into(), None)
-        }
-        Reason::NoMetadataVersion => {
-            let why = "its log holds metadata records but no metadata.version, since a controller was interrupted at its first activation";
-            (Cause::NoMetadataVersion, why.into(), Some(&log))
-        }
-        Reason::Other => (Cause::Unclassified, down.to_string(), None),
-    };
-    let finding = exit_finding(cause, &why).with_evidence(evidence.cloned());
-    Some(finding.with_procedures(recovery_procedures(quorum, machine, facts, down)))
+    let (cause, why, evidence) = classify_exit(quorum, machine, facts, down);
+    let finding = exit_finding(cause, &why).with_evidence(evidence);
+    Some(finding.with_procedures(recovery_procedures(quorum, machine, down, cause)))
 }
 
 /// Reports the brokers that the controller refuses because their releases lack a finalized feature level.
 pub(super) fn outdated_brokers(world: &World) -> Option<Finding> {
     let mut running = world.machines().filter_map(Machine::process);
     let leader = running.find(|node| node.role() == raft::Role::Leader)?;
-    let is_outdated = |machine: &&Machine| {
+    let outdated = world.machines().filter(|machine| {
         let broker = machine.last_process().and_then(NodeView::broker);
-        broker.is_some_and(|broker| broker.refusal().is_some())
-            && QuorumFacts::of_node(leader)
-                .unsupported_by(machine.rules())
-                .is_some()
-    };
-    let ids: Vec<_> = world
-        .machines()
-        .filter(is_outdated)
-        .map(Machine::id)
-        .collect();
+        let level = || QuorumFacts::of_node(leader).unsupported_by(machine.rules());
+        broker.is_some_and(|broker| broker.refusal().is_some()) && level().is_some()
+    });
+    let named = nodes(&non_empty(outdated.map(Machine::id))?);
     let releases = world.machines().map(|machine| machine.rules().release);
-    let release = releases.max().filter(|_| !ids.is_empty())?;
-    let description = format!(
-        "the release of {} is too old for the finalized features",
-        nodes(&ids)
-    );
-    let procedure = RecoveryProcedure::new(format!("start all nodes on {release}"), Vec::new());
-    Some(
-        Finding::new(Cause::UnsupportedMetadataVersion, description)
-            .with_procedures([procedure.starting_on(release)]),
-    )
+    let release = releases.max()?;
+    let description = format!("the release of {named} is too old for the finalized features");
+    let procedure =
+        RecoveryProcedure::starting_on(release, format!("start all nodes on {release}"));
+    Some(Finding::new(Cause::UnsupportedMetadataVersion, description).with_procedures([procedure]))
 }
 
 /// The voters in `quorum-state`, if the machine's release refuses to start because the configured ones differ.
 fn former_voters(machine: &Machine) -> Option<Vec<NodeId>> {
-    let file = path::join(machine.partition_dir(), quorum_state::FILE_NAME);
-    let state = QuorumStateFile::parse(&file, &machine.disk().peek(&file)?).ok()?;
+    let state = quorum_state_in(machine.disk(), machine.partition_dir())?;
     let QuorumStateVersion::V0 {
         mut current_voters, ..
     } = state.version
@@ -144,33 +114,21 @@ fn former_voters(machine: &Machine) -> Option<Vec<NodeId>> {
 
 /// The procedures after a change of the static voters: return to `former`, or let all nodes forget them.
 fn changed_voters_procedures(quorum: &Quorum<'_>, former: &[NodeId]) -> Vec<RecoveryProcedure> {
-    let affected = quorum
-        .world
-        .machines()
-        .filter(|machine| former_voters(machine).is_some());
-    let (ids, removals): (Vec<_>, Vec<_>) = affected
-        .map(|machine| {
-            let (node, file) = (
-                machine.id(),
-                path::join(machine.partition_dir(), quorum_state::FILE_NAME),
-            );
-            (node, Edit::Remove { node, file })
-        })
-        .unzip();
+    let machines = || quorum.world.machines();
+    let affected = || machines().filter(|machine| former_voters(machine).is_some());
+    let removals = affected().map(|machine| Edit::Remove {
+        node: machine.id(),
+        file: path::join(machine.partition_dir(), quorum_state::FILE_NAME),
+    });
     let title = format!(
         "move quorum-state of {} away: it has the former voters, and the last vote",
-        nodes(&ids)
+        nodes(&affected().map(Machine::id).collect_vec())
     );
-    let addresses: Vec<_> = quorum
-        .world
-        .machines()
-        .flat_map(|machine| voters_at_start(&quorum.facts[&machine.id()], machine.config()))
-        .collect();
-    let restore = set_static_voters(quorum, &addresses, former);
-    restore
-        .into_iter()
-        .chain([RecoveryProcedure::new(title, removals)])
-        .collect()
+    let voters =
+        |machine: &Machine| voters_at_start(&quorum.facts[&machine.id()], machine.config());
+    let restore = set_static_voters(quorum, &machines().flat_map(voters).collect_vec(), former);
+    let removal = RecoveryProcedure::new(title, removals);
+    restore.into_iter().chain([removal]).collect()
 }
 
 fn directory_finding(
@@ -191,13 +149,9 @@ fn directory_finding(
             let why = format!(
                 "its configuration has node.id={id}, but {dir} belongs to node {found}{hint}"
             );
-            exit_finding(Cause::OtherNodeId, &why)
-                .with_procedures(restore_node_ids(quorum))
-                .with_procedures(rewrite_meta_properties(
-                    quorum,
-                    machine,
-                    machine.metadata_dir(),
-                ))
+            let rewrite = rewrite_meta_properties(quorum, machine, machine.metadata_dir());
+            let procedures = restore_node_ids(quorum).into_iter().chain(rewrite);
+            exit_finding(Cause::OtherNodeId, &why).with_procedures(procedures)
         }
         DirectoryRefusal::NotFormatted { dir } if dir != machine.metadata_dir() => {
             exit_finding(Cause::NotFormatted, &error)
@@ -217,31 +171,18 @@ fn directory_finding(
 }
 
 fn duplicate_log_dir(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)> {
-    let (id, mut dirs) = (machine.id(), Vec::new());
-    let mut duplicate = None;
-    for dir in &machine.config().server().log_dirs {
-        let dir = path::clean(dir);
-        if dirs.contains(&dir) {
-            duplicate = Some(dir);
-        } else {
-            dirs.push(dir);
-        }
-    }
-    let value = dirs.join(",");
-    let procedure = RecoveryProcedure::new(
-        format!("set {LOG_DIRS}={value} in the configuration of node {id}"),
-        vec![Edit::set(id, LOG_DIRS, Some(value))],
-    );
-    let why = format!("{LOG_DIRS} has {} twice", duplicate?);
+    let dirs = machine.config().server().log_dirs.iter();
+    let dirs = dirs.map(|dir| path::clean(dir)).collect_vec();
+    let duplicate = (0..dirs.len()).rfind(|at| dirs[..*at].contains(&dirs[*at]))?;
+    let procedure = set_property(machine.id(), LOG_DIRS, &distinct(dirs.clone()).join(","));
+    let why = format!("{LOG_DIRS} has {} twice", dirs[duplicate]);
     Some((Cause::Configuration, why, procedure))
 }
 
 fn misnamed_files(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)> {
     let folder = machine.partition_dir();
-    let files = machine
-        .disk()
-        .files_in(folder)
-        .filter(|file| raft_log::FileKind::is_misnamed(file.name));
+    let files = machine.disk().files_in(folder);
+    let files = files.filter(|file| FileKind::is_misnamed(file.name));
     let procedures = files.map(|file| {
         let file = path::join(folder, file.name);
         move_away(machine.id(), &file, "its name has no offset")
@@ -256,59 +197,64 @@ fn misnamed_files(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure
     ))
 }
 
-enum Reason<'a> {
-    Damage(&'a FileLocation, String),
-    /// A metadata.version level that the release does not support: its location, the level, and the explanation.
-    UnsupportedLevel(&'a FileLocation, i16, String),
-    /// The log is empty, and the other nodes already have a leader.
-    TooEarly,
-    NoMetadataVersion,
-    Other,
-}
-
-fn classify_exit<'a>(
-    quorum: &Quorum<'_>,
+/// The first metadata.version in the files that the release does not support: its location, the level, and the explanation.
+fn unsupported_level<'a>(
     machine: &Machine,
     facts: &'a NodeFacts,
-    down: &DownReason,
-) -> Reason<'a> {
-    // A fatal fault carries only its text, so the damaged file is recognized by its name.
-    let error = down.to_string();
-    let is_in_error = |location: &FileLocation| error.contains(path::file_name(&location.file));
-    let has_checkpoint_suffix = |location: &FileLocation| location.file.ends_with(".checkpoint");
-    let damage = |is_selected: &dyn Fn(&FileLocation) -> bool| {
-        let mut damage = facts.damage.iter();
-        let entry = damage.find(|(location, _)| is_selected(location));
-        entry.map(|(location, why)| Reason::Damage(location, why.clone()))
-    };
-    let mut levels = facts.metadata_versions.iter();
-    let unsupported_level = levels.find_map(|(location, level)| {
+) -> Option<(&'a FileLocation, i16, String)> {
+    facts.metadata_versions.iter().find_map(|(place, level)| {
         let why = unsupported(METADATA_VERSION, *level, machine.rules())?;
-        Some(Reason::UnsupportedLevel(location, *level, why))
-    });
+        Some((place, *level, why))
+    })
+}
+
+/// The cause of an exit, its explanation, and the evidence.
+fn classify_exit(
+    quorum: &Quorum<'_>,
+    machine: &Machine,
+    facts: &NodeFacts,
+    down: &DownReason,
+) -> (Cause, String, Option<FileLocation>) {
+    let damage = |is_selected: &dyn Fn(&str) -> bool| {
+        let mut damage = facts.damage.iter();
+        let (place, why) = damage.find(|(place, _)| is_selected(path::file_name(&place.file)))?;
+        let why = format!("{} cannot be used: {why}", path::file_name(&place.file));
+        Some((Cause::DamagedFile, why, Some(place.clone())))
+    };
+    let error = down.to_string();
     let exited_empty = facts.batches.is_empty() && matches!(down, DownReason::Ended(_));
-    let too_early = exited_empty && quorum.has_leader();
-    let lacks_version = facts.log_start() == 0
-        && facts.holds_metadata
-        && facts.finalized_metadata_version().is_none();
-    damage(&is_in_error)
-        .or(unsupported_level)
-        .or(too_early.then_some(Reason::TooEarly))
-        .or_else(|| damage(&has_checkpoint_suffix))
-        .or(lacks_version.then_some(Reason::NoMetadataVersion))
-        .unwrap_or(Reason::Other)
+    // A fatal fault carries only its text, so the damaged file is recognized by its name.
+    if let Some(damage) = damage(&|name| error.contains(name)) {
+        damage
+    } else if let Some((place, _, why)) = unsupported_level(machine, facts) {
+        let why = format!("{} has {why}", path::file_name(&place.file));
+        (Cause::UnsupportedMetadataVersion, why, Some(place.clone()))
+    } else if exited_empty && quorum.has_leader() {
+        let why = "its log is empty, and it learned of a leader before it knew the voters: it has to start after the others";
+        (Cause::StartedTooEarly, why.into(), None)
+    } else if let Some(damage) = damage(&|name| name.ends_with(".checkpoint")) {
+        damage
+    } else if facts.log_start() == 0 && facts.lacks_metadata_version() {
+        let why = "its log holds metadata records but no metadata.version, since a controller was interrupted at its first activation";
+        let log = facts.log_location();
+        (Cause::NoMetadataVersion, why.into(), Some(log))
+    } else {
+        (Cause::Unclassified, error, None)
+    }
 }
 
 /// The candidate procedures, from the least invasive to the most destructive.
 fn recovery_procedures(
     quorum: &Quorum<'_>,
     machine: &Machine,
-    facts: &NodeFacts,
     down: &DownReason,
+    cause: Cause,
 ) -> Vec<RecoveryProcedure> {
     let (id, release) = (machine.id(), machine.rules().release);
-    let mut procedures = Vec::new();
-    if let Reason::UnsupportedLevel(_, level, _) = classify_exit(quorum, machine, facts, down) {
+    let (facts, dir, mut procedures) = (&quorum.facts[&id], machine.metadata_dir(), Vec::new());
+    if cause == Cause::UnsupportedMetadataVersion
+        && let Some((_, level, _)) = unsupported_level(machine, facts)
+    {
         procedures.extend(newer_release(release, level));
         procedures.extend(raise_level_on_older_release(quorum, release, level));
     }
@@ -317,13 +263,9 @@ fn recovery_procedures(
     }
     if matches!(down, DownReason::Refused(StartRefusal::Directories(_))) {
         procedures.extend(format_procedures(quorum, machine));
-        procedures.extend(rewrite_meta_properties(
-            quorum,
-            machine,
-            machine.metadata_dir(),
-        ));
+        procedures.extend(rewrite_meta_properties(quorum, machine, dir));
     }
-    let file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
+    let file = path::join(dir, legacy::FILE_NAME);
     if machine.disk().peek(&file).is_some() {
         let why = if facts.finalized_metadata_version().is_some() {
             "the log has a metadata.version of its own"
@@ -332,7 +274,7 @@ fn recovery_procedures(
         };
         procedures.push(move_away(id, &file, why));
     }
-    if facts.holds_metadata && facts.finalized_metadata_version().is_none() {
+    if facts.lacks_metadata_version() {
         procedures.extend(missing_version_procedures(quorum, release));
     }
     if quorum.facts.len() > 1 {
@@ -382,7 +324,7 @@ fn remove_damaged_file(facts: &NodeFacts, location: &FileLocation) -> Option<Rec
     let name = path::file_name(&location.file);
     let why = match FileKind::from_name(name) {
         FileKind::QuorumState => "the node forgets for whom it voted last",
-        FileKind::Checkpoint if !is_snapshot_name(name) => "no controller wrote it",
+        FileKind::Checkpoint if snapshot_id(name).is_none() => "no controller wrote it",
         FileKind::Checkpoint if facts.log_start() == 0 => {
             "the log holds the same from its beginning"
         }
@@ -391,9 +333,4 @@ fn remove_damaged_file(facts: &NodeFacts, location: &FileLocation) -> Option<Rec
         _ => return None,
     };
     Some(move_away(facts.node, &location.file, why))
-}
-
-fn is_snapshot_name(name: &str) -> bool {
-    let parsed = parse_name(name).ok().flatten();
-    parsed.is_some_and(|parsed| snapshot_file_name(parsed.id) == name)
 }

@@ -14,8 +14,8 @@ use records::control::{ControlRecord, Voter};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 use world::{Machine, SimDisk};
 
-use crate::inventory::meta_property_in;
 use crate::plan::PlannedNode;
+use crate::stored::meta_property_in;
 
 /// The ids, voters, log range and damage that the files of one node record.
 #[derive(Clone, Debug, Default)]
@@ -95,12 +95,30 @@ impl NodeFacts {
 
     /// The voters that the node uses at startup: those in the log from kraft.version 1 on, or else those in the configuration.
     pub fn voter_ids(&self) -> Vec<NodeId> {
-        match &self.voters {
-            Some((_, voters)) if self.kraft_version > 0 => {
-                voters.iter().map(|voter| NodeId(voter.voter_id)).collect()
-            }
-            _ => self.configured_voters.clone(),
+        match self.dynamic_voters() {
+            Some(voters) => voters.iter().map(|voter| NodeId(voter.voter_id)).collect(),
+            None => self.configured_voters.clone(),
         }
+    }
+
+    /// The voters in the log, from kraft.version 1 on.
+    pub(super) fn dynamic_voters(&self) -> Option<&[Voter]> {
+        let (_, voters) = self.voters.as_ref()?;
+        (self.kraft_version > 0).then_some(voters)
+    }
+
+    pub(super) fn voters_location(&self) -> Option<FileLocation> {
+        self.voters.as_ref().map(|(location, _)| location.clone())
+    }
+
+    /// The last epoch and the end offset, by which an election compares logs.
+    pub(crate) fn position(&self) -> (Option<i32>, i64) {
+        (self.last_epoch, self.log_end())
+    }
+
+    /// Whether the log has metadata, but no metadata.version (KAFKA-20839).
+    pub(super) fn lacks_metadata_version(&self) -> bool {
+        self.holds_metadata && self.finalized_metadata_version().is_none()
     }
 
     fn read(config: &NodeConfig, disk: &SimDisk) -> Self {
@@ -204,8 +222,7 @@ impl NodeFacts {
             }
             match parse_name(name) {
                 Ok(Some(parsed)) if snapshot_file_name(parsed.id) == name => {
-                    let bytes = entry.content();
-                    self.read_checkpoint(disk, &file, &bytes);
+                    self.read_checkpoint(disk, &file, &entry.content());
                 }
                 Ok(_) => self.add_damage(&file, Position::Whole, "its name is not a snapshot's, but begins like one, and a start treats it as one"),
                 Err(error) => self.add_damage(&file, Position::Whole, error.to_string()),

@@ -8,7 +8,7 @@ use releases::Release;
 use super::cause::Cause;
 use super::created_node::CreatedNode;
 use super::facts::FileLocation;
-use crate::plan::{Edit, NodeChanges, Plan, PlannedNode, StartOrder, Step};
+use crate::plan::{Edit, Plan, PlannedNode, Step};
 
 /// A diagnosed problem, such as why a node does not run or has no leader, with the procedures that may repair it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -116,13 +116,19 @@ impl Finding {
         self.node.zip(self.fact.as_deref())
     }
 
-    pub(crate) fn with_node_and_tag(mut self, node: Option<NodeId>, tag: &'static str) -> Self {
-        self.key = (node, tag);
+    /// Tells it from the findings about other nodes that have the same cause and evidence.
+    pub(crate) fn about(mut self, node: impl Into<Option<NodeId>>) -> Self {
+        self.key.0 = node.into();
         self
     }
 
-    pub(crate) fn with_headline(mut self, headline: String) -> Self {
-        self.headline = Some(headline);
+    pub(crate) fn with_tag(mut self, tag: &'static str) -> Self {
+        self.key.1 = tag;
+        self
+    }
+
+    pub(crate) fn with_headline(mut self, headline: impl Into<String>) -> Self {
+        self.headline = Some(headline.into());
         self
     }
 
@@ -167,12 +173,6 @@ impl Finding {
         tags.contains(&self.key.1)
     }
 
-    /// Lets `--assume` with this name dismiss the finding.
-    pub(crate) fn dismissed_by(mut self, name: &'static str) -> Self {
-        self.key.1 = name;
-        self
-    }
-
     /// Names the known bug of Kafka that the finding predicts.
     pub(crate) fn with_known_bug(mut self, bug: &'static str) -> Self {
         self.known_bug = Some(bug);
@@ -189,13 +189,13 @@ impl Finding {
         (self.cause, self.key, &self.evidence) == (other.cause, other.key, &other.evidence)
     }
 
-    pub(super) fn with_evidence(mut self, location: Option<FileLocation>) -> Self {
-        self.evidence = location;
+    pub(super) fn with_evidence(mut self, location: impl Into<Option<FileLocation>>) -> Self {
+        self.evidence = location.into();
         self
     }
 
     pub(super) fn with_edits(self, title: String, edits: impl IntoIterator<Item = Edit>) -> Self {
-        self.with_procedures([RecoveryProcedure::new(title, Vec::from_iter(edits))])
+        self.with_procedures([RecoveryProcedure::new(title, edits)])
     }
 
     pub(crate) fn with_procedures(
@@ -271,10 +271,10 @@ pub struct RecoveryProcedure {
 }
 
 impl RecoveryProcedure {
-    pub(crate) fn new(title: impl Into<String>, edits: Vec<Edit>) -> Self {
+    pub(crate) fn new(title: impl Into<String>, edits: impl IntoIterator<Item = Edit>) -> Self {
         RecoveryProcedure {
             words: title.into(),
-            edits,
+            edits: Vec::from_iter(edits),
             ..RecoveryProcedure::default()
         }
     }
@@ -283,22 +283,20 @@ impl RecoveryProcedure {
         &self.words
     }
 
-    pub(super) fn initial_release(&self) -> Option<Release> {
-        self.first
-    }
-
     pub(super) fn only_if(mut self, condition: impl Into<String>) -> Self {
         self.only_if = Some(condition.into());
         self
     }
 
-    pub(super) fn starting_on(mut self, release: Release) -> Self {
-        self.first = Some(release);
-        self
+    /// A procedure that starts all nodes on another release.
+    pub(super) fn starting_on(release: Release, title: String) -> Self {
+        let mut procedure = RecoveryProcedure::new(title, []);
+        procedure.first = Some(release);
+        procedure
     }
 
-    pub(super) fn then(mut self, step: Step) -> Self {
-        self.steps.push(step);
+    pub(crate) fn then(mut self, steps: impl IntoIterator<Item = Step>) -> Self {
+        self.steps.extend(steps);
         self
     }
 
@@ -349,8 +347,4 @@ impl RecoveryProcedure {
             steps: [self.steps.as_slice(), &other.steps].concat(),
         }
     }
-}
-
-pub(super) fn restart_with(changes: NodeChanges) -> Step {
-    Step::Restart(changes, StartOrder::default())
 }

@@ -25,7 +25,6 @@ pub(crate) fn finding<'a>(unknown: impl Iterator<Item = &'a (String, String)>) -
         "{headline}, where the nodes look for controllers: write {}; if your DNS resolves such names, add --assume {ASSUME_VALUE}",
         fixes.join(", ")
     );
-    let finding =
-        Finding::new(Cause::OtherAddress, description).with_node_and_tag(None, ASSUME_VALUE);
+    let finding = Finding::new(Cause::OtherAddress, description).with_tag(ASSUME_VALUE);
     (!hosts.is_empty()).then(|| finding.with_headline(headline))
 }

@@ -1,6 +1,6 @@
 //! Findings about running nodes that have no leader.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use engine::describe::nodes;
 use itertools::Itertools as _;
@@ -10,19 +10,18 @@ use records::feature::KRAFT_VERSION;
 use records::{NodeId, Uuid};
 use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
-use scenario::action::UpgradeType;
 use world::{Machine, World};
 
 use super::addresses::{set_static_voters, unreachable_voters, voter_addresses};
 use super::cause::Cause;
 use super::directories::{VOTERS, reformat, replace_voter, resync, start_last};
-use super::finding::{Finding, RecoveryProcedure, restart_with};
+use super::finding::{Finding, RecoveryProcedure};
 use super::logs::copy_log;
 use super::lost_voters::recreate_voters;
 use super::quorum::{Quorum, directory_id};
-use super::shared_procedures::{published_releases, write_meta_properties};
+use super::shared_procedures::{published_releases, raise_and_restart, write_meta_properties};
 use crate::facts::{has_running_leader, replica_key};
-use crate::plan::{NodeChanges, Step};
+use crate::lists::{agreeing, grouped, non_empty};
 
 pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
     let leaderless = quorum
@@ -75,19 +74,13 @@ fn cluster_id_mismatch(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Findin
     let (id, cluster_id) = (node.id(), node.cluster_id());
     let others = quorum.running.iter();
     let others = others.filter(|process| process.cluster_id() != cluster_id);
-    let others: Vec<NodeId> = others.map(|process| process.id()).collect();
-    if others.is_empty() {
-        return None;
-    }
+    let others = non_empty(others.map(|process| process.id()))?;
     let description = format!(
         "node {id} has no leader, because its cluster id differs from that of {}",
         nodes(&others)
     );
-    let facts = &quorum.facts[&id];
-    let finding = Finding::new(Cause::OtherClusterId, description);
-    let finding = finding
-        .with_node_and_tag(Some(id), "")
-        .with_evidence(Some(facts.meta_properties_location()));
+    let finding = Finding::new(Cause::OtherClusterId, description).about(id);
+    let finding = finding.with_evidence(quorum.facts[&id].meta_properties_location());
     let is_in_minority = quorum.cluster_id() != Some(cluster_id);
     let machine = quorum.world.machine(id)?;
     let rewrite = rewrite_cluster_id(machine, quorum.cluster_id()).filter(|_| is_in_minority);
@@ -130,12 +123,9 @@ fn no_known_voter_finding(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
         };
         let fact =
             &format!("knows no voter: {state}, and no controller that it can reach reported one");
-        let procedures = (quorum.facts.len() > 1).then(|| start_last(id));
-        let finding = Finding::for_node(Cause::NoVoterKnown, id, fact);
-        return finding
-            .with_evidence(Some(log))
-            .with_procedures(procedures)
-            .with_procedures(reformat(quorum));
+        let start_later = (quorum.facts.len() > 1).then(|| start_last(id));
+        let finding = Finding::for_node(Cause::NoVoterKnown, id, fact).with_evidence(log);
+        return finding.with_procedures(start_later.into_iter().chain(reformat(quorum)));
     }
     let fact = format!(
         "knows no voter: kraft.version is {}, and {VOTERS} is not set",
@@ -151,7 +141,7 @@ fn no_known_voter_finding(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
     let restore_voters = set_static_voters(quorum, &voter_addresses(node), &voters);
     let procedures = restore_voters
         .map(|restore| [restore.clone(), upgrade_to_dynamic_quorum(quorum, &restore)]);
-    let finding = Finding::for_node(Cause::NoVoterKnown, id, &fact).with_evidence(Some(log));
+    let finding = Finding::for_node(Cause::NoVoterKnown, id, &fact).with_evidence(log);
     finding.with_procedures(procedures.into_iter().flatten())
 }
 
@@ -177,19 +167,9 @@ fn upgrade_to_dynamic_quorum(
          the list: from then on controller.quorum.bootstrap.servers is enough",
         restore_voters.title()
     );
-    let raise = Step::UpdateFeature {
-        feature: KRAFT_VERSION.to_owned(),
-        level: 1,
-        change: UpgradeType::Upgrade,
-    };
-    let configs = quorum.world.machines();
-    let configs = configs.map(|machine| (machine.id(), machine.config().clone()));
-    let mut procedure = RecoveryProcedure::new(title, restore_voters.edits.clone()).then(raise);
+    let mut procedure = RecoveryProcedure::new(title, restore_voters.edits.clone());
     procedure.first = newer_release;
-    procedure.then(restart_with(NodeChanges {
-        configs: configs.collect(),
-        ..NodeChanges::default()
-    }))
+    procedure.then(raise_and_restart(quorum, KRAFT_VERSION, 1, BTreeMap::new()))
 }
 
 fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
@@ -205,17 +185,11 @@ fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Findi
         display_id(actual.directory_id)
     );
     let facts = &quorum.facts[&id];
-    let finding = Finding::new(Cause::OtherDirectoryId, description);
-    let finding = finding
-        .with_node_and_tag(Some(id), "")
-        .with_evidence(Some(facts.meta_properties_location()));
-    let mut procedure = write_meta_properties(
-        id,
-        &facts.metadata_dir,
-        facts.cluster_id.as_deref(),
-        Some(voter.voter_key.directory_id?),
-    );
-    if facts.log_end() == 0 && voter_count(quorum) > 1 {
+    let finding = Finding::new(Cause::OtherDirectoryId, description).about(id);
+    let finding = finding.with_evidence(facts.meta_properties_location());
+    let (cluster, directory) = (facts.cluster_id.as_deref(), voter.voter_key.directory_id?);
+    let mut procedure = write_meta_properties(id, &facts.metadata_dir, cluster, Some(directory));
+    if facts.log_end() == 0 && quorum.running.iter().any(|node| node.voters().len() > 1) {
         // Copy a log first, or two voters with empty logs could elect a leader without metadata.
         if let Some(source) = quorum.newest_log().filter(|source| source.log_end() > 0) {
             procedure = procedure.and(&copy_log(source.node, &[id]));
@@ -227,11 +201,6 @@ fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Findi
     Some(finding.with_procedures([procedure]))
 }
 
-fn voter_count(quorum: &Quorum<'_>) -> usize {
-    let counts = quorum.running.iter().map(|node| node.voters().len());
-    counts.max().unwrap_or(0)
-}
-
 fn too_few_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     let voters = node.voters();
     let running = voters.iter().filter(|voter| quorum.is_running(voter));
@@ -240,7 +209,7 @@ fn too_few_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     if running >= needed {
         return None;
     }
-    let verb = |count: usize| if count == 1 { "is" } else { "are" };
+    let verb = |count| agreeing(count, "is", "are");
     let missing = node.voters().iter();
     let missing = missing.filter(|voter| !quorum.is_running(voter));
     let missing: Vec<NodeId> = missing.map(|voter| voter.voter_key.id).collect();
@@ -249,12 +218,10 @@ fn too_few_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
         Some(machine) if machine.process().is_none() => "given, but not running",
         Some(_) => "running under another directory id",
     };
-    let states: BTreeSet<&str> = missing.iter().map(state).collect();
-    let mut states = states.into_iter().map(|label| {
-        let mut ids = missing.clone();
-        ids.retain(|id| state(id) == label);
-        format!("{} {} {label}", nodes(&ids), verb(ids.len()))
-    });
+    let states: BTreeMap<_, Vec<_>> = grouped(missing.iter().map(|id| (state(id), *id)));
+    let mut states = states
+        .iter()
+        .map(|(label, ids)| format!("{} {} {label}", nodes(ids), verb(ids.len())));
     let description = format!(
         "{running} of {all} voters {} given and running, and {needed} are needed: {}",
         verb(running),

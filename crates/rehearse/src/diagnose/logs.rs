@@ -1,6 +1,7 @@
 //! Findings about metadata logs that lag, diverge or are empty, and the procedures that copy a log between nodes.
 
 use engine::describe::nodes;
+use itertools::Itertools as _;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state;
 use records::NodeId;
@@ -11,21 +12,20 @@ use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::{Quorum, directory_id, voter_directory};
 use super::shared_procedures::write_meta_properties;
-use crate::inventory::{Inventory, Relation, StoredLog, meta_property_in};
+use crate::inventory::{Inventory, Relation, StoredLog};
+use crate::lists::non_empty;
 use crate::plan::{Edit, Plan};
 use crate::plan_runner::PlanRunner;
+use crate::stored::{has_files, meta_property_in, snapshot_end_in};
 
 /// The end of the longest prefix that the logs of more than half of the voters have in common; 0 for none.
 pub fn majority_end(nodes: &[NodeFacts]) -> i64 {
     let voters = nodes.iter().map(|node| node.voter_ids().len()).max();
     let needed = voters.filter(|count| *count > 0).unwrap_or(nodes.len()) / 2 + 1;
     let held_by_majority = |node: &NodeFacts| {
-        let mut ends: Vec<i64> = nodes
-            .iter()
-            .filter_map(|other| node.batches.common_end(&other.batches))
-            .collect();
-        ends.sort_unstable();
-        ends.into_iter().nth_back(needed - 1)
+        let others = nodes.iter();
+        let ends = others.filter_map(|other| node.batches.common_end(&other.batches));
+        ends.sorted().nth_back(needed - 1)
     };
     nodes.iter().filter_map(held_by_majority).max().unwrap_or(0)
 }
@@ -34,12 +34,8 @@ pub(super) fn log_difference_findings(plan: &Plan, inventory: &Inventory) -> Vec
     let runner = PlanRunner::new(plan);
     let quorum = Quorum::of(runner.run().world());
     let mut copies: Vec<(Vec<NodeId>, [RecoveryProcedure; 2])> = Vec::new();
-    let mut intact: Vec<&StoredLog> = inventory
-        .logs_in_use()
-        .filter(|log| !log.is_corrupt() && log.end > 0)
-        .collect();
-    intact.sort_by_key(|log| !log.is_controller);
-    for from in intact {
+    let intact = inventory.intact_logs();
+    for from in intact.sorted_by_key(|log| !log.is_controller) {
         // A broker that merely lags needs no copy, because it fetches the rest from the leader.
         let needs_copy = |log: &&StoredLog| {
             (log.is_controller && log.end < from.end) || Relation::of(log, from).fork.is_some()
@@ -73,14 +69,11 @@ pub(super) fn permanent_fork(quorum: &Quorum<'_>, inventory: &Inventory) -> Opti
         StoredLog::read(config, disk, &dir, METADATA_LOG_DIR_NAME)
     });
     let logs: Vec<StoredLog> = logs.collect();
-    let sources = logs
-        .iter()
-        .filter(|log| log.is_controller)
-        .filter_map(|from| {
-            let forked = |log: &StoredLog| Some((log.node, undetected_fork(log, from)?));
-            let forks: Vec<(NodeId, i64)> = logs.iter().filter_map(forked).collect();
-            (!forks.is_empty()).then_some((from.node, forks))
-        });
+    let controllers = logs.iter().filter(|log| log.is_controller);
+    let sources = controllers.filter_map(|from| {
+        let forked = |log: &StoredLog| Some((log.node, undetected_fork(log, from)?));
+        Some((from.node, non_empty(logs.iter().filter_map(forked))?))
+    });
     let (from, forks) = sources.min_by_key(|(_, forks)| forks.len())?;
     let (to, offsets): (Vec<NodeId>, Vec<i64>) = forks.into_iter().unzip();
     let description = format!(
@@ -146,7 +139,7 @@ pub(super) fn restore_log(
             let directory = voter_directory([source], id)
                 .filter(|_| is_metadata)
                 .or(stored_id);
-            if machine.disk().files_in(&dir).next().is_none() {
+            if !has_files(machine.disk(), &dir) {
                 empty_dirs.push(format!("{dir} of node {id}"));
             }
             if cluster.is_none() && !is_metadata {
@@ -167,7 +160,7 @@ pub(super) fn restore_log(
     procedure.edits = [id_edits, procedure.edits, formats].concat();
     procedure.only_if = (!empty_dirs.is_empty()).then(|| empty_dirs_precondition(&empty_dirs));
     let title = format!("move {} of all nodes aside", quorum_state::FILE_NAME);
-    let vote_removal = RecoveryProcedure::new(title, remove_quorum_state_files(quorum).collect());
+    let vote_removal = RecoveryProcedure::new(title, remove_quorum_state_files(quorum));
     let without_votes = procedure.and(&vote_removal);
     [procedure, without_votes]
 }
@@ -185,26 +178,19 @@ pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<
     let mut runner = PlanRunner::new(plan);
     runner.apply_disk_edits();
     let quorum = Quorum::of(runner.run().world());
-    let has_snapshot = |facts: &&NodeFacts| {
-        let machine = quorum.world.machine(facts.node).into_iter();
-        let files = machine.flat_map(|machine| machine.disk().files_in(machine.partition_dir()));
-        files
-            .filter_map(|file| raft_log::checkpoint::parse_name(file.name).ok()?)
-            .any(|name| name.id.offset > 0)
-    };
-    let source = quorum.newest_log().filter(has_snapshot)?.node;
-    let empty = quorum
-        .facts
-        .values()
-        .filter(|facts| facts.log_end() == 0 && !inventory.partition_dirs(facts.node).is_empty());
-    let empty: Vec<NodeId> = empty.map(|facts| facts.node).collect();
+    let source = quorum.world.machine(quorum.newest_log()?.node)?;
+    if snapshot_end_in(source.disk(), source.partition_dir()) <= 0 {
+        return None;
+    }
+    let empty = quorum.facts.values().filter(|facts| facts.log_end() == 0);
+    let ids = empty.map(|facts| facts.node);
+    let empty = non_empty(ids.filter(|id| !inventory.partition_dirs(*id).is_empty()))?;
     let description = format!(
         "the metadata log of {} is empty: a broker that waits for a leader and fetches a snapshot can rename its newer partitions as stray",
         nodes(&empty)
     );
-    (!empty.is_empty()).then(|| {
-        Finding::new(Cause::EmptyLog, description).with_procedures([copy_log(source, &empty)])
-    })
+    let procedure = copy_log(source.id(), &empty);
+    Some(Finding::new(Cause::EmptyLog, description).with_procedures([procedure]))
 }
 
 pub(super) fn copy_log(from: NodeId, to: &[NodeId]) -> RecoveryProcedure {
@@ -214,5 +200,5 @@ pub(super) fn copy_log(from: NodeId, to: &[NodeId]) -> RecoveryProcedure {
         quorum_state::FILE_NAME,
         nodes(to)
     );
-    RecoveryProcedure::new(title, to.iter().map(copy).collect())
+    RecoveryProcedure::new(title, to.iter().map(copy))
 }

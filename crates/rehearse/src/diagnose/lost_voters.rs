@@ -9,7 +9,7 @@ use scenario::action::{Format, Nodes};
 use super::created_node::CreatedNode;
 use super::directories::format_action;
 use super::finding::RecoveryProcedure;
-use super::logs::remove_quorum_state_files;
+use super::logs::{copy_log, remove_quorum_state_files};
 use super::quorum::Quorum;
 use crate::plan::Edit;
 
@@ -26,14 +26,12 @@ pub(super) fn recreate_voters(
     let voters = node.voters();
     let created = lost.iter().map(|id| {
         let voter = voters.iter().find(|voter| voter.voter_key.id == *id)?;
-        let address = voter
-            .listeners
-            .address(&node.config().controller_listener())?;
+        let listener = node.config().controller_listener();
         Some(CreatedNode {
             node: *id,
             directory: voter.voter_key.directory_id?,
             cluster_id: source.cluster_id.clone()?,
-            address: address.to_string(),
+            address: voter.listeners.address(&listener)?.to_string(),
             like: node.id(),
         })
     });
@@ -54,14 +52,10 @@ pub(super) fn recreate_voters(
         source.node,
         quorum_state::FILE_NAME
     );
-    let copy = |to: &NodeId| Edit::CopyLog {
-        from: source.node,
-        to: *to,
-    };
     // Make all nodes forget the last leader: if it is recreated without its `quorum-state`, it exits when a peer names it as leader.
-    let vote_removals = remove_quorum_state_files(quorum);
+    let copies = copy_log(source.node, &lost).edits.into_iter();
     let mut procedure =
-        RecoveryProcedure::new(title, lost.iter().map(copy).chain(vote_removals).collect());
+        RecoveryProcedure::new(title, copies.chain(remove_quorum_state_files(quorum)));
     if node.config().server().all_directories().len() > 1 {
         procedure.edits.push(Edit::Format(Format {
             nodes: Nodes::from_ids(lost.iter().copied()),

@@ -11,6 +11,7 @@ use crate::inventory::replay_hazards::{
     CONFIG_BUG, REPLAY_BUG, Replay, ReplayHazards, SCRAM_BUG, snapshot_differences,
 };
 use crate::inventory::{Inventory, StoredLog};
+use crate::lists::non_empty;
 use crate::plan::{Plan, Step};
 use crate::text::truncated_list;
 
@@ -72,7 +73,7 @@ fn absent_nodes_warning(
     inventory: &Inventory,
     newest: &StoredLog,
 ) -> Option<Finding> {
-    let absent = Some(inventory.absent_nodes()).filter(|ids| !ids.is_empty())?;
+    let absent = non_empty(inventory.absent_nodes())?;
     let replay = Replay::of_absent_node(newest)?;
     let mut releases = start_releases(plans, |_| true);
     releases.extend(steps(plans).filter_map(|step| Some(step.broker_release()?.base())));
@@ -90,10 +91,8 @@ fn absent_nodes_warning(
     let description = format!(
         "a recent deletion can trigger {bug} at a restart of {nodes}: give those files too"
     );
-    Some(
-        Finding::new(Cause::UnsafeRestart, description)
-            .with_headline("a restart may be unsafe for a node that is not given".to_owned()),
-    )
+    let headline = "a restart may be unsafe for a node that is not given";
+    Some(Finding::new(Cause::UnsafeRestart, description).with_headline(headline))
 }
 
 /// Reports a snapshot with wrong metadata from an earlier restart. A simulated run shows only that it differs from the log.
@@ -132,23 +131,20 @@ fn forgetful_controllers_warning(inventory: &Inventory, newest: &StoredLog) -> O
     let logs = inventory.logs_in_use().filter(|log| {
         log.is_controller && log.snapshot_end() > 0 && newest.has_last_record_at(log.snapshot_end())
     });
-    let ids: Vec<NodeId> = logs.map(|log| log.node).collect();
-    let (bug, nodes) = (
-        KnownBug::RECORD_AFTER_CHECKPOINT.id,
-        engine::describe::nodes(&ids),
-    );
+    let nodes = engine::describe::nodes(&non_empty(logs.map(|log| log.node))?);
+    let bug = KnownBug::RECORD_AFTER_CHECKPOINT.id;
     let description = format!(
         "exactly one record follows the snapshot of {nodes} ({bug}): restart a controller that loses the leadership right after its start"
     );
     let headline = "a controller can forget the record after its snapshot";
     let finding = Finding::new(Cause::UnsafeRestart, description).with_known_bug(bug);
-    (!ids.is_empty()).then(|| finding.with_headline(headline.to_owned()))
+    Some(finding.with_headline(headline))
 }
 
 fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
     Finding::for_node(Cause::UnsafeRestart, node, fact)
-        .with_node_and_tag(Some(node), headline)
-        .with_headline(headline.to_owned())
+        .with_tag(headline)
+        .with_headline(headline)
 }
 
 impl NextRestart {
@@ -177,10 +173,8 @@ impl NextRestart {
             }
         }
         if let Some(warning) = forgetful_controllers_warning(inventory, newest) {
+            result.reported_bugs.extend(warning.known_bug());
             result.warnings.push(warning);
-            result
-                .reported_bugs
-                .insert(KnownBug::RECORD_AFTER_CHECKPOINT.id);
         }
         if result.faults.is_empty() {
             for log in inventory.logs_in_use() {

@@ -74,7 +74,7 @@ pub(super) fn start_findings<'a>(
             "can exit at its start, or delete messages of {names}, because {reason}: back those folders up first"
         );
         Finding::for_node(Cause::DamagedFile, node, &fact)
-            .with_node_and_tag(Some(node), Finding::DAMAGED_REPLICA)
+            .with_tag(Finding::DAMAGED_REPLICA)
             .with_procedures([RecoveryProcedure::default()])
     };
     vec![match effect {
@@ -86,13 +86,11 @@ pub(super) fn start_findings<'a>(
         }
         // Dynamic settings were in force before the stop.
         Effect::Deletes(setting) if !setting.is_dynamic => {
-            let partitions = partition_list(&names());
             let fact = format!(
-                "deletes messages of {partitions} soon after its start, because of {setting}: raise it first, unless that is intended"
+                "deletes messages of {} soon after its start",
+                partition_list(&names())
             );
-            Finding::for_node(Cause::Configuration, node, &fact)
-                .with_node_and_tag(Some(node), Finding::DELETING_RETENTION)
-                .with_headline(format!("{setting} deletes messages after the start"))
+            retention_finding(node, &fact, setting)
         }
         Effect::Compacts => {
             let partitions = partition_list(&names());
@@ -100,8 +98,8 @@ pub(super) fn start_findings<'a>(
                 "compacts {partitions} for the first time after its start, because of log.cleanup.policy in its file: that keeps only the last message of each key, so remove it first, unless that is intended"
             );
             Finding::for_node(Cause::Configuration, node, &fact)
-                .with_node_and_tag(Some(node), Finding::DELETING_COMPACTION)
-                .with_headline("log.cleanup.policy removes messages after the start".to_owned())
+                .with_tag(Finding::DELETING_COMPACTION)
+                .with_headline("log.cleanup.policy removes messages after the start")
         }
         Effect::FetchesAgain => {
             let fact = format!(
@@ -109,7 +107,7 @@ pub(super) fn start_findings<'a>(
                 counted(replicas.count() as u64, "partition")
             );
             Finding::for_node(Cause::ReplicaBehind, node, &fact)
-                .with_node_and_tag(Some(node), Finding::FETCHES_AGAIN)
+                .with_tag(Finding::FETCHES_AGAIN)
                 .with_headline(format!("node {node} has lost the segments of its replicas"))
         }
         Effect::KeepsHole => {
@@ -127,6 +125,13 @@ pub(super) fn start_findings<'a>(
     }]
 }
 
+fn retention_finding(node: NodeId, fact: &str, setting: &dyn Display) -> Finding {
+    let fact = format!("{fact}, because of {setting}: raise it first, unless that is intended");
+    Finding::for_node(Cause::Configuration, node, &fact)
+        .with_tag(Finding::DELETING_RETENTION)
+        .with_headline(format!("{setting} deletes messages after the start"))
+}
+
 /// Reports the brokers whose files keep no message for a minute, unless `start` names the messages that they delete.
 pub(super) fn short_retention(
     placement: &Placement,
@@ -137,18 +142,12 @@ pub(super) fn short_retention(
     let is_reported = |node| {
         let mut effects = start.iter();
         effects.any(|(effect, id, _)| {
-            id == node && matches!(effect, Effect::Deletes(it) if !it.is_dynamic)
+            id == node && matches!(effect, Effect::Deletes(setting) if !setting.is_dynamic)
         })
     };
     let unreported = settings.filter(|(node, _)| !is_reported(*node));
-    let findings = unreported.map(|(node, setting)| {
-        let fact = format!(
-            "keeps messages for less than a minute, because of {setting}: raise it first, unless that is intended"
-        );
-        Finding::for_node(Cause::Configuration, node, &fact)
-            .with_node_and_tag(Some(node), Finding::DELETING_RETENTION)
-            .with_headline(format!("{setting} deletes messages after the start"))
-    });
+    let fact = "keeps messages for less than a minute";
+    let findings = unreported.map(|(node, setting)| retention_finding(node, fact, &setting));
     findings.collect()
 }
 
@@ -157,8 +156,8 @@ pub(super) fn later_retention(
     plan: &Plan,
     inventory: &Inventory,
     known: &[Finding],
-) -> Vec<(usize, Finding)> {
-    let mut findings: Vec<(usize, Finding)> = Vec::new();
+) -> Vec<(usize, Vec<Finding>)> {
+    let mut findings: Vec<(usize, Vec<Finding>)> = Vec::new();
     for (phase, placement) in Placement::after_steps(plan) {
         let start = BrokerStart::of(&inventory.partitions, &placement, None);
         let effects = start.iter();
@@ -169,9 +168,9 @@ pub(super) fn later_retention(
             .collect();
         new.extend(short_retention(&placement, inventory, &start));
         new.retain(|finding| {
-            !known.contains(finding) && findings.iter().all(|(_, old)| old != finding)
+            !known.contains(finding) && findings.iter().all(|(_, old)| !old.contains(finding))
         });
-        findings.extend(new.into_iter().map(|finding| (phase, finding)));
+        findings.push((phase, new));
     }
     findings
 }
@@ -188,7 +187,7 @@ pub(super) fn restored_disks(inventory: &Inventory) -> Option<Finding> {
     );
     let headline = format!("the disks of {nodes} look older than the cluster");
     let finding = Finding::new(Cause::ReplicasGone, description).with_headline(headline);
-    (!names.is_empty()).then(|| finding.with_node_and_tag(None, Finding::RESTORED_DISKS))
+    (!names.is_empty()).then(|| finding.with_tag(Finding::RESTORED_DISKS))
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {
@@ -244,7 +243,7 @@ fn folders_without_topic_id<'a>(
             "write partition.metadata of {} on node {node}",
             list(&current)
         );
-        let procedure = RecoveryProcedure::new(title, edits.collect())
+        let procedure = RecoveryProcedure::new(title, edits)
             .only_if("these folders are not left from deleted topics of the same names");
         finding(&current, "").with_procedures([procedure])
     });
@@ -252,6 +251,6 @@ fn folders_without_topic_id<'a>(
         "; its own metadata log lacks that topic, so the folder may be left from a deleted one";
     let doubtful = uncertain
         .first()
-        .map(|_| finding(&uncertain, doubt).with_node_and_tag(Some(node), "unknown topic"));
+        .map(|_| finding(&uncertain, doubt).with_tag("unknown topic"));
     repair.into_iter().chain(doubtful).collect()
 }

@@ -2,11 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use config::ProcessRole;
 use disk::path;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
-use scenario::action::{Format, NodeSelector};
 
 use super::directories::{LOG_DIRS, METADATA_LOG_DIR, VOTERS};
 use super::finding::RecoveryProcedure;
@@ -16,7 +14,8 @@ use crate::plan::{Edit, Plan, StartEvent, StartOrder, Step};
 const MAX_ENUMERATED_NODES: usize = 9;
 
 /// The kinds of recovery procedures, from the least destructive to the most.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum ProcedureKind {
     ChangeConfig,
@@ -63,22 +62,7 @@ impl ProcedureKind {
 
     /// The name in `--json`.
     pub fn name(self) -> &'static str {
-        match self {
-            Self::ChangeConfig => "change-config",
-            Self::StartLater => "start-later",
-            Self::ElectLeaders => "elect-leaders",
-            Self::ChangeRelease => "change-release",
-            Self::MoveDirectory => "move-directory",
-            Self::FormatMissing => "format-missing",
-            Self::RewriteMetaProperties => "rewrite-meta-properties",
-            Self::MoveAside => "move-aside",
-            Self::CopyLog => "copy-log",
-            Self::RaiseFeature => "raise-feature",
-            Self::Resync => "resync",
-            Self::ShrinkQuorum => "shrink-quorum",
-            Self::RecreateVoters => "recreate-voters",
-            Self::Reformat => "reformat",
-        }
+        self.into()
     }
 }
 
@@ -93,13 +77,7 @@ impl Edit {
             | Edit::Move { node, .. }
             | Edit::StartLast(node)
             | Edit::KeepStopped(node) => vec![*node],
-            Edit::Format(Format { nodes, .. }) => {
-                let numbers = nodes.0.iter().filter_map(|node| match node.value {
-                    NodeSelector::Number(id) => Some(id),
-                    _ => None,
-                });
-                numbers.collect()
-            }
+            Edit::Format(format) => crate::command_step::named_ids(&format.nodes),
         }
     }
 }
@@ -128,12 +106,10 @@ impl RecoveryProcedure {
                 _ => Kind::MoveAside,
             },
         });
-        let raises_feature = self
-            .steps
-            .iter()
-            .any(|step| matches!(step, Step::UpdateFeature { .. }));
+        let mut steps = self.steps.iter();
+        let raises_feature = steps.any(|step| matches!(step, Step::UpdateFeature { .. }));
         let others = [
-            self.initial_release().map(|_| Kind::ChangeRelease),
+            self.first.map(|_| Kind::ChangeRelease),
             raises_feature.then_some(Kind::RaiseFeature),
             self.created.first().map(|_| Kind::RecreateVoters),
         ];
@@ -148,9 +124,7 @@ impl RecoveryProcedure {
         let plan = self.applied_to(plan);
         let all = plan.node_ids();
         let edited = self.edits.iter().flat_map(Edit::nodes);
-        let ids = all
-            .filter(|_| self.initial_release().is_some())
-            .chain(edited);
+        let ids = all.filter(|_| self.first.is_some()).chain(edited);
         ids.map(|id| plan.renumbered(id)).collect()
     }
 
@@ -171,29 +145,22 @@ impl RecoveryProcedure {
     /// times can miss the only majority that lacks records.
     pub fn with_each_majority_first(&self, plan: &Plan) -> Vec<Plan> {
         let plan = self.applied_to(plan);
-        let ids: Vec<NodeId> = plan
-            .with_edited_configs()
-            .servers()
-            .filter(|server| server.has_role(ProcessRole::Controller))
-            .map(|server| server.node_id)
-            .collect();
+        let edited = plan.with_edited_configs();
+        let ids = Vec::from_iter(edited.node_ids().filter(|id| edited.has_controller(*id)));
         let minorities = (0..1_u32 << ids.len().min(MAX_ENUMERATED_NODES))
             .filter(|late_mask| late_mask.count_ones() as usize == ids.len().saturating_sub(1) / 2);
-        let orders = minorities.map(|late_mask| {
-            let first = (0..)
-                .zip(&ids)
-                .filter(|(index, _)| late_mask.unbounded_shr(*index) & 1 == 0);
-            first
-                .map(|(_, id)| StartEvent::Start(*id))
-                .chain([StartEvent::Wait(plan.wait_limit())])
-                .collect()
-        });
-        orders
-            .map(|events| Plan {
-                order: StartOrder::Given(events),
+        let plans = minorities.map(|late_mask| {
+            let nodes = (0..).zip(&ids);
+            let first = nodes.filter(|(index, _)| late_mask.unbounded_shr(*index) & 1 == 0);
+            let starts = first.map(|(_, id)| StartEvent::Start(*id));
+            let events = starts.chain([StartEvent::Wait(plan.wait_limit())]);
+            let order = StartOrder::Given(events.collect());
+            Plan {
+                order,
                 ..plan.clone()
-            })
-            .collect()
+            }
+        });
+        plans.collect()
     }
 
     /// Whether each node's release accepts the node's edited configuration, and no part of the procedure contradicts another.

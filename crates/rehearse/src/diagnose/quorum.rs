@@ -1,7 +1,6 @@
 use std::collections::BTreeMap;
 
 use config::ProcessRole;
-use disk::path;
 use node::NodeView;
 use raft::VoterNode;
 use raft_log::legacy::{self, LegacyFile};
@@ -10,8 +9,8 @@ use releases::Release;
 use world::{Machine, World};
 
 use super::facts::NodeFacts;
-use crate::facts::{has_running_leader, replica_key};
-use crate::inventory::{directory_id_in, meta_property_in};
+use crate::facts::{has_running_leader, machines_with, replica_key};
+use crate::stored::{self, directory_id_in, meta_property_in};
 
 /// The on-disk state and the running processes of all nodes.
 pub(super) struct Quorum<'a> {
@@ -37,11 +36,8 @@ impl<'a> Quorum<'a> {
     }
 
     pub(super) fn controllers(&self) -> Vec<NodeId> {
-        let machines = self.world.machines();
-        machines
-            .filter(|machine| machine.has_role(ProcessRole::Controller))
-            .map(Machine::id)
-            .collect()
+        let controllers = machines_with(self.world, ProcessRole::Controller);
+        controllers.map(Machine::id).collect()
     }
 
     pub(super) fn releases(&self) -> BTreeMap<NodeId, Release> {
@@ -60,7 +56,7 @@ impl<'a> Quorum<'a> {
     /// The node with the most up-to-date log, by last epoch and then by end offset.
     pub(super) fn newest_log(&self) -> Option<&NodeFacts> {
         let facts = self.facts.values();
-        facts.max_by_key(|facts| (facts.last_epoch, facts.log_end()))
+        facts.max_by_key(|facts| facts.position())
     }
 
     /// Whether the node's configuration sets `controller.quorum.voters`.
@@ -108,8 +104,7 @@ pub(super) fn meta_property(machine: &Machine, key: &str) -> Option<String> {
 /// The metadata.version in the `bootstrap.checkpoint` of the first of `log.dirs` that has one.
 pub(super) fn bootstrap_level(machine: &Machine) -> Option<i16> {
     machine.config().server().log_dirs.iter().find_map(|dir| {
-        let file = path::join(dir, legacy::FILE_NAME);
-        let content = LegacyFile::parse(&file, &machine.disk().peek(&file)?).ok()?;
+        let content = stored::read(machine.disk(), dir, legacy::FILE_NAME, LegacyFile::parse)?;
         content
             .records()
             .find_map(|versioned| Some(versioned.record.metadata_version()?.0))
@@ -122,10 +117,8 @@ pub fn voter_directory<'a>(
     id: NodeId,
 ) -> Option<Uuid> {
     let with_voters = nodes.into_iter().filter(|facts| facts.voters.is_some());
-    let (_, voters) = with_voters
-        .max_by_key(|facts| (facts.last_epoch, facts.log_end()))?
-        .voters
-        .as_ref()?;
+    let newest = with_voters.max_by_key(|facts| facts.position())?;
+    let (_, voters) = newest.voters.as_ref()?;
     let voter = voters.iter().find(|voter| voter.voter_id == id.0)?;
     Some(voter.voter_directory_id)
 }

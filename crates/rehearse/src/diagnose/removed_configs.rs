@@ -42,7 +42,7 @@ pub(super) fn warnings(inventory: &Inventory, release: Release) -> Vec<Finding> 
         );
         Finding::new(Cause::Configuration, description)
             .with_known_bug(releases::KnownBug::KAFKA_19851.id)
-            .with_headline("a topic has a config that was removed".to_owned())
+            .with_headline("a topic has a config that was removed")
     });
     findings.collect()
 }

@@ -10,16 +10,41 @@ use releases::Release;
 use scenario::action::UpgradeType;
 
 use super::facts::{NodeFacts, is_in_bootstrap_file};
-use super::finding::{RecoveryProcedure, restart_with};
+use super::finding::RecoveryProcedure;
 use super::quorum::Quorum;
-use crate::facts::{level_name, supported_range};
-use crate::plan::{Edit, NodeChanges, Step};
+use crate::facts::{is_supported, level_name, supported_range};
+use crate::plan::{Edit, NodeChanges, StartOrder, Step};
 
 /// A procedure that moves a file away. `why` ends the title, and gives the reason or the consequence.
 pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> RecoveryProcedure {
     let title = format!("move {file} of node {node} away: {why}");
     let file = file.to_owned();
-    RecoveryProcedure::new(title, vec![Edit::Remove { node, file }])
+    RecoveryProcedure::new(title, [Edit::Remove { node, file }])
+}
+
+pub(super) fn set_property(node: NodeId, key: &str, value: &str) -> RecoveryProcedure {
+    let title = format!("set {key}={value} in the configuration of node {node}");
+    RecoveryProcedure::new(title, [Edit::set(node, key, Some(value.to_owned()))])
+}
+
+/// The steps that raise a feature level, and restart all nodes with their present configurations.
+pub(super) fn raise_and_restart(
+    quorum: &Quorum<'_>,
+    feature: &str,
+    level: i16,
+    releases: BTreeMap<NodeId, Release>,
+) -> [Step; 2] {
+    let raise = Step::UpdateFeature {
+        feature: feature.to_owned(),
+        level,
+        change: UpgradeType::Upgrade,
+    };
+    let machines = quorum.world.machines();
+    let configs = machines
+        .map(|machine| (machine.id(), machine.config().clone()))
+        .collect();
+    let changes = NodeChanges { releases, configs };
+    [raise, Step::Restart(changes, StartOrder::default())]
 }
 
 /// A procedure that rewrites the `meta.properties` of a directory. Kafka generates a directory id if there is none.
@@ -43,14 +68,12 @@ pub(super) fn write_meta_properties(
     let directory = directory.map_or_else(String::new, |id| format!(", directory.id={id}"));
     let title =
         format!("rewrite {file}: version=1, node.id={node}, cluster.id={cluster}{directory}{hint}");
-    RecoveryProcedure::new(
-        title,
-        vec![Edit::Put {
-            node,
-            file,
-            content,
-        }],
-    )
+    let edit = Edit::Put {
+        node,
+        file,
+        content,
+    };
+    RecoveryProcedure::new(title, [edit])
 }
 
 /// A placeholder for a cluster id that no input file contains.
@@ -66,7 +89,7 @@ pub(super) fn newer_release(current: Release, level: i16) -> Option<RecoveryProc
         "start all nodes on {release}, the oldest release after {current} that supports metadata.version {}",
         level_name(METADATA_VERSION, level)
     );
-    Some(RecoveryProcedure::new(title, Vec::new()).starting_on(release))
+    Some(RecoveryProcedure::starting_on(release, title))
 }
 
 /// A procedure that starts an older release that still supports the level, raises the level, and returns to the requested release.
@@ -103,19 +126,14 @@ fn raise_level_on_release(quorum: &Quorum<'_>, older: Release) -> Option<Recover
         level_name(METADATA_VERSION, max_level),
         releases.values().next()?
     );
-    let raise = Step::UpdateFeature {
-        feature: METADATA_VERSION.to_owned(),
-        level: max_level,
-        change: UpgradeType::Upgrade,
-    };
-    let procedure = RecoveryProcedure::new(title, edits)
-        .starting_on(older)
-        .then(raise);
-    let configs = quorum.world.machines();
-    let configs = configs
-        .map(|machine| (machine.id(), machine.config().clone()))
-        .collect();
-    Some(procedure.then(restart_with(NodeChanges { releases, configs })))
+    let mut procedure = RecoveryProcedure::starting_on(older, title);
+    procedure.edits = edits;
+    Some(procedure.then(raise_and_restart(
+        quorum,
+        METADATA_VERSION,
+        max_level,
+        releases,
+    )))
 }
 
 const SNAPSHOT_BYTES: &str = "metadata.log.max.record.bytes.between.snapshots";
@@ -147,12 +165,11 @@ pub(super) fn newest_release(current: Release) -> Option<RecoveryProcedure> {
         .last()
         .filter(|newest| *newest != current)?;
     let title = format!("start all nodes on {newest}");
-    Some(RecoveryProcedure::new(title, Vec::new()).starting_on(newest))
+    Some(RecoveryProcedure::starting_on(newest, title))
 }
 
 pub(super) fn supports(release: Release, level: i16) -> bool {
-    let range = supported_range(METADATA_VERSION, &release.rules());
-    range.is_some_and(|range| range.contains(level))
+    is_supported(METADATA_VERSION, level, &release.rules())
 }
 
 /// All releases that can be downloaded, the oldest first. `Kip1170`, a draft that was never released, is excluded.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use config::ProcessRole;
 use engine::describe::nodes;
 use engine::run::fetch_hold_ms;
 use records::NodeId;
@@ -12,7 +11,8 @@ use super::cause::Cause;
 use super::facts::NodeFacts;
 use super::finding::Finding;
 use super::quorum::Quorum;
-use super::shared_procedures::missing_version_procedures;
+use super::shared_procedures::{missing_version_procedures, set_property};
+use crate::lists::non_empty;
 use crate::plan::{Edit, Plan};
 use crate::timeouts::{MAX_EXTRA_WAIT, QUORUM_TIMEOUTS};
 
@@ -37,12 +37,13 @@ pub(crate) fn timeouts_without_leader(world: &World) -> Vec<Finding> {
             } else {
                 continue;
             };
-            let (fact, default) = (format!("has {key}={ms}, {effect}"), timeout.default_ms);
-            let title = format!("set {key}={default} in the configuration of node {id}");
-            let finding = Finding::for_node(Cause::Configuration, id, &fact)
-                .with_node_and_tag(Some(id), key)
-                .with_edits(title, [Edit::set(id, key, Some(default.to_string()))]);
-            findings.push(finding);
+            let finding = Finding::for_node(
+                Cause::Configuration,
+                id,
+                &format!("has {key}={ms}, {effect}"),
+            );
+            let procedure = set_property(id, key, &timeout.default_ms.to_string());
+            findings.push(finding.with_tag(key).with_procedures([procedure]));
         }
     }
     findings
@@ -50,10 +51,7 @@ pub(crate) fn timeouts_without_leader(world: &World) -> Vec<Finding> {
 
 /// Warns of a timeout that only fast links and disks can meet. The simulated ones may elect a leader where real ones do not.
 pub(crate) fn short_vote_timeout(plan: &Plan) -> Option<Finding> {
-    let controllers = || {
-        let configs = plan.all_configs();
-        configs.filter(|config| config.server().has_role(ProcessRole::Controller))
-    };
+    let controllers = || plan.controller_configs();
     // A sole voter asks nobody for a vote.
     let first = controllers().next()?.node_id();
     controllers().find(|config| config.node_id() != first)?;
@@ -62,8 +60,7 @@ pub(crate) fn short_vote_timeout(plan: &Plan) -> Option<Finding> {
         let too_short =
             controllers().filter(|config| (timeout.value_ms)(&config.server().quorum) < VOTE_MS);
         let ids: BTreeSet<NodeId> = too_short.map(node::NodeConfig::node_id).collect();
-        ids.first()?;
-        let (key, named) = (timeout.key, nodes(&Vec::from_iter(ids)));
+        let (key, named) = (timeout.key, nodes(&non_empty(ids)?));
         let headline = format!("{key} of {named} is below {VOTE_MS} ms");
         let description = format!(
             "{headline}, so it can expire before a vote is answered: set it to its default, {}",
@@ -85,8 +82,7 @@ pub(crate) fn short_fetch_timeout(world: &World) -> Option<Finding> {
                 && node.voters().voter(node.id()).is_some()
                 && (timeout.value_ms)(&node.config().server().quorum) < hold_ms + FETCH_MARGIN_MS
         });
-        let ids: Vec<NodeId> = too_short.map(node::NodeView::id).collect();
-        ids.first()?;
+        let ids = non_empty(too_short.map(node::NodeView::id))?;
         let named = nodes(&ids);
         let description = format!(
             "{key} of {named} is too short: an idle leader holds a fetch for {hold_ms} ms, so the timeout expires and {effect}"
@@ -94,7 +90,7 @@ pub(crate) fn short_fetch_timeout(world: &World) -> Option<Finding> {
         let title = format!("set {key}={default} in the configuration of {named}");
         let edits = ids.iter().map(|id| Edit::set(*id, key, Some(default.to_string())));
         let finding = Finding::new(Cause::Configuration, description);
-        Some(finding.with_node_and_tag(None, key).with_edits(title, edits))
+        Some(finding.with_tag(key).with_edits(title, edits))
     })
 }
 
@@ -108,7 +104,7 @@ pub(super) fn missing_version_finding(world: &World) -> Option<Finding> {
     };
     let leader = world.machines().find(leads_without_version)?;
     let facts = NodeFacts::of(leader);
-    if !facts.holds_metadata || facts.finalized_metadata_version().is_some() {
+    if !facts.lacks_metadata_version() {
         return None;
     }
     let description = format!(
@@ -117,11 +113,9 @@ pub(super) fn missing_version_finding(world: &World) -> Option<Finding> {
     );
     let quorum = Quorum::of(world);
     let procedures = missing_version_procedures(&quorum, leader.rules().release);
-    Some(
-        Finding::new(Cause::NoMetadataVersion, description)
-            .with_evidence(Some(facts.log_location()))
-            .with_procedures(procedures),
-    )
+    let finding = Finding::new(Cause::NoMetadataVersion, description);
+    let finding = finding.with_evidence(facts.log_location());
+    Some(finding.with_procedures(procedures))
 }
 
 /// Reports a controller that resigned because it split a large write into batches, and the last one was empty (KAFKA-21129).

@@ -12,6 +12,7 @@ use super::directories::{mismatched_node_id, resync};
 use super::facts::{NodeFacts, Position};
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::Quorum;
+use crate::lists::agreeing;
 use crate::plan::{Edit, Plan, StartOrder, Step};
 
 /// The highest offset at which the voters record from `kafka-storage format` can appear, in the snapshot at offset 0 or the log.
@@ -27,11 +28,7 @@ pub(super) fn split_quorum(quorum: &Quorum<'_>, plan: &Plan) -> (Vec<Finding>, V
     if !formatted.is_empty() {
         return (formatted, Vec::new());
     }
-    let late = plan.edits.iter().filter_map(|edit| match edit {
-        Edit::StartLast(id) => Some(plan.renumbered(*id)),
-        _ => None,
-    });
-    let late: Vec<NodeId> = late.collect();
+    let late = plan.late_nodes();
     let find = |counts_absent| {
         let election = Election {
             quorum,
@@ -60,7 +57,7 @@ struct Election<'a> {
 impl Election<'_> {
     fn two_majorities(&self) -> Option<Finding> {
         let mut candidates = self.controllers();
-        candidates.sort_by_key(|facts| Reverse((facts.last_epoch, facts.log_end())));
+        candidates.sort_by_key(|facts| Reverse(facts.position()));
         candidates.iter().enumerate().find_map(|(index, newer)| {
             let mut others = candidates[index + 1..].iter();
             let older = others.find(|older| self.can_both_win(newer, older))?;
@@ -117,7 +114,7 @@ impl Election<'_> {
     fn finding(&self, newer: &NodeFacts, older: &NodeFacts) -> Finding {
         let describe = |facts: &NodeFacts| {
             let (side, voters) = (self.side_of(facts), join(facts.voter_ids(), ", "));
-            let verb = if side.len() == 1 { "has" } else { "have" };
+            let verb = agreeing(side.len(), "has", "have");
             format!("{} {verb} the voters {{{voters}}}", nodes(&side))
         };
         let voters = BTreeSet::from_iter([newer.voter_ids(), older.voter_ids()].concat());
@@ -133,11 +130,10 @@ impl Election<'_> {
             describe(older),
             condition.unwrap_or_default()
         );
-        let location = newer.voters.as_ref().map(|(location, _)| location.clone());
         Finding::new(Cause::OtherVoters, description)
-            .with_node_and_tag(None, Finding::TWO_QUORUMS)
-            .with_headline("the voter sets of the nodes allow two leaders".to_owned())
-            .with_evidence(location)
+            .with_tag(Finding::TWO_QUORUMS)
+            .with_headline("the voter sets of the nodes allow two leaders")
+            .with_evidence(newer.voters_location())
             .with_procedures(self.join_in_turn(newer, older))
     }
 
@@ -162,9 +158,8 @@ impl Election<'_> {
             nodes(&later),
             addition.unwrap_or_default()
         );
-        let mut procedure =
-            RecoveryProcedure::new(title, later.into_iter().map(Edit::StartLast).collect());
-        procedure.steps = removed.into_iter().map(Step::AddVoter).collect();
+        let procedure = RecoveryProcedure::new(title, later.into_iter().map(Edit::StartLast));
+        let procedure = procedure.then(removed.into_iter().map(Step::AddVoter));
         (newer.kraft_version > 0 && !self.counts_absent).then_some(procedure)
     }
 }
@@ -203,11 +198,7 @@ fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
     if others.iter().any(continues_this_log) {
         return None;
     }
-    let flag = if voters.len() == 1 {
-        "--standalone"
-    } else {
-        "--initial-controllers"
-    };
+    let flag = agreeing(voters.len(), "--standalone", "--initial-controllers");
     let bug = if quorum.is_static(id) {
         " (KAFKA-19489)"
     } else {
@@ -219,10 +210,7 @@ fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
         nodes(&others.iter().map(|other| other.node).collect::<Vec<_>>()),
         join(&peer_voters, ", ")
     );
-    let finding = Finding::new(Cause::OtherVoters, description).with_node_and_tag(Some(id), "");
-    Some(
-        finding
-            .with_evidence(Some(location.clone()))
-            .with_procedures(quorum.world.machine(id).map(resync)),
-    )
+    let finding = Finding::new(Cause::OtherVoters, description).about(id);
+    let finding = finding.with_evidence(location.clone());
+    Some(finding.with_procedures(quorum.world.machine(id).map(resync)))
 }

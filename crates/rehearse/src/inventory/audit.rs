@@ -114,10 +114,8 @@ impl<'a> Auditor<'a> {
     ) -> Audit {
         // A combined node's broker can exit the process after its controller has lost metadata, so fall back to such a former leader.
         let exited_by_broker = |machine: &&Machine| {
-            matches!(
-                machine.exit_reason(),
-                Some(ExitReason::PartitionFolders | ExitReason::TopicConfig)
-            )
+            use ExitReason::{PartitionFolders, TopicConfig};
+            matches!(machine.exit_reason(), Some(PartitionFolders | TopicConfig))
         };
         let exited = run.world().machines().filter(exited_by_broker);
         let processes = exited.filter_map(Machine::last_process);
@@ -157,7 +155,7 @@ impl<'a> Auditor<'a> {
                 .is_harmless_with_elr(entity, &lookup, is_certain)
         };
         // A given broker that was unregistered simply registers again.
-        let is_back = |entity: &Entity| matches!(entity, Entity::Deletion(it) if matches!(**it, Entity::Broker(id) if world.machine(id).is_some()));
+        let is_back = |entity: &Entity| matches!(entity, Entity::Deletion(deleted) if matches!(**deleted, Entity::Broker(id) if world.machine(id).is_some()));
         let (removed_configs, missing) = missing
             .filter(|entity| !is_back(entity))
             .filter(|entity| self.reported_or_changed.insert(entity.clone()))
@@ -181,12 +179,8 @@ impl<'a> Auditor<'a> {
     /// The settings that the step of this phase has weakened. The side effects of a feature update are among the [`Overrides`].
     pub(crate) fn weaker_durability(&mut self, run: &Run, phase: usize) -> Vec<Weakening> {
         let steps = &self.plan.steps;
-        let can_change = |step: &Step| {
-            !step.request_items().is_empty()
-                || step
-                    .node_changes()
-                    .is_some_and(|changes| !changes.configs.is_empty())
-        };
+        let can_change =
+            |step: &Step| !step.request_items().is_empty() || step.new_configs().next().is_some();
         let leader = run.active_process().filter(|leader| leader.has_loaded());
         let Some(leader) = leader.filter(|_| steps.iter().any(can_change)) else {
             return Vec::new();
@@ -217,9 +211,7 @@ impl<'a> Auditor<'a> {
     }
 
     fn compare_logs(&self, leader: &Machine, losses: &mut Vec<Loss>) -> Vec<LogStatus> {
-        let Inventory {
-            sources, histories, ..
-        } = self.inventory;
+        let (sources, histories) = (&self.inventory.sources, &self.inventory.histories);
         let results = compare_with_leader(sources, histories, &self.inventory.uncommitted, leader);
         for (source, result) in sources.iter().zip(&results) {
             let Some(offsets) = result.lost else {
@@ -230,23 +222,11 @@ impl<'a> Auditor<'a> {
             if losses.iter().any(is_reported) {
                 continue;
             }
-            let epoch = source
-                .known_epochs()
-                .find(|(known, _)| known.end > offsets.0);
+            let mut epochs = source.known_epochs();
+            let epoch = epochs.find(|(known, _)| known.end > offsets.0);
             let epoch = epoch.map_or(source.position().0, |(_, epoch)| epoch);
-            let is_same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
-            match losses.iter_mut().find(is_same) {
-                Some(existing) => {
-                    existing.held_by.push(source.node);
-                    existing.held_by.sort_unstable();
-                }
-                None => losses.push(Loss {
-                    held_by: vec![source.node],
-                    offsets,
-                    epoch,
-                    cause: LossCause::NotOnLeader(leader.id()),
-                }),
-            }
+            let cause = LossCause::NotOnLeader(leader.id());
+            add_loss(losses, source.node, offsets, epoch, cause);
         }
         results.into_iter().map(|result| result.status).collect()
     }
@@ -267,30 +247,38 @@ pub(crate) fn losses(
             None => (*node, LossCause::Truncated),
         };
         // Within a run, the invariants check that each snapshot has the committed records below it.
-        let Some(first) = logs
-            .replica(reference)
-            .and_then(|log| batches.first_missing_in(log))
-        else {
+        let log = logs.replica(reference);
+        let Some(first) = log.and_then(|log| batches.first_missing_in(log)) else {
             continue;
         };
-        let tail = batches
-            .without_no_ops()
-            .rev()
-            .take_while(|batch| batch.base_offset() >= first.base_offset());
-        let Some(offsets) = lost_span(tail, None, &inventory.uncommitted) else {
-            continue;
-        };
-        let epoch = first.leader_epoch();
-        let is_same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
-        match losses.iter_mut().find(is_same) {
-            Some(known) => known.held_by.push(*node),
-            None => losses.push(Loss {
-                held_by: vec![*node],
-                offsets,
-                epoch,
-                cause,
-            }),
+        let newest_first = batches.without_no_ops().rev();
+        let tail = newest_first.take_while(|batch| batch.base_offset() >= first.base_offset());
+        if let Some(offsets) = lost_span(tail, None, &inventory.uncommitted) {
+            add_loss(&mut losses, *node, offsets, first.leader_epoch(), cause);
         }
     }
     losses
+}
+
+/// Records that `node` held lost records. A loss of the same records gets one more holder.
+fn add_loss(
+    losses: &mut Vec<Loss>,
+    node: NodeId,
+    offsets: (i64, i64),
+    epoch: i32,
+    cause: LossCause,
+) {
+    let is_same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
+    match losses.iter_mut().find(is_same) {
+        Some(known) => {
+            known.held_by.push(node);
+            known.held_by.sort_unstable();
+        }
+        None => losses.push(Loss {
+            held_by: vec![node],
+            offsets,
+            epoch,
+            cause,
+        }),
+    }
 }

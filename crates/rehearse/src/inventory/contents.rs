@@ -7,6 +7,7 @@ use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use image::parts::topics::merge;
 use invariants::records;
+use itertools::Itertools as _;
 use raft_log::batch::Batch;
 use records::control::ControlRecord;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
@@ -96,34 +97,18 @@ impl Contents {
     /// Moves into `metadata` the partitions and brokers that it does not have yet, except those of `deleted` topics.
     pub(super) fn add_to(&mut self, metadata: &mut Metadata, deleted: &BTreeSet<Uuid>) {
         for ((id, number), record) in self.partitions.take().into_iter().flatten() {
-            if let Some(name) = self.topic_names.get(&id).filter(|_| !deleted.contains(&id)) {
-                metadata
-                    .partitions
-                    .entry((name.clone(), number))
-                    .or_insert((record, self.changed_at[&(id, number)]));
+            if !deleted.contains(&id)
+                && let Some(name) = self.topic_names.get(&id)
+            {
+                let entry = metadata.partitions.entry((name.clone(), number));
+                entry.or_insert((record, self.changed_at[&(id, number)]));
             }
         }
         for (broker, record) in std::mem::take(&mut self.registrations) {
-            let addresses = record
-                .end_points
-                .into_iter()
-                .map(|endpoint| (endpoint.host, endpoint.port));
-            metadata
-                .addresses
-                .entry(broker)
-                .or_insert(addresses.collect());
-            metadata
-                .directories
-                .entry(broker)
-                .or_insert(record.log_dirs);
-            metadata
-                .broker_epochs
-                .entry(broker)
-                .or_insert(record.broker_epoch);
+            metadata.registrations.entry(broker).or_insert(record);
         }
-        metadata
-            .configs
-            .add_missing(std::mem::take(&mut self.log_configs));
+        let configs = std::mem::take(&mut self.log_configs);
+        metadata.configs.add_missing(configs);
     }
 
     /// The entities that changed at `offset` or later, and that have not expired.
@@ -319,39 +304,36 @@ impl<'a> Lookup<'a> {
 
     fn value(&self, entity: &Entity, expected: &Expectation) -> Option<i64> {
         let (image, features) = (self.image, self.image.features());
-        match (entity, expected) {
-            (Entity::Topic { id, .. }, _) => image.topics().by_id(*id).map(|_| 0),
+        match entity {
+            Entity::Topic { id, .. } => image.topics().by_id(*id).map(|_| 0),
             // A missing topic is reported once, not again for its partitions.
-            (Entity::Partitions { id, .. }, Expectation::AtLeast(last)) => {
+            Entity::Partitions { id, .. } if let Expectation::AtLeast(last) = expected => {
                 let topic = image.topics().by_id(*id);
                 topic
                     .is_none_or(|topic| topic.partition(*last as i32).is_some())
                     .then_some(*last)
             }
-            (Entity::Acl(id), _) => image.acls().get(*id).map(|_| 0),
-            (
-                Entity::Config {
-                    resource_type,
-                    resource,
-                    key,
-                },
-                _,
-            ) => {
+            Entity::Acl(id) => image.acls().get(*id).map(|_| 0),
+            Entity::Config {
+                resource_type,
+                resource,
+                key,
+            } => {
                 let value = image.configs().get(*resource_type, resource, key)?;
                 Some(digest(&[value.as_bytes()]))
             }
-            (Entity::Feature(name), _) if name == METADATA_VERSION => {
+            Entity::Feature(name) if name == METADATA_VERSION => {
                 Some(features.metadata_version()?.0.into())
             }
-            (Entity::Feature(name), _) => Some(features.level(name).into()),
-            (Entity::Broker(id), _) => image.cluster().broker(*id).map(|_| 0),
-            (Entity::ProducerIds, _) => image.producer_ids().next_producer_id(),
+            Entity::Feature(name) => Some(features.level(name).into()),
+            Entity::Broker(id) => image.cluster().broker(*id).map(|_| 0),
+            Entity::ProducerIds => image.producer_ids().next_producer_id(),
             _ => self.index.get(entity).copied(),
         }
     }
 }
 
-fn config(resource_type: i8, resource: String, key: String) -> Entity {
+pub(super) fn config(resource_type: i8, resource: String, key: String) -> Entity {
     Entity::Config {
         resource_type,
         resource,
@@ -370,10 +352,8 @@ fn quota<'a>(parts: impl Iterator<Item = (&'a String, &'a Option<String>)>, key:
         Some(name) => format!("{kind}={name}"),
         None => format!("default {kind}"),
     });
-    let mut parts: Vec<String> = parts.collect();
-    parts.sort();
     Entity::Quota {
-        entity: parts.join(","),
+        entity: parts.sorted().join(","),
         key: key.to_owned(),
     }
 }

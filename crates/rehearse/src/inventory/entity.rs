@@ -6,13 +6,15 @@ use std::fmt;
 use image::parts::configs::{BROKER, TOPIC};
 use itertools::Itertools as _;
 use records::{NodeId, Uuid};
+use serde::{Serialize, Serializer};
 
 /// The ids of the other types of `ConfigResource`.
 const CLIENT_METRICS: i8 = 16;
 const GROUP: i8 = 32;
 
 /// Identifies a piece of metadata or data that a cluster can lose. Values are omitted, because they may be secrets.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Entity {
     Topic {
@@ -69,51 +71,33 @@ pub enum Entity {
 impl Entity {
     /// The name of its kind in JSON.
     pub fn kind(&self) -> &'static str {
-        self.kind_labels().0
+        self.into()
     }
 
-    /// The name in JSON, the singular label and the plural label.
-    fn kind_labels(&self) -> (&'static str, &'static str, &'static str) {
+    /// The singular and the plural label of its kind.
+    fn labels(&self) -> (&'static str, &'static str) {
         match self {
-            Entity::Topic { .. } => ("topic", "topic", "topics"),
-            Entity::Partitions { .. } => (
-                "partitions",
-                "partitions of topic",
-                "topics' added partitions",
-            ),
+            Entity::Topic { .. } => ("topic", "topics"),
+            Entity::Partitions { .. } => ("partitions of topic", "topics' added partitions"),
             Entity::PartitionFolder { .. } => (
-                "partition-folder",
                 "the messages in partition folder",
                 "partition folders with their messages",
             ),
             Entity::Assignment { .. } => (
-                "assignment",
                 "the replicas or leaders of topic",
                 "topics' replicas or leaders",
             ),
-            Entity::Voters => ("voters", "the set of", "sets"),
-            Entity::Acl(_) => ("acl", "ACL", "ACLs"),
-            Entity::ScramUser { .. } => ("scram-user", "the SCRAM user", "SCRAM users"),
-            Entity::Config { .. } => ("config", "config", "configs"),
-            Entity::Quota { .. } => ("quota", "quota", "quotas"),
-            Entity::DelegationToken { .. } => (
-                "delegation-token",
-                "delegation tokens of",
-                "owners' delegation tokens",
-            ),
-            Entity::Feature(_) => ("feature", "the level of feature", "feature levels"),
-            Entity::Broker(_) => (
-                "broker",
-                "the registration of broker",
-                "broker registrations",
-            ),
-            Entity::ProducerIds => ("producer-ids", "the allocation of", "allocations"),
-            Entity::Deletion(_) => ("deletion", "the deletion of", "deletions"),
-            Entity::UnreadableFile(_) => (
-                "unreadable-file",
-                "the unreadable records of",
-                "files' unreadable records",
-            ),
+            Entity::Voters => ("the set of", "sets"),
+            Entity::Acl(_) => ("ACL", "ACLs"),
+            Entity::ScramUser { .. } => ("the SCRAM user", "SCRAM users"),
+            Entity::Config { .. } => ("config", "configs"),
+            Entity::Quota { .. } => ("quota", "quotas"),
+            Entity::DelegationToken { .. } => ("delegation tokens of", "owners' delegation tokens"),
+            Entity::Feature(_) => ("the level of feature", "feature levels"),
+            Entity::Broker(_) => ("the registration of broker", "broker registrations"),
+            Entity::ProducerIds => ("the allocation of", "allocations"),
+            Entity::Deletion(_) => ("the deletion of", "deletions"),
+            Entity::UnreadableFile(_) => ("the unreadable records of", "files' unreadable records"),
         }
     }
 
@@ -152,7 +136,13 @@ impl Entity {
 
 impl fmt::Display for Entity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.kind_labels().1, self.name())
+        write!(f, "{} {}", self.labels().0, self.name())
+    }
+}
+
+impl Serialize for Entity {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serde_json::json!({"kind": self.kind(), "name": self.name()}).serialize(serializer)
     }
 }
 
@@ -162,9 +152,8 @@ const MAX_LISTED: usize = 6;
 pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
     let all: Vec<&Entity> = entities.iter().collect();
     let mut kinds = all.chunk_by(|a, b| a.kind() == b.kind()).map(|kind| {
-        let (_, singular, plural) = kind[0].kind_labels();
-        let mut names: Vec<String> = kind.iter().map(|entity| entity.name()).collect();
-        names.dedup();
+        let (singular, plural) = kind[0].labels();
+        let names: Vec<String> = kind.iter().map(|entity| entity.name()).dedup().collect();
         match (kind[0], names.len()) {
             (Entity::Acl(_), 1) => format!("1 {singular}"),
             (Entity::Acl(_), count) => format!("{count} {plural}"),

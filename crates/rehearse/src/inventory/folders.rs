@@ -1,7 +1,7 @@
 //! The partition folders, such as `orders-0`, in a node's log directories.
 
 use config::ProcessRole;
-use disk::{Disk, EntryKind, path};
+use disk::{Disk, path};
 use image::MetadataImage;
 use raft_log::partition_metadata;
 use records::metadata::PartitionRecord;
@@ -12,8 +12,9 @@ use super::contents::Contents;
 use super::entity::Entity;
 use super::salvage::{DamageKind, FileDamage};
 use super::stored_log::StoredLog;
-use crate::messages::{CopySummaries, Partitions, Replication, meta_properties_of};
+use crate::messages::{CopySummaries, Partitions, Replication};
 use crate::plan::PlannedNode;
+use crate::stored::{folders_in, meta_properties_in};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Folder {
@@ -26,33 +27,29 @@ pub(super) struct Folder {
 
 /// Lists the partition folders, except abandoned ones (`-delete`, `-stray`) and the targets of unfinished moves (`-future`).
 pub(super) fn list(node: &PlannedNode, dirs: &[String], copies: &CopySummaries) -> Vec<Folder> {
-    let mut disk = node.disk.clone();
+    let read = |dir: &String, name: &str| {
+        let (topic, partition) = name.rsplit_once('-')?;
+        let folder = path::join(dir, name);
+        let topic_id = node.topic_id_in(&folder);
+        let is_partition = match topic_id {
+            _ if is_metadata_log(name) || dirs.contains(&folder) => false,
+            Some(id) => id != Uuid::METADATA_TOPIC_ID,
+            // A controller ignores such a folder, so only segments show that it is a partition.
+            None if !node.is_broker() => has_segments(node, &folder, copies),
+            None => !holds_only_copies(node, &folder, dirs, copies),
+        };
+        is_partition.then_some(Folder {
+            node: node.id(),
+            dir: dir.clone(),
+            topic: topic.to_owned(),
+            partition: partition.parse().ok()?,
+            topic_id,
+        })
+    };
     let mut folders = Vec::new();
     for dir in dirs {
-        let entries = disk.list(dir).unwrap_or_default().into_iter();
-        let entries = entries
-            .filter(|entry| entry.kind == EntryKind::Directory && !is_metadata_log(&entry.name));
-        folders.extend(entries.filter_map(|entry| {
-            let (topic, partition) = entry.name.rsplit_once('-')?;
-            let folder =
-                Some(path::join(dir, &entry.name)).filter(|folder| !dirs.contains(folder))?;
-            let topic_id = node.topic_id_in(&folder);
-            let is_partition = match topic_id {
-                Some(id) => id != Uuid::METADATA_TOPIC_ID,
-                // A controller ignores such a folder, so only segments show that it is a partition.
-                None if !node.server().has_role(ProcessRole::Broker) => {
-                    has_segments(node, &folder, copies)
-                }
-                None => !holds_only_copies(node, &folder, dirs, copies),
-            };
-            is_partition.then_some(Folder {
-                node: node.id(),
-                dir: dir.clone(),
-                topic: topic.to_owned(),
-                partition: partition.parse().ok()?,
-                topic_id,
-            })
-        }));
+        let names = folders_in(&node.disk, dir);
+        folders.extend(names.iter().filter_map(|name| read(dir, name)));
     }
     folders
 }
@@ -78,14 +75,11 @@ fn holds_only_copies(
 /// The node and the name of each folder whose partition the metadata does not have.
 pub(super) fn unlisted(folders: &[Folder], partitions: &Partitions) -> Vec<(NodeId, String)> {
     let keys = partitions.keys();
-    let unlisted = folders.iter().filter(|folder| {
-        folder
-            .topic_id
-            .is_some_and(|id| !keys.contains(&(id, folder.partition)))
+    let unlisted = folders.iter().filter_map(|folder| {
+        let is_listed = keys.contains(&(folder.topic_id?, folder.partition));
+        (!is_listed).then(|| (folder.node, folder.name()))
     });
-    unlisted
-        .map(|folder| (folder.node, folder.name()))
-        .collect()
+    unlisted.collect()
 }
 
 pub(super) fn node_with_strays(node: &PlannedNode, dirs: &[String]) -> Option<NodeId> {
@@ -105,12 +99,11 @@ pub(super) fn renamed_logs(node: &PlannedNode, logs: &[StoredLog]) -> Vec<FileDa
     if node_logs().any(|log| log.end > 0) {
         return Vec::new();
     }
-    let files = node
-        .disk
-        .files_in("")
-        .filter(|file| path::file_name(file.name) == partition_metadata::FILE_NAME);
-    let files = files.filter(|file| {
+    let files = node.disk.files_in("").filter(|file| {
         let folder = path::parent(file.name);
+        if path::file_name(file.name) != partition_metadata::FILE_NAME {
+            return false;
+        }
         let is_read = node_logs().any(|log| log.is_configured && log.folder() == folder)
             || !super::stored_log::files_by_offset(&node.disk, folder, ".log").is_empty();
         !is_read && node.topic_id_in(folder) == Some(Uuid::METADATA_TOPIC_ID)
@@ -148,35 +141,28 @@ impl Folder {
             let mut in_sync = partition.isr.iter().map(|id| NodeId(*id));
             return in_sync.any(|id| id != self.node && !replicas.is_wiped(id, &self.name()));
         };
+        let mut replicas = partition.replicas.iter().copied().map(NodeId);
         let is_own_dir = |dir: &String| *dir == self.dir || path::clean(dir) == self.dir;
         if server.has_role(ProcessRole::Broker) && server.log_dirs.iter().any(is_own_dir) {
             // A broker never loads a directory with another node's id, or one that another broker has registered.
-            let meta = machine.and_then(|machine| meta_properties_of(machine.disk(), &self.dir));
+            let meta = machine.and_then(|machine| meta_properties_in(machine.disk(), &self.dir));
             let has_directory = |id: NodeId| {
-                let registered = image
-                    .cluster()
-                    .broker(id)
-                    .map_or(&[][..], |broker| &broker.log_dirs);
+                let broker = image.cluster().broker(id);
                 meta.as_ref().is_some_and(|meta| {
+                    let pair = broker.zip(meta.directory_id);
                     meta.node_id == Some(id)
-                        || meta
-                            .directory_id
-                            .is_some_and(|dir| registered.contains(&dir))
+                        || pair.is_some_and(|(broker, dir)| broker.log_dirs.contains(&dir))
                 })
             };
-            let mut replicas = partition.replicas.iter().map(|id| NodeId(*id));
             replicas.any(|id| id == server.node_id || has_directory(id))
         } else {
             // The partition needs a replica on another broker. A node that is not in the input is assumed to be a broker.
-            let is_broker = |id: &i32| {
+            let is_broker = |id| {
                 world
-                    .machine(NodeId(*id))
+                    .machine(id)
                     .is_none_or(|other| other.has_role(ProcessRole::Broker))
             };
-            partition
-                .replicas
-                .iter()
-                .any(|id| *id != server.node_id.0 && is_broker(id))
+            replicas.any(|id| id != server.node_id && is_broker(id))
         }
     }
 

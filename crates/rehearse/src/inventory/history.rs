@@ -29,9 +29,7 @@ pub(super) struct History {
 impl History {
     /// Groups the non-empty logs into histories, the most up-to-date first.
     pub(super) fn group(logs: &[StoredLog]) -> Vec<History> {
-        let mut order: Vec<usize> = (0..logs.len())
-            .filter(|index| logs[*index].end > 0)
-            .collect();
+        let mut order = Vec::from_iter((0..logs.len()).filter(|index| logs[*index].end > 0));
         order.sort_by_key(|index| Reverse(logs[*index].position()));
         let mut histories: Vec<History> = Vec::new();
         for index in order {
@@ -140,9 +138,8 @@ impl History {
             next = next.max(end);
         }
         // Trailing invalid bytes count as one offset, which cannot be committed if a majority of the logs ends just before it.
-        let shorter_logs = self
-            .member_logs(logs)
-            .filter(|log| !log.is_corrupt() && log.end == end - 1);
+        let members = members.iter();
+        let shorter_logs = members.filter(|log| !log.is_corrupt() && log.end == end - 1);
         if shorter_logs.count() > logs.len() / 2 {
             self.holes.pop_if(|hole| hole.start == end - 1);
         }
@@ -155,13 +152,11 @@ impl History {
             Hole,
             Batch(&'a Batch),
         }
-        let base = self
-            .snapshots(logs)
-            .find(|(offset, snapshot)| snapshot.is_intact && *offset == self.base);
+        let snapshots = || self.snapshots(logs);
+        let base =
+            snapshots().find(|(offset, snapshot)| snapshot.is_intact && *offset == self.base);
         // The remains of a damaged snapshot may be the only trace of the records in a hole.
-        let damaged = self
-            .snapshots(logs)
-            .filter(|(offset, _)| *offset > self.base);
+        let damaged = snapshots().filter(|(offset, _)| *offset > self.base);
         let snapshots = base.into_iter().chain(damaged);
         let mut parts: Vec<(i64, Part)> = snapshots
             .map(|(offset, snapshot)| (offset, Part::Snapshot(snapshot)))

@@ -14,8 +14,9 @@ use records::{NodeId, Uuid};
 use world::SimDisk;
 
 use super::stored_log::files_by_offset;
-use super::{Inventory, Relation, StoredLog, directory_id_in};
+use super::{Inventory, Relation, StoredLog};
 use crate::plan::{Plan, PlannedNode};
+use crate::stored::{directory_id_in, epochs_in, quorum_state_in};
 
 /// The lag of the logs that are prefixes of the longest log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,12 +39,11 @@ impl fmt::Display for Skew {
             seconds @ 120..7_200 => counted((seconds + 30) / 60, "minute"),
             seconds => counted((seconds + 1_800) / 3_600, "hour"),
         };
-        let epoch = self.epoch.map(|epoch| format!(" in one epoch ({epoch})"));
-        write!(
-            f,
-            "the logs are prefixes of each other{}, and end {lag} apart",
-            epoch.unwrap_or_default()
-        )
+        f.write_str("the logs are prefixes of each other")?;
+        if let Some(epoch) = self.epoch {
+            write!(f, " in one epoch ({epoch})")?;
+        }
+        write!(f, ", and end {lag} apart")
     }
 }
 
@@ -53,26 +53,22 @@ impl Inventory {
         let (ahead, behind) = self.longest_and_lagging()?;
         let earliest = behind.iter().map(|log| log.last_append_ms).min()?;
         let epoch = ahead.position().0;
+        let has_one_epoch = behind.iter().all(|log| log.position().0 == epoch);
         Some(Skew {
             ahead: ahead.node,
             behind: behind.iter().map(|log| log.node).collect(),
-            epoch: behind
-                .iter()
-                .all(|log| log.position().0 == epoch)
-                .then_some(epoch),
+            epoch: has_one_epoch.then_some(epoch),
             apart_ms: ahead.last_append_ms.saturating_sub(earliest),
         })
     }
 
     /// The longest log, and those that can catch up with it batch by batch. `None` if the logs diverge or none is intact.
     fn longest_and_lagging(&self) -> Option<(&StoredLog, Vec<&StoredLog>)> {
-        let intact = || {
-            self.logs_in_use()
-                .filter(|log| !log.is_corrupt() && !log.epochs.is_empty())
-        };
-        let ahead = intact()
-            .max_by_key(|log| log.end)
-            .filter(|_| self.histories.len() == 1)?;
+        if self.has_fork() {
+            return None;
+        }
+        let intact = || self.intact_logs().filter(|log| !log.epochs.is_empty());
+        let ahead = intact().max_by_key(|log| log.end)?;
         let lags = |log: &&StoredLog| {
             !self.stopped.contains(&log.node)
                 && ahead.has(log.end)
@@ -116,12 +112,10 @@ impl Inventory {
     /// Whether the node leads the epoch of the newest record, and has that record. Otherwise it could write an offset twice.
     fn can_keep_leading(&self, node: &PlannedNode) -> bool {
         let id = node.id();
-        let own = self.logs_in_use().find(|log| log.node == id);
-        let Some((own, (ahead, _))) = own.zip(self.longest_and_lagging()) else {
+        let Some((own, (ahead, _))) = self.log_of(id).zip(self.longest_and_lagging()) else {
             return false;
         };
-        let file = path::join(&own.folder(), quorum_state::FILE_NAME);
-        let election = read_quorum_state(&node.disk, &file);
+        let election = quorum_state_in(&node.disk, &own.folder());
         !own.is_corrupt()
             && (own.position() == ahead.position() || self.catching_up().contains(&id))
             && self.sources.iter().all(|log| log.end <= ahead.end)
@@ -204,13 +198,10 @@ fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &Store
     }
     // The logs can begin at different offsets, so each keeps its own leader epoch entries. A damaged file stays as it is.
     let file = path::join(&log.folder(), leader_epochs::FILE_NAME);
-    let entries = disk
-        .peek(&file)
-        .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
     let last = log.position().0;
     let is_current =
         |entries: &Vec<EpochEntry>| entries.last().is_some_and(|entry| entry.epoch == last);
-    if let Some(mut entries) = entries.filter(is_current) {
+    if let Some(mut entries) = epochs_in(disk, &log.folder()).filter(is_current) {
         let later = ahead.epochs.iter().filter(|(_, epoch)| *epoch > last);
         entries.extend(later.map(|(offsets, epoch)| EpochEntry {
             epoch: *epoch,
@@ -224,18 +215,14 @@ fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &Store
 
 /// Copies a newer `quorum-state`. A node that won an election after it was copied would otherwise exit when its peers report it as leader.
 fn copy_newer_quorum_state(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
-    let file = |log: &StoredLog| path::join(&log.folder(), quorum_state::FILE_NAME);
     let recency = |state: &QuorumStateFile| (state.leader_epoch, state.leader_id.is_some());
-    if let Some((local, newer)) =
-        read_quorum_state(disk, &file(log)).zip(read_quorum_state(from, &file(ahead)))
+    if let Some(local) = quorum_state_in(disk, &log.folder())
+        && let Some(newer) = quorum_state_in(from, &ahead.folder())
         && recency(&local) < recency(&newer)
     {
-        disk.put(&file(log), newer.to_bytes());
+        let file = path::join(&log.folder(), quorum_state::FILE_NAME);
+        disk.put(&file, newer.to_bytes());
     }
-}
-
-fn read_quorum_state(disk: &SimDisk, file: &str) -> Option<QuorumStateFile> {
-    QuorumStateFile::parse(file, &disk.peek(file)?).ok()
 }
 
 /// The total size in bytes of the valid batches that start before `offset`.

@@ -1,12 +1,12 @@
 //! Finds out who wrote the cluster-wide `min.insync.replicas` of the given metadata.
 
 use config::MIN_ISR;
+use image::parts::configs::BROKER;
 use invariants::records;
-use quorum_controller::request::ResourceKind;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use records::metadata::MetadataRecord;
 
-use super::contents::{Expectation, Lookup};
+use super::contents::{Expectation, Lookup, config};
 use super::{Entity, Inventory};
 use crate::config_override::Author;
 
@@ -17,14 +17,14 @@ pub(super) fn min_isr_broker(entity: &Entity) -> Option<&str> {
             resource_type,
             resource,
             key,
-        } if *resource_type == ResourceKind::Broker as i8 && key == MIN_ISR => Some(resource),
+        } if *resource_type == BROKER && key == MIN_ISR => Some(resource),
         _ => None,
     }
 }
 
 fn sets_cluster_value(record: &MetadataRecord) -> bool {
     matches!(record, MetadataRecord::Config(config)
-        if config.resource_type == ResourceKind::Broker as i8 && config.resource_name.is_empty() && config.name == MIN_ISR)
+        if config.resource_type == BROKER && config.resource_name.is_empty() && config.name == MIN_ISR)
 }
 
 fn enables_elr(record: &MetadataRecord) -> bool {
@@ -51,11 +51,7 @@ impl Inventory {
         if let Entity::Deletion(config) = missing {
             return min_isr_broker(config) == Some("");
         }
-        let of_cluster = Entity::Config {
-            resource_type: ResourceKind::Broker as i8,
-            resource: String::new(),
-            key: MIN_ISR.to_owned(),
-        };
+        let of_cluster = config(BROKER, String::new(), MIN_ISR.to_owned());
         let broker = min_isr_broker(missing).filter(|broker| !broker.is_empty());
         let removed = broker.and_then(|broker| self.min_isr_of(broker));
         is_certain && removed.is_some_and(|value| after.missing(&of_cluster, value).is_none())
@@ -84,27 +80,21 @@ impl Inventory {
                         let mut later = records[index..].iter();
                         let is_unasked =
                             is_in_bootstrap || later.any(|later| enables_elr(&later.record));
-                        last = Some((
-                            *offset,
-                            if is_unasked {
-                                Author::Controller
-                            } else {
-                                Author::User
-                            },
-                        ));
+                        last = Some((*offset, is_unasked));
                     }
                     _ => {}
                 }
             }
         }
-        let is_last = |(offset, _): &(i64, Author)| {
+        let is_last = |(offset, _): &(i64, bool)| {
             let mut logs = history.member_logs(&self.sources);
             logs.any(|log| log.contiguous_end_offset(*offset) >= history.base)
                 && history.holes.iter().all(|hole| hole.start < *offset)
         };
-        Some(
-            last.filter(is_last)
-                .map_or(Author::Unknown, |(_, author)| author),
-        )
+        Some(match last.filter(is_last) {
+            Some((_, true)) => Author::Controller,
+            Some((_, false)) => Author::User,
+            None => Author::Unknown,
+        })
     }
 }

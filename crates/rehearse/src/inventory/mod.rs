@@ -33,7 +33,7 @@ mod unloaded_copies;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use config::{ProcessRole, meta_properties};
+use config::meta_properties;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::{NodeId, Uuid};
 use world::is_metadata_log;
@@ -51,7 +51,7 @@ pub(crate) use self::obligation::{Obligation, ObligationScope};
 pub(crate) use self::recorded::Recorded;
 pub(crate) use self::relation::Relation;
 pub use self::salvage::{DamageKind, FileDamage};
-pub(super) use self::stored_log::{StoredLog, directory_id_in, meta_property_in};
+pub(super) use self::stored_log::StoredLog;
 use super::messages::{CopySummaries, Metadata, Partitions, Segments};
 use super::plan::{Plan, PlannedNode};
 use crate::config_override::Author;
@@ -162,8 +162,7 @@ impl Inventory {
             renamed.extend(folders::renamed_logs(node, &sources));
             directories.push((node, dirs));
         }
-        let mut servers = plan.servers();
-        let has_broker = servers.any(|server| server.has_role(ProcessRole::Broker));
+        let has_broker = plan.nodes.iter().any(PlannedNode::is_broker);
         let histories = History::group(&sources);
         let mut contents: Vec<_> = histories
             .iter()
@@ -174,7 +173,7 @@ impl Inventory {
         let (recorded, dates) = Recorded::of(plan, &sources, &histories, &contents, &voters);
         let mut metadata = merged_metadata(&mut contents, &sources);
         metadata.dates = dates;
-        let registered_directories = metadata.directories.clone();
+        let registered_directories = metadata.directories();
         let mut partitions = if has_broker {
             Partitions::read(metadata, &directories, copies)
         } else {
@@ -228,48 +227,34 @@ impl Inventory {
         voters: &BTreeSet<NodeId>,
         mut unloaded: Vec<(NodeId, String)>,
     ) -> Vec<Obligation> {
-        let logs = self
-            .sources
-            .iter()
-            .enumerate()
-            .map(|(index, log)| ObligationScope::Log {
-                node: log.node,
-                folder: log.folder(),
+        let mut obligations = Vec::new();
+        let mut add = |scope, why| obligations.push(Obligation::unknown(scope, why));
+        for (index, log) in self.sources.iter().enumerate() {
+            let (node, folder) = (log.node, log.folder());
+            let scope = ObligationScope::Log {
+                node,
+                folder,
                 index,
-            });
-        let input_obligations = logs
-            .chain([ObligationScope::Image])
-            .map(|scope| Obligation::unknown(scope, Uncertainty::NotCompared));
-
-        // After a restore of all controllers, only the brokers have the later records.
-        let brokers = self.brokers().into_iter().filter(|id| !voters.contains(id));
-        let absent = voters
-            .iter()
-            .map(|id| (*id, Uncertainty::VoterNotGiven))
-            .chain(brokers.map(|id| (id, Uncertainty::BrokerNotGiven)))
-            .filter(|(id, _)| plan.node(*id).is_none())
-            .map(|(id, uncertainty)| Obligation::unknown(ObligationScope::Absent(id), uncertainty));
-        let empty = self
-            .is_new_cluster()
-            .then(|| Obligation::unknown(ObligationScope::Cluster, Uncertainty::NoContent));
-        for log in &self.sources {
-            unloaded.extend(
-                log.unloaded_copies
-                    .iter()
-                    .map(|path| (log.node, path.clone())),
-            );
+            };
+            add(scope, Uncertainty::NotCompared);
+            unloaded.extend(log.unloaded_copies.iter().map(|path| (node, path.clone())));
         }
-        let copies = unloaded.into_iter().map(|(node, path)| {
-            Obligation::unknown(
-                ObligationScope::UnloadedCopy { node, path },
-                Uncertainty::UnloadedCopy,
-            )
-        });
-        input_obligations
-            .chain(absent)
-            .chain(copies)
-            .chain(empty)
-            .collect()
+        add(ObligationScope::Image, Uncertainty::NotCompared);
+        for id in voters.iter().filter(|id| plan.node(**id).is_none()) {
+            add(ObligationScope::Absent(*id), Uncertainty::VoterNotGiven);
+        }
+        // After a restore of all controllers, only the brokers have the later records.
+        for id in self.partitions.absent_brokers.difference(voters) {
+            add(ObligationScope::Absent(*id), Uncertainty::BrokerNotGiven);
+        }
+        for (node, path) in unloaded {
+            let scope = ObligationScope::UnloadedCopy { node, path };
+            add(scope, Uncertainty::UnloadedCopy);
+        }
+        if self.is_new_cluster() {
+            add(ObligationScope::Cluster, Uncertainty::NoContent);
+        }
+        obligations
     }
 
     /// Each obligation with its worst status in these runs.
@@ -318,43 +303,31 @@ impl Inventory {
 
     /// The voters and the registered brokers that are not in the input.
     pub(crate) fn absent_nodes(&self) -> Vec<NodeId> {
-        let absent = self
-            .obligations
-            .iter()
-            .filter(|obligation| matches!(obligation.scope, ObligationScope::Absent(_)));
-        absent.filter_map(Obligation::node).collect()
+        let absent = self.obligations.iter().filter_map(|log| match log.scope {
+            ObligationScope::Absent(id) => Some(id),
+            _ => None,
+        });
+        absent.collect()
     }
 
     /// The nodes whose undamaged logs agree with the newest undamaged one, if any other does, and the other nodes with a log.
     pub(crate) fn agreeing_logs(&self) -> (Vec<NodeId>, Vec<NodeId>) {
-        let logs = || self.logs_in_use().filter(|log| log.end > 0);
-        let newest = logs()
-            .filter(|log| !log.is_corrupt())
-            .max_by_key(|log| log.position());
-        let agrees = |log: &&StoredLog| {
-            !log.is_corrupt()
-                && newest.is_some_and(|newest| {
-                    log.node == newest.node || Relation::of(log, newest).is_prefix()
-                })
-        };
-        let agreeing = Some(
-            logs()
-                .filter(agrees)
-                .map(|log| log.node)
-                .collect::<BTreeSet<_>>(),
-        );
-        let agreeing = agreeing.filter(|ids| ids.len() > 1).unwrap_or_default();
-        let others = &logs().map(|log| log.node).collect::<BTreeSet<_>>() - &agreeing;
+        let newest = self.intact_logs().max_by_key(|log| log.position());
+        let agrees =
+            |log: &&StoredLog| newest.is_some_and(|newest| Relation::of(log, newest).is_prefix());
+        let mut agreeing =
+            BTreeSet::from_iter(self.intact_logs().filter(agrees).map(|log| log.node));
+        if agreeing.len() == 1 {
+            agreeing.clear();
+        }
+        let logs = self.logs_in_use().filter(|log| log.end > 0);
+        let others = &BTreeSet::from_iter(logs.map(|log| log.node)) - &agreeing;
         (Vec::from_iter(agreeing), Vec::from_iter(others))
     }
 
     /// The brokers that are fenced and not given. Nothing shows that they would start.
     pub(crate) fn fenced_absent_brokers(&self) -> Vec<NodeId> {
-        self.partitions
-            .absent_brokers
-            .intersection(&self.recorded.fenced)
-            .copied()
-            .collect()
+        Vec::from_iter(&self.partitions.absent_brokers & &self.recorded.fenced)
     }
 
     pub(crate) fn has_fork(&self) -> bool {
@@ -414,6 +387,16 @@ impl Inventory {
     /// The logs that the nodes would open.
     pub(super) fn logs_in_use(&self) -> impl Iterator<Item = &StoredLog> {
         self.sources.iter().filter(|log| log.is_configured)
+    }
+
+    /// Those of [`Self::logs_in_use`] that are neither empty nor corrupt.
+    pub(super) fn intact_logs(&self) -> impl Iterator<Item = &StoredLog> {
+        let logs = self.logs_in_use();
+        logs.filter(|log| log.end > 0 && !log.is_corrupt())
+    }
+
+    pub(super) fn log_of(&self, node: NodeId) -> Option<&StoredLog> {
+        self.logs_in_use().find(|log| log.node == node)
     }
 }
 

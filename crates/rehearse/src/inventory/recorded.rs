@@ -52,11 +52,8 @@ impl Recorded {
         newest: Option<(&History, &Contents)>,
         voters: &BTreeSet<NodeId>,
     ) -> Self {
-        let missing_voters = voters
-            .iter()
-            .copied()
-            .filter(|id| plan.node(*id).is_none())
-            .collect();
+        let mut missing_voters = Vec::from_iter(voters.clone());
+        missing_voters.retain(|id| plan.node(*id).is_none());
         let Some((history, contents)) = newest else {
             return Recorded {
                 missing_voters,
@@ -97,7 +94,7 @@ impl Recorded {
         let unreadable_tail = history.holes.last().filter(|hole| hole.end >= newest.end);
         let end = unreadable_tail.map_or(newest.end, |hole| hole.start);
         // A log that has lost its segments still counts as the newest, although another one has the records.
-        let mut members = history.members.iter().map(|index| &logs[*index]);
+        let mut members = history.member_logs(logs);
         let holder = members.find(|log| log.snapshot_end() >= end || log.has(end - 1));
         Recorded {
             end: Some((holder.unwrap_or(newest).node, end)),
@@ -131,15 +128,13 @@ fn shows_shutdown(log: &StoredLog, broker: NodeId, epoch: i64) -> bool {
 /// A time at or after which a broker has sent a heartbeat, if it was unfenced until `until_ms`. Every new leader of the quorum
 /// renews all sessions, so only the time within one epoch counts.
 fn last_heartbeat_ms(plan: &Plan, log: &StoredLog, until_ms: i64) -> Option<i64> {
-    let session_ms = plan
-        .servers()
-        .map(|server| server.quorum.broker_session_timeout_ms)
+    let settings = plan.servers().map(|server| &server.quorum);
+    let session_ms = settings
+        .map(|server| server.broker_session_timeout_ms)
         .max()?;
     // Without frequent no-op records, the end of a broker's log does not tell when the broker stopped.
-    let mut idle = plan
-        .servers()
-        .map(|server| server.metadata_log.max_idle_interval_ms);
-    if !idle.all(|ms| (1..=session_ms / 4).contains(&ms)) {
+    let mut logs = plan.servers().map(|server| &server.metadata_log);
+    if !logs.all(|log| (1..=session_ms / 4).contains(&log.max_idle_interval_ms)) {
         return None;
     }
     // The controller looks for expired sessions only from time to time.

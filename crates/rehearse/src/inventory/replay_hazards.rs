@@ -36,17 +36,11 @@ impl ReplayHazards {
         if self.inherited.is_empty() && self.lost_users.is_empty() {
             return Self::default();
         }
-        let latest = log.latest_snapshot();
-        let stored = latest.iter().flat_map(|(_, snapshot)| &snapshot.batches);
         let mut damage = ReplayHazards {
             lost_users: self.lost_users,
             ..Self::default()
         };
-        let later = log
-            .batches
-            .range(log.snapshot_end()..)
-            .map(|(_, batch)| batch);
-        for record in stored.chain(later).flat_map(relevant_records) {
+        for record in log.replayed_batches().flat_map(relevant_records) {
             match record.record {
                 MetadataRecord::UserScramCredential(user) => {
                     _ = damage.lost_users.remove(&user.name);
@@ -83,10 +77,10 @@ fn relevant_records(batch: &Batch) -> Vec<VersionedRecord> {
                 | Kind::AbortTransaction
         )
     };
-    let records = batch
-        .records()
-        .map_while(Result::ok)
-        .filter(|_| !batch.is_control());
+    if batch.is_control() {
+        return Vec::new();
+    }
+    let records = batch.records().map_while(Result::ok);
     let decoded = records.filter_map(|record| {
         let value = record.value?;
         // The value begins with the frame version and the record type, one byte each.
@@ -157,6 +151,13 @@ pub(crate) fn snapshot_differences(log: &StoredLog, other: &StoredLog) -> Option
         .then(|| entities.clone())
 }
 
+/// The oldest snapshot that the retained batches follow; `None` if they begin at offset 0.
+fn oldest_base(log: &StoredLog) -> Option<&(OffsetAndEpoch, Snapshot)> {
+    let snapshots = log.intact_snapshots();
+    let usable = snapshots.filter(|(id, _)| log.start() > 0 && id.offset >= log.start());
+    usable.min_by_key(|(id, _)| id.offset)
+}
+
 /// What a node replays: a snapshot, its configs of deleted topics (`orphans`), and the batches after it.
 pub(crate) struct Replay<'a> {
     snapshot: Vec<VersionedRecord>,
@@ -186,31 +187,20 @@ impl<'a> Replay<'a> {
         let is_old = |batch: &Batch| {
             batch.max_timestamp() < newest.last_append_ms.saturating_sub(SNAPSHOT_INTERVAL_MS)
         };
-        let usable = || {
-            newest
-                .intact_snapshots()
-                .filter(|(id, _)| id.offset >= newest.start())
-        };
-        let old = usable()
-            .filter(|(_, snapshot)| snapshot.batches.first().is_some_and(is_old))
+        let snapshots = || newest.intact_snapshots();
+        let old = snapshots()
+            .filter(|(id, snapshot)| {
+                id.offset >= newest.start() && snapshot.batches.first().is_some_and(is_old)
+            })
             .max_by_key(|(id, _)| id.offset);
-        let base = old.or_else(|| {
-            usable()
-                .min_by_key(|(id, _)| id.offset)
-                .filter(|_| newest.start() > 0)
-        });
-        Self::new(
-            base,
-            newest.batches.range(base.map_or(0, |(id, _)| id.offset)..),
-        )
+        let base = old.or_else(|| oldest_base(newest));
+        let start = base.map_or(0, |(id, _)| id.offset);
+        Self::new(base, newest.batches.range(start..))
     }
 
     /// The replay of everything that `log` has retained. `None` if it has no hazard, or if no later snapshot shortens a restart's replay.
     pub(crate) fn of_whole_log(log: &'a StoredLog) -> Option<Self> {
-        let usable = log
-            .intact_snapshots()
-            .filter(|(id, _)| log.start() > 0 && id.offset >= log.start());
-        let base = usable.min_by_key(|(id, _)| id.offset);
+        let base = oldest_base(log);
         let start = base.map_or(0, |(id, _)| id.offset);
         if log.snapshot_end() <= start {
             return None;
@@ -226,15 +216,11 @@ impl<'a> Replay<'a> {
         let batches: Vec<_> = batches
             .map(|(_, batch)| (batch, relevant_records(batch)))
             .collect();
-        let mut snapshot = snapshot
-            .iter()
-            .flat_map(|(_, snapshot)| &snapshot.batches)
-            .flat_map(relevant_records)
-            .collect();
+        let stored = snapshot.iter().flat_map(|(_, snapshot)| &snapshot.batches);
+        let mut snapshot = stored.flat_map(relevant_records).collect();
         let orphans = take_orphans(&mut snapshot);
-        let has_deletion = batches
-            .iter()
-            .any(|(_, records)| records.iter().any(is_deletion));
+        let mut records = batches.iter().flat_map(|(_, records)| records);
+        let has_deletion = records.any(is_deletion);
         (has_deletion || !orphans.is_empty()).then_some(Replay {
             snapshot,
             orphans,

@@ -23,13 +23,13 @@ pub(super) fn differing_entities(left: &State, right: &State) -> BTreeSet<Entity
 impl StoredLog {
     /// The end of the valid batches that follow `offset` without a hole.
     pub(super) fn contiguous_end_offset(&self, offset: i64) -> i64 {
-        self.epochs.iter().fold(offset, |end, (offsets, _)| {
+        let mut end = offset;
+        for (offsets, _) in &self.epochs {
             if offsets.contains(&end) {
-                offsets.end
-            } else {
-                end
+                end = offsets.end;
             }
-        })
+        }
+        end
     }
 
     /// The offsets at which the metadata can be rebuilt: from offset 0 and from each intact snapshot, up to the next missing batch.

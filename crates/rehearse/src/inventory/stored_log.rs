@@ -5,23 +5,22 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use config::meta_properties;
-use config::properties::Properties;
 use disk::path;
 use invariants::is_no_op;
 use invariants::logs::batch_hash;
 use node::NodeConfig;
 use raft_log::batch::{BATCH_OVERHEAD, Batch};
-use raft_log::checkpoint::{parse_name, snapshot_file_name};
+use raft_log::checkpoint::parse_name;
 use raft_log::log::METADATA_LOG_DIR_NAME;
-use raft_log::quorum_state::{self, QuorumStateFile};
+use raft_log::quorum_state::{self};
 use raft_log::{FileKind, leader_epochs, legacy};
 use records::control::ControlRecord;
-use records::{NodeId, OffsetAndEpoch, Uuid};
+use records::{NodeId, OffsetAndEpoch};
 use world::SimDisk;
 
 use super::relation::Cache;
 use super::salvage::{DamageKind, FileDamage, batches_and_gaps};
+use crate::stored::{epochs_in, has_files, meta_property_in, quorum_state_in, snapshot_id};
 
 /// The metadata log in a log directory, with its snapshots and bootstrap files.
 #[derive(Clone, Debug, Default)]
@@ -85,25 +84,14 @@ pub(super) fn files_by_offset(
     files
 }
 
-/// A property of the `meta.properties` in a directory, even if Kafka refuses the file.
-pub(crate) fn meta_property_in(disk: &SimDisk, dir: &str, key: &str) -> Option<String> {
-    let file = path::join(dir, meta_properties::FILE_NAME);
-    let properties = Properties::parse(&file, &disk.peek(&file)?).ok()?;
-    properties.get(key).map(str::to_owned)
-}
-
-pub(crate) fn directory_id_in(disk: &SimDisk, dir: &str) -> Option<Uuid> {
-    meta_property_in(disk, dir, "directory.id")?.parse().ok()
-}
-
 impl StoredLog {
     /// Reads the log `name` in `dir`. Returns `None` if it has no files and is not the configured log.
     pub(crate) fn read(config: &NodeConfig, disk: &SimDisk, dir: &str, name: &str) -> Option<Self> {
         let folder = path::join(dir, name);
         let is_configured =
             name == METADATA_LOG_DIR_NAME && dir == path::clean(&config.server().metadata_log_dir);
-        if !is_configured {
-            disk.files_in(&folder).next()?;
+        if !is_configured && !has_files(disk, &folder) {
+            return None;
         }
         let mut log = StoredLog {
             node: config.node_id(),
@@ -169,10 +157,8 @@ impl StoredLog {
     }
 
     pub(crate) fn epoch_at(&self, offset: i64) -> Option<i32> {
-        let entry = self
-            .known_epochs()
-            .find(|(offsets, _)| offsets.contains(&offset));
-        entry.map(|(_, epoch)| epoch)
+        let mut epochs = self.known_epochs();
+        epochs.find_map(|(offsets, epoch)| offsets.contains(&offset).then_some(epoch))
     }
 
     /// The end offset of the latest intact snapshot, or 0. All records below it are committed.
@@ -189,14 +175,10 @@ impl StoredLog {
 
     /// The batches of the latest intact snapshot, and those that follow it.
     pub(crate) fn replayed_batches(&self) -> impl Iterator<Item = &Batch> {
-        let snapshot = self
-            .latest_snapshot()
-            .map(|(_, snapshot)| &snapshot.batches);
+        let snapshot = self.latest_snapshot().into_iter();
+        let stored = snapshot.flat_map(|(_, snapshot)| &snapshot.batches);
         let later = self.batches.range(self.snapshot_end()..);
-        snapshot
-            .into_iter()
-            .flatten()
-            .chain(later.map(|(_, batch)| batch))
+        stored.chain(later.map(|(_, batch)| batch))
     }
 
     pub(super) fn latest_snapshot(&self) -> Option<&(OffsetAndEpoch, Snapshot)> {
@@ -327,10 +309,8 @@ impl StoredLog {
         if let Some((stem, _)) = name.split_once(".checkpoint") {
             let original = parse_name(&format!("{stem}.checkpoint")).ok().flatten();
             let epoch = original.map(|snapshot| snapshot.id.epoch);
-            let is_contradicted = self
-                .epoch_at(offset - 1)
-                .is_some_and(|own| Some(own) != epoch);
-            return offset > self.end || is_contradicted;
+            let own = self.epoch_at(offset - 1);
+            return offset > self.end || own.is_some() && own != epoch;
         }
         let is_in_log = |batch: Batch| {
             let own = self.batches.get(&batch.base_offset()).map(batch_hash);
@@ -372,8 +352,7 @@ impl StoredLog {
             self.bootstrap.push(snapshot);
         }
         for file in disk.files_in(folder) {
-            let id = parse_name(file.name).ok().flatten().map(|name| name.id);
-            let Some(id) = id.filter(|id| snapshot_file_name(*id) == file.name) else {
+            let Some(id) = snapshot_id(file.name) else {
                 continue;
             };
             let snapshot = self.read_snapshot(path::join(folder, file.name), &file.content());
@@ -426,28 +405,23 @@ impl StoredLog {
     fn check_offset_range(&mut self, disk: &SimDisk, folder: &str, first_segment: Option<i64>) {
         let producer_snapshot = files_by_offset(disk, folder, ".snapshot").pop();
         let file = path::join(folder, leader_epochs::FILE_NAME);
-        let epochs = disk
-            .peek(&file)
-            .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
         // A leader writes the entry of its epoch before the first batch, so a crash can leave an entry at the end of the log. In an
         // empty log, such an entry looks the same as a truncated segment, and counts as a lost record.
-        let epoch_start = epochs.and_then(|epochs| Some(epochs.last()?.start_offset));
+        let epoch_start =
+            epochs_in(disk, folder).and_then(|epochs| Some(epochs.last()?.start_offset));
         let epoch_start = epoch_start
             .map(|start| start.saturating_add(i64::from(first_segment.is_none() || self.end == 0)));
-        let hints = producer_snapshot
-            .map(|(offset, file, _)| (offset, file))
-            .into_iter();
+        let hint = producer_snapshot.map(|(offset, file, _)| (offset, file));
         let state_file = path::join(folder, quorum_state::FILE_NAME);
-        let leader = disk.peek(&state_file).and_then(|bytes| {
-            let state = QuorumStateFile::parse(&state_file, &bytes).ok()?;
-            self.is_configured
-                .then_some((state.leader_id?, state.leader_epoch))
-        });
+        let state = self.is_configured.then(|| quorum_state_in(disk, folder));
+        let leader = state
+            .flatten()
+            .and_then(|state| Some((state.leader_id?, state.leader_epoch)));
         let was_leader = leader.is_some_and(|(id, _)| id == self.node);
         self.followed_epoch = leader.filter(|_| !was_leader).map(|(_, epoch)| epoch);
         // A new leader appends a record immediately, so a former leader's log must have reached offset 1.
-        let hints = hints.chain(was_leader.then_some((1, state_file)));
-        let reached = hints.chain(epoch_start.map(|offset| (offset, file))).max();
+        let as_leader = was_leader.then_some((1, state_file));
+        let reached = hint.max(as_leader).max(epoch_start.map(|at| (at, file)));
         if let Some((offset, file)) = reached.filter(|(offset, _)| *offset > self.end) {
             let (name, end) = (path::file_name(&file), self.end);
             if !self.is_corrupt() {

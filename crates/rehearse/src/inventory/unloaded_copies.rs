@@ -12,19 +12,14 @@ use crate::plan::PlannedNode;
 
 /// The unloaded copies on the simulated disk, in the log directories `dirs` and outside them.
 pub(super) fn on_disk(node: &PlannedNode, dirs: &[String]) -> Vec<String> {
-    let prefixes: Vec<String> = dirs
-        .iter()
-        .map(|dir| path::join(&path::normalize(dir), ""))
-        .collect();
+    let prefix = |dir: &String| path::join(&path::normalize(dir), "");
+    let prefixes: Vec<_> = dirs.iter().map(|dir| (dir, prefix(dir))).collect();
     let copies = node.disk.files_in("").filter_map(|file| {
-        let (folder, is_topic_id) = (
-            path::parent(file.name),
-            path::file_name(file.name) == partition_metadata::FILE_NAME,
-        );
+        let folder = path::parent(file.name);
+        let is_topic_id = path::file_name(file.name) == partition_metadata::FILE_NAME;
         // A log directory inside another one is read on its own.
-        let inside = dirs
+        let inside = prefixes
             .iter()
-            .zip(&prefixes)
             .filter_map(|(dir, prefix)| Some((dir, file.name.strip_prefix(prefix)?)));
         let Some((dir, name)) = inside.min_by_key(|(_, name)| name.len()) else {
             // A folder with only some partition folders, such as `data.old/orders-0`, is read but is no log directory.

@@ -260,9 +260,9 @@ impl BrokerStart {
         &self,
         is_selected: impl Fn(&Retention) -> bool,
     ) -> BTreeSet<MessageLoss> {
-        let deleting = self
-            .iter()
-            .filter(|(effect, ..)| matches!(effect, Effect::Deletes(it) if is_selected(it)));
+        let is_deleting =
+            |effect: &Effect| matches!(effect, Effect::Deletes(setting) if is_selected(setting));
+        let deleting = self.iter().filter(|(effect, ..)| is_deleting(effect));
         let losses = deleting.flat_map(|(_, node, replicas)| {
             replicas
                 .map(move |replica| MessageLoss::new(replica.partition, vec![node], None, false))
@@ -291,13 +291,9 @@ impl Partitions {
         (partition, log): (&Partition, Origin),
         (broker, placement): (NodeId, &Placement),
     ) -> Option<Retention> {
-        let mut origins = partition
-            .replicas()
-            .map(|id| self.origin(partition, id, placement));
-        let has_records = partition
-            .files(log)
-            .is_some_and(|files| files.log.has_records());
-        if has_records || !origins.any(|origin| origin == Origin::Unknown) {
+        let mut origins = self.origins(partition, placement);
+        if partition.log(log).has_records() || !origins.any(|(_, origin)| origin == Origin::Unknown)
+        {
             return None;
         }
         let file = placement.retention.get(&placement.original_id(broker))?;
@@ -329,13 +325,10 @@ impl Partitions {
     ) -> bool {
         let file = placement.retention.get(&placement.original_id(broker));
         partition.files(log).zip(file).is_some_and(|(files, file)| {
-            let (topic, broker) = (partition.topic.as_str(), (broker, file));
-            self.configs
-                .may_be_cleaned((topic, files), broker, self.downtime)
-                || self
-                    .configs
-                    .deleting_retention((topic, Some(files)), broker, self.downtime)
-                    .is_some()
+            let (topic, broker, configs) =
+                (partition.topic.as_str(), (broker, file), &self.configs);
+            let retention = configs.deleting_retention((topic, Some(files)), broker, self.downtime);
+            retention.is_some() || configs.may_be_cleaned((topic, files), broker, self.downtime)
         })
     }
 }

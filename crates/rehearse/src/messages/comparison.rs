@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools as _;
 use records::NodeId;
 
 use super::log::{EMPTY, Log};
@@ -90,11 +91,11 @@ impl Comparison<'_> {
                 Err(reason) => _ = unknown.insert((node, reason)),
             }
         }
-        let strays = partition
-            .strays
-            .iter()
-            .filter(|stray| self.containment(&stray.log) != Ok(Containment::Contained));
-        unknown.extend(strays.map(|stray| (stray.node, UnknownReason::StrayFolder)));
+        for stray in &partition.strays {
+            if self.containment(&stray.log) != Ok(Containment::Contained) {
+                unknown.insert((stray.node, UnknownReason::StrayFolder));
+            }
+        }
         let marker_dependent = self.replicas_needing_clean_shutdown();
         for id in &marker_dependent {
             unknown.insert((*id, UnknownReason::ShutdownMarkerNotGiven));
@@ -138,33 +139,27 @@ impl Comparison<'_> {
             unknown.extend(killed.map(|id| (id, UnknownReason::NoCleanShutdown)));
         }
         messages.unchecked += usize::from(!unknown.is_empty());
-        messages
-            .unknown
-            .extend(unknown.into_iter().map(|(node, reason)| UnknownReplica {
+        for (node, reason) in unknown {
+            messages.unknown.insert(UnknownReplica {
                 partition: partition.name(),
                 node,
                 reason,
-            }));
+            });
+        }
     }
 
     fn initial_logs(&self) -> impl Iterator<Item = (NodeId, Origin)> {
-        let origin = |id| (id, self.input.origin(self.partition, id, self.placement));
-        self.partition.replicas().map(origin)
+        self.input.origins(self.partition, self.placement)
     }
 
     fn containment(&self, log: &Log) -> Result<Containment, UnknownReason> {
         log.ensure_known()?;
-        let leader = self
-            .partition
-            .log(self.leader.ok_or(UnknownReason::NoLeader)?);
-        leader
-            .ensure_known()
-            .or(Err(UnknownReason::LeaderLogUnknown))?;
-        Ok(if log.missing_from(leader).is_empty() {
-            Containment::Contained
-        } else {
-            Containment::Lacking
-        })
+        let origin = self.leader.ok_or(UnknownReason::NoLeader)?;
+        match self.partition.log(origin) {
+            leader if !leader.is_known() => Err(UnknownReason::LeaderLogUnknown),
+            leader if log.missing_from(leader).is_empty() => Ok(Containment::Contained),
+            _ => Ok(Containment::Lacking),
+        }
     }
 
     fn check_replica(&self, broker: NodeId, origin: Origin) -> Result<Containment, UnknownReason> {
@@ -174,16 +169,13 @@ impl Comparison<'_> {
                 .may_remove_records((self.partition, log), (broker, placement))
         };
         match origin {
-            Origin::Unknown
-                if placement.brokers.contains_key(&broker)
-                    && self.input.is_copied_before(self.partition, broker) =>
-            {
+            Origin::Unknown if !placement.brokers.contains_key(&broker) => {
+                Err(UnknownReason::BrokerNotGiven)
+            }
+            Origin::Unknown if self.input.is_copied_before(self.partition, broker) => {
                 Err(UnknownReason::CopiedEarlier)
             }
-            Origin::Unknown if placement.brokers.contains_key(&broker) => {
-                Err(UnknownReason::FolderNotGiven)
-            }
-            Origin::Unknown => Err(UnknownReason::BrokerNotGiven),
+            Origin::Unknown => Err(UnknownReason::FolderNotGiven),
             _ if self.leader.is_none() => Err(UnknownReason::NoLeader),
             _ if placement.retention_changed.contains(&broker)
                 || self.leader.is_some_and(expires) =>
@@ -204,13 +196,13 @@ impl Comparison<'_> {
             return Err(UnknownReason::RestoredDisks);
         }
         let containment = self.containment(&replica.log)?;
+        let (mut replicas, leader) = (
+            partition.on_disk.iter(),
+            self.leader.map(|log| partition.log(log)),
+        );
         if replica.log.has_damaged_header() {
             Err(UnknownReason::Unread(UnreadFolder::WrongHeader))
-        } else if !partition
-            .on_disk
-            .iter()
-            .any(|other| other.has_high_watermark)
-        {
+        } else if !replicas.any(|other| other.has_high_watermark) {
             Err(UnknownReason::NoHighWatermarks)
         } else if partition.has_conflicting_batch(replica) {
             Err(UnknownReason::OtherRecords)
@@ -220,10 +212,7 @@ impl Comparison<'_> {
             Err(UnknownReason::NewerThanMetadata)
         } else if replica.log.skips_offsets || partition.has_unexplained_gap(replica) {
             Err(UnknownReason::Gap)
-        } else if self
-            .leader
-            .is_some_and(|leader| partition.has_uncommitted_tail(replica, partition.log(leader)))
-        {
+        } else if leader.is_some_and(|leader| partition.has_uncommitted_tail(replica, leader)) {
             // The in-sync leader shows that the missing segment had no record.
             if partition.fetches_everything(replica) && replica.log.only_assumes_a_record() {
                 return Ok(Containment::Contained);
@@ -243,22 +232,21 @@ impl Comparison<'_> {
     }
 
     fn allows_unclean_election(&self) -> bool {
-        self.input.configs.allows_unclean_election(
-            &self.partition.topic,
-            self.placement.allows_unclean_election,
-        )
+        self.input
+            .allows_unclean_election(self.partition, self.placement)
     }
 
     /// The replicas that lack committed records, and that an unclean election picks if they happen to start first.
     fn unclean_candidates(&self) -> impl Iterator<Item = (NodeId, Origin)> {
         let is_any_order = self.allows_unclean_election() && !self.placement.has_start_order;
         self.initial_logs().filter(move |(id, origin)| {
-            is_any_order
-                && !self.placement.emptied.contains(id)
-                && losses(self.partition, self.partition.log(*origin))
-                    .iter()
-                    .any(|loss| loss.certain)
+            is_any_order && !self.placement.emptied.contains(id) && self.lacks_committed(*origin)
         })
+    }
+
+    fn lacks_committed(&self, origin: Origin) -> bool {
+        let losses = losses(self.partition, self.partition.log(origin));
+        losses.iter().any(|loss| loss.certain)
     }
 
     fn can_lead(&self, broker: NodeId) -> bool {
@@ -289,12 +277,10 @@ impl Comparison<'_> {
     fn losses_after_another_election(&self) -> Vec<MessageLoss> {
         let partition = self.partition;
         let losses_under = |origin: Origin| losses(partition, partition.log(origin));
-        let is_behind = |origin: &Origin| losses_under(*origin).iter().any(|loss| loss.certain);
+        let is_behind = |origin: &Origin| self.lacks_committed(*origin);
         let successors = Some(&self.successors).filter(|logs| logs.iter().all(is_behind));
-        let candidates = self
-            .behind
-            .iter()
-            .filter(|(_, candidacy)| *candidacy != Candidacy::EligibleIfClean);
+        let behind = self.behind.iter();
+        let candidates = behind.filter(|(_, candidacy)| *candidacy != Candidacy::EligibleIfClean);
         // If an unclean election has lost records in this run, it can also pick a replica that has even fewer.
         let is_unclean = self.leader.as_ref().is_some_and(is_behind);
         let unclean = self.unclean_candidates().filter(|_| is_unclean);
@@ -356,21 +342,15 @@ impl Comparison<'_> {
         let has_absent_holder = self.is_led_past_absent_replicas();
         if has_absent_holder || self.is_only_on_displaced_brokers() {
             let mut loss = MessageLoss::new(partition, Vec::new(), None, false);
-            loss.elsewhere = has_absent_holder
-                .then_some(Elsewhere::AbsentBroker)
-                .or(loss.elsewhere);
+            if has_absent_holder {
+                loss.elsewhere = Some(Elsewhere::AbsentBroker);
+            }
             return vec![loss];
         }
         // If all replicas have the same log, it does not matter who will lead.
         let mut logs = self.logs.iter().map(|(_, origin)| *origin);
-        let common = logs
-            .next()
-            .filter(|first| logs.all(|other| other == *first));
-        let Some(origin) = self
-            .leader
-            .or(common)
-            .or_else(|| self.best_log_after_wipe())
-        else {
+        let known = self.leader.or(logs.all_equal_value().ok());
+        let Some(origin) = known.or_else(|| self.best_log_after_wipe()) else {
             return Vec::new();
         };
         let mut result = losses(partition, partition.log(origin));
@@ -396,10 +376,9 @@ impl Comparison<'_> {
             }
         }
         // Kafka moves leaderships automatically, so a replica with missing segments will eventually lead.
-        result.extend(
-            self.initial_logs()
-                .flat_map(|(_, origin)| losses_in_holes(partition, partition.log(origin))),
-        );
+        for (_, origin) in self.initial_logs() {
+            result.extend(losses_in_holes(partition, partition.log(origin)));
+        }
         result
     }
 }
@@ -421,39 +400,29 @@ fn losses_in_holes(partition: &Partition, log: &Log) -> Vec<MessageLoss> {
 
 /// The offsets that the replicas' files show and `leader` lacks, in ranges with the same holders and the same certainty.
 fn losses(partition: &Partition, leader: &Log) -> Vec<MessageLoss> {
-    let missing = partition
-        .on_disk
-        .iter()
-        .map(|replica| (replica, replica.log.missing_from(leader)));
-    let missing: Vec<_> = missing
-        .filter(|(replica, ranges)| {
-            !ranges.is_empty() && !partition.has_uncommitted_tail(replica, leader)
-        })
-        .collect();
-    let mut bounds: Vec<i64> = Vec::new();
+    let replicas = partition.on_disk.iter();
+    let mut missing = Vec::from_iter(replicas.map(|copy| (copy, copy.log.missing_from(leader))));
+    missing.retain(|(replica, ranges)| {
+        !ranges.is_empty() && !partition.has_uncommitted_tail(replica, leader)
+    });
+    let mut bounds = BTreeSet::new();
     for (replica, ranges) in &missing {
         bounds.extend(ranges.iter().flat_map(|range| [range.start, range.end]));
         bounds.extend(replica.log.bounds());
     }
-    bounds.sort_unstable();
-    bounds.dedup();
     let mut losses: Vec<MessageLoss> = Vec::new();
-    for offsets in bounds.windows(2).map(|pair| pair[0]..pair[1]) {
+    for (start, end) in bounds.into_iter().tuple_windows() {
+        let offsets = start..end;
         let lacking = missing
             .iter()
             .filter(|(_, ranges)| ranges.iter().any(|range| range.contains(&offsets.start)));
         let on_disk = lacking.map(|(replica, _)| *replica);
-        let Some(certain) = on_disk
-            .clone()
-            .map(|replica| offsets.start < replica.log.high_watermark)
-            .max()
-        else {
+        let Some(committed) = on_disk.clone().map(|copy| copy.log.high_watermark).max() else {
             continue;
         };
-        let held_by = on_disk
-            .filter(|replica| replica.log.holds(&offsets))
-            .map(|replica| replica.node)
-            .collect();
+        let certain = start < committed;
+        let holders = on_disk.filter(|replica| replica.log.holds(&offsets));
+        let held_by = holders.map(|replica| replica.node).collect();
         let new = MessageLoss::new(partition, held_by, Some(offsets.clone()), certain);
         match losses.last_mut() {
             Some(last)

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use disk::{Disk, EntryKind, path};
+use disk::path;
 use raft_log::offset_checkpoint::{
     self, CLEAN_SHUTDOWN_FILE, CLEANER_OFFSETS, HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS,
 };
@@ -17,6 +17,7 @@ use super::partition::{Folder, Partition, ReplicaFiles, Stray};
 use super::placement::has_tiered_storage;
 use super::{UnknownReason, UnreadFolder};
 use crate::plan::PlannedNode;
+use crate::stored::{epochs_in, folders_in};
 
 /// The files and folders that a broker cannot use as they are.
 #[derive(Clone, Debug, Default)]
@@ -59,17 +60,12 @@ pub(super) fn read_directory(
         anomalies,
     };
     for name in offset_checkpoint::FILE_NAMES {
-        let entries = directory
-            .parse_file(name, offset_checkpoint::parse)
-            .into_iter()
-            .flatten();
-        directory
-            .checkpoints
-            .insert(name, entries.filter(|(_, offset)| *offset >= 0).collect());
+        let entries = directory.parse_file(name, offset_checkpoint::parse);
+        let entries = entries.into_iter().flatten();
+        let known = entries.filter(|(_, offset)| *offset >= 0).collect();
+        directory.checkpoints.insert(name, known);
     }
-    let entries = node.disk.clone().list(dir).unwrap_or_default().into_iter();
-    let folders = entries.filter(|entry| entry.kind == EntryKind::Directory);
-    let folders: BTreeSet<String> = folders.map(|entry| entry.name).collect();
+    let folders = BTreeSet::from_iter(folders_in(&node.disk, dir));
     let mut seen = folders.clone();
     for folder in &folders {
         directory.read_delete_or_stray(folder, partitions, &mut seen);
@@ -98,15 +94,11 @@ pub(super) fn read_directory(
             directory.add_renamed_or_copy(partitions, folder, topic_id, &mut seen);
         }
     }
-    let listed = directory.checkpoints[HIGH_WATERMARKS].keys();
-    let gone: Vec<String> = listed
-        .filter(|name| !seen.contains(*name) && !directory.recreated.contains(*name))
-        .cloned()
-        .collect();
+    let mut gone = Vec::from_iter(directory.checkpoints[HIGH_WATERMARKS].keys().cloned());
+    gone.retain(|name| !seen.contains(name) && !directory.recreated.contains(name));
     for name in gone {
-        if let Some(partition) = partitions
-            .get_mut(&name)
-            .filter(|partition| partition.record.replicas.contains(&id.0))
+        if let Some(partition) = partitions.get_mut(&name)
+            && partition.record.replicas.contains(&id.0)
         {
             directory.add_replica(partition, &name, Folder::Gone);
         }
@@ -187,9 +179,7 @@ impl DirectoryReader<'_> {
 
     /// Adds a folder that no broker loads, and whose damage is therefore not reported.
     fn add_stray(&self, partition: &mut Partition, folder: &str, copy: Option<String>) {
-        let file = path::join(&path::join(self.dir, folder), leader_epochs::FILE_NAME);
-        let bytes = self.node.disk.peek(&file);
-        let epochs = bytes.and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
+        let epochs = epochs_in(&self.node.disk, &path::join(self.dir, folder));
         let segments = self.segments(folder).and_then(|segments| {
             let is_whole = segments.misordered_batch.is_none() && segments.unframed_batch.is_none();
             let damage = UnknownReason::Unread(UnreadFolder::WrongHeader);
@@ -332,12 +322,13 @@ impl DirectoryReader<'_> {
         let high_watermark = high_watermark.filter(|_| !is_of_old_topic);
         // A recovery point beyond the end proves no loss, because a recreated topic can inherit it. It only makes the end uncertain.
         let flushed = self.checkpoints[RECOVERY_POINTS].get(&partition_name);
-        let is_contradicted = flushed
-            .zip(end)
-            .is_some_and(|(flushed, end)| *flushed > end);
+        let is_contradicted = end.is_some_and(|end| flushed > Some(&end));
         let read = segments.as_ref().ok();
         let is_flushed =
             !self.has_file(RECOVERY_POINTS) || end.is_none_or(|end| flushed == Some(&end));
+        // A file that could not be read is not missing.
+        let is_unreadable = segments == Err(UnknownReason::Unread(UnreadFolder::Unreadable));
+        let mut dirs = server.log_dirs.iter();
         partition.on_disk.push(ReplicaFiles {
             is_unverified: read.is_some_and(|read| read.has_unverified_batches) && !self.is_clean(),
             is_flushed,
@@ -345,16 +336,9 @@ impl DirectoryReader<'_> {
             later_segment_bytes: read.and_then(|read| read.later_segment_bytes),
             node: server.node_id,
             dir: self.dir.to_owned(),
-            is_configured: server
-                .log_dirs
-                .iter()
-                .any(|dir| path::clean(dir) == path::clean(self.dir)),
-            // A file that could not be read is not missing.
-            folder: match (folder, &segments) {
-                (
-                    Folder::WithoutTopicId | Folder::Gone,
-                    Err(UnknownReason::Unread(UnreadFolder::Unreadable)),
-                ) => Folder::Present,
+            is_configured: dirs.any(|dir| path::clean(dir) == path::clean(self.dir)),
+            folder: match folder {
+                Folder::WithoutTopicId | Folder::Gone if is_unreadable => Folder::Present,
                 _ => folder,
             },
             has_high_watermark: high_watermark.is_some() && !is_contradicted,

@@ -10,6 +10,7 @@ use super::partition::{Origin, Partition};
 use super::partitions::Partitions;
 use super::placement::Placement;
 use super::shutdown::Shutdown;
+use crate::lists::grouped;
 
 /// One stage of a start order: the brokers to start, and the partitions whose leaders are elected before the next stage.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -94,10 +95,9 @@ impl Partitions {
                     _ => !log.has_segment_offsets(),
                 };
                 let starts_after_election = || {
-                    let key = (partition.topic.clone(), partition.record.partition_id);
                     let is_earlier = |stage: &&Stage| !stage.brokers.contains(node);
                     let mut earlier = stages.iter().take_while(is_earlier);
-                    earlier.any(|stage| stage.elect.contains(&key))
+                    earlier.any(|stage| stage.elect.contains(&partition.key()))
                 };
                 let has_intact_leader = || {
                     starts_after_election()
@@ -130,9 +130,7 @@ impl Partitions {
 
     fn at_risk<'a>(&'a self, placement: &Placement) -> Vec<PartitionAtRisk<'a>> {
         let risk_of = |partition: &'a Partition| {
-            let origins = partition
-                .replicas()
-                .map(|id| (id, self.origin(partition, id, placement)));
+            let origins = self.origins(partition, placement);
             // A replica that is not in the input may be the best one, but only a replica that starts empty is surely behind it.
             let has_empty = origins.clone().any(|(_, origin)| origin == Origin::Empty);
             let origins = origins.filter(|(_, origin)| has_empty || *origin != Origin::Unknown);
@@ -173,7 +171,7 @@ impl Partitions {
         &self,
         placement: &Placement,
     ) -> BTreeMap<(NodeId, Candidacy), Vec<String>> {
-        let mut names: BTreeMap<_, Vec<String>> = BTreeMap::new();
+        let mut names = Vec::new();
         for PartitionAtRisk { partition, behind } in self.at_risk(placement) {
             for (id, is_committed) in behind {
                 let candidacy = match self.shutdown(id) {
@@ -183,13 +181,10 @@ impl Partitions {
                     Shutdown::Unknown(_) => Candidacy::EligibleIfClean,
                     Shutdown::Unclean | Shutdown::Earlier => continue,
                 };
-                names
-                    .entry((id, candidacy))
-                    .or_default()
-                    .push(partition.name());
+                names.push(((id, candidacy), partition.name()));
             }
         }
-        names
+        grouped(names)
     }
 
     /// The partitions without records that have a replica on a new disk. Kafka elects no leader if that replica's broker is
@@ -220,8 +215,7 @@ impl Partitions {
                 && partition.replicas().any(is_started)
         };
         let all = self.all.iter().filter(is_new);
-        all.map(|partition| (partition.topic.clone(), partition.record.partition_id))
-            .collect()
+        all.map(Partition::key).collect()
     }
 
     /// An order in which the brokers can start; empty if any order will do. If every order harms some partition, it is the best
@@ -240,16 +234,11 @@ impl Partitions {
         let (mut absent, mut started) = (Vec::from_iter(absent), BTreeSet::new());
         loop {
             let harmed_count = |id: &NodeId| {
-                unresolved
-                    .iter()
-                    .filter(|risk| risk.is_harmed_by(*id))
-                    .count()
+                let risks = unresolved.iter();
+                risks.filter(|risk| risk.is_harmed_by(*id)).count()
             };
-            let mut brokers: Vec<NodeId> = waiting
-                .iter()
-                .copied()
-                .filter(|id| harmed_count(id) == 0)
-                .collect();
+            let mut brokers = Vec::from_iter(waiting.iter().copied());
+            brokers.retain(|id| harmed_count(id) == 0);
             brokers.append(&mut absent);
             if brokers.is_empty() {
                 brokers.extend(waiting.iter().copied().min_by_key(harmed_count));
@@ -263,13 +252,8 @@ impl Partitions {
             let elect = unresolved.extract_if(.., |risk| {
                 risk.elects_best_replica(|id| started.contains(&id))
             });
-            let elect = elect.map(|PartitionAtRisk { partition, .. }| {
-                (partition.topic.clone(), partition.record.partition_id)
-            });
-            stages.push(Stage {
-                brokers,
-                elect: elect.collect(),
-            });
+            let elect = elect.map(|risk| risk.partition.key()).collect();
+            stages.push(Stage { brokers, elect });
         }
     }
 }

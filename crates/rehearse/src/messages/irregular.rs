@@ -45,19 +45,24 @@ impl Partitions {
     /// The node and the path of unloaded copies in the folders of these partitions.
     pub(crate) fn unloaded_copies(&self, names: &[String]) -> Vec<(NodeId, String)> {
         let has_copy = |partition: &&Partition| partition.unloaded_copies().next().is_some();
-        let selected = self
-            .all
-            .iter()
-            .filter(has_copy)
-            .filter(|partition| names.contains(&partition.name()));
+        let with_copies = self.all.iter().filter(has_copy);
+        let selected = with_copies.filter(|partition| names.contains(&partition.name()));
         selected.flat_map(Partition::unloaded_copies).collect()
+    }
+
+    pub(super) fn allows_unclean_election(
+        &self,
+        partition: &Partition,
+        placement: &Placement,
+    ) -> bool {
+        let dynamic = self.configs.unclean_election(&partition.topic);
+        dynamic.unwrap_or(placement.allows_unclean_election)
     }
 
     /// The partitions for which the controller can elect a replica that is out of sync.
     pub(crate) fn with_unclean_election(&self, placement: &Placement) -> BTreeSet<String> {
         let allowed = self.all.iter().filter(|partition| {
-            self.configs
-                .allows_unclean_election(&partition.topic, placement.allows_unclean_election)
+            self.allows_unclean_election(partition, placement)
                 && !partition.replicas().all(|id| partition.is_electable(id))
         });
         allowed.map(Partition::name).collect()

@@ -37,35 +37,31 @@ pub(super) struct Log {
     pub(super) high_watermark: i64,
 }
 
-pub(super) static EMPTY: Log = Log {
-    epochs: Some(Vec::new()),
-    start: 0,
-    segments: Some(0..0),
-    gaps: Vec::new(),
-    torn_end: None,
-    skips_offsets: false,
-    header_damage: None,
-    is_live_copy: false,
-    is_in_sync: false,
-    known: Ok(()),
-    high_watermark: 0,
-};
-
-pub(super) static UNKNOWN: Log = Log {
-    epochs: None,
-    start: 0,
-    segments: None,
-    gaps: Vec::new(),
-    torn_end: None,
-    skips_offsets: false,
-    header_damage: None,
-    is_live_copy: false,
-    is_in_sync: false,
-    known: Err(UnknownReason::BrokerNotGiven),
-    high_watermark: 0,
-};
+pub(super) static EMPTY: Log = Log::without_records(Some(Vec::new()), Some(0..0), Ok(()));
+pub(super) static UNKNOWN: Log =
+    Log::without_records(None, None, Err(UnknownReason::BrokerNotGiven));
 
 impl Log {
+    const fn without_records(
+        epochs: Option<Vec<EpochEntry>>,
+        segments: Option<Range<i64>>,
+        known: Result<(), UnknownReason>,
+    ) -> Self {
+        Log {
+            epochs,
+            start: 0,
+            segments,
+            gaps: Vec::new(),
+            torn_end: None,
+            skips_offsets: false,
+            header_damage: None,
+            is_live_copy: false,
+            is_in_sync: false,
+            known,
+            high_watermark: 0,
+        }
+    }
+
     /// `start` and `high_watermark` are the entries of the directory's checkpoint files, or 0.
     pub(super) fn new(
         epochs: Option<Vec<EpochEntry>>,
@@ -91,12 +87,9 @@ impl Log {
         // After all records were deleted on request, the segments stay for a while, and a restart empties the epoch file.
         let is_purged =
             high_watermark <= start && segments.as_ref().is_some_and(|stored| stored.end == start);
-        let is_plausible = |epochs: &Vec<EpochEntry>| {
-            if epochs.is_empty() {
-                is_purged
-            } else {
-                !is_start_wrong(epochs)
-            }
+        let is_plausible = |epochs: &[EpochEntry]| match epochs {
+            [] => is_purged,
+            _ => !is_start_wrong(epochs),
         };
         let epochs = epochs.filter(|epochs| !has_records || is_plausible(epochs));
         let known = match read_error {
@@ -111,16 +104,10 @@ impl Log {
         let retained = retained.or(segments.as_ref().map(|stored| stored.start));
         Log {
             start: start.max(retained.unwrap_or(0)),
-            epochs,
-            segments,
             gaps,
             torn_end,
-            skips_offsets: false,
-            header_damage: None,
-            is_live_copy: false,
-            is_in_sync: false,
-            known,
             high_watermark,
+            ..Log::without_records(epochs, segments, known)
         }
     }
 
@@ -230,6 +217,12 @@ impl Log {
         })
     }
 
+    /// Whether the segments contain records that `other` lacks.
+    pub(super) fn holds_more_than(&self, other: &Log) -> bool {
+        let missing = self.missing_from(other);
+        missing.iter().any(|offsets| self.holds(offsets))
+    }
+
     /// The offsets at which its segments begin, break off and end, and its high watermark.
     pub(super) fn bounds(&self) -> impl Iterator<Item = i64> {
         let ranges = self.segments.iter().chain(&self.gaps);
@@ -303,11 +296,8 @@ impl Log {
         let missing = leader
             .holes()
             .map(|hole| hole.start.max(start)..hole.end.min(truncation).min(max_known_offset));
-        let mut offsets: Vec<_> = missing
-            .chain(std::iter::once(truncation..max_known_offset))
-            .collect();
-        offsets.retain(|range| !range.is_empty());
-        offsets
+        let all = missing.chain(std::iter::once(truncation..max_known_offset));
+        all.filter(|range| !range.is_empty()).collect()
     }
 
     /// Whether the segments contain every offset that the replica's checkpoint files refer to.
@@ -319,11 +309,9 @@ impl Log {
     pub(super) fn has_tail_replaced_in(&self, leader: &Log) -> bool {
         let (truncation, (_, last_epoch, ..)) = (self.truncation_offset(leader), self.position());
         let mut epochs = leader.epochs.iter().flatten();
+        let first_missing = self.missing_from(leader).first().map(|first| first.start);
         truncation >= self.high_watermark.max(1)
-            && self
-                .missing_from(leader)
-                .first()
-                .is_some_and(|offsets| offsets.start == truncation)
+            && first_missing == Some(truncation)
             && epochs.any(|entry| {
                 entry.start_offset == truncation
                     && last_epoch.is_some_and(|last| entry.epoch > last)

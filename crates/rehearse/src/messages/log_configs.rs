@@ -8,6 +8,7 @@ use records::NodeId;
 use records::metadata::ConfigRecord;
 
 use super::partition::ReplicaFiles;
+use crate::configs::{Lines, set_line};
 
 pub(crate) const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
 pub(super) const OFFSETS_RETENTION: &str = "offsets.retention.minutes";
@@ -19,12 +20,10 @@ const OVERDUE_MS: i64 = 60 * MINUTE_MS;
 /// Kafka's smallest segment, which stands for a size that the input does not tell.
 const MIN_SEGMENT_BYTES: u64 = 1 << 20;
 
-type Properties = BTreeMap<String, String>;
-
 /// The dynamic configs of topics and brokers that concern partition logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogConfigs {
-    by_resource: BTreeMap<(i8, String), Properties>,
+    by_resource: BTreeMap<(i8, String), Lines>,
     /// The topics that were ever compacted. The gaps that compaction leaves remain after the policy changes.
     compacted: BTreeSet<String>,
 }
@@ -65,18 +64,14 @@ impl LogConfigs {
         if is_retention_key(key)
             || [UNCLEAN_ELECTION, "remote.storage.enable"].contains(&key.as_str())
         {
-            let configs = self
+            let entry = self
                 .by_resource
-                .entry((record.resource_type, resource.clone()))
-                .or_default();
-            match &record.value {
-                Some(value) => configs.insert(key.clone(), value.clone()),
-                None => configs.remove(key),
-            };
+                .entry((record.resource_type, resource.clone()));
+            let configs = entry.or_default();
+            set_line(configs, key, record.value.as_ref());
+            let policy = configs.get("cleanup.policy");
             if record.resource_type == TOPIC
-                && configs
-                    .get("cleanup.policy")
-                    .is_some_and(|policy| policy.contains("compact"))
+                && policy.is_some_and(|policy| policy.contains("compact"))
             {
                 self.compacted.insert(resource.clone());
             }
@@ -102,7 +97,7 @@ impl LogConfigs {
         self.compacted.contains(topic)
     }
 
-    pub(super) fn is_compacted_by_file(&self, topic: &str, broker: (NodeId, &Properties)) -> bool {
+    pub(super) fn is_compacted_by_file(&self, topic: &str, broker: (NodeId, &Lines)) -> bool {
         let policy = self.lookup(topic, broker, "log.cleanup.policy");
         policy.is_some_and(|(policy, is_dynamic)| {
             !is_dynamic && policy.to_lowercase().contains("compact")
@@ -114,7 +109,7 @@ impl LogConfigs {
     pub(super) fn may_be_cleaned(
         &self,
         (topic, replica): (&str, &ReplicaFiles),
-        (broker, file): (NodeId, &Properties),
+        (broker, file): (NodeId, &Lines),
         downtime: Downtime,
     ) -> bool {
         let is_compacted = self.is_compacted_by_file(topic, (broker, file));
@@ -135,7 +130,7 @@ impl LogConfigs {
     fn lookup<'a>(
         &'a self,
         topic: &str,
-        (broker, file): (NodeId, &'a Properties),
+        (broker, file): (NodeId, &'a Lines),
         key: &str,
     ) -> Option<(&'a String, bool)> {
         let dynamic = self
@@ -149,18 +144,16 @@ impl LogConfigs {
         is_true(self.get(TOPIC, topic, "remote.storage.enable"))
     }
 
-    /// `by_default` is the setting in the controllers' files.
-    pub(super) fn allows_unclean_election(&self, topic: &str, by_default: bool) -> bool {
-        let value =
-            self.get(TOPIC, topic, UNCLEAN_ELECTION)
-                .or(self.get(BROKER, "", UNCLEAN_ELECTION));
-        value.map_or(by_default, |_| is_true(value))
+    /// Whether a dynamic config allows unclean elections; `None` if there is none, so that the controllers' files decide.
+    pub(super) fn unclean_election(&self, topic: &str) -> Option<bool> {
+        let value = |kind, resource| self.get(kind, resource, UNCLEAN_ELECTION);
+        Some(is_true(Some(value(TOPIC, topic).or(value(BROKER, ""))?)))
     }
 
     fn setting(
         &self,
         topic: &str,
-        broker: (NodeId, &Properties),
+        broker: (NodeId, &Lines),
         key: &'static str,
     ) -> Option<Retention> {
         let (value, is_dynamic) = self.lookup(topic, broker, key)?;
@@ -172,11 +165,7 @@ impl LogConfigs {
     }
 
     /// The retention by time, and its unit in milliseconds. `None` if the topic is only compacted.
-    fn retention_by_time(
-        &self,
-        topic: &str,
-        broker: (NodeId, &Properties),
-    ) -> Option<(Retention, i64)> {
+    fn retention_by_time(&self, topic: &str, broker: (NodeId, &Lines)) -> Option<(Retention, i64)> {
         let is_deleted = self
             .lookup(topic, broker, "log.cleanup.policy")
             .is_none_or(|(policy, _)| policy.to_lowercase().contains("delete"));
@@ -197,7 +186,7 @@ impl LogConfigs {
     }
 
     /// The retention of less than a minute that a broker's file gives every topic without a config of its own.
-    pub(super) fn short_retention(&self, broker: (NodeId, &Properties)) -> Option<Retention> {
+    pub(super) fn short_retention(&self, broker: (NodeId, &Lines)) -> Option<Retention> {
         let (retention, unit) = self.retention_by_time("", broker)?;
         let is_short = (0..MINUTE_MS).contains(&retention.value.saturating_mul(unit));
         (is_short && !retention.is_dynamic).then_some(retention)
@@ -209,7 +198,7 @@ impl LogConfigs {
     pub(super) fn deleting_retention(
         &self,
         (topic, replica): (&str, Option<&ReplicaFiles>),
-        (broker, file): (NodeId, &Properties),
+        (broker, file): (NodeId, &Lines),
         downtime: Downtime,
     ) -> Option<Retention> {
         let (by_time, unit) = self.retention_by_time(topic, (broker, file))?;

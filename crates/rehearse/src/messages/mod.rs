@@ -30,12 +30,13 @@ use std::ops::Range;
 
 use engine::describe::nodes;
 use records::NodeId;
+use serde::{Serialize, Serializer};
 
 pub(crate) use self::broker_start::{BrokerStart, Effect, Replica};
 pub(crate) use self::copies::CopySummaries;
 pub use self::copies::Segments;
-pub(crate) use self::disks::{has_new_disks, meta_properties_of, mismatched_disk_owner};
-pub(crate) use self::elections::{Candidacy, Stage, UnsafeStart};
+pub(crate) use self::disks::{has_new_disks, mismatched_disk_owner};
+pub(crate) use self::elections::{Candidacy, Stage};
 pub(crate) use self::log_configs::{LogConfigs, UNCLEAN_ELECTION, is_true};
 pub(crate) use self::partition::Agreement;
 pub(crate) use self::partitions::{Dates, Metadata, Partitions};
@@ -67,7 +68,7 @@ pub struct Messages {
 }
 
 /// A summary of [`Messages`], ordered from the best to the worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum MessageState {
@@ -78,7 +79,7 @@ pub enum MessageState {
 }
 
 /// Records of a partition that its leader lacks.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[non_exhaustive]
 pub struct MessageLoss {
     /// The topic and partition number, such as `orders-0`.
@@ -149,6 +150,18 @@ impl Messages {
     }
 }
 
+impl Serialize for Messages {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let object = serde_json::json!({
+            "state": self.state(),
+            "unchecked_partitions": self.unchecked,
+            "unknown": self.unknown,
+            "losses": self.losses,
+        });
+        object.serialize(serializer)
+    }
+}
+
 impl MessageLoss {
     fn new(
         partition: &partition::Partition,
@@ -158,16 +171,14 @@ impl MessageLoss {
     ) -> Self {
         held_by.sort_unstable();
         held_by.dedup();
+        let copy = partition.unloaded_copies().next();
         MessageLoss {
             partition: partition.name(),
             held_by,
             first_offset: offsets.as_ref().map(|offsets| offsets.start),
             last_offset: offsets.map(|offsets| offsets.end - 1),
             certain,
-            elsewhere: partition
-                .unloaded_copies()
-                .next()
-                .map(|_| Elsewhere::UnloadedCopy),
+            elsewhere: copy.map(|_| Elsewhere::UnloadedCopy),
         }
     }
 
@@ -181,16 +192,12 @@ impl MessageLoss {
         let mut joined: Vec<MessageLoss> = Vec::new();
         // The order is by partition, holders and first offset.
         for loss in std::mem::take(losses) {
-            let same_holders = joined
-                .iter_mut()
-                .rev()
-                .take_while(|other| other.has_holders_of(&loss));
-            let earlier = same_holders
-                .filter(|other| other.certain == loss.certain)
-                .find(|other| {
-                    let gap = loss.first_offset.zip(other.last_offset);
-                    gap.is_some_and(|(first, last)| first - 1 <= last)
-                });
+            let all = joined.iter_mut().rev();
+            let mut same_holders = all.take_while(|other| other.has_holders_of(&loss));
+            let earlier = same_holders.find(|other| {
+                let gap = loss.first_offset.zip(other.last_offset);
+                other.certain == loss.certain && gap.is_some_and(|(first, last)| first - 1 <= last)
+            });
             match earlier {
                 Some(earlier) => earlier.last_offset = earlier.last_offset.max(loss.last_offset),
                 None => joined.push(loss),

@@ -112,9 +112,7 @@ impl Partition {
             let mut lacking = longest.missing_from(log).into_iter();
             let lacks_committed = lacking
                 .any(|offsets| offsets.start < longest.high_watermark && longest.holds(&offsets));
-            log.missing_from(longest)
-                .iter()
-                .any(|offsets| log.holds(offsets))
+            log.holds_more_than(longest)
                 || self.has_conflicting_batch(replica)
                 || self.fetches_everything(replica)
                 || lacks_committed
@@ -144,6 +142,11 @@ impl Partition {
 
     pub(super) fn name(&self) -> String {
         format!("{}-{}", self.topic, self.record.partition_id)
+    }
+
+    /// The topic and the number, as an election names them.
+    pub(super) fn key(&self) -> (String, i32) {
+        (self.topic.clone(), self.record.partition_id)
     }
 
     /// Whether the node has a folder or a checkpointed high watermark of this partition.
@@ -179,21 +182,18 @@ impl Partition {
 
     /// Whether the files of some replica hold, or may hold, records that `log` lacks.
     pub(super) fn has_more_than(&self, log: &Log) -> bool {
-        self.on_disk.iter().any(|other| {
-            let missing = other.log.missing_from(log);
-            other.log.is_end_unknown() || missing.iter().any(|offsets| other.log.holds(offsets))
-        })
+        let mut others = self.on_disk.iter().map(|other| &other.log);
+        others.any(|other| other.is_end_unknown() || other.holds_more_than(log))
     }
 
     /// Whether `leader` lacks only records that were in flight when a broker stopped: they are above the high watermark, and either
     /// an in-sync replica never got them or a later epoch replaced them. Barring undetected damage, only `acks=1` acknowledged them.
     pub(super) fn has_uncommitted_tail(&self, replica: &ReplicaFiles, leader: &Log) -> bool {
         let log = &replica.log;
-        let is_above_high_watermark = log
-            .missing_from(leader)
+        let missing = log.missing_from(leader);
+        missing
             .first()
-            .is_some_and(|offsets| offsets.start >= log.high_watermark);
-        is_above_high_watermark
+            .is_some_and(|first| first.start >= log.high_watermark)
             && (leader.is_in_sync
                 || (!self.is_electable(replica.node) && log.has_tail_replaced_in(leader)))
     }

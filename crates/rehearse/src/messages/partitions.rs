@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use disk::path;
-use records::metadata::PartitionRecord;
+use records::metadata::{PartitionRecord, RegisterBrokerRecord};
 use records::{NodeId, Uuid};
 
 use super::copies::CopySummaries;
@@ -21,15 +21,22 @@ use crate::plan::{Plan, PlannedNode};
 pub(crate) struct Metadata {
     /// Each partition, with the offset of its last change.
     pub(crate) partitions: BTreeMap<(String, i32), (PartitionRecord, i64)>,
-    /// The directory ids in the registration of each broker.
-    pub(crate) directories: BTreeMap<NodeId, Vec<Uuid>>,
-    pub(crate) addresses: BTreeMap<NodeId, Vec<(String, u16)>>,
-    /// The offset of the last registration of each broker.
-    pub(crate) broker_epochs: BTreeMap<NodeId, i64>,
+    /// The last registration of each broker. Its epoch is its offset.
+    pub(crate) registrations: BTreeMap<NodeId, RegisterBrokerRecord>,
     /// The end of the undamaged metadata log of each input node.
     pub(crate) log_ends: BTreeMap<NodeId, i64>,
     pub(crate) configs: LogConfigs,
     pub(crate) dates: Dates,
+}
+
+impl Metadata {
+    /// The directory ids in the registration of each broker.
+    pub(crate) fn directories(&self) -> BTreeMap<NodeId, Vec<Uuid>> {
+        let brokers = self.registrations.iter();
+        brokers
+            .map(|(id, own)| (*id, own.log_dirs.clone()))
+            .collect()
+    }
 }
 
 /// What the metadata shows about the age of the input.
@@ -92,7 +99,7 @@ impl Partitions {
         dirs: &[(&PlannedNode, Vec<String>)],
         copies: &CopySummaries,
     ) -> Self {
-        let mut by_name: BTreeMap<String, Partition> = BTreeMap::new();
+        let (mut by_name, registered_dirs) = (BTreeMap::new(), metadata.directories());
         for ((topic, _), (record, changed_at)) in metadata.partitions {
             let partition = Partition {
                 is_compacted: metadata.configs.was_compacted(&topic),
@@ -108,9 +115,9 @@ impl Partitions {
         let (mut anomalies, mut shutdowns) = (FileAnomalies::default(), BTreeMap::new());
         for (node, dirs) in dirs {
             let id = node.id();
-            if let Some(epoch) = metadata.broker_epochs.get(&id) {
+            if let Some(broker) = metadata.registrations.get(&id) {
                 let is_complete = copies.is_assumed_complete(id);
-                shutdowns.insert(id, Shutdown::of(node, *epoch, is_complete));
+                shutdowns.insert(id, Shutdown::of(node, broker.broker_epoch, is_complete));
             }
             for dir in dirs {
                 read_directory(node, dir, copies, &mut by_name, &mut anomalies);
@@ -122,22 +129,18 @@ impl Partitions {
         // A copy of the metadata alone is indistinguishable from a cluster that has lost every trace of its partitions.
         let on_disk = by_name.values().flat_map(|partition| &partition.on_disk);
         let with_partitions: BTreeSet<NodeId> = on_disk.map(|replica| replica.node).collect();
-        let without_partitions = dirs
-            .iter()
-            .filter(|(node, _)| !has_new_disks(node, &metadata.directories))
-            .map(|(node, _)| node.id())
+        let nodes = || dirs.iter().map(|(node, _)| *node);
+        let without_partitions = nodes()
+            .filter(|node| !has_new_disks(node, &registered_dirs))
+            .map(PlannedNode::id)
             .filter(|id| !with_partitions.contains(id));
         let has_log = |id: &NodeId| metadata.log_ends.get(id).is_some_and(|end| *end > 0);
-        let owners = dirs
-            .iter()
-            .filter_map(|(node, _)| Some((mismatched_disk_owner(node)?, node.id())));
+        let owners = nodes().filter_map(|node| Some((mismatched_disk_owner(node)?, node.id())));
         let misplaced: BTreeMap<NodeId, NodeId> = owners.collect();
         let holder_of = |id| misplaced.get(&id).copied().unwrap_or(id);
         // A broker fetches its own registration before it serves, so a log that ends earlier suggests a restored disk.
-        let epochs = metadata
-            .broker_epochs
-            .iter()
-            .map(|(id, epoch)| (holder_of(*id), *epoch));
+        let brokers = metadata.registrations.iter();
+        let epochs = brokers.map(|(id, broker)| (holder_of(*id), broker.broker_epoch));
         let outdated_logs = epochs.filter(|(id, epoch)| {
             let end = metadata.log_ends.get(id);
             end.is_some_and(|end| (1..=*epoch).contains(end))
@@ -145,16 +148,15 @@ impl Partitions {
         let mut partitions = Partitions {
             stopped: copies.stopped.clone(),
             seen_running: copies.seen_running.clone(),
-            displaced: displaced_brokers(&metadata.addresses, &metadata.directories, dirs),
+            displaced: displaced_brokers(&metadata.registrations, &registered_dirs, dirs),
             only_metadata: without_partitions.clone().filter(has_log).collect(),
             not_copied: without_partitions
                 .filter(|_| with_partitions.is_empty())
                 .collect(),
             with_outdated_log: outdated_logs.map(|(id, _)| id).collect(),
             shutdowns,
-            directory_ids: dirs
-                .iter()
-                .filter_map(|(node, _)| Some((node.id(), directory_ids(node)?)))
+            directory_ids: nodes()
+                .filter_map(|node| Some((node.id(), directory_ids(node)?)))
                 .collect(),
             all: by_name.into_values().collect(),
             anomalies,
@@ -293,6 +295,16 @@ impl Partitions {
         }
     }
 
+    /// Each assigned replica, with the log that it starts with.
+    pub(super) fn origins(
+        &self,
+        partition: &Partition,
+        placement: &Placement,
+    ) -> impl Iterator<Item = (NodeId, Origin)> + Clone {
+        let origin = |id| (id, self.origin(partition, id, placement));
+        partition.replicas().map(origin)
+    }
+
     /// The log with which a broker starts. The broker renames a folder without a topic id to `-stray`, and creates an empty log.
     pub(super) fn origin(
         &self,
@@ -304,12 +316,10 @@ impl Partitions {
             return Origin::Empty;
         }
         let Some((node, dirs)) = placement.brokers.get(&broker) else {
-            let disk = self
-                .misplaced_disks
-                .get(&broker)
-                .filter(|node| !self.not_copied.contains(node));
-            return match disk {
-                Some(node) if !partition.has_files_on(*node) => Origin::Empty,
+            let is_without =
+                |node: &NodeId| !self.not_copied.contains(node) && !partition.has_files_on(*node);
+            return match self.misplaced_disks.get(&broker) {
+                Some(node) if is_without(node) => Origin::Empty,
                 _ => Origin::Unknown,
             };
         };
@@ -387,16 +397,12 @@ impl Partitions {
         placement: &Placement,
         names: &BTreeSet<String>,
     ) -> Vec<(NodeId, String)> {
-        let selected = self
-            .all
-            .iter()
-            .filter(|partition| names.contains(&partition.name()));
+        let all = self.all.iter();
+        let selected = all.filter(|partition| names.contains(&partition.name()));
         let absent = selected.flat_map(|partition| {
-            let is_absent = |id: &NodeId| self.origin(partition, *id, placement) == Origin::Unknown;
-            partition
-                .replicas()
-                .filter(is_absent)
-                .map(|id| (id, partition.name()))
+            let origins = self.origins(partition, placement);
+            let absent = origins.filter(|(_, origin)| *origin == Origin::Unknown);
+            absent.map(|(id, _)| (id, partition.name()))
         });
         absent.collect()
     }
@@ -405,9 +411,8 @@ impl Partitions {
     pub(crate) fn empty_brokers(&self, placement: &Placement) -> Vec<NodeId> {
         let mut is_empty: BTreeMap<NodeId, bool> = BTreeMap::new();
         for partition in &self.all {
-            for broker in partition.replicas() {
-                *is_empty.entry(broker).or_insert(true) &=
-                    self.origin(partition, broker, placement) == Origin::Empty;
+            for (broker, origin) in self.origins(partition, placement) {
+                *is_empty.entry(broker).or_insert(true) &= origin == Origin::Empty;
             }
         }
         is_empty.retain(|_, is_empty| *is_empty);

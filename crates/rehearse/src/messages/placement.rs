@@ -40,9 +40,7 @@ impl Placement {
     pub(crate) fn of(plan: &Plan) -> Self {
         let mut placement = Placement::default();
         for node in &plan.nodes {
-            let config = plan
-                .edited_config(node)
-                .unwrap_or_else(|| node.config.clone());
+            let config = plan.start_config(node);
             placement.allows_unclean_election |= config.server().has_role(ProcessRole::Controller)
                 && is_true(config.server().lines.get(UNCLEAN_ELECTION));
             if config.server().has_role(ProcessRole::Broker) {
@@ -66,9 +64,7 @@ impl Placement {
     pub(crate) fn after_steps(plan: &Plan) -> Vec<(usize, Self)> {
         let (mut placement, mut all) = (Placement::of(plan), Vec::new());
         for (phase, step) in (1..).zip(&plan.steps) {
-            let configs = step.node_changes().into_iter();
-            let servers =
-                configs.flat_map(|changes| changes.configs.values().map(NodeConfig::server));
+            let servers = step.new_configs().map(NodeConfig::server);
             let brokers: Vec<_> = servers
                 .filter(|server| server.has_role(ProcessRole::Broker))
                 .collect();

@@ -22,11 +22,12 @@ use super::partition::{Origin, Partition};
 use super::partitions::Partitions;
 use super::placement::Placement;
 use super::{Candidacy, MessageLoss, Messages};
+use crate::facts::serving_brokers;
 
 /// The ledger of a run: where the log of each replica has come from. Lost folders and lost messages both follow from it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Replication {
-    initial_partitions: Arc<Partitions>,
+    input: Arc<Partitions>,
     placement: Placement,
     /// Where the log of each replica that changed during the run came from, by partition index (in `Partitions::all`) and broker id.
     fetched: BTreeMap<(usize, NodeId), Origin>,
@@ -57,7 +58,7 @@ impl Replication {
             }
         }
         let mut replication = Replication {
-            initial_partitions: input,
+            input,
             placement,
             behind,
             ..Replication::default()
@@ -96,7 +97,7 @@ impl Replication {
                     topic, partition, ..
                 }) => {
                     let name = format!("{topic}-{partition}");
-                    let mut all = self.initial_partitions.all.iter();
+                    let mut all = self.input.all.iter();
                     self.reassigned
                         .extend(all.position(|partition| partition.name() == name));
                     self.update_differing();
@@ -113,7 +114,7 @@ impl Replication {
 
     /// Whether a step has wiped the broker's replica of a partition that may have had records, and it has not fetched them again.
     pub(crate) fn is_wiped(&self, broker: NodeId, name: &str) -> bool {
-        let all = &self.initial_partitions.all;
+        let all = &self.input.all;
         let is_restored = |index: usize| {
             let mut logs = all[index].on_disk.iter().map(|replica| &replica.log);
             self.origin(index, broker) != Origin::Empty || logs.all(|log| log.is_equivalent(&EMPTY))
@@ -131,7 +132,7 @@ impl Replication {
 
     fn update_differing(&mut self) {
         let differs = |index: &usize| {
-            let partition = &self.initial_partitions.all[*index];
+            let partition = &self.input.all[*index];
             let mut logs = partition
                 .replicas()
                 .map(|id| partition.log(self.origin(*index, id)));
@@ -140,33 +141,24 @@ impl Replication {
                 !partition.record.adding_replicas.is_empty() || self.reassigned.contains(index);
             is_reassigning || first.is_some_and(|first| logs.any(|log| !log.is_equivalent(first)))
         };
-        self.differing = (0..self.initial_partitions.all.len())
-            .filter(differs)
-            .collect();
+        self.differing = (0..self.input.all.len()).filter(differs).collect();
     }
 
     /// Where the broker's current log of the partition at `index` came from.
     fn origin(&self, index: usize, broker: NodeId) -> Origin {
         let fetched = self.fetched.get(&(index, broker)).copied();
-        fetched.unwrap_or_else(|| {
-            self.initial_partitions.origin(
-                &self.initial_partitions.all[index],
-                broker,
-                &self.placement,
-            )
-        })
+        let partition = &self.input.all[index];
+        fetched.unwrap_or_else(|| self.input.origin(partition, broker, &self.placement))
     }
 
     pub(crate) fn observe(&mut self, run: &Run) {
         for (broker, assigned) in self.first_images.observe(run) {
-            for (index, Partition { record, .. }) in self.initial_partitions.all.iter().enumerate()
-            {
+            for (index, partition) in self.input.all.iter().enumerate() {
+                let record = &partition.record;
                 let is_stray = record.replicas.contains(&broker.0)
                     && !assigned.contains(&(record.topic_id, record.partition_id));
                 if is_stray && self.origin(index, broker) != Origin::Unknown {
-                    let has_records = !self.initial_partitions.all[index]
-                        .log(self.origin(index, broker))
-                        .is_empty();
+                    let has_records = !partition.log(self.origin(index, broker)).is_empty();
                     self.stray_in_isr
                         .extend((has_records && record.isr.contains(&broker.0)).then_some(index));
                     self.fetched.insert((index, broker), Origin::Empty);
@@ -194,7 +186,7 @@ impl Replication {
         let fetching: BTreeSet<NodeId> = fetching.map(node::Broker::id).collect();
         let (serving, mut differing) = (serving_brokers(run), std::mem::take(&mut self.differing));
         differing.retain(|index| {
-            let record = record_in(image, &self.initial_partitions.all[*index])
+            let record = record_in(image, &self.input.all[*index])
                 .filter(|record| serving.contains(&NodeId(record.leader)));
             let Some(record) = record else {
                 return true;
@@ -212,49 +204,36 @@ impl Replication {
     /// Compares the leaders with the replicas that were on disk before the run. Each loss is reported only once.
     pub(crate) fn compare(&mut self, run: &Run) -> Messages {
         self.observe(run);
-        let (image, serving) = (
-            run.active_process().map(NodeView::image),
-            serving_brokers(run),
-        );
+        let image = run.active_process().map(NodeView::image);
+        let serving = serving_brokers(run);
         let has_elr =
             image.is_some_and(|image| image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0);
-        let Placement {
-            emptied, brokers, ..
-        } = &self.placement;
+        let (emptied, brokers) = (&self.placement.emptied, &self.placement.brokers);
         let is_wiped = |id| emptied.contains(&id) && brokers.contains_key(&id);
-        let partitions =
-            self.initial_partitions
-                .all
-                .iter()
-                .enumerate()
-                .map(|(index, partition)| {
-                    let record = image.and_then(|image| record_in(image, partition));
-                    let leader = record
-                        .map(|record| NodeId(record.leader))
-                        .filter(|id| serving.contains(id));
-                    // Replicas that already lack records in the input are in `behind`.
-                    let offline =
-                        record.filter(|record| leader.is_none() && electable(record).any(is_wiped));
-                    let successors = offline.into_iter().flat_map(electable);
-                    Comparison {
-                        input: &self.initial_partitions,
-                        placement: &self.placement,
-                        partition,
-                        leader: leader.map(|id| self.origin(index, id)),
-                        successors: successors.map(|id| self.origin(index, id)).collect(),
-                        logs: partition
-                            .replicas()
-                            .map(|id| (id, self.origin(index, id)))
-                            .collect(),
-                        has_stray_in_isr: self.stray_in_isr.contains(&index),
-                        behind: self
-                            .behind
-                            .get(&partition.name())
-                            .map_or(&[], Vec::as_slice),
-                        has_elr,
-                    }
-                });
-        let mut messages = Messages::of(&self.initial_partitions, &self.placement, partitions);
+        let partitions = self.input.all.iter().enumerate().map(|(index, partition)| {
+            let record = image.and_then(|image| record_in(image, partition));
+            let leader = record
+                .map(|record| NodeId(record.leader))
+                .filter(|id| serving.contains(id));
+            // Replicas that already lack records in the input are in `behind`.
+            let offline =
+                record.filter(|record| leader.is_none() && electable(record).any(is_wiped));
+            let successors = offline.into_iter().flat_map(electable);
+            let logs = partition.replicas().map(|id| (id, self.origin(index, id)));
+            let behind = self.behind.get(&partition.name());
+            Comparison {
+                input: &self.input,
+                placement: &self.placement,
+                partition,
+                leader: leader.map(|id| self.origin(index, id)),
+                successors: successors.map(|id| self.origin(index, id)).collect(),
+                logs: logs.collect(),
+                has_stray_in_isr: self.stray_in_isr.contains(&index),
+                behind: behind.map_or(&[], Vec::as_slice),
+                has_elr,
+            }
+        });
+        let mut messages = Messages::of(&self.input, &self.placement, partitions);
         messages
             .losses
             .retain(|loss| self.reported_losses.insert(loss.clone()));
@@ -269,7 +248,7 @@ impl Replication {
         let Some(active) = run.active_process() else {
             return BTreeSet::new();
         };
-        let all = &self.initial_partitions.all;
+        let all = &self.input.all;
         let is_stopped = |id| run.world().machine(id).is_some() && !run.is_up(id);
         let mut stopped_eligible = BTreeSet::new();
         for (index, partition) in all.iter().enumerate() {
@@ -299,13 +278,6 @@ pub(crate) fn electable(record: &PartitionRecord) -> impl Iterator<Item = NodeId
     let last_known = record.last_known_elr.iter().flatten();
     let last_known = last_known.take(usize::from(clean.peek().is_none()));
     clean.chain(last_known).copied().map(NodeId)
-}
-
-fn serving_brokers(run: &Run) -> BTreeSet<NodeId> {
-    let unfenced = run
-        .brokers()
-        .filter(|broker| run.why_fenced(broker).is_none());
-    unfenced.map(node::Broker::id).collect()
 }
 
 fn record_in<'a>(image: &'a MetadataImage, partition: &Partition) -> Option<&'a PartitionRecord> {

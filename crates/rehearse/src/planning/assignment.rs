@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools as _;
 use records::NodeId;
 use releases::Release;
 
@@ -22,15 +23,12 @@ type ReleaseParser = fn(&str) -> Result<Release, String>;
 impl Assignment {
     /// Parses `[ID=]RELEASE`.
     pub fn parse(text: &str, parse_release: ReleaseParser) -> Result<Self, String> {
-        let (node, release) = match text
-            .split_once('=')
-            .filter(|(id, _)| !id.contains(['+', '/', ':']))
-        {
-            None => (None, text),
-            Some((id, release)) => {
+        let (node, release) = match text.split_once('=') {
+            Some((id, release)) if !id.contains(['+', '/', ':']) => {
                 let id = id.parse().map_err(|_| format!("`{id}` is not a node id"))?;
                 (Some(NodeId(id)), release)
             }
+            _ => (None, text),
         };
         let release = parse_release(release)?;
         Ok(Assignment { node, release })
@@ -44,10 +42,8 @@ pub struct Assignments(pub Vec<Assignment>);
 impl Assignments {
     /// Parses `[ID=]RELEASE,…`.
     pub fn parse(text: &str, parse_release: ReleaseParser) -> Result<Self, String> {
-        text.split(',')
-            .map(|entry| Assignment::parse(entry, parse_release))
-            .collect::<Result<_, _>>()
-            .map(Assignments)
+        let parse = |entry| Assignment::parse(entry, parse_release);
+        text.split(',').map(parse).try_collect().map(Assignments)
     }
 }
 
@@ -95,15 +91,11 @@ pub(super) fn assign(
 fn check_no_conflict(assignments: &[Assignment]) -> Result<(), PlanErrorKind> {
     for (at, assignment) in assignments.iter().enumerate() {
         let mut earlier = assignments[..at].iter();
-        let Some(other) = earlier.find(|other| other.node == assignment.node) else {
-            continue;
-        };
-        if other.release != assignment.release {
-            return Err(PlanErrorKind::TwoReleases(
-                assignment.node,
-                other.release,
-                assignment.release,
-            ));
+        let (node, release) = (assignment.node, assignment.release);
+        if let Some(other) = earlier.find(|other| other.node == node)
+            && other.release != release
+        {
+            return Err(PlanErrorKind::TwoReleases(node, other.release, release));
         }
     }
     Ok(())

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use config::ProcessRole;
 use determinism::Time;
 use disk::DiskState;
+use itertools::Itertools as _;
 use node::NodeConfig;
 use records::NodeId;
 use releases::{Release, Rules};
@@ -21,6 +21,7 @@ use super::error::{PlanError, PlanErrorKind};
 use super::line::{Entry, PathLine, PathStep};
 use super::setup::Setup;
 use crate::command_step::named_ids;
+use crate::stored::has_files;
 use crate::{CommandStep, Plan, RollOrder, StartEvent, StartOrder, Step};
 
 /// The most controllers that are rolled in every order.
@@ -52,17 +53,15 @@ pub fn plans(
     if controllers.len() > MAX_PERMUTED_NODES {
         return Err(PlanErrorKind::TooManyOrders(controllers.len()).into());
     }
-    let plan_with_order = |order: Vec<NodeId>| {
+    let plan_with_order = |order| {
         let mut plan = plan.clone();
         if let Some(Step::Roll(_, roll_order)) = plan.steps.get_mut(at) {
             *roll_order = RollOrder::Given(order);
         }
         plan
     };
-    Ok(permutations(&controllers)
-        .into_iter()
-        .map(plan_with_order)
-        .collect())
+    let orders = controllers.iter().copied().permutations(controllers.len());
+    Ok(orders.map(plan_with_order).collect())
 }
 
 pub(super) struct StepBuilder<'a> {
@@ -92,8 +91,8 @@ pub(super) struct StepBuilder<'a> {
 impl<'a> StepBuilder<'a> {
     fn new(plan: Plan, next_configs: &'a NextConfigs, rules: &'a [Rules]) -> Built<Self> {
         let nodes = || plan.nodes.iter();
-        let controllers = nodes().filter(|node| node.server().has_role(ProcessRole::Controller));
-        let blank = nodes().filter(|node| node.disk.files_in("").next().is_none());
+        let controllers = nodes().filter(|node| node.is_controller());
+        let blank = nodes().filter(|node| !has_files(&node.disk, ""));
         let mut builder = StepBuilder {
             nodes: plan.node_ids().collect(),
             controllers: controllers.map(crate::PlannedNode::id).collect(),
@@ -261,11 +260,8 @@ impl<'a> StepBuilder<'a> {
     }
 
     pub(super) fn check_node_exists(&self, id: NodeId) -> Built<NodeId> {
-        if self.nodes.contains(&id) {
-            Ok(id)
-        } else {
-            Err(PlanErrorKind::NoSuchNode(id))
-        }
+        let exists = self.nodes.contains(&id);
+        exists.then_some(id).ok_or(PlanErrorKind::NoSuchNode(id))
     }
 
     /// The given nodes that these are, in their order. `None` if that depends on the run, as for `leader`.
@@ -280,9 +276,8 @@ impl<'a> StepBuilder<'a> {
                 NodeSelector::All => self.nodes.clone(),
                 NodeSelector::Controllers => self.controllers.clone(),
                 NodeSelector::Brokers => {
-                    let servers = self.plan.servers();
-                    let brokers = servers.filter(|server| server.has_role(ProcessRole::Broker));
-                    brokers.map(|server| server.node_id).collect()
+                    let brokers = self.plan.nodes.iter().filter(|node| node.is_broker());
+                    brokers.map(crate::PlannedNode::id).collect()
                 }
                 _ => {
                     is_known = false;
@@ -298,9 +293,7 @@ impl<'a> StepBuilder<'a> {
     /// Like [`Self::members`], for a step that needs at least one node, and must know them.
     pub(super) fn known_members(&self, nodes: &Nodes) -> Built<Vec<NodeId>> {
         let members = self.members(nodes)?.ok_or(PlanErrorKind::UnknownNodes)?;
-        Some(members)
-            .filter(|ids| !ids.is_empty())
-            .ok_or(PlanErrorKind::NoBrokerGiven)
+        crate::lists::non_empty(members).ok_or(PlanErrorKind::NoBrokerGiven)
     }
 
     fn permute_last_roll(&mut self) -> Built {
@@ -345,22 +338,6 @@ fn can_read_configs(command: &Command) -> bool {
                 ))
         ),
     }
-}
-
-fn permutations(nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
-    if nodes.is_empty() {
-        return vec![Vec::new()];
-    }
-    let mut all = Vec::new();
-    for (at, first) in nodes.iter().enumerate() {
-        let mut rest = nodes.to_vec();
-        rest.remove(at);
-        for mut order in permutations(&rest) {
-            order.insert(0, *first);
-            all.push(order);
-        }
-    }
-    all
 }
 
 /// The content of the file of each [`Entry::Config`](super::Entry::Config), by its node and its name.

@@ -1,9 +1,7 @@
 //! Keeps the changed configurations of nodes until a step starts them.
 
-use std::collections::BTreeMap;
-
 use config::ServerConfig;
-use node::{AdvertisedRouting, NodeConfig};
+use node::NodeConfig;
 use records::NodeId;
 use releases::Release;
 use scenario::Command;
@@ -11,6 +9,7 @@ use scenario::action::Declaration;
 
 use super::builder::{Built, PendingConfig, StepBuilder};
 use super::error::{PlanError, PlanErrorKind};
+use crate::configs::{Lines, node_config, set_line};
 use crate::{NodeChanges, StartOrder, Step};
 
 const IDENTITY: [&str; 2] = ["node.id", "broker.id"];
@@ -66,10 +65,7 @@ impl StepBuilder<'_> {
         self.check(&Command::Declaration(declaration.clone()))?;
         for id in ids {
             let mut lines = self.configs[&id].server().lines.clone();
-            match value {
-                Some(value) => lines.insert(key.clone(), value.clone()),
-                None => lines.remove(key),
-            };
+            set_line(&mut lines, key, value);
             if lines != self.configs[&id].server().lines {
                 self.give(id, self.parse(id, &lines)?, false);
             }
@@ -78,15 +74,11 @@ impl StepBuilder<'_> {
     }
 
     /// As with a file, one release of the path must accept the properties. The runs show what the others do.
-    fn parse(&self, id: NodeId, lines: &BTreeMap<String, String>) -> Built<NodeConfig> {
+    fn parse(&self, id: NodeId, lines: &Lines) -> Built<NodeConfig> {
         let mut why = String::new();
         for rules in self.rules {
             match ServerConfig::parse(rules, lines) {
-                Ok(server) => {
-                    return Ok(
-                        NodeConfig::new(server).with_advertised(AdvertisedRouting::AlsoMapped)
-                    );
-                }
+                Ok(server) => return Ok(node_config(server)),
                 Err(error) => why = error.to_string(),
             }
         }
@@ -95,11 +87,8 @@ impl StepBuilder<'_> {
 
     /// The changes with which these nodes start: their pending configurations, and the release.
     pub(super) fn take_changes(&mut self, ids: &[NodeId], release: Option<Release>) -> NodeChanges {
-        let mut changes = NodeChanges::default();
+        let mut changes = release.map_or_default(|release| NodeChanges::for_release(ids, release));
         for id in ids {
-            changes
-                .releases
-                .extend(release.map(|release| (*id, release)));
             if self.pending_configs.remove(id).is_some() {
                 changes.configs.insert(*id, self.configs[id].clone());
             }

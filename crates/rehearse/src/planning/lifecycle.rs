@@ -25,8 +25,8 @@ impl StepBuilder<'_> {
         self.plan.steps.iter().rev().find_map(|step| match step {
             Step::Stop(id) if *id == node => Some(true),
             Step::Start(id, _) | Step::Kill(id) | Step::Reformat(id) if *id == node => Some(false),
-            Step::Command(it) if it.started().contains(&node) => Some(false),
-            Step::Command(it) if it.halted().contains(&node) => Some(true),
+            Step::Command(step) if step.started().contains(&node) => Some(false),
+            Step::Command(step) if step.halted().contains(&node) => Some(true),
             _ => None,
         })
     }

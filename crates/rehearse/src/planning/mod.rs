@@ -16,8 +16,7 @@ mod rolls;
 mod setup;
 
 pub use assignment::{Assignment, Assignments, initial_releases};
-pub use builder::NextConfigs;
-pub use builder::{MAX_PERMUTED_NODES, MAX_WAIT, plans};
+pub use builder::{MAX_PERMUTED_NODES, MAX_WAIT, NextConfigs, plans};
 pub use error::{PlanError, PlanErrorKind};
 pub use line::{Entry, PathLine, PathStep};
 pub use nodes::check_nodes;

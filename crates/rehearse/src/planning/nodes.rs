@@ -1,7 +1,5 @@
 //! Relates the nodes that the steps name to the nodes that the cluster has.
 
-use config::ProcessRole;
-
 use super::error::PlanErrorKind;
 use super::line::PathLine;
 use crate::Step;
@@ -23,14 +21,10 @@ pub fn check_nodes(inputs: &Inputs, lines: &[PathLine]) -> Result<(), PlanErrorK
     if let Some(id) = unknown {
         return Err(PlanErrorKind::NoSuchNode(id));
     }
-    let is_controller = |id| {
-        plan.node(id)
-            .is_some_and(|node| node.server().has_role(ProcessRole::Controller))
-    };
     let rolls_brokers = |line: &&PathLine| line.step().is_some_and(|step| step.skips_controllers);
     let mut ids = plan.node_ids().chain(brokers.iter().copied());
     let roll_count = lines.iter().filter(rolls_brokers).count();
-    if ids.all(is_controller) && roll_count > finished_broker_rolls(inputs, plan).len() {
+    if ids.all(|id| plan.has_controller(id)) && roll_count > finished_broker_rolls(inputs).len() {
         return Err(PlanErrorKind::NoBrokerToRoll);
     }
     Ok(())

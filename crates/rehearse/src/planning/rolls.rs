@@ -34,25 +34,19 @@ impl StepBuilder<'_> {
         };
         check_distinct(&ids)?;
         match only(&roll.nodes) {
-            _ if !step.releases.is_empty() => self.roll_to_each(&roll.nodes, &step.releases),
-            Some(NodeSelector::Brokers) if step.skips_controllers => {
-                self.roll_brokers(roll);
-                Ok(())
-            }
+            _ if !step.releases.is_empty() => self.roll_to_each(&roll.nodes, &step.releases)?,
+            Some(NodeSelector::Brokers) if step.skips_controllers => self.roll_brokers(roll),
             Some(NodeSelector::All | NodeSelector::Controllers | NodeSelector::Brokers) => {
-                self.roll_group(roll, &ids)
+                self.roll_group(roll, &ids)?;
             }
             _ if roll.is_leader_last => {
                 let mut step = CommandStep::new(Timing::Roll(roll.clone()).into());
                 step.changes = self.take_changes(&ids, roll.release);
                 self.plan.steps.push(step.into());
-                Ok(())
             }
-            _ => {
-                self.roll_in_order(ids, roll.release);
-                Ok(())
-            }
+            _ => self.roll_in_order(ids, roll.release),
         }
+        Ok(())
     }
 
     fn roll_in_order(&mut self, ids: Vec<NodeId>, release: Option<Release>) {

@@ -47,15 +47,11 @@ impl Setup {
             ..Setup::default()
         };
         let mut initial = BTreeSet::new();
+        let id_of = |node: &scenario::Spanned<NodeSelector>| named_ids(&Nodes(vec![node.clone()]));
         for command in steps.iter().filter_map(command) {
             let (set, ids) = match (command, command.client_action()) {
-                (_, Some(ClientAction::RemoveVoter { node, .. })) => {
-                    (None, named_ids(&Nodes(vec![node.clone()])))
-                }
-                (_, Some(ClientAction::AddVoter(node))) => (
-                    Some(&mut setup.added),
-                    named_ids(&Nodes(vec![node.clone()])),
-                ),
+                (_, Some(ClientAction::RemoveVoter { node, .. })) => (None, id_of(node)),
+                (_, Some(ClientAction::AddVoter(node))) => (Some(&mut setup.added), id_of(node)),
                 (Command::Action(Action::Disk(DiskAction::Wipe(nodes))), _) => {
                     (None, named_ids(nodes))
                 }
@@ -97,10 +93,8 @@ impl Setup {
 
     /// The lines of the first start, and the others. The former end with `start all`, or else with the last `format` of the cluster.
     pub(super) fn split(lines: &[PathLine]) -> (&[PathLine], &[PathLine]) {
-        let count = lines
-            .iter()
-            .take_while(|line| Self::can_precede_start(line))
-            .count();
+        let first_step = lines.iter().position(|line| !Self::can_precede_start(line));
+        let count = first_step.unwrap_or(lines.len());
         let start = Command::Action(ProcessAction::Start(Nodes::all(), None).into());
         if lines.get(count).and_then(command) == Some(&start) {
             return lines.split_at(count + 1);

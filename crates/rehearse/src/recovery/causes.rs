@@ -4,15 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::nodes;
 use engine::judge::RunResult;
+use itertools::Itertools as _;
 use records::{NodeId, Uuid};
 
 use super::rejection::findings_of;
 use super::search::is_healthy;
 use crate::diagnose::{self, Cause, Finding, RecoveryProcedure, Trial};
+use crate::lists::non_empty;
 use crate::messages::{
-    Elsewhere, MessageLoss, Placement, UNCLEAN_ELECTION, has_new_disks, meta_properties_of,
-    mismatched_disk_owner,
+    Elsewhere, MessageLoss, Placement, UNCLEAN_ELECTION, has_new_disks, mismatched_disk_owner,
 };
+use crate::stored::meta_properties_in;
 use crate::text::{partition_list, truncated_list};
 use crate::verdict::{Inputs, Problem, ProblemKind, Status, Verdict, named_brokers};
 
@@ -29,8 +31,8 @@ pub(super) fn collect(
         Some(Finding::for_node(exit.cause, *id, &fact))
     });
     let mut findings: Vec<Finding> = exits.chain(inputs.check.faults.clone()).collect();
-    findings.extend(verdict.problems.iter().filter_map(|problem| {
-        let ProblemKind::MissingLogEnd(id, folder) = &problem.kind else {
+    findings.extend(verdict.kinds().filter_map(|kind| {
+        let ProblemKind::MissingLogEnd(id, folder) = kind else {
             return None;
         };
         // The batches of a topic partition do not name it, so a wrong restore looks like missing metadata.
@@ -70,12 +72,7 @@ pub(super) fn collect(
         findings.extend(diagnose::causes_of_loss(plan, inventory));
     }
     findings.extend(fenced_brokers(verdict, baseline));
-    findings.extend(
-        verdict
-            .problems
-            .iter()
-            .find_map(|problem| absent_replicas(&problem.kind)),
-    );
+    findings.extend(verdict.kinds().find_map(absent_replicas));
     if baseline.messages.lossy_partition_count() > 0 {
         findings.extend(diagnose::brokers_without_log(plan, inventory));
     }
@@ -143,25 +140,25 @@ pub(super) fn sorted_findings(
 fn new_disk_findings(inputs: &Inputs) -> impl Iterator<Item = Finding> {
     let (plan, inventory) = (&inputs.plans[0], &inputs.inventory);
     let empty_brokers = inventory.partitions.empty_brokers(&Placement::of(plan));
-    plan.nodes
-        .iter()
-        .filter(|_| !inventory.is_new_cluster())
-        .filter_map(move |node| {
-            let id = node.id();
-            if diagnose::is_blank(&node.disk) {
-                let fact = "has only empty directories: its disk is new, or not mounted";
-                let plural = "have empty directories: their disks are new, or not mounted";
-                return Some(Finding::for_node(Cause::NotFormatted, id, fact).with_plural(plural));
-            }
-            let fact = "has no partition, and another directory.id than its broker has \
-                registered: its disk was formatted again";
-            let is_reformatted = empty_brokers.contains(&id)
-                && has_new_disks(node, &inventory.registered_directories);
-            is_reformatted.then(|| {
-                Finding::for_node(Cause::OtherDirectoryId, id, fact)
-                    .with_procedures([RecoveryProcedure::default()])
-            })
+    plan.nodes.iter().filter_map(move |node| {
+        let id = node.id();
+        if inventory.is_new_cluster() {
+            return None;
+        }
+        if diagnose::is_blank(&node.disk) {
+            let fact = "has only empty directories: its disk is new, or not mounted";
+            let plural = "have empty directories: their disks are new, or not mounted";
+            return Some(Finding::for_node(Cause::NotFormatted, id, fact).with_plural(plural));
+        }
+        let fact = "has no partition, and another directory.id than its broker has \
+                    registered: its disk was formatted again";
+        let is_reformatted =
+            empty_brokers.contains(&id) && has_new_disks(node, &inventory.registered_directories);
+        is_reformatted.then(|| {
+            Finding::for_node(Cause::OtherDirectoryId, id, fact)
+                .with_procedures([RecoveryProcedure::default()])
         })
+    })
 }
 
 fn fenced_brokers(verdict: &Verdict<'_>, baseline: &Trial) -> Vec<Finding> {
@@ -198,22 +195,19 @@ fn stray_folders(baseline: &Trial) -> Option<Finding> {
         crate::Entity::PartitionFolder { name, .. } => Some(name.clone()),
         _ => None,
     });
-    let mut names: Vec<String> = names.collect();
-    names.dedup();
+    let names = non_empty(names.dedup())?;
     let description = format!(
         "the metadata does not assign {} to the brokers that have these folders, so they are set aside or deleted: the metadata log is older than the data, or the folders were moved",
         truncated_list(&names)
     );
-    (!names.is_empty()).then(|| Finding::new(Cause::PartitionsElsewhere, description))
+    Some(Finding::new(Cause::PartitionsElsewhere, description))
 }
 
 fn lost_messages(inputs: &Inputs, baseline: &Trial, known: &[Finding]) -> Vec<Finding> {
     let (partitions, losses) = (&inputs.inventory.partitions, &baseline.messages.losses);
     let names = |is_selected: &dyn Fn(&MessageLoss) -> bool| {
         let selected = losses.iter().filter(|loss| is_selected(loss));
-        let mut names: Vec<String> = selected.map(|loss| loss.partition.clone()).collect();
-        names.dedup();
-        Some(names).filter(|names| !names.is_empty())
+        non_empty(selected.map(|loss| loss.partition.clone()).dedup())
     };
     let mut findings = Vec::new();
     let unclean = partitions.with_unclean_election(&Placement::of(&inputs.plans[0]));
@@ -227,17 +221,10 @@ fn lost_messages(inputs: &Inputs, baseline: &Trial, known: &[Finding]) -> Vec<Fi
         );
         findings.push(Finding::new(Cause::Configuration, description));
     }
-    let is_explained = known.iter().any(|finding| {
-        matches!(
-            finding.cause,
-            Cause::ReplicaBehind | Cause::PartitionWithoutTopicId
-        )
-    });
+    let causes = [Cause::ReplicaBehind, Cause::PartitionWithoutTopicId];
+    let is_explained = known.iter().any(|finding| causes.contains(&finding.cause));
     if let Some(names) = names(&|loss| !loss.held_by.is_empty()).filter(|_| !is_explained) {
-        let holders: BTreeSet<NodeId> = losses
-            .iter()
-            .flat_map(|loss| loss.held_by.clone())
-            .collect();
+        let holders = BTreeSet::from_iter(losses.iter().flat_map(|loss| loss.held_by.clone()));
         let description = format!(
             "the leaders of {} lack records that are on {}",
             partition_list(&names),
@@ -273,13 +260,10 @@ fn lost_messages(inputs: &Inputs, baseline: &Trial, known: &[Finding]) -> Vec<Fi
 fn swapped_disks(inputs: &Inputs) -> Option<Finding> {
     let mut holders: BTreeMap<Uuid, Vec<NodeId>> = BTreeMap::new();
     // An exit explains a directory that still has the other node's id.
-    for node in inputs.plans[0]
-        .nodes
-        .iter()
-        .filter(|node| mismatched_disk_owner(node).is_none())
-    {
+    let nodes = inputs.plans[0].nodes.iter();
+    for node in nodes.filter(|node| mismatched_disk_owner(node).is_none()) {
         for dir in &node.server().log_dirs {
-            if let Some(id) = meta_properties_of(&node.disk, dir).and_then(|meta| meta.directory_id)
+            if let Some(id) = meta_properties_in(&node.disk, dir).and_then(|meta| meta.directory_id)
             {
                 holders.entry(id).or_default().push(node.id());
             }
@@ -287,19 +271,16 @@ fn swapped_disks(inputs: &Inputs) -> Option<Finding> {
     }
     let mut moves = BTreeSet::new();
     for (owner, dirs) in &inputs.inventory.registered_directories {
-        let elsewhere = dirs
-            .iter()
-            .filter_map(|id| holders.get(id))
-            .filter(|ids| !ids.contains(owner));
+        let held = dirs.iter().filter_map(|id| holders.get(id));
+        let elsewhere = held.filter(|ids| !ids.contains(owner));
         moves.extend(elsewhere.map(|ids| (ids[0], *owner)));
     }
-    let moves: Vec<String> = moves
-        .iter()
-        .map(|(holder, owner)| format!("node {holder} has the disk of broker {owner}"))
-        .collect();
+    let moves = non_empty(moves)?.into_iter();
+    let mut moves =
+        moves.map(|(holder, owner)| format!("node {holder} has the disk of broker {owner}"));
     let description = format!(
         "{}, as directory.id shows: put each disk back, and restore node.id in its meta.properties, because a start can rename its partitions to -stray",
         moves.join(", and ")
     );
-    (!moves.is_empty()).then(|| Finding::new(Cause::OtherDirectoryId, description))
+    Some(Finding::new(Cause::OtherDirectoryId, description))
 }

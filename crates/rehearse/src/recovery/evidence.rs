@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use config::{ProcessRole, meta_properties};
+use config::meta_properties;
 use disk::path;
 use raft_log::offset_checkpoint;
 use records::NodeId;
@@ -15,7 +15,8 @@ use super::schedule::Schedule;
 use super::search::VerifiedProcedure;
 use super::step::ProcedureStep;
 use crate::diagnose::{ProcedureKind, Trial};
-use crate::messages::{Placement, UnknownReason, UnsafeStart};
+use crate::lists::grouped;
+use crate::messages::{Placement, UnknownReason};
 use crate::plan::{Edit, PlannedNode};
 use crate::verdict::{Inputs, named_brokers};
 
@@ -27,14 +28,6 @@ pub(super) struct Obstacles {
     pub(super) unread: PartitionsByNode,
     /// Their files are in the input, and are damaged or unreadable.
     pub(super) damaged: PartitionsByNode,
-}
-
-fn by_node(replicas: impl IntoIterator<Item = (NodeId, String)>) -> PartitionsByNode {
-    let mut by_node = PartitionsByNode::new();
-    for (node, partition) in replicas {
-        by_node.entry(node).or_default().insert(partition);
-    }
-    by_node
 }
 
 /// Removes each procedure that affects a partition with an unknown log end offset, or lets a damaged replica stand for election. This
@@ -56,10 +49,8 @@ pub(super) fn remove_unverifiable(
     }
     if partitions.is_voter_missing {
         // A voter is not in the input. Newly formatted voters could outvote it, although it may have the only copy of a committed record.
-        let is_broker_only = |id: &NodeId| {
-            let node = inputs.plans[0].node(*id);
-            node.is_some_and(|node| !node.server().has_role(ProcessRole::Controller))
-        };
+        let is_broker_only =
+            |id: &NodeId| inputs.has_node(*id) && !inputs.plans[0].has_controller(*id);
         let is_unsafe = |edit: &Edit| {
             matches!(edit, Edit::Format(_))
                 && (inputs.inventory.is_new_cluster() || !edit.nodes().iter().all(is_broker_only))
@@ -83,35 +74,26 @@ pub(super) fn remove_unverifiable(
         starts.retain(|_| verified.kind() != ProcedureKind::Reformat);
         let is_verifiable = missing.is_empty() && starts.is_empty();
         unread.extend(missing);
-        for UnsafeStart {
-            node,
-            partition,
-            is_damaged,
-        } in starts
-        {
-            let replicas = if is_damaged {
-                &mut damaged
+        for start in starts {
+            let replica = (start.node, start.partition);
+            if start.is_damaged {
+                damaged.push(replica);
             } else {
-                &mut unread
-            };
-            replicas.push((node, partition));
+                unread.push(replica);
+            }
         }
         !is_verifiable
     });
     removed.extend(unverifiable.map(|verified| (verified, Rejection::Unverifiable)));
     // Another collection of a stopped node would show no more than this one.
     let unreadable = partitions.unreadable_replicas();
-    damaged.extend(
-        unread
-            .iter()
-            .filter(|replica| {
-                unreadable.contains(replica) || inputs.inventory.stopped.contains(&replica.0)
-            })
-            .cloned(),
-    );
+    let is_final = |replica: &&(NodeId, String)| {
+        unreadable.contains(replica) || inputs.inventory.stopped.contains(&replica.0)
+    };
+    damaged.extend(unread.iter().filter(is_final).cloned());
     let obstacles = Obstacles {
-        unread: by_node(unread),
-        damaged: by_node(damaged),
+        unread: grouped(unread),
+        damaged: grouped(damaged),
     };
     (obstacles, removed)
 }
@@ -127,28 +109,22 @@ pub(super) fn precondition(
         replica.reason == UnknownReason::BrokerNotGiven && !baseline.always_has_leader()
     });
     let brokers: BTreeSet<NodeId> = absent.map(|replica| replica.node).collect();
-    let undamaged = (!brokers.is_empty()).then(|| {
-        format!(
-            "the partitions of {} (not given) are undamaged, or stay offline",
-            named_brokers(&Vec::from_iter(brokers))
-        )
-    });
+    let mut conditions = Vec::from_iter(verified.procedure.only_if.clone());
+    if !brokers.is_empty() {
+        let brokers = named_brokers(&Vec::from_iter(brokers));
+        conditions.push(format!(
+            "the partitions of {brokers} (not given) are undamaged, or stay offline"
+        ));
+    }
     let mut losses = verified.trial.messages.losses.iter();
-    let has_copy = losses.any(crate::MessageLoss::may_be_in_unloaded_copy);
-    let copies = has_copy
-        .then(|| "the files that Kafka does not load cannot restore the lost messages".to_owned());
-    let all = verified
-        .procedure
-        .only_if
-        .iter()
-        .cloned()
-        .chain(undamaged)
-        .chain(copies)
-        .chain(
-            has_expiring_messages
-                .then(|| "retention may delete messages, or you raise it first".to_owned()),
-        );
-    all.reduce(|first, second| format!("{first}, and {second}"))
+    if losses.any(crate::MessageLoss::may_be_in_unloaded_copy) {
+        let text = "the files that Kafka does not load cannot restore the lost messages";
+        conditions.push(text.to_owned());
+    }
+    if has_expiring_messages {
+        conditions.push("retention may delete messages, or you raise it first".to_owned());
+    }
+    (!conditions.is_empty()).then(|| conditions.join(", and "))
 }
 
 /// The partitions whose leaders or files a procedure changes. A repair of the metadata log alone affects none, but it still starts

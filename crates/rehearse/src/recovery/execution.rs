@@ -5,27 +5,27 @@ use std::collections::BTreeMap;
 use config::ServerConfig;
 use determinism::Time;
 use engine::run::Run;
-use node::{AdvertisedRouting, NodeConfig};
 use quorum_controller::request::ElectionKind;
-use raft_log::checkpoint::parse_name;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{ClientAction, MetadataRequest};
 
 use super::schedule::Schedule;
 use super::step::{Condition, ProcedureStep};
-use crate::facts::has_running_leader;
+use crate::configs::{Lines, node_config, set_line};
+use crate::facts::{has_running_leader, partition_in, serving_brokers};
 use crate::plan::{Edit, Plan, StartEvent, StartOrder};
 use crate::plan_runner::PlanRunner;
 use crate::quiet::time_to_register;
 use crate::run::rehearse_with_operator;
+use crate::stored::snapshot_end_in;
 use crate::{Inventory, Rehearsal};
 
 struct Execution<'a, 'b> {
     runner: &'a mut PlanRunner<'b>,
     plan: &'b Plan,
     /// The properties of each node, including the edits so far.
-    lines: BTreeMap<NodeId, BTreeMap<String, String>>,
+    lines: BTreeMap<NodeId, Lines>,
     /// The plan's start order, which applies only to the first start.
     order: StartOrder,
     /// The partitions for which an election step has run since the last wait step.
@@ -60,10 +60,8 @@ pub(super) fn execute(
         runner.start(&others, &StartOrder::default());
         runner.settle();
     }
-    let properties = plan
-        .nodes
-        .iter()
-        .map(|node| (node.id(), node.server().lines.clone()));
+    let servers = plan.servers();
+    let properties = servers.map(|server| (server.node_id, server.lines.clone()));
     let mut execution = Execution {
         runner,
         plan,
@@ -87,11 +85,7 @@ impl Execution<'_, '_> {
             ProcedureStep::Backup(..) | ProcedureStep::Create(_) => {}
             ProcedureStep::GiveUp(ids) => self.runner.abandoned_brokers.extend(ids),
             ProcedureStep::Edit(Edit::Set { node, key, value }) => {
-                let properties = self.lines.entry(*node).or_default();
-                match value {
-                    Some(value) => properties.insert(key.clone(), value.clone()),
-                    None => properties.remove(key),
-                };
+                set_line(self.lines.entry(*node).or_default(), key, value.as_ref());
             }
             ProcedureStep::Edit(edit) => self.runner.apply(edit),
             ProcedureStep::Start(releases) => return self.start(releases).is_some(),
@@ -125,10 +119,7 @@ impl Execution<'_, '_> {
             if self.runner.cluster.machine(id).config().server().lines != *edited {
                 let rules = self.plan.bug_overrides().rules(*release).ok()?;
                 let server = ServerConfig::parse(&rules, edited.clone()).ok()?;
-                self.runner.configure(
-                    id,
-                    &NodeConfig::new(server).with_advertised(AdvertisedRouting::AlsoMapped),
-                );
+                self.runner.configure(id, &node_config(server));
             }
             self.runner.cluster.director.set_next_release(id, *release);
             ids.push(id);
@@ -136,11 +127,8 @@ impl Execution<'_, '_> {
         let mut order = std::mem::take(&mut self.order);
         // Append the nodes that the start order omits, so that the step also waits for them to start.
         if let StartOrder::Given(events) = &mut order {
-            let unlisted: Vec<StartEvent> = ids
-                .iter()
-                .map(|id| StartEvent::Start(*id))
-                .filter(|event| !events.contains(event))
-                .collect();
+            let mut unlisted = Vec::from_iter(ids.iter().copied().map(StartEvent::Start));
+            unlisted.retain(|event| !events.contains(event));
             events.extend(unlisted);
         }
         self.runner.start(&ids, &order);
@@ -172,13 +160,9 @@ impl Execution<'_, '_> {
             };
             let is_met = |id: &NodeId| match condition {
                 Condition::Leader => run
-                    .world()
-                    .machine(*id)
-                    .and_then(world::Machine::process)
-                    .is_some_and(|node| has_running_leader(run.world(), node)),
-                Condition::Unfenced => run
-                    .brokers()
-                    .any(|broker| broker.id() == *id && run.why_fenced(broker).is_none()),
+                    .processes()
+                    .any(|node| node.id() == *id && has_running_leader(run.world(), node)),
+                Condition::Unfenced => serving_brokers(run).contains(id),
                 Condition::Fenced => image
                     .cluster()
                     .broker(*id)
@@ -207,20 +191,14 @@ impl Execution<'_, '_> {
 }
 
 fn has_leader(run: &Run, (topic, partition): &(String, i32)) -> bool {
-    let topic = run
-        .active_process()
-        .and_then(|node| node.image().topics().by_name(topic));
-    topic
-        .and_then(|topic| topic.partition(*partition))
-        .is_some_and(|record| record.leader >= 0)
+    let active = run.active_process();
+    let record = active.and_then(|node| partition_in(node, topic, *partition));
+    record.is_some_and(|record| record.leader >= 0)
 }
 
 fn snapshot_end(run: &Run, id: NodeId) -> i64 {
-    let ends = run.world().machine(id).and_then(|machine| {
-        let files = machine.disk().files_in(machine.partition_dir());
-        files
-            .filter_map(|file| Some(parse_name(file.name).ok()??.id.offset))
-            .max()
-    });
-    ends.unwrap_or(0)
+    let machine = run.world().machine(id);
+    machine.map_or(0, |machine| {
+        snapshot_end_in(machine.disk(), machine.partition_dir())
+    })
 }

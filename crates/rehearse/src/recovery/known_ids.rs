@@ -109,10 +109,7 @@ impl KnownIds {
             Edit::Set { .. } | Edit::StartLast(_) | Edit::KeepStopped(_) => true,
             _ if !edit.nodes().iter().all(is_real) => false,
             Edit::Put { content, .. } => ids_in(content).iter().all(|id| self.ids.contains(id)),
-            Edit::Format(format) => format
-                .cluster_id
-                .as_ref()
-                .is_none_or(|id| self.ids.contains(id)),
+            Edit::Format(format) => format.cluster_id.iter().all(|id| self.ids.contains(id)),
             Edit::CopyLog { from, .. } => is_real(from),
             Edit::Remove { .. } | Edit::Move { .. } => true,
         })

@@ -98,11 +98,7 @@ impl<'a> Diagnosis<'a> {
     ) -> Self {
         let (plan, baseline) = (&inputs.plans[0], Trial::of(results));
         let mut verdict = Verdict::of(inputs, plan, results);
-        let facts: Vec<NodeFacts> = inputs
-            .original_nodes
-            .iter()
-            .map(NodeFacts::of_planned)
-            .collect();
+        let facts = Vec::from_iter(inputs.original_nodes.iter().map(NodeFacts::of_planned));
         let (findings, logs_agree) = causes::collect(inputs, &verdict, &baseline);
         let search = Search {
             runner,
@@ -131,27 +127,20 @@ impl<'a> Diagnosis<'a> {
         let (obstacles, mut withheld) =
             evidence::remove_unverifiable(inputs, &baseline, &mut verified);
         withheld.extend(search::remove_unaccepted(&mut verified));
-        rejected.extend(
-            withheld
-                .iter()
-                .map(|(candidate, reason)| RejectedProcedure {
-                    kind: candidate.kind(),
-                    title: search.title(candidate),
-                    reason: reason.clone(),
-                }),
-        );
+        for (candidate, reason) in withheld {
+            let (kind, title) = (candidate.kind(), search.title(&candidate));
+            rejected.push(RejectedProcedure {
+                kind,
+                title,
+                reason,
+            });
+        }
         let offered = |candidate| Procedure::of(candidate, &search, &verdict, commands);
         let procedures = verified.iter().map(offered);
         let procedures: Vec<Procedure> = procedures.collect();
-        let violations = procedures
-            .iter()
-            .flat_map(|procedure| &procedure.violations);
         let mut occurred = verdict.occurring_names();
-        occurred.extend(
-            violations
-                .flat_map(|(bugs, _)| bugs)
-                .map(|bug| (*bug).to_owned()),
-        );
+        let bugs = procedures.iter().flat_map(Procedure::known_bugs);
+        occurred.extend(bugs.map(str::to_owned));
         verdict.note_unused_names(&occurred);
         Diagnosis {
             backup: commands(plan, &backup_steps(&facts)),
@@ -176,7 +165,9 @@ impl<'a> Diagnosis<'a> {
 
     /// What the given metadata records, [`Self::first_line`], and which copies agree. The worst answer comes first.
     pub fn answers(&self) -> [Answer; 3] {
-        self.verdict.answers_with(self.first_line()).into_lines()
+        let mut answers = self.verdict.answers_with(self.first_line());
+        answers.sort_by_key(|answer| std::cmp::Reverse(answer.status));
+        answers
     }
 
     /// Like [`Self::headline`], but also names the leader and the data that is kept, as far as the runs show them.
@@ -206,19 +197,8 @@ impl<'a> Diagnosis<'a> {
         let mut parts = Vec::new();
         for facts in &self.facts {
             let id = facts.node;
-            let mut files = self
-                .verdict
-                .problems
-                .iter()
-                .filter_map(|problem| match &problem.kind {
-                    ProblemKind::Damage(file)
-                        if file.node == id && problem.kind.status() == Status::Failed =>
-                    {
-                        Some(file)
-                    }
-                    _ => None,
-                })
-                .peekable();
+            let files = self.verdict.corrupt_files();
+            let mut files = files.filter(|file| file.node == id).peekable();
             if files.peek().is_none() {
                 continue;
             }
@@ -229,13 +209,9 @@ impl<'a> Diagnosis<'a> {
                         place.file == file.file && matches!(place.at, Position::Byte(_))
                     })
             });
-            let mut starts = self.verdict.results().phase_outcomes(0);
-            let effect = if starts.any(|start| {
-                start
-                    .nodes
-                    .get(&id)
-                    .is_some_and(|node| node.refusal.is_some())
-            }) {
+            let starts = self.verdict.results().phase_outcomes(0);
+            let mut outcomes = starts.filter_map(|start| start.nodes.get(&id));
+            let effect = if outcomes.any(|node| node.refusal.is_some()) {
                 "exits"
             } else if self.now.left_out.contains(&id) {
                 "starts, but does not work"
@@ -247,8 +223,7 @@ impl<'a> Diagnosis<'a> {
             parts.push(format!("node {id} {effect}"));
         }
         parts.first()?;
-        let has_quorum = self.now.led_by.values().sum::<usize>() == self.now.runs;
-        let quorum = if has_quorum {
+        let quorum = if self.now.always_has_leader() {
             "the quorum works"
         } else {
             "the quorum fails"
@@ -283,8 +258,7 @@ impl<'a> Diagnosis<'a> {
     /// The end offset of the metadata log that a majority of the voters is known to hold.
     pub fn majority_end(&self) -> i64 {
         let nodes = self.verdict.plan.nodes.iter().zip(&self.facts);
-        let controllers =
-            nodes.filter(|(node, _)| node.server().has_role(config::ProcessRole::Controller));
+        let controllers = nodes.filter(|(node, _)| node.is_controller());
         let facts: Vec<_> = controllers.map(|(_, facts)| facts.clone()).collect();
         majority_end(&facts)
     }
@@ -313,23 +287,15 @@ impl Procedure {
         commands: impl Fn(&'a Plan, &[ProcedureStep]) -> Vec<Instruction>,
     ) -> Self {
         let inputs = search.inputs;
-        let VerifiedProcedure {
-            schedule,
-            trial,
-            obligations: metadata_checks,
-            ..
-        } = candidate;
-        let remaining = verdict
-            .problems
-            .iter()
-            .filter(|problem| is_unfixable(&problem.kind));
+        let (schedule, mut trial) = (&candidate.schedule, candidate.trial.clone());
+        let problems = verdict.problems.iter();
+        let remaining = problems.filter(|problem| is_unfixable(&problem.kind));
         let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
         // The procedure starts the brokers, so it answers for what their retention deletes.
         let partitions = &inputs.inventory.partitions;
         let start = BrokerStart::of(partitions, &schedule.placement, None);
         let expiring = start.deleted(|retention| !retention.is_dynamic);
         let only_if = evidence::precondition(candidate, search.baseline, !expiring.is_empty());
-        let mut trial = trial.clone();
         trial.messages.losses.extend(expiring);
         Procedure {
             stopped_nodes: schedule.stopped.clone(),
@@ -339,7 +305,7 @@ impl Procedure {
             commands: commands(&schedule.plan, &steps),
             steps,
             leaves_offline: trial.offline > 0 && inputs.has_broker(),
-            claim: Claim::of(metadata_checks, &trial.messages, remaining),
+            claim: Claim::of(&candidate.obligations, &trial.messages, remaining),
             trial,
             overrides: candidate.overrides.clone(),
             violations: candidate.violations.all.clone(),
@@ -396,9 +362,14 @@ impl Procedure {
         }
         let change = config_override::worst_change(&self.overrides.of_given_brokers);
         parts.extend(change.map(|change| format!("the procedure {change}")));
-        let bugs: BTreeSet<_> = self.violations.iter().flat_map(|(bugs, _)| bugs).collect();
-        parts.extend(bugs.iter().map(|bug| format!("known bug: {bug}")));
+        let bugs = self.known_bugs().into_iter();
+        parts.extend(bugs.map(|bug| format!("known bug: {bug}")));
         parts.join("; ")
+    }
+
+    fn known_bugs(&self) -> BTreeSet<&'static str> {
+        let violations = self.violations.iter();
+        violations.flat_map(|(bugs, _)| bugs.clone()).collect()
     }
 
     /// The accepted violations in the runs of the procedure, its side effects on the brokers' settings, and how to avoid these.

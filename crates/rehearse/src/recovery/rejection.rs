@@ -19,7 +19,8 @@ pub struct RejectedProcedure {
 }
 
 /// Why a procedure is not offered.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Rejection {
     /// Its edits contradict each other, give an invalid configuration, or need an id that no file has.
@@ -38,6 +39,7 @@ pub enum Rejection {
     /// A run violates the invariant with this id.
     Violation(&'static str),
     /// A run violates the invariant with this id. The procedure is offered once the user accepts these known bugs.
+    #[strum(serialize = "violation")]
     KnownBugs(&'static str, Vec<&'static str>),
     /// Voters that lack records could elect a leader of their own.
     SecondQuorum,
@@ -81,18 +83,7 @@ impl Rejection {
 
     /// The name in `--json`.
     pub fn name(&self) -> &'static str {
-        match self {
-            Self::Impossible => "impossible",
-            Self::LeavesFault(_) => "leaves-fault",
-            Self::NeedsAssumption => "needs-assumption",
-            Self::Unhealthy { .. } => "unhealthy",
-            Self::Violation(_) | Self::KnownBugs(..) => "violation",
-            Self::SecondQuorum => "second-quorum",
-            Self::LosesData => "loses-data",
-            Self::NoImprovement => "no-improvement",
-            Self::Unverifiable => "unverifiable",
-            Self::Interrupted => "interrupted",
-        }
+        self.into()
     }
 }
 

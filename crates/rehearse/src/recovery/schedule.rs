@@ -138,7 +138,7 @@ impl Schedule {
     pub(super) fn start_twice(&mut self, ids: &[NodeId]) {
         let originals = self.releases.keys().copied();
         for id in originals.filter(|id| ids.contains(&self.plan.renumbered(*id))) {
-            let is_start = |step: &ProcedureStep| matches!(step, ProcedureStep::Start(it) if it.contains_key(&id));
+            let is_start = |step: &ProcedureStep| matches!(step, ProcedureStep::Start(nodes) if nodes.contains_key(&id));
             if let Some(index) = self.steps.iter().position(is_start) {
                 self.steps.insert(index + 1, ProcedureStep::StartAgain(id));
                 self.started_twice.push(id);
@@ -147,11 +147,8 @@ impl Schedule {
     }
 
     pub(super) fn describe_second_start(&self) -> Option<String> {
-        let ids = Some(&self.started_twice).filter(|ids| !ids.is_empty())?;
-        Some(format!(
-            "start {} twice, because the first start exits",
-            nodes(ids)
-        ))
+        let ids = nodes(&crate::lists::non_empty(self.started_twice.clone())?);
+        Some(format!("start {ids} twice, because the first start exits"))
     }
 
     fn has_election(&self) -> bool {
@@ -203,15 +200,11 @@ impl Schedule {
         self.steps
             .extend(procedure.created.iter().cloned().map(ProcedureStep::Create));
         // Property edits come first, because `kafka-storage format` reads the configuration.
-        let edits = procedure
-            .edits
-            .iter()
-            .filter(|edit| !matches!(edit, Edit::StartLast(_)));
-        let (sets, others): (Vec<_>, Vec<_>) = edits
-            .cloned()
-            .partition(|edit| matches!(edit, Edit::Set { .. }));
+        let mut edits = procedure.edits.clone();
+        edits.retain(|edit| !matches!(edit, Edit::StartLast(_)));
+        edits.sort_by_key(|edit| !matches!(edit, Edit::Set { .. }));
         self.steps
-            .extend(sets.into_iter().chain(others).map(ProcedureStep::Edit));
+            .extend(edits.into_iter().map(ProcedureStep::Edit));
     }
 
     /// The brokers that must not start before the quorum has a leader: with an empty metadata log, they could rename their partitions
@@ -221,9 +214,7 @@ impl Schedule {
         let is_at_risk = |id: &NodeId| {
             let gets_log = |edit: &Edit| matches!(edit, Edit::CopyLog { to, .. } if to == id);
             !self.has_role(*id, ProcessRole::Controller)
-                && !inventory
-                    .logs_in_use()
-                    .any(|log| log.node == *id && log.end > 0)
+                && inventory.log_of(*id).is_none_or(|log| log.end <= 0)
                 && !inventory.partition_dirs(*id).is_empty()
                 && !self.plan.edits.iter().any(gets_log)
         };
@@ -351,15 +342,13 @@ impl Schedule {
             let Some(old) = server.lines.get(key) else {
                 continue;
             };
-            let kept: Vec<&str> = old
-                .split(',')
-                .map(str::trim)
-                .filter(|entry| *entry == "controller" || is_controller_listener(entry))
-                .collect();
+            let entries = old.split(',').map(str::trim);
+            let kept =
+                entries.filter(|entry| *entry == "controller" || is_controller_listener(entry));
             let value = if with_broker {
                 old.clone()
             } else {
-                kept.join(",")
+                itertools::join(kept, ",")
             };
             let edit = Edit::set(node, key, Some(value).filter(|value| !value.is_empty()));
             self.steps.push(ProcedureStep::Edit(edit));

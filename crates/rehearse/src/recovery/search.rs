@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use engine::describe::nodes;
 use itertools::Itertools as _;
 use records::NodeId;
 
@@ -99,26 +100,19 @@ impl Search<'_> {
         let kinds: BTreeSet<_> = proposals.iter().map(RecoveryProcedure::kind).collect();
         for kind in kinds {
             // Several nodes can have the same fault, and then one procedure should repair all of them.
-            let candidates = findings.iter().filter_map(|finding| {
-                finding
-                    .procedures()
-                    .iter()
-                    .find(|procedure| procedure.kind() == kind)
-            });
-            let candidates = distinct(candidates);
-            let affected: Vec<_> = candidates
+            let is_of_kind = |procedure: &&RecoveryProcedure| procedure.kind() == kind;
+            let lists = findings.iter().map(Finding::procedures);
+            let candidates = distinct(lists.filter_map(|list| list.iter().find(is_of_kind)));
+            let affected = candidates
                 .iter()
-                .flat_map(|procedure| procedure.affected_nodes(self.plan()))
-                .collect();
-            let are_disjoint = affected.iter().collect::<BTreeSet<_>>().len() == affected.len();
+                .flat_map(|procedure| procedure.affected_nodes(self.plan()));
+            let are_disjoint = affected.sorted().is_sorted_by(|a, b| a < b);
             let can_combine =
                 candidates.len() > 1 && are_disjoint && kind != ProcedureKind::StartLater;
             if can_combine && let Some(candidate) = self.offer(&combine(&candidates), &mut failed) {
                 verified.push(candidate);
             } else {
-                let of_kind = proposals
-                    .iter()
-                    .filter(|procedure| procedure.kind() == kind);
+                let of_kind = proposals.iter().filter(is_of_kind);
                 verified.extend(of_kind.filter_map(|procedure| self.offer(procedure, &mut failed)));
             }
         }
@@ -244,20 +238,15 @@ impl Search<'_> {
 
     pub(super) fn title(&self, candidate: &VerifiedProcedure) -> String {
         let procedure = self.known_ids.with_registered_ids(&candidate.procedure);
-        let edits = Some(procedure.title().to_owned()).filter(|title| !title.is_empty());
+        let mut parts =
+            Vec::from_iter(Some(procedure.words.clone()).filter(|title| !title.is_empty()));
         let unchanged = self.unchanged_running_nodes(&procedure);
-        let unchanged = unchanged.first().map(|_| {
-            format!(
-                "that changes nothing on {}",
-                engine::describe::nodes(&unchanged)
-            )
-        });
-        edits
-            .into_iter()
-            .chain(unchanged)
-            .chain(candidate.schedule.describe_elections())
-            .chain(candidate.schedule.describe_second_start())
-            .join("; ")
+        if !unchanged.is_empty() {
+            parts.push(format!("that changes nothing on {}", nodes(&unchanged)));
+        }
+        parts.extend(candidate.schedule.describe_elections());
+        parts.extend(candidate.schedule.describe_second_start());
+        parts.join("; ")
     }
 
     /// The stop and the backup that precede a procedure. Other nodes may keep running if the runs show that this is harmless, and if the
@@ -308,12 +297,9 @@ impl Search<'_> {
                 BackupScope::Metadata
             }
         };
-        let backups: Vec<_> = stopped
-            .iter()
-            .map(|id| ProcedureStep::Backup(*id, scope(id)))
-            .collect();
-        let stop = (!stopped.is_empty()).then_some(ProcedureStep::Stop(stopped));
-        stop.into_iter().chain(backups).collect()
+        let stop = (!stopped.is_empty()).then(|| ProcedureStep::Stop(stopped.clone()));
+        let backup = |id: &NodeId| ProcedureStep::Backup(*id, scope(id));
+        stop.into_iter().chain(stopped.iter().map(backup)).collect()
     }
 
     /// Repairs one fault after the other, because a node shows only the first of its faults. Then drops the parts that are not needed.
@@ -326,13 +312,9 @@ impl Search<'_> {
         };
         let mut best: Option<(_, Vec<RecoveryProcedure>)> = None;
         while parts.len() < MAX_PARTS
-            && best
-                .as_ref()
-                .is_none_or(|(best_cost, _)| *best_cost != (0, false, 0))
+            && !matches!(best, Some(((0, false, 0), _)))
+            && let Some((procedure, findings_after)) = self.next_part(&parts, &unresolved)
         {
-            let Some((procedure, findings_after)) = self.next_part(&parts, &unresolved) else {
-                break;
-            };
             unresolved.retain(|finding| {
                 !finding.procedures().contains(&procedure) && findings.contains(finding)
             });
@@ -384,23 +366,16 @@ impl Search<'_> {
         candidates.into_iter().find_map(|(finding, procedure)| {
             let all = combine(&[parts, std::slice::from_ref(procedure)].concat());
             // All nodes start, in any order, so that each shows its next fault.
-            let plan = self
-                .schedule(&all, (BrokerDelay::Stopped, RunningNodes::Stopped))?
-                .plan;
+            let variant = (BrokerDelay::Stopped, RunningNodes::Stopped);
+            let plan = self.schedule(&all, variant)?.plan;
             let mut findings_after = self.faults_after(&plan)?;
-            let inventory = &self.inputs.inventory;
-            let results = self
-                .runner
-                .run(1, &|_| crate::rehearse_against(&plan, inventory))?;
+            let run = |_| crate::rehearse_against(&plan, &self.inputs.inventory);
+            let results = self.runner.run(1, &run)?;
             findings_after.extend(findings_of(&results).cloned());
             // A node that waits for a leader that never comes does not show its fault.
-            let waits = procedure
-                .edits
-                .iter()
-                .any(|edit| matches!(edit, Edit::StartLast(_)));
-            let is_resolved = !findings_after
-                .iter()
-                .any(|remaining| remaining.is_same(finding))
+            let mut edits = procedure.edits.iter();
+            let waits = edits.any(|edit| matches!(edit, Edit::StartLast(_)));
+            let is_resolved = !findings_after.iter().any(|other| other.is_same(finding))
                 && (!waits || Trial::of(&results).always_has_leader());
             is_resolved.then(|| (procedure.clone(), findings_after))
         })
@@ -450,11 +425,7 @@ fn distinct<'a>(procedures: impl Iterator<Item = &'a RecoveryProcedure>) -> Vec<
 
 /// Combines procedures. The empty procedure, which only orders the starts, is implied by every other.
 fn combine(procedures: &[RecoveryProcedure]) -> RecoveryProcedure {
-    let procedures = procedures
-        .iter()
-        .filter(|procedure| !procedure.title().is_empty())
-        .cloned();
-    procedures
-        .reduce(|all, procedure| all.and(&procedure))
-        .unwrap_or_default()
+    let parts = procedures.iter().filter(|part| !part.title().is_empty());
+    let all = parts.cloned().reduce(|all, part| all.and(&part));
+    all.unwrap_or_default()
 }

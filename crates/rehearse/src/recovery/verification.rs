@@ -49,8 +49,7 @@ impl Search<'_> {
 
     /// Whether `procedure` overwrites a snapshot with a log of the same cluster that ends earlier, which can silently undo deletions.
     fn discards_a_snapshot(&self, procedure: &RecoveryProcedure) -> bool {
-        let inventory = &self.inputs.inventory;
-        let log = |id: &NodeId| inventory.logs_in_use().find(|log| log.node == *id);
+        let log = |id: &NodeId| self.inputs.inventory.log_of(*id);
         procedure.edits.iter().any(|edit| {
             let Edit::CopyLog { from, to } = edit else {
                 return false;
@@ -80,7 +79,7 @@ impl Search<'_> {
                 .edits
                 .iter()
                 .filter(|edit| edit.nodes().contains(id));
-            RecoveryProcedure::new("", own.cloned().collect()).restates(self.plan())
+            RecoveryProcedure::new("", own.cloned()).restates(self.plan())
         });
         ids
     }

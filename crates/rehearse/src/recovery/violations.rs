@@ -1,6 +1,7 @@
 //! Decides whether the violations in the runs of a procedure rule it out.
 
 use invariants::{Breach, Symptom, Violation};
+use itertools::Itertools as _;
 
 use super::execution::run_once;
 use super::rejection::Rejection;
@@ -23,14 +24,8 @@ impl KnownViolations {
     /// Why the procedure is not offered, unless the user accepts every bug.
     pub(super) fn rejection(&self) -> Option<Rejection> {
         let id = self.unaccepted?;
-        let mut bugs: Vec<_> = self
-            .all
-            .iter()
-            .flat_map(|violation| violation.0.clone())
-            .collect();
-        bugs.sort_unstable();
-        bugs.dedup();
-        Some(Rejection::KnownBugs(id, bugs))
+        let bugs = self.all.iter().flat_map(|(bugs, _)| bugs.clone());
+        Some(Rejection::KnownBugs(id, bugs.sorted().dedup().collect()))
     }
 
     /// Adds the violations of `results`, or fails for one that no known bug explains. `plan` and `running` are the
@@ -42,18 +37,17 @@ impl KnownViolations {
         results: &RunResults,
     ) -> Result<(), Rejection> {
         let rerun = |plan: &Plan| run_once(&inputs.inventory, schedule, plan, running);
-        for run in results.groups().iter().map(|group| &group.example) {
+        for run in results.examples() {
             let losses: Vec<_> = run.phases.iter().flat_map(|phase| &phase.losses).collect();
             // A controller must become active on such a log before a procedure can give it a metadata.version.
-            let lacks_version = run
-                .violations
-                .iter()
-                .any(|violation| is_given_damage(inputs, &losses, &violation.breach));
             let mut violations = run.violations.clone();
+            let is_damage =
+                |violation: &Violation| is_given_damage(inputs, &losses, &violation.breach);
+            let lacks_version = violations.iter().any(is_damage);
             violations.retain(|violation| {
                 !(is_expected(inputs, schedule, violation)
                     || is_announced_loss(&losses, &violation.breach)
-                    || is_given_damage(inputs, &losses, &violation.breach)
+                    || is_damage(violation)
                     || lacks_version && violation.breach.symptom() == Symptom::ActiveWithoutVersion)
             });
             let all = Causes::of_each(&inputs.accepted, (plan, &rerun), run, &violations);

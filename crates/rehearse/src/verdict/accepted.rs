@@ -59,8 +59,8 @@ impl Accepted {
         if names().any(is_none) {
             let is_alone = names().all(is_none);
             return is_alone
-                .then_some(accepted)
-                .ok_or(AcceptError::NoneBesideName);
+                .ok_or(AcceptError::NoneBesideName)
+                .map(|()| accepted);
         }
         for name in names() {
             if name.eq_ignore_ascii_case("all") {
@@ -114,11 +114,8 @@ impl Accepted {
             occurred.iter().any(|name| only.names(name))
         };
         let bugs = self.bugs.iter().filter(|bug| !is_hit(bug));
-        let problems = self
-            .problems
-            .iter()
-            .filter(|name| !occurred.contains(*name));
-        let unused = bugs.chain(problems);
-        unused.map(String::as_str).collect()
+        let problems = self.problems.iter();
+        let problems = problems.filter(|name| !occurred.contains(*name));
+        bugs.chain(problems).map(String::as_str).collect()
     }
 }

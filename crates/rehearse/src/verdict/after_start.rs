@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use config::ProcessRole;
 use records::NodeId;
 use serde::Serialize;
 
-use super::problem::{Problem, ProblemKind};
+use super::problem::ProblemKind;
 use crate::diagnose::{Assumption, Cause};
 use crate::messages::BrokerStart;
 use crate::{Plan, RunResults, serial};
@@ -23,10 +22,10 @@ pub(crate) struct AfterStart {
 }
 
 impl AfterStart {
-    pub(super) fn of(
+    pub(super) fn of<'a>(
         plan: &Plan,
         results: &RunResults,
-        problems: &[Problem],
+        mut problems: impl Iterator<Item = &'a ProblemKind>,
         start: &BrokerStart,
     ) -> Self {
         let (mut offline, mut down) = (BTreeSet::new(), BTreeSet::new());
@@ -41,17 +40,15 @@ impl AfterStart {
         let mut uncertain = start.uncertain_brokers();
         // The simulation takes a wrong port for a forwarded one, and then brokers reach a voter that real ones may not. Nor does it
         // bind the ports of brokers or connect them to each other, so only a finding shows such a mistake.
-        if problems.iter().any(|problem| match &problem.kind {
-            ProblemKind::Assumption(one) => matches!(one, Assumption::VoterAddresses { .. }),
+        if problems.any(|kind| match kind {
+            ProblemKind::Assumption(Assumption::VoterAddresses { .. }) => true,
             ProblemKind::Fault(finding) => {
                 matches!(finding.cause, Cause::OtherAddress | Cause::Configuration)
             }
             _ => false,
         }) {
-            let brokers = plan
-                .servers()
-                .filter(|server| server.has_role(ProcessRole::Broker));
-            uncertain.extend(brokers.map(|server| server.node_id));
+            let brokers = plan.nodes.iter().filter(|node| node.is_broker());
+            uncertain.extend(brokers.map(crate::PlannedNode::id));
         }
         uncertain.retain(|id| !brokers_down.contains(id));
         AfterStart {

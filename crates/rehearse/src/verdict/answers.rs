@@ -1,11 +1,7 @@
 //! The three answers with which a diagnosis begins: what the metadata records, what the simulation predicts, and which copies agree.
 
-use std::cmp::Reverse;
-
 use serde::Serialize;
 
-use super::after_start::AfterStart;
-use super::observations::{Compared, Now};
 use super::{ProblemKind, Status, Verdict};
 
 /// One of the three lines that sum up a verdict.
@@ -17,35 +13,6 @@ pub struct Answer {
     pub label: &'static str,
     pub status: Status,
     pub text: String,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct WithFacts<T> {
-    #[serde(flatten)]
-    answer: Answer,
-    #[serde(flatten)]
-    facts: T,
-}
-
-/// The value of the key `answers` in `--json`.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct AnswersReport {
-    now: WithFacts<Now>,
-    after_start: WithFacts<AfterStart>,
-    compared: WithFacts<Compared>,
-}
-
-impl AnswersReport {
-    /// The answers, the worst first.
-    pub(crate) fn into_lines(self) -> [Answer; 3] {
-        let mut answers = [
-            self.now.answer,
-            self.after_start.answer,
-            self.compared.answer,
-        ];
-        answers.sort_by_key(|answer| Reverse(answer.status));
-        answers
-    }
 }
 
 impl Verdict<'_> {
@@ -71,25 +38,14 @@ impl Verdict<'_> {
         ]
     }
 
-    pub(crate) fn answers_with(&self, prediction: String) -> AnswersReport {
+    /// The observations, with the `prediction` about a start between them.
+    pub(crate) fn answers_with(&self, prediction: String) -> [Answer; 3] {
         let [recorded, compared] = self.observations();
-        AnswersReport {
-            now: WithFacts {
-                answer: recorded,
-                facts: self.recorded.clone(),
-            },
-            after_start: WithFacts {
-                answer: Answer {
-                    label: "After a start",
-                    status: self.status(),
-                    text: prediction,
-                },
-                facts: self.after_start.clone(),
-            },
-            compared: WithFacts {
-                answer: compared,
-                facts: self.compared.clone(),
-            },
-        }
+        let after_start = Answer {
+            label: "After a start",
+            status: self.status(),
+            text: prediction,
+        };
+        [recorded, after_start, compared]
     }
 }

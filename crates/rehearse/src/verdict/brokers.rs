@@ -3,6 +3,7 @@
 use itertools::join;
 use records::NodeId;
 
+use crate::lists::agreeing;
 use crate::{Availability, OldBroker, level_name};
 
 /// The partitions that are offline or below `min.insync.replicas` during one period of a step.
@@ -48,13 +49,10 @@ impl Unavailable {
         } else {
             "below min.insync.replicas"
         };
-        match self.period {
-            OutagePeriod::AtEnd | OutagePeriod::Final => {
-                format!("partitions are {state} after step {step}")
-            }
-            OutagePeriod::Downtime | OutagePeriod::BrokerIsDown => {
-                format!("partitions go {state} during step {step}")
-            }
+        if self.is_lasting() {
+            format!("partitions are {state} after step {step}")
+        } else {
+            format!("partitions go {state} during step {step}")
         }
     }
 
@@ -77,12 +75,11 @@ impl Unavailable {
 
 /// Formats broker ids as `broker 11` or `brokers 11, 12`.
 pub fn named_brokers(ids: &[NodeId]) -> String {
-    let plural = if ids.len() == 1 { "" } else { "s" };
-    format!("broker{plural} {}", join(ids, ", "))
+    format!("broker{} {}", agreeing(ids.len(), "", "s"), join(ids, ", "))
 }
 
 pub(super) fn fenced_headline(ids: &[NodeId], offline: usize) -> String {
-    let (brokers, ending) = (named_brokers(ids), if ids.len() == 1 { "s" } else { "" });
+    let (brokers, ending) = (named_brokers(ids), agreeing(ids.len(), "s", ""));
     match offline {
         0 => format!("{brokers} stay{ending} down"),
         1 => format!("1 partition is offline until {brokers} return{ending}"),
@@ -103,11 +100,7 @@ pub(super) fn group_by_message(messages: &[(NodeId, String)]) -> Vec<String> {
 
 pub(super) fn describe_old_brokers(feature: &str, group: &[OldBroker]) -> String {
     let ids: Vec<NodeId> = group.iter().map(|broker| broker.id).collect();
-    let (verb, pronoun) = if ids.len() == 1 {
-        ("is", "it")
-    } else {
-        ("are", "they")
-    };
+    let (verb, pronoun) = agreeing(ids.len(), ("is", "it"), ("are", "they"));
     format!(
         "{} {verb} registered with {feature} up to {}: Kafka refuses to raise it until {pronoun} {verb} upgraded or unregistered",
         named_brokers(&ids),

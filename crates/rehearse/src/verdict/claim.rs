@@ -74,11 +74,9 @@ impl Claim {
             obligations.push(Obligation::unknown(ObligationScope::Cluster, uncertainty));
         }
         obligations.dedup();
-        let states = obligations
-            .iter()
-            .map(|obligation| metadata_state(&obligation.status));
+        let worst = obligations.iter().map(|log| &log.status).max();
         Claim {
-            metadata: states.max().unwrap_or(MetadataState::Unknown),
+            metadata: worst.map_or(MetadataState::Unknown, metadata_state),
             uncertainty: obligations.iter().filter_map(Obligation::uncertainty).max(),
             obligations,
             messages,
@@ -114,10 +112,8 @@ impl Claim {
             Requirement::Metadata => self.finds_no_loss() && self.metadata == MetadataState::Kept,
             _ => true,
         };
-        (!is_met).then(|| {
-            self.uncertainty
-                .map_or_else(|| self.text(), |uncertainty| uncertainty.to_string())
-        })
+        let why = self.uncertainty.map(|uncertainty| uncertainty.to_string());
+        (!is_met).then(|| why.unwrap_or_else(|| self.text()))
     }
 
     fn unchecked_messages(&self) -> &'static str {

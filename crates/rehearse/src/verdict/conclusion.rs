@@ -21,7 +21,9 @@ impl Kind {
     fn doubt(&self) -> Option<Doubt> {
         match self {
             Self::UnusedChange(id) => Some(Doubt::NoEffect(id.clone())),
-            Self::NothingToCheck(it) => Some(Doubt::Open(super::status::nothing_to_check(*it))),
+            Self::NothingToCheck(requirement) => {
+                Some(Doubt::Open(super::status::nothing_to_check(*requirement)))
+            }
             _ if self.prevents_verdict() => Some(Doubt::Open(self.details().concat())),
             _ => None,
         }
@@ -52,20 +54,16 @@ impl Verdict<'_> {
             let results = self.problems.iter().map(|problem| self.result_of(problem));
             kind.result = results.fold(self.attribution.result, RunResult::max);
             let bugs = self.known_bugs();
-            kind.failures
-                .extend(bugs.iter().map(|(name, acceptance)| FailureKey {
-                    causes: vec![(name.to_owned(), acceptance)],
-                    ..FailureKey::default()
-                }));
+            let keys = bugs.iter().map(|(name, acceptance)| FailureKey {
+                causes: vec![(name.to_owned(), acceptance)],
+                ..FailureKey::default()
+            });
+            kind.failures.extend(keys);
             let has_failure = self.problems.iter().any(Problem::is_failure);
             kind.failures.extend(has_failure.then(FailureKey::default));
         }
         let mut batch = Batch::from(kind);
-        let doubts = self
-            .problems
-            .iter()
-            .filter_map(|problem| problem.kind.doubt());
-        batch.doubts.extend(doubts);
+        batch.doubts.extend(self.kinds().filter_map(Kind::doubt));
         batch.is_incomplete = self.has(|kind| *kind == Kind::Interrupted);
         batch
     }
@@ -134,7 +132,7 @@ impl Verdict<'_> {
             Conclusion::Incomplete => Status::Incomplete,
             Conclusion::NoVerdict => Status::NoVerdict,
             Conclusion::Success | Conclusion::Failure => {
-                let statuses = self.problems.iter().map(|problem| problem.kind.status());
+                let statuses = self.kinds().map(Kind::status);
                 statuses.max().unwrap_or(Status::Passed)
             }
         }
@@ -178,8 +176,7 @@ impl Verdict<'_> {
 
     /// Every name that would accept something in this verdict.
     pub(crate) fn occurring_names(&self) -> BTreeSet<String> {
-        let problems = self.problems.iter();
-        let names = problems.flat_map(|problem| Accepted::names_of(&problem.kind));
+        let names = self.kinds().flat_map(Accepted::names_of);
         let bugs = self.attribution.known_bugs.iter();
         names.chain(bugs.map(|(name, _)| name.to_owned())).collect()
     }

@@ -4,6 +4,7 @@ use releases::with_commands;
 use std::collections::BTreeSet;
 
 use config::preflight::{RemovedProperty, removed_properties};
+use engine::observer::ResponseCode;
 use node::NodeConfig;
 use records::NodeId;
 use records::feature::KRAFT_VERSION;
@@ -12,81 +13,61 @@ use releases::Release;
 use super::brokers::{OutagePeriod, Unavailable};
 use super::harms;
 use super::inputs::Inputs;
-use super::problem::{Problem, ProblemKind};
+use super::problem::{Problem, ProblemKind as Kind};
 use super::stranded::StrandedPartitions;
 use super::text::LostRange;
 use crate::diagnose::{Assumption, Cause, Finding, deduplicate};
 use crate::facts::{names_kraft_version, underlying_feature};
+use crate::lists::non_empty;
+use crate::stored::has_files;
 use crate::{
     DamageKind, MessageLoss, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder,
     Step,
 };
 
 pub(super) fn input_problems(inputs: &Inputs, plan: &Plan, results: &RunResults) -> Vec<Problem> {
-    let damage = inputs.inventory.damage().iter();
+    let (check, next_restart) = (&inputs.check, &inputs.next_restart);
+    let damage = inputs.inventory.damage().iter().cloned();
     let damage =
         damage.filter(|file| !inputs.is_live_copy(file.node) || file.kind != DamageKind::TornTail);
-    let start_script_exits = inputs
-        .nodes
-        .iter()
-        .filter_map(|(id, node)| Some(ProblemKind::EntryPoint(*id, node.exit.clone()?)));
-    let check = &inputs.check;
-    let is_needless = |assumption: &Assumption| {
-        results.works_without_aliases && matches!(assumption, Assumption::Aliases { .. })
+    let mut kinds: Vec<_> = damage.map(Kind::Damage).collect();
+    kinds.extend(all_logs_torn(inputs, plan));
+    if !inputs.is_live
+        && let Some((id, folder)) = &inputs.inventory.later_records
+    {
+        kinds.push(Kind::MissingLogEnd(*id, folder.clone()));
+    }
+    for (id, node) in &inputs.nodes {
+        kinds.extend(node.exit.clone().map(|exit| Kind::EntryPoint(*id, exit)));
+    }
+    let faults = deduplicate(check.faults.iter().chain(&next_restart.faults));
+    kinds.extend(faults.into_iter().map(Kind::Fault));
+    let warnings = deduplicate(check.warnings.iter().chain(&next_restart.warnings));
+    kinds.extend(warnings.into_iter().map(Kind::Irregularity));
+    let is_open = |assumption: &&Assumption| {
+        let is_needless =
+            results.works_without_aliases && matches!(assumption, Assumption::Aliases { .. });
+        !inputs.is_confirmed(assumption) && !is_needless
     };
-    let unconfirmed = check
-        .assumptions
-        .iter()
-        .filter(|assumption| !inputs.is_confirmed(assumption) && !is_needless(assumption));
-    let faults = deduplicate(check.faults.iter().chain(&inputs.next_restart.faults));
-    let warnings = deduplicate(check.warnings.iter().chain(&inputs.next_restart.warnings));
-    let ignored = ignored_properties(plan);
-    let later_records = inputs
-        .inventory
-        .later_records
-        .clone()
-        .filter(|_| !inputs.is_live);
-    let kinds = damage
-        .cloned()
-        .map(ProblemKind::Damage)
-        .chain(all_logs_torn(inputs, plan))
-        .chain(later_records.map(|(id, folder)| ProblemKind::MissingLogEnd(id, folder)))
-        .chain(start_script_exits)
-        .chain(faults.into_iter().map(ProblemKind::Fault))
-        .chain(warnings.into_iter().map(ProblemKind::Irregularity))
-        .chain(unconfirmed.cloned().map(ProblemKind::Assumption))
-        .chain(results.deciding_state.clone().map(ProblemKind::Assumption))
-        .chain(
-            results
-                .unused_changes
-                .iter()
-                .cloned()
-                .map(ProblemKind::UnusedChange),
-        )
-        .chain(ignored.into_iter().map(ProblemKind::IgnoredProperty));
-    let volumes = plan
-        .nodes
-        .iter()
-        .filter_map(|node| missing_volume_problem(inputs, plan, node));
-    let of_steps = check
-        .step_warnings
-        .chunk_by(|a, b| a.0 == b.0)
-        .flat_map(|all| {
-            let findings = deduplicate(all.iter().map(|(_, finding)| finding));
-            findings.into_iter().map(|finding| Problem {
-                step: Some(all[0].0),
-                ..ProblemKind::Irregularity(finding).into()
-            })
-        });
-    kinds
-        .map(Problem::from)
-        .chain(of_steps)
-        .chain(volumes)
-        .collect()
+    let open = check.assumptions.iter().filter(is_open);
+    let open = open.chain(&results.deciding_state);
+    kinds.extend(open.cloned().map(Kind::Assumption));
+    let unused = results.unused_changes.iter().cloned();
+    kinds.extend(unused.map(Kind::UnusedChange));
+    let ignored = ignored_properties(plan).into_iter();
+    kinds.extend(ignored.map(Kind::IgnoredProperty));
+    let mut problems: Vec<_> = kinds.into_iter().map(Problem::from).collect();
+    for (step, findings) in &check.step_warnings {
+        let kinds = deduplicate(findings).into_iter().map(Kind::Irregularity);
+        problems.extend(kinds.map(|kind| kind.at(Some(*step), None)));
+    }
+    let nodes = plan.nodes.iter();
+    problems.extend(nodes.filter_map(|node| missing_volume_problem(inputs, plan, node)));
+    problems
 }
 
 /// Reports what is down according to the given metadata, unless a start of the given nodes is expected to end that.
-pub(super) fn recorded_outage(inputs: &Inputs, results: &RunResults) -> Vec<ProblemKind> {
+pub(super) fn recorded_outage(inputs: &Inputs, results: &RunResults) -> Vec<Kind> {
     let fenced = inputs.inventory.fenced_absent_brokers();
     let offline_now = inputs.inventory.recorded.leaderless.len();
     let is_outage = inputs.is_live && offline_now > 0;
@@ -94,48 +75,48 @@ pub(super) fn recorded_outage(inputs: &Inputs, results: &RunResults) -> Vec<Prob
     let starts = results
         .phase_outcomes(0)
         .filter(|phase| phase.leader.is_some() && phase.unhealthy().next().is_none());
-    let (mut awaited, mut offline, mut has_other_offline) =
-        (BTreeSet::<NodeId>::new(), 0, fenced.is_empty());
+    let (mut awaited, mut offline) = (BTreeSet::<NodeId>::new(), 0);
+    let mut has_other_offline = fenced.is_empty();
     for phase in starts {
         let mut count = 0;
         for (candidates, partitions) in &phase.audit.brokers.offline_by_candidates {
-            let mut absent = candidates
-                .iter()
-                .filter(|id| fenced.contains(id))
-                .peekable();
-            has_other_offline |= absent.peek().is_none();
-            count += absent.peek().map_or(0, |_| *partitions);
-            awaited.extend(absent);
+            match non_empty(candidates.iter().filter(|id| fenced.contains(id))) {
+                Some(absent) => {
+                    count += partitions;
+                    awaited.extend(absent);
+                }
+                None => has_other_offline = true,
+            }
         }
         offline = offline.max(count);
     }
     let (awaited, others): (Vec<_>, Vec<_>) = fenced.iter().partition(|id| awaited.contains(*id));
     let groups = [(awaited, offline), (others, 0)].into_iter();
     let groups = groups.filter(|(brokers, _)| !brokers.is_empty());
-    let problems = groups.map(|(brokers, offline)| ProblemKind::FencedBrokers {
+    let problems = groups.map(|(brokers, offline)| Kind::FencedBrokers {
         brokers,
         offline,
         is_outage: is_outage && offline > 0,
     });
-    let other = (is_outage && has_other_offline).then_some(ProblemKind::OfflineNow(offline_now));
+    let other = (is_outage && has_other_offline).then_some(Kind::OfflineNow(offline_now));
     problems.chain(other).collect()
 }
 
 /// Reports that every log has a torn tail, unless the nodes were running when they were copied.
-fn all_logs_torn(inputs: &Inputs, plan: &Plan) -> Option<ProblemKind> {
+fn all_logs_torn(inputs: &Inputs, plan: &Plan) -> Option<Kind> {
     let is_torn = |id: &NodeId| {
         let mut damage = inputs.inventory.damage().iter();
         damage.any(|damage| damage.kind == DamageKind::TornTail && damage.node == *id)
     };
     let ids: BTreeSet<NodeId> = plan.node_ids().collect();
     (!inputs.is_live && ids.len() > 1 && ids.iter().all(is_torn))
-        .then(|| ProblemKind::AllLogsTorn(ids.into_iter().collect()))
+        .then(|| Kind::AllLogsTorn(ids.into_iter().collect()))
 }
 
 fn missing_volume_problem(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Problem> {
     let id = node.id();
     let input = inputs.nodes.get(&id)?;
-    let has_data = !input.is_formatted_in_memory && node.disk.files_in("").next().is_some();
+    let has_data = !input.is_formatted_in_memory && has_files(&node.disk, "");
     let dir = input.without_volume.first()?.clone();
     let differs_from_input = |(config, release): (&NodeConfig, Release)| {
         release != node.release || config.server().lines != node.server().lines
@@ -143,15 +124,12 @@ fn missing_volume_problem(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> O
     let step = plan.starts(node).position(differs_from_input);
     let is_replaced = step.is_some();
     // Report an empty directory too if a step replaces the container, because the node will have written data by then.
-    (has_data || is_replaced).then_some(Problem {
-        step,
-        ..ProblemKind::NoVolume {
-            node: id,
-            dir,
-            is_replaced,
-        }
-        .into()
-    })
+    let kind = Kind::NoVolume {
+        node: id,
+        dir,
+        is_replaced,
+    };
+    (has_data || is_replaced).then(|| kind.at(step, None))
 }
 
 /// The configured properties that Kafka has removed, and so ignores, in any release on which the plan starts their node.
@@ -165,12 +143,12 @@ fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
 }
 
 /// Reports that a majority of the voters lacks records, unless `--start-order` determines which nodes start first.
-pub(super) fn majority_behind(inputs: &Inputs, results: &RunResults) -> Option<ProblemKind> {
+pub(super) fn majority_behind(inputs: &Inputs, results: &RunResults) -> Option<Kind> {
     let facts = results.groups().first()?.example.phases[0].facts.as_ref()?;
     let behind = inputs.lagging_voters(&facts.voters);
     let is_possible =
         inputs.plans[0].order == StartOrder::Random && behind.len() > facts.voters.len() / 2;
-    is_possible.then_some(ProblemKind::MajorityBehind(behind))
+    is_possible.then_some(Kind::MajorityBehind(behind))
 }
 
 pub(super) fn run_problems(
@@ -180,37 +158,30 @@ pub(super) fn run_problems(
     messages: &Messages,
 ) -> Vec<Problem> {
     let mut problems: Vec<Problem> = Vec::new();
-    let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
-    for (index, step) in steps.enumerate() {
+    for index in 0..=plan.steps.len() {
+        let (step, is_last) = (plan.step_of(index), index == plan.steps.len());
         problems.extend(metadata_loss(results, index));
         problems.extend(message_loss(results, messages, index));
         for group in results.groups() {
             let phases = &group.example.phases;
-            let stays_down =
-                index == plan.steps.len() && harms::stays_unavailable(inputs, &phases[index]);
-            let ending = if stays_down {
+            let ending = if is_last && harms::stays_unavailable(inputs, &phases[index]) {
                 OutagePeriod::Final
             } else {
                 OutagePeriod::AtEnd
             };
             let mut kinds = phase_problems(step, &phases[index], ending);
             kinds.extend(lasting_problems(step, phases, index));
-            let lacks_broker =
-                index == plan.steps.len() && harms::lacks_broker(inputs, &phases[index]);
-            kinds.extend(lacks_broker.then_some(ProblemKind::NoBroker));
+            let lacks_broker = is_last && harms::lacks_broker(inputs, &phases[index]);
+            kinds.extend(lacks_broker.then_some(Kind::NoBroker));
             let stranded = StrandedPartitions::of(&group.example, index);
-            kinds.extend(stranded.into_iter().map(ProblemKind::Stranded));
+            kinds.extend(stranded.into_iter().map(Kind::Stranded));
             for kind in kinds {
                 let (step, runs) = (Some(index), group.runs.len());
                 let is_same =
                     |existing: &&mut Problem| existing.step == step && existing.kind == kind;
                 match problems.iter_mut().find(is_same) {
                     Some(existing) => *existing.runs.get_or_insert(0) += runs,
-                    None => problems.push(Problem {
-                        step,
-                        runs: Some(runs),
-                        ..kind.into()
-                    }),
+                    None => problems.push(kind.at(step, Some(runs))),
                 }
             }
         }
@@ -222,7 +193,7 @@ pub(super) fn run_problems(
             releases::KnownBug::ELR_CLEARED_BY_ASSIGNMENT
         );
         let finding = Finding::new(Cause::ReplicaBehind, description);
-        problems.push(ProblemKind::Irregularity(finding).into());
+        problems.push(Kind::Irregularity(finding).into());
     }
     problems
 }
@@ -230,10 +201,10 @@ pub(super) fn run_problems(
 /// The warning of a timeout that is too short for a vote, unless `problems` already blame the configuration.
 pub(super) fn timeout_warning(plan: &Plan, problems: &[Problem]) -> Option<Problem> {
     let is_reported = problems.iter().any(|problem| {
-        matches!(&problem.kind, ProblemKind::Fault(finding) if finding.cause == Cause::Configuration)
+        matches!(&problem.kind, Kind::Fault(finding) if finding.cause == Cause::Configuration)
     });
     let finding = crate::diagnose::short_vote_timeout(plan).filter(|_| !is_reported)?;
-    Some(ProblemKind::Irregularity(finding).into())
+    Some(Kind::Irregularity(finding).into())
 }
 
 fn metadata_loss(results: &RunResults, index: usize) -> Option<Problem> {
@@ -247,15 +218,9 @@ fn metadata_loss(results: &RunResults, index: usize) -> Option<Problem> {
             LostRange::add(&mut ranges, loss);
         }
     }
-    let missing = phases()
-        .flat_map(|phase| &phase.audit.missing)
-        .cloned()
-        .collect();
-    (runs > 0).then_some(Problem {
-        step: Some(index),
-        runs: Some(runs),
-        ..ProblemKind::Loss { missing, ranges }.into()
-    })
+    let missing = phases().flat_map(|phase| &phase.audit.missing);
+    let missing = missing.cloned().collect();
+    (runs > 0).then(|| Kind::Loss { missing, ranges }.at(Some(index), Some(runs)))
 }
 
 fn message_loss(results: &RunResults, messages: &Messages, index: usize) -> Option<Problem> {
@@ -272,19 +237,11 @@ fn message_loss(results: &RunResults, messages: &Messages, index: usize) -> Opti
         let losses = &run.phases[index].audit.messages.losses;
         losses.iter().any(|loss| loss.certain == is_certain)
     });
-    Some(Problem {
-        step: Some(index),
-        runs: Some(runs),
-        ..ProblemKind::Messages(losses).into()
-    })
+    Some(Kind::Messages(losses).at(Some(index), Some(runs)))
 }
 
 /// The irreversible changes of a step, and the stale node registrations that block it or remain after the last step.
-fn lasting_problems(
-    step: Option<&Step>,
-    phases: &[PhaseOutcome],
-    index: usize,
-) -> Vec<ProblemKind> {
+fn lasting_problems(step: Option<&Step>, phases: &[PhaseOutcome], index: usize) -> Vec<Kind> {
     let (audit, mut kinds) = (&phases[index].audit, Vec::new());
     let is_dynamic = |phase: &PhaseOutcome| Some(phase.facts.as_ref()?.level(KRAFT_VERSION) > 0);
     let update = step.filter(|step| !step.feature_updates().is_empty());
@@ -292,53 +249,42 @@ fn lasting_problems(
         && phases[..index].iter().rev().find_map(is_dynamic) == Some(false)
         && phases[index..].iter().find_map(is_dynamic) == Some(true)
     {
-        kinds.push(ProblemKind::DynamicQuorum {
+        kinds.push(Kind::DynamicQuorum {
             is_requested: names_kraft_version(update),
         });
     }
     if !audit.removed_configs.is_empty() {
-        kinds.push(ProblemKind::RemovedConfigs(audit.removed_configs.clone()));
+        kinds.push(Kind::RemovedConfigs(audit.removed_configs.clone()));
     }
     if !audit.overrides.of_given_brokers.is_empty() {
-        kinds.push(ProblemKind::OverriddenConfigs {
+        kinds.push(Kind::OverriddenConfigs {
             overrides: audit.overrides.of_given_brokers.clone(),
             is_first_start: step.is_none(),
         });
     }
-    kinds.extend(harms::empty_leader(phases, index).map(ProblemKind::Irregularity));
-    kinds.extend(harms::lower_min_isr(&phases[index], index).map(ProblemKind::Irregularity));
-    let weaker = audit.weaker_durability.iter().map(harms::weaker_durability);
-    kinds.extend(weaker.map(ProblemKind::Irregularity));
-    if audit.has_late_voter {
-        kinds.push(ProblemKind::Irregularity(late_voter_warning()));
+    let mut findings = Vec::from_iter(harms::empty_leader(phases, index));
+    findings.extend(harms::lower_min_isr(&phases[index], index));
+    findings.extend(audit.weaker_durability.iter().map(harms::weaker_durability));
+    findings.extend(audit.has_late_voter.then(late_voter_warning));
+    let former_voters = &audit.unregistered_former_voters;
+    if !former_voters.is_empty() && (update.is_some() || index + 1 == phases.len()) {
+        findings.push(former_voters_warning(former_voters));
     }
-    let is_update = update.is_some();
-    if !audit.unregistered_former_voters.is_empty() && (is_update || index + 1 == phases.len()) {
-        let warning = former_voters_warning(&audit.unregistered_former_voters);
-        kinds.push(ProblemKind::Irregularity(warning));
-    }
+    kinds.extend(findings.into_iter().map(Kind::Irregularity));
     let blocked_earlier_step = |id: NodeId| {
-        let mut earlier = phases[..index]
-            .iter()
-            .flat_map(|phase| &phase.audit.leftovers);
+        let earlier = phases[..index].iter();
+        let mut earlier = earlier.flat_map(|phase| &phase.audit.leftovers);
         earlier.any(|leftover| leftover.id == id && leftover.blocks.is_some())
     };
     let leftovers = audit.leftovers.iter().filter(|leftover| {
         leftover.blocks.is_some() || index + 1 == phases.len() && !blocked_earlier_step(leftover.id)
     });
-    kinds.extend(leftovers.cloned().map(ProblemKind::Leftover));
+    kinds.extend(leftovers.cloned().map(Kind::Leftover));
     kinds
 }
 
-fn explains_missing_effect(kind: &ProblemKind) -> bool {
-    matches!(
-        kind,
-        ProblemKind::Refused | ProblemKind::RollStopped | ProblemKind::NodesDown(_)
-    )
-}
-
 /// What is wrong with the nodes beside an active controller. While a fault of the path is in force, only an exit is.
-fn node_problems(phase: &PhaseOutcome) -> Vec<ProblemKind> {
+fn node_problems(phase: &PhaseOutcome) -> Vec<Kind> {
     let (audit, not_serving) = (&phase.audit, &phase.audit.brokers.not_serving);
     let mut down: Vec<NodeId> = phase
         .unhealthy()
@@ -346,85 +292,70 @@ fn node_problems(phase: &PhaseOutcome) -> Vec<ProblemKind> {
         .collect();
     if audit.is_under_fault {
         down.retain(|id| phase.nodes[id].is_down());
-        return Vec::from_iter((!down.is_empty()).then_some(ProblemKind::NodesDown(down)));
+        return Vec::from_iter(non_empty(down).map(Kind::NodesDown));
     }
     let quorum = match &audit.instability {
-        Some(instability) => Some(ProblemKind::Unstable(instability.clone())),
+        Some(instability) => Some(Kind::Unstable(instability.clone())),
         None if down.is_empty() => {
             let cause = phase.findings.first().map(|finding| finding.cause);
-            cause.map(ProblemKind::Degraded)
+            cause.map(Kind::Degraded)
         }
-        None => Some(ProblemKind::NodesDown(down)),
+        None => Some(Kind::NodesDown(down)),
     };
-    let brokers = (!not_serving.is_empty())
-        .then(|| ProblemKind::BrokersDown(not_serving.clone().into_iter().collect()));
+    let brokers = non_empty(not_serving.clone()).map(Kind::BrokersDown);
     quorum.into_iter().chain(brokers).collect()
 }
 
 /// `ending` is the period of what is unavailable at the end of the phase.
-fn phase_problems(
-    step: Option<&Step>,
-    phase: &PhaseOutcome,
-    ending: OutagePeriod,
-) -> Vec<ProblemKind> {
+fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome, ending: OutagePeriod) -> Vec<Kind> {
     let (audit, brokers) = (&phase.audit, &phase.audit.brokers);
     let has_version = phase.has_metadata_version();
-    let mut kinds = Vec::from_iter(audit.harmful_start.clone().map(ProblemKind::HarmfulStart));
+    let mut kinds = Vec::from_iter(audit.harmful_start.clone().map(Kind::HarmfulStart));
     let failed = audit.failed_lines.iter().cloned();
-    kinds.extend(failed.map(ProblemKind::FailedLine));
+    kinds.extend(failed.map(Kind::FailedLine));
     if phase.leader.is_none() {
-        kinds.push(ProblemKind::NoController);
+        kinds.push(Kind::NoController);
     } else {
-        kinds.extend((!has_version).then_some(ProblemKind::NoMetadataVersion));
-        kinds.extend((!audit.is_compared).then_some(ProblemKind::NotCompared));
+        kinds.extend((!has_version).then_some(Kind::NoMetadataVersion));
+        kinds.extend((!audit.is_compared).then_some(Kind::NotCompared));
         kinds.extend(node_problems(phase));
-        kinds.extend(Unavailable::of(&brokers.at_end, ending).map(ProblemKind::Partitions));
+        kinds.extend(Unavailable::of(&brokers.at_end, ending).map(Kind::Partitions));
     }
     let period = if matches!(step, Some(Step::Restart(..))) {
         OutagePeriod::Downtime
     } else {
         OutagePeriod::BrokerIsDown
     };
-    kinds.extend(Unavailable::of(&brokers.during, period).map(ProblemKind::Partitions));
-    if !brokers.warnings.is_empty() {
-        kinds.push(ProblemKind::BrokerWarnings(
-            brokers.warnings.iter().cloned().collect(),
-        ));
+    kinds.extend(Unavailable::of(&brokers.during, period).map(Kind::Partitions));
+    kinds.extend(non_empty(brokers.warnings.clone()).map(Kind::BrokerWarnings));
+    kinds.extend(phase.stopped_after.map(|_| Kind::RollStopped));
+    let has_error = |code: &ResponseCode| *code != ResponseCode::NONE;
+    if phase.codes.last().is_some_and(has_error) && step.is_none_or(Step::needs_success) {
+        kinds.push(Kind::Refused);
     }
-    kinds.extend(phase.stopped_after.map(|_| ProblemKind::RollStopped));
-    let refusal = phase
-        .codes
-        .last()
-        .filter(|code| **code != engine::observer::ResponseCode::NONE)
-        .filter(|_| step.is_none_or(Step::needs_success));
-    kinds.extend(refusal.map(|_| ProblemKind::Refused));
     // A remove-voter request needs a directory id, so it is never sent for a node that is neither in the input nor a dynamic voter.
     let is_unsent = matches!(step, Some(Step::RemoveVoter(_))) && phase.codes.is_empty();
-    kinds.extend((is_unsent && phase.leader.is_some()).then_some(ProblemKind::Refused));
+    kinds.extend((is_unsent && phase.leader.is_some()).then_some(Kind::Refused));
+    let explains_missing_effect =
+        |kind: &Kind| matches!(kind, Kind::Refused | Kind::RollStopped | Kind::NodesDown(_));
     if !kinds.iter().any(explains_missing_effect) {
-        kinds.extend(audit.missing_effect.clone().map(ProblemKind::NoEffect));
+        kinds.extend(audit.missing_effect.clone().map(Kind::NoEffect));
     }
     let updates = step.map_or_default(Step::feature_updates);
-    match step {
-        _ if let Some((feature, ..)) =
-            updates.first().filter(|_| !audit.old_brokers.is_empty()) =>
-        {
-            kinds.push(ProblemKind::OldBrokers {
-                feature: underlying_feature(feature).to_owned(),
-                brokers: audit.old_brokers.iter().copied().collect(),
-            });
-        }
-        _ if audit.no_quorum_without.is_empty() => {}
-        Some(Step::Restart(..)) => kinds.push(ProblemKind::Downtime),
-        _ => kinds.push(ProblemKind::Outage(
-            audit.no_quorum_without.iter().copied().collect(),
-        )),
+    if let Some((feature, ..)) = updates.first()
+        && let Some(brokers) = non_empty(audit.old_brokers.clone())
+    {
+        let feature = underlying_feature(feature).to_owned();
+        kinds.push(Kind::OldBrokers { feature, brokers });
+    } else if let Some(ids) = non_empty(audit.no_quorum_without.clone()) {
+        kinds.push(match period {
+            OutagePeriod::Downtime => Kind::Downtime,
+            _ => Kind::Outage(ids),
+        });
     }
-    let blocked = phase
-        .rollbacks()
-        .iter()
-        .filter(|rollback| rollback.obstacle().is_some());
-    kinds.extend(blocked.map(|rollback| ProblemKind::NoRollback(rollback.release)));
+    let rollbacks = phase.rollbacks().iter();
+    let blocked = rollbacks.filter(|rollback| rollback.obstacle().is_some());
+    kinds.extend(blocked.map(|rollback| Kind::NoRollback(rollback.release)));
     kinds
 }
 
@@ -435,7 +366,7 @@ fn late_voter_warning() -> Finding {
         DescribeQuorum
     );
     Finding::new(Cause::OtherAddress, description)
-        .with_headline("voters can be slow to report their new endpoints".to_owned())
+        .with_headline("voters can be slow to report their new endpoints")
 }
 
 fn former_voters_warning(ids: &BTreeSet<NodeId>) -> Finding {

@@ -5,6 +5,7 @@ use records::NodeId;
 use super::{Inputs, named_brokers};
 use crate::diagnose::{Cause, Finding};
 use crate::durability::Weakening;
+use crate::lists::non_empty;
 use crate::stranded::Outlook;
 use crate::text::partition_list;
 use crate::{PhaseOutcome, config_override};
@@ -53,21 +54,19 @@ pub(super) fn empty_leader(phases: &[PhaseOutcome], index: usize) -> Option<Find
         "step {step} lets an empty replica lead {partitions}, which erases the other replicas"
     );
     let finding = Finding::new(Cause::ReplicaBehind, description).with_headline(headline);
-    Some(finding.with_node_and_tag(None, Finding::EMPTY_LEADER))
+    Some(finding.with_tag(Finding::EMPTY_LEADER))
 }
 
 /// Reports the brokers that are not given, and whose dynamic `min.insync.replicas` a step replaces with a lower one.
 pub(super) fn lower_min_isr(phase: &PhaseOutcome, index: usize) -> Option<Finding> {
-    let ids = Vec::from_iter(phase.audit.overrides.weakened.clone());
-    ids.first()?;
+    let ids = non_empty(phase.audit.overrides.weakened.clone())?;
     let (step, brokers) = (index + 1, named_brokers(&ids));
     let description = format!(
         "with eligible leader replicas, a lower min.insync.replicas of the cluster replaces the dynamic one of {brokers}"
     );
-    let finding = Finding::new(Cause::Configuration, description).with_headline(format!(
-        "step {step} lowers min.insync.replicas of {brokers}"
-    ));
-    Some(finding.with_node_and_tag(None, config_override::KIND))
+    let headline = format!("step {step} lowers min.insync.replicas of {brokers}");
+    let finding = Finding::new(Cause::Configuration, description).with_headline(headline);
+    Some(finding.with_tag(config_override::KIND))
 }
 
 pub(super) fn weaker_durability(weakening: &Weakening) -> Finding {
@@ -78,5 +77,5 @@ pub(super) fn weaker_durability(weakening: &Weakening) -> Finding {
     };
     Finding::new(Cause::Configuration, weakening.text.clone())
         .with_headline(weakening.headline.clone())
-        .with_node_and_tag(None, name)
+        .with_tag(name)
 }

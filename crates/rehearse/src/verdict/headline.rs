@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::describe::{counted, nodes};
+use itertools::join;
 use records::NodeId;
 
 use super::inputs::EarlyExit;
@@ -10,6 +11,7 @@ use super::problem::{Problem, ProblemKind};
 use super::status::unmet_headline;
 use super::{brokers, text};
 use crate::config_override::{self, ConfigOverride};
+use crate::lists::agreeing;
 use crate::{DamageKind, FileDamage, MessageLoss, PhaseOutcome, RunResults};
 
 fn loss_headline(results: &RunResults) -> String {
@@ -99,27 +101,21 @@ fn not_serving_headline(brokers: &[(NodeId, String)]) -> String {
 }
 
 fn nodes_down_headline(ids: &[NodeId]) -> String {
-    let verb = if ids.len() == 1 { "is" } else { "are" };
+    let verb = agreeing(ids.len(), "is", "are");
     format!("{} {verb} down or without a leader", nodes(ids))
 }
 
 impl Problem {
     /// The nodes at which a roll has stopped in the step of this problem.
-    pub(super) fn stopped_roll_at(
-        &self,
-        results: &RunResults,
-    ) -> std::collections::BTreeSet<NodeId> {
-        let phases = results
-            .groups()
-            .iter()
-            .filter_map(|group| group.example.phases.get(self.step?));
-        phases.filter_map(|phase| phase.stopped_after).collect()
+    pub(super) fn stopped_roll_at(&self, results: &RunResults) -> BTreeSet<NodeId> {
+        let runs = results.examples();
+        let ids = runs.filter_map(|run| run.phases.get(self.step?)?.stopped_after);
+        ids.collect()
     }
 
     fn stopped_roll_headline(&self, results: &RunResults) -> String {
-        let ids = self.stopped_roll_at(results);
-        let ids: Vec<String> = ids.iter().map(NodeId::to_string).collect();
-        format!("a rolling restart stops at node {}", ids.join(" or "))
+        let ids = join(self.stopped_roll_at(results), " or ");
+        format!("a rolling restart stops at node {ids}")
     }
 
     /// The problem in a few words.
@@ -143,7 +139,7 @@ impl Problem {
             Kind::UnknownLogs(ids) => text::unknown_logs(ids),
             Kind::PossibleLoss(reason) => format!("a loss cannot be ruled out: {reason}"),
             Kind::UnusedChange(id) => format!("{id} changed no run"),
-            Kind::FailedLine(it) => format!("`{}` fails in step {step}{in_runs}", it.line),
+            Kind::FailedLine(line) => format!("`{}` fails in step {step}{in_runs}", line.line),
             Kind::NothingToCheck(requirement) => super::status::nothing_to_check(*requirement),
             Kind::AllLogsTorn(ids) => all_logs_torn_headline(ids),
             Kind::MissingLogEnd(node, folder) => missing_log_end_headline(*node, folder),

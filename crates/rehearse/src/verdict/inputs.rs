@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::sync::Arc;
 
-use config::ProcessRole;
 use engine::describe::nodes;
+use itertools::join;
 use raft_log::SegmentOffsets;
 use records::NodeId;
 
 use super::Accepted;
 use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NextRestart, NodeFacts, host_names};
 use crate::messages::CopySummaries;
+use crate::stored::has_files;
 use crate::{Inventory, Plan, StartEvent, StartOrder, catch_up};
 
 /// Facts about a node besides its configuration and its disk.
@@ -148,11 +149,10 @@ impl Inputs {
         }
         let mut inventory = Inventory::of_copies(&plans[0], &mut copies);
         if inventory.is_new_cluster() {
-            let planned_nodes = || plans[0].nodes.iter();
-            let mut voters =
-                planned_nodes().flat_map(|node| NodeFacts::of_planned(node).voter_ids());
+            let given = plans[0].nodes.iter();
+            let mut voters = given.flat_map(|node| NodeFacts::of_planned(node).voter_ids());
             Arc::make_mut(&mut inventory.partitions).is_voter_missing |=
-                voters.any(|id| planned_nodes().all(|node| node.id() != id));
+                voters.any(|id| plans[0].node(id).is_none());
         }
         let aliases = crate::aliases::find(&plans[0]);
         for plan in &mut plans {
@@ -207,21 +207,20 @@ impl Inputs {
                 .original_nodes
                 .iter()
                 .find(|node| node.id() == log.node);
+            let given = self.nodes.get(&log.node);
             running.contains(&log.node)
-                && self
-                    .nodes
-                    .get(&log.node)
-                    .is_some_and(|given| given.is_complete)
-                && node.is_some_and(|node| node.disk.files_in(&log.folder()).next().is_none())
+                && given.is_some_and(|given| given.is_complete)
+                && node.is_some_and(|node| !has_files(&node.disk, &log.folder()))
         });
         let fact = "is running, but its __cluster_metadata-0 is gone: restart it while the other voters have a leader, so that it fetches the log again";
         let headline = "a running node has lost its metadata log";
-        lacking
-            .map(|log| {
-                Finding::for_node(Cause::EmptyLog, log.node, fact)
-                    .with_node_and_tag(Some(log.node), Finding::DELETED_LOG)
+        let findings = lacking.map(|log| Finding::for_node(Cause::EmptyLog, log.node, fact));
+        findings
+            .map(|finding| {
+                finding
+                    .with_tag(Finding::DELETED_LOG)
+                    .with_headline(headline)
             })
-            .map(|finding| finding.with_headline(headline.to_owned()))
             .collect()
     }
 
@@ -314,8 +313,9 @@ impl Inputs {
 
     pub(crate) fn has_broker(&self) -> bool {
         self.plans[0]
-            .servers()
-            .any(|server| server.has_role(ProcessRole::Broker))
+            .nodes
+            .iter()
+            .any(crate::PlannedNode::is_broker)
     }
 
     pub(crate) fn nodes_with(&self, predicate: impl Fn(&NodeInput) -> bool) -> Vec<NodeId> {
@@ -330,43 +330,35 @@ impl Inputs {
         let isolated = self.nodes_with(|node| node.is_container && node.assumed.is_empty());
         check.add_connections(plan, self.plans[0].nodes.len(), &isolated);
         let unknown_hosts = self.nodes.values().flat_map(|node| &node.unknown_hosts);
-        check.faults.extend(
-            host_names::finding(unknown_hosts).filter(|finding| !self.is_dismissed(finding)),
-        );
-        let parts: BTreeSet<&str> = self
-            .nodes
-            .values()
-            .flat_map(|node| &node.assumed)
-            .map(String::as_str)
-            .collect();
+        let finding = host_names::finding(unknown_hosts);
+        check
+            .faults
+            .extend(finding.filter(|finding| !self.is_dismissed(finding)));
+        let parts: BTreeSet<_> = self.nodes.values().flat_map(|node| &node.assumed).collect();
         if !parts.is_empty() {
-            let what = Vec::from_iter(parts).join("; ");
             let uncertain = self.nodes_with(|node| node.is_vote_assumed);
-            let controllers = plan
-                .servers()
-                .filter(|server| server.has_role(ProcessRole::Controller));
+            let controllers = plan.nodes.iter().filter(|node| node.is_controller());
             let (unverified, verified): (Vec<_>, Vec<_>) =
-                controllers.partition(|server| uncertain.contains(&server.node_id));
-            let is_needed_for_quorum = !unverified.is_empty() && verified.len() <= unverified.len();
+                controllers.partition(|node| uncertain.contains(&node.id()));
             check.assumptions.push(Assumption::Deployment {
-                what,
-                decides_leader: is_needed_for_quorum,
+                what: join(parts, "; "),
+                decides_leader: !unverified.is_empty() && verified.len() <= unverified.len(),
             });
         }
         // For mismatched cluster ids, advise setting the variable: each new container is formatted again, so edited files would not last.
-        let mut formatted = self
-            .nodes
-            .values()
-            .filter(|node| node.is_formatted_in_memory);
-        let variable = formatted.find_map(|node| node.cluster_id_variable);
-        if let Some(variable) = variable.filter(|_| self.inventory.cluster_ids().len() > 1) {
+        let formatted = self.nodes_with(|node| node.is_formatted_in_memory);
+        let variable = formatted
+            .iter()
+            .find_map(|id| self.nodes[id].cluster_id_variable);
+        if let Some(variable) = variable
+            && self.inventory.cluster_ids().len() > 1
+        {
             let description = format!(
                 "the image formats {}, and not all nodes get the same cluster id: set one {variable} for all services",
-                nodes(&self.nodes_with(|node| node.is_formatted_in_memory))
+                nodes(&formatted)
             );
-            check
-                .faults
-                .insert(0, Finding::new(Cause::OtherClusterId, description));
+            let finding = Finding::new(Cause::OtherClusterId, description);
+            check.faults.insert(0, finding);
         }
         check
     }
@@ -389,12 +381,11 @@ fn running_nodes(
 ) -> Vec<NodeId> {
     let later = plan.joins_later();
     let was_running = |id: &NodeId| {
+        let input = nodes.get(id);
         !inventory.stopped.contains(id)
             && inventory.partitions.was_running(*id)
             && !later.contains(id)
-            && nodes
-                .get(id)
-                .is_none_or(|node| !node.is_formatted_in_memory)
+            && input.is_none_or(|node| !node.is_formatted_in_memory)
     };
     let mut ids: Vec<NodeId> = plan.node_ids().filter(was_running).collect();
     let is_restarted = |id: &NodeId| matches!(&plan.order, StartOrder::Given(events) if events.contains(&StartEvent::Start(*id)));

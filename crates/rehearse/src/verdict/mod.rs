@@ -50,7 +50,6 @@ pub use self::inputs::{EarlyExit, Inputs, NodeInput};
 use self::observations::{Compared, Now};
 pub use self::problem::{Problem, ProblemKind};
 pub use self::report::VerdictReport;
-pub(crate) use self::report::{EntityReport, MessagesReport, MetadataReport};
 pub use self::status::{Requirement, Status};
 pub use self::stranded::StrandedPartitions;
 pub(crate) use self::text::message_losses;
@@ -65,9 +64,11 @@ pub use crate::effect::MissingEffect;
 pub use crate::expectations::FailedLine;
 use crate::inventory::{LogStatus, Obligation, Uncertainty};
 pub use crate::leftover::LeftoverRegistration;
+use crate::lists::{distinct, non_empty};
 pub use crate::quiet::Instability;
 pub use crate::running::HarmfulStart;
-use crate::{Messages, Plan, RunResults, entity_list};
+use crate::stored::has_files;
+use crate::{DamageKind, FileDamage, Messages, Plan, RunResults, entity_list};
 
 /// The overall result of the runs of one plan.
 #[derive(Clone, Debug)]
@@ -109,7 +110,6 @@ impl<'a> Verdict<'a> {
             )
         });
         let log_owners: BTreeSet<_> = unverified_logs.filter_map(Obligation::node).collect();
-        let log_owners = Vec::from_iter(log_owners);
         let mut verdict = Verdict {
             plan,
             timings: results,
@@ -126,30 +126,22 @@ impl<'a> Verdict<'a> {
             accepted: inputs.accepted.clone(),
         };
         verdict.notes.extend(deferred_exits_note(results));
-        verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
-        verdict.add(detection::run_problems(
-            inputs,
-            plan,
-            results,
-            &verdict.messages,
-        ));
+        verdict.add_kinds(non_empty(log_owners).map(ProblemKind::UnknownLogs));
+        let of_runs = detection::run_problems(inputs, plan, results, &verdict.messages);
+        verdict.add(of_runs);
         verdict.add(verdict.attribution.problems.clone());
-        verdict.add(
-            detection::recorded_outage(inputs, results)
-                .into_iter()
-                .map(Problem::from),
-        );
+        verdict.add_kinds(detection::recorded_outage(inputs, results));
         verdict.add(detection::input_problems(inputs, plan, results));
         let observers = inputs.observers_finding(plan, results);
-        verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));
+        verdict.add_kinds(observers.map(ProblemKind::Irregularity));
         verdict.add(detection::timeout_warning(plan, &verdict.problems));
         if verdict.is_lossless() {
-            verdict.add(detection::majority_behind(inputs, results).map(Problem::from));
+            verdict.add_kinds(detection::majority_behind(inputs, results));
         }
-        verdict.add((results.count() == 0).then_some(ProblemKind::Interrupted.into()));
-        verdict.add(verdict.restored_disks(inputs).map(Problem::from));
-        verdict.add(verdict.possible_loss().map(Problem::from));
-        verdict.after_start = AfterStart::of(plan, results, &verdict.problems, &inputs.check.start);
+        verdict.add_kinds((results.count() == 0).then_some(ProblemKind::Interrupted));
+        verdict.add_kinds(verdict.restored_disks(inputs));
+        verdict.add_kinds(verdict.possible_loss());
+        verdict.after_start = AfterStart::of(plan, results, verdict.kinds(), &inputs.check.start);
         verdict
     }
 
@@ -165,12 +157,18 @@ impl<'a> Verdict<'a> {
             self.problems.push(problem);
         }
         self.problems.sort_by_key(|problem| {
-            (
-                problem.is_accepted,
-                Reverse(problem.kind.status()),
-                problem.kind.rank(),
-            )
+            let kind = &problem.kind;
+            (problem.is_accepted, Reverse(kind.status()), kind.rank())
         });
+    }
+
+    fn add_kinds(&mut self, kinds: impl IntoIterator<Item = ProblemKind>) {
+        self.add(kinds.into_iter().map(Problem::from));
+    }
+
+    /// The kind of each problem.
+    pub fn kinds(&self) -> impl Iterator<Item = &ProblemKind> {
+        self.problems.iter().map(|problem| &problem.kind)
     }
 
     pub(crate) fn claim(&self) -> Claim {
@@ -208,9 +206,7 @@ impl<'a> Verdict<'a> {
 
     /// Whether the kind of any problem satisfies a predicate.
     pub fn has(&self, is_selected: impl Fn(&ProblemKind) -> bool) -> bool {
-        self.problems
-            .iter()
-            .any(|problem| is_selected(&problem.kind))
+        self.kinds().any(is_selected)
     }
 
     /// Whether every run completed and was compared with the input, and no loss was found. Topic messages may be unchecked.
@@ -218,14 +214,20 @@ impl<'a> Verdict<'a> {
         self.claim().finds_no_loss()
     }
 
+    /// The files whose damage no crash explains.
+    pub fn corrupt_files(&self) -> impl Iterator<Item = &FileDamage> {
+        self.kinds().filter_map(|kind| match kind {
+            ProblemKind::Damage(file) if file.kind == DamageKind::Corrupt => Some(file),
+            _ => None,
+        })
+    }
+
     /// The assumptions that the user has not confirmed.
     pub fn assumptions(&self) -> impl Iterator<Item = &Assumption> {
-        self.problems
-            .iter()
-            .filter_map(|problem| match &problem.kind {
-                ProblemKind::Assumption(assumption) => Some(assumption),
-                _ => None,
-            })
+        self.kinds().filter_map(|kind| match kind {
+            ProblemKind::Assumption(assumption) => Some(assumption),
+            _ => None,
+        })
     }
 
     /// The problem for the headline. For an unmet requirement or a violated invariant, the underlying problem is preferred.
@@ -273,10 +275,12 @@ impl<'a> Verdict<'a> {
         };
         // Always mention an irreversible change that the user has not requested, even if another problem is worse.
         let is_side_effect = |problem: &&Problem| {
-            problem.kind
-                == ProblemKind::DynamicQuorum {
-                    is_requested: false,
+            matches!(
+                problem.kind,
+                ProblemKind::DynamicQuorum {
+                    is_requested: false
                 }
+            )
         };
         if !worst.as_ref().is_some_and(is_side_effect)
             && let Some(change) = self.problems.iter().find(is_side_effect)
@@ -290,36 +294,25 @@ impl<'a> Verdict<'a> {
 
     /// Why there is no verdict; `None` if there is one.
     pub(crate) fn headline_without_verdict(&self) -> Option<String> {
-        let text = match self.open_question()? {
-            Problem {
-                kind: ProblemKind::Assumption(_),
-                ..
-            } => "the answer depends on an unconfirmed assumption".to_owned(),
-            other => other.headline(self.results()),
+        let question = self.open_question()?;
+        let text = match question.kind {
+            ProblemKind::Assumption(_) => "the answer depends on an unconfirmed assumption".into(),
+            _ => question.headline(self.results()),
         };
         Some(self.headline_with_assumptions(&[text]))
     }
 
     /// The distinct remedies of the problems, the most severe first.
     pub fn remedies(&self) -> Vec<String> {
-        let mut remedies = Vec::new();
-        let problems = self.problems.iter();
-        for remedy in problems.filter_map(|problem| problem.kind.remedy()) {
-            if !remedies.contains(&remedy) {
-                remedies.push(remedy);
-            }
-        }
-        remedies
+        distinct(self.kinds().filter_map(ProblemKind::remedy))
     }
 
     /// Builds a headline from the first candidate that fits, followed by the known bugs and the kinds of unconfirmed assumptions.
     pub(crate) fn headline_with_assumptions(&self, candidates: &[String]) -> String {
-        let mut kinds: Vec<&str> = self.assumptions().map(Assumption::name).collect();
-        kinds.sort_unstable();
-        kinds.dedup();
+        let kinds: BTreeSet<&str> = self.assumptions().map(Assumption::name).collect();
         let assumed = match kinds.len() {
             0 => String::new(),
-            1 | 2 => format!("; assumed: {}", kinds.join(", ")),
+            1 | 2 => format!("; assumed: {}", itertools::join(kinds, ", ")),
             count => format!("; {count} kinds of assumptions"),
         };
         let bugs = self.known_bugs();
@@ -336,7 +329,7 @@ impl<'a> Verdict<'a> {
 fn deferred_exits_note(results: &RunResults) -> Option<String> {
     let findings = results.phase_outcomes(0).flat_map(|phase| &phase.findings);
     let ids: BTreeSet<_> = findings.filter_map(Finding::deferred_node).collect();
-    let nodes = ids.first().map(|_| nodes(&Vec::from_iter(ids.clone())))?;
+    let nodes = nodes(&non_empty(ids)?);
     Some(format!(
         "the runs count {nodes} as down from the beginning, although that takes a restart"
     ))
@@ -387,13 +380,13 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
     if !inputs.is_live && !uncommitted.is_empty() {
         notes.push(format!("the log of {} ends in changes of fencing, leaders and ISRs that most voters lack; they count as uncommitted", nodes(uncommitted)));
     }
-    let is_empty = |node: &crate::PlannedNode| node.disk.files_in("").next().is_none();
+    let is_empty = |node: &crate::PlannedNode| !has_files(&node.disk, "");
     if inputs.inventory.is_new_cluster() && inputs.plans[0].nodes.iter().all(is_empty) {
         notes.push(
             "no directory is formatted; --new-cluster formats all nodes in memory".to_owned(),
         );
     }
-    let finished = finished_broker_rolls(inputs, &inputs.plans[0]);
+    let finished = finished_broker_rolls(inputs);
     notes.extend(finished.into_iter().map(|index| {
         let step = index + 2;
         format!("step {step} has nothing left to do: all brokers are combined nodes, which run that release already")
@@ -410,10 +403,7 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
         }
         _ => None,
     });
-    for note in forks.chain(inputs.nodes.values().flat_map(|node| node.notes.clone())) {
-        if !notes.contains(&note) {
-            notes.push(note);
-        }
-    }
-    notes
+    notes.extend(forks);
+    notes.extend(inputs.nodes.values().flat_map(|node| node.notes.clone()));
+    distinct(notes)
 }

@@ -11,17 +11,11 @@ impl Verdict<'_> {
         inputs: &Inputs,
         first: &Rehearsal,
     ) {
-        let is_new = inputs.inventory.is_new_cluster()
-            && inputs
-                .nodes
-                .values()
-                .any(|node| node.is_formatted_in_memory);
+        let formatted = inputs.nodes_with(|node| node.is_formatted_in_memory);
+        let is_new = inputs.inventory.is_new_cluster() && !formatted.is_empty();
         let is_empty = match requirement {
             Requirement::Available => !self.has_partitions_during_steps(),
-            Requirement::Rollback => first
-                .phases
-                .iter()
-                .all(|phase| phase.rollbacks().is_empty()),
+            Requirement::Rollback => first.phases.iter().all(|phase| phase.way_back.is_empty()),
             Requirement::Messages => {
                 self.messages.state() == MessageState::Kept && !self.messages.has_checked_partition
             }
@@ -33,7 +27,7 @@ impl Verdict<'_> {
             self.require(requirement);
         }
         let is_reported = self.has(|kind| {
-            matches!(kind, Kind::Unmet(it, _) | Kind::NothingToCheck(it) if *it == requirement)
+            matches!(kind, Kind::Unmet(other, _) | Kind::NothingToCheck(other) if *other == requirement)
         });
         self.add((is_empty && !is_reported).then(|| Kind::NothingToCheck(requirement).into()));
     }

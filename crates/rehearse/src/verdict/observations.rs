@@ -6,6 +6,7 @@ use records::NodeId;
 use serde::Serialize;
 
 use super::inputs::Inputs;
+use crate::lists::agreeing;
 use crate::messages::Agreement;
 use crate::serial;
 
@@ -41,10 +42,6 @@ pub(crate) struct Compared {
     uncompared_partitions: Vec<String>,
 }
 
-fn is_or_are(count: usize) -> &'static str {
-    if count == 1 { "is" } else { "are" }
-}
-
 impl Now {
     pub(super) fn of(inputs: &Inputs) -> Self {
         let recorded = &inputs.inventory.recorded;
@@ -68,11 +65,8 @@ impl Now {
     pub(super) fn text(&self) -> String {
         let (fenced, voters) = (&self.fenced_brokers, &self.missing_voters);
         let missing = (!voters.is_empty()).then(|| {
-            format!(
-                "{} {} not given",
-                listed("voter", voters),
-                is_or_are(voters.len())
-            )
+            let verb = agreeing(voters.len(), "is", "are");
+            format!("{} {verb} not given", listed("voter", voters))
         });
         let partitions = match self.leaderless_partitions.len() {
             0 => "no partition lacks a leader".to_owned(),
@@ -81,12 +75,14 @@ impl Now {
         };
         let brokers = match fenced.len() {
             0 => "no broker is fenced".to_owned(),
-            count => format!("{} {} fenced", listed("broker", fenced), is_or_are(count)),
+            count => format!(
+                "{} {} fenced",
+                listed("broker", fenced),
+                agreeing(count, "is", "are")
+            ),
         };
-        let time = self
-            .as_of
-            .clone()
-            .unwrap_or_else(|| format!("offset {}", self.offset));
+        let offset = format!("offset {}", self.offset);
+        let time = self.as_of.as_ref().unwrap_or(&offset);
         let state = match self.node {
             Some(_) => format!("as of {time}, {brokers}, and {partitions}"),
             None => "no given metadata log has a record".to_owned(),

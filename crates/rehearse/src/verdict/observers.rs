@@ -3,7 +3,6 @@
 use config::ProcessRole;
 use engine::describe::nodes;
 use records::NodeId;
-use releases::raft::AutoJoin;
 
 use crate::diagnose::{Cause, Finding, RecoveryProcedure};
 use crate::{PhaseOutcome, Plan, RunResults, Step};
@@ -32,29 +31,23 @@ pub(crate) fn finding(plan: &Plan, results: &RunResults) -> Option<Finding> {
         releases::KafkaCommand::AddController
     );
     let title = format!("add {} to the voters", nodes(&observers));
-    let mut procedure = RecoveryProcedure::new(title, Vec::new());
-    procedure.steps = observers.into_iter().map(Step::AddVoter).collect();
+    let procedure =
+        RecoveryProcedure::new(title, []).then(observers.into_iter().map(Step::AddVoter));
     let procedure = (facts?.level(records::feature::KRAFT_VERSION) > 0).then_some(procedure);
-    let finding = Finding::new(Cause::OtherVoters, description).with_node_and_tag(None, ASSUMPTION);
+    let finding = Finding::new(Cause::OtherVoters, description).with_tag(ASSUMPTION);
     Some(finding.with_headline(headline).with_procedures(procedure))
 }
 
 /// Whether the node is a running controller without auto-join that no step adds to or removes from the voters.
 fn is_unintended_observer(plan: &Plan, last_phase: &PhaseOutcome, id: NodeId) -> bool {
     let node = &last_phase.nodes[&id];
-    let is_planned = [Step::AddVoter(id), Step::RemoveVoter(id)]
-        .iter()
-        .any(|step| plan.steps.contains(step));
-    let config = plan
-        .all_configs()
-        .filter(|config| config.node_id() == id)
-        .last();
-    config.map(node::NodeConfig::server).is_some_and(|server| {
-        let auto_joins = server.quorum.auto_join == config::AutoJoin::Enabled
-            && node.release.rules().raft.auto_join == AutoJoin::Configurable;
+    let is_planned =
+        plan.steps.contains(&Step::AddVoter(id)) || plan.steps.contains(&Step::RemoveVoter(id));
+    let own = plan.all_servers().filter(|server| server.node_id == id);
+    own.last().is_some_and(|server| {
         server.has_role(ProcessRole::Controller)
             && node.leader.is_some()
-            && !auto_joins
+            && !crate::configs::joins_by_itself(server, &node.release.rules())
             && !is_planned
     })
 }

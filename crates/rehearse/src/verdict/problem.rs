@@ -154,16 +154,20 @@ pub enum ProblemKind {
 
 impl From<ProblemKind> for Problem {
     fn from(kind: ProblemKind) -> Self {
-        Problem {
-            kind,
-            step: None,
-            runs: None,
-            is_accepted: false,
-        }
+        kind.at(None, None)
     }
 }
 
 impl ProblemKind {
+    pub(super) fn at(self, step: Option<usize>, runs: Option<usize>) -> Problem {
+        Problem {
+            kind: self,
+            step,
+            runs,
+            is_accepted: false,
+        }
+    }
+
     /// Whether the start script of a node, such as its container's entry point, exits before Kafka runs.
     pub fn is_start_script_exit(&self) -> bool {
         matches!(self, Self::EntryPoint(..))
@@ -171,13 +175,7 @@ impl ProblemKind {
 
     /// Whether the cluster was running with partitions offline, because brokers are fenced.
     pub fn is_broker_outage(&self) -> bool {
-        matches!(
-            self,
-            Self::FencedBrokers {
-                is_outage: true,
-                ..
-            }
-        )
+        matches!(self, Self::FencedBrokers { is_outage, .. } if *is_outage)
     }
 
     /// The name in JSON, the status, and the sort order among problems with this status (lowest first).
@@ -235,11 +233,8 @@ impl ProblemKind {
             Self::IgnoredProperty(_) => ("ignored-property", Status::Warning, 3),
             Self::KnownBug(..) => ("known-bug", Status::Passed, 1),
             Self::FencedBrokers { is_outage: true, .. } => ("fenced-brokers", Status::Unhealthy, 3),
-            Self::FencedBrokers { offline, .. } => (
-                "fenced-brokers",
-                Status::Warning,
-                if *offline > 0 { 0 } else { 5 },
-            ),
+            Self::FencedBrokers { offline: 1.., .. } => ("fenced-brokers", Status::Warning, 0),
+            Self::FencedBrokers { .. } => ("fenced-brokers", Status::Warning, 5),
             Self::Stranded(_) => ("stranded-partitions", Status::Unhealthy, 7),
             Self::PossibleLoss(_) => ("possible-loss", Status::Unhealthy, 7),
             Self::UnusedChange(_) => ("unused-change", Status::Warning, 0),
@@ -348,7 +343,7 @@ impl ProblemKind {
             Self::Irregularity(finding) if finding.harm() == Some(Finding::RESTORED_DISKS) => Some(
                 "look for newer copies of these disks before any start; if nothing was restored, accept this".to_owned(),
             ),
-            Self::NothingToCheck(it) => Some(super::status::remedy_for_nothing_to_check(*it).to_owned()),
+            Self::NothingToCheck(requirement) => Some(super::status::remedy_for_nothing_to_check(*requirement).to_owned()),
             Self::NoBroker => Some("add a step that starts the brokers again".to_owned()),
             Self::Leftover(leftover) => Some(leftover.remedy()),
             Self::Stranded(partitions) => Some(partitions.remedy()),

@@ -96,18 +96,12 @@ impl Kind {
 
 impl Verdict<'_> {
     fn stops_roll_at_a_broker(&self, problem: &Problem) -> bool {
-        let is_controller = |id: &records::NodeId| {
-            let mut configs = self
-                .plan
-                .all_configs()
-                .filter(|config| config.node_id() == *id);
-            configs.any(|config| config.server().has_role(config::ProcessRole::Controller))
-        };
+        let (ids, mut controllers) = (
+            problem.stopped_roll_at(self.results()),
+            self.plan.controller_configs(),
+        );
         problem.kind == Kind::RollStopped
-            && !problem
-                .stopped_roll_at(self.results())
-                .iter()
-                .any(is_controller)
+            && !controllers.any(|config| ids.contains(&config.node_id()))
     }
 
     /// Adds a problem if the requirement is not met. Only [`Requirement::Passed`] overlooks accepted problems.
@@ -135,10 +129,9 @@ impl Verdict<'_> {
                 || claim_failure.is_some()
                     && (kind.is_loss() || kind.endangers_messages() || self.may_hide_loss(problem))
         };
-        let unmet = self.problems.iter().find(is_reason).map(|problem| Problem {
-            kind: Kind::Unmet(requirement, problem.headline(self.results())),
-            is_accepted: false,
-            ..*problem
+        let unmet = self.problems.iter().find(is_reason).map(|problem| {
+            let why = problem.headline(self.results());
+            Kind::Unmet(requirement, why).at(problem.step, problem.runs)
         });
         self.add(unmet.or(claim_failure.map(|why| Kind::Unmet(requirement, why).into())));
     }

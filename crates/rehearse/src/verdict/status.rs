@@ -1,7 +1,10 @@
 //! The severity of a result, and the requirements that a CI pipeline can set.
 
 /// The severity of a result, in ascending order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, strum::IntoStaticStr,
+)]
+#[strum(serialize_all = "kebab-case")]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Status {
@@ -20,57 +23,44 @@ pub enum Status {
 impl Status {
     /// The name in `--json`.
     pub fn name(self) -> &'static str {
-        match self {
-            Status::Passed => "passed",
-            Status::Warning => "warning",
-            Status::Incomplete => "incomplete",
-            Status::NoVerdict => "no-verdict",
-            Status::Unhealthy => "unhealthy",
-            Status::Failed => "failed",
-        }
+        self.into()
     }
 }
 
-/// What can be required of every run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// What can be required of every run. The descriptions of the variants are the help of `--require`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[cfg_attr(feature = "files", derive(clap::ValueEnum))]
+#[strum(serialize_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Requirement {
-    /// A controller is active after every step, and no rolling restart stops halfway.
+    /// A controller is active at the end of every step, and no rolling restart stopped halfway
     Active,
-    /// No loss is predicted or suspected. That is always required, so this adds nothing.
+    /// Always required: no loss is predicted or suspected. What --accept names is still accepted
     NoLoss,
+    /// After every step a controller is active, and the cluster can roll back to the earlier releases
     Rollback,
-    /// No problem is worse than a warning. That is always required, so this adds nothing.
+    /// Always required: no file is damaged, no request is refused, after every step all nodes run and follow an active controller,
+    /// and no partition stays unavailable. What --accept names is still accepted
     Healthy,
-    /// Like `Active`, and no partition is ever offline or below `min.insync.replicas`.
+    /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection.
+    /// The first start and the time of a failover do not count; for the controllers, add quorum
     Available,
-    /// No loss was found, and the messages of all partitions were checked.
-    Messages,
-    /// No loss was found, and the metadata of every voter and broker is shown to be kept.
-    Metadata,
-    /// Like `Active`, and a majority of the voters stays up after the first start.
+    /// The same as active, a majority of the voters stays up after the first start, and no configuration prevents a connection
     Quorum,
-    /// There is no warning, other than those that are accepted.
+    /// There is no warning, other than those that --accept names. The downtime of --then is no warning
     Passed,
-    /// No invariant is violated, not even by a known bug that is accepted.
+    /// The messages of every partition are shown to be kept
+    Messages,
+    /// Every voter and broker is given, and each metadata log is shown to be kept
+    Metadata,
+    /// No known bug occurs, not even one that is accepted
     NoKnownBug,
 }
 
 impl Requirement {
     /// The argument of `--require`.
     pub fn name(self) -> &'static str {
-        match self {
-            Requirement::Active => "active",
-            Requirement::NoLoss => "no-loss",
-            Requirement::Rollback => "rollback",
-            Requirement::Healthy => "healthy",
-            Requirement::Available => "available",
-            Requirement::Messages => "messages",
-            Requirement::Metadata => "metadata",
-            Requirement::Quorum => "quorum",
-            Requirement::Passed => "passed",
-            Requirement::NoKnownBug => "no-known-bug",
-        }
+        self.into()
     }
 }
 

@@ -3,6 +3,7 @@
 use releases::with_commands;
 use std::collections::BTreeMap;
 
+use crate::lists::agreeing;
 use crate::stranded::Outlook;
 use crate::text::partition_list;
 use crate::{PhaseOutcome, Rehearsal};
@@ -52,11 +53,7 @@ impl StrandedPartitions {
 
     pub(super) fn headline(&self) -> String {
         let partitions = partition_list(&self.partitions);
-        let verb = if self.partitions.len() == 1 {
-            "needs"
-        } else {
-            "need"
-        };
+        let verb = agreeing(self.partitions.len(), "needs", "need");
         match self.outlook {
             Outlook::AtRisk(id) => {
                 format!("{partitions} can stay offline even after broker {id} returns")

@@ -13,7 +13,7 @@ impl Verdict<'_> {
     /// Reports the partitions whose in-sync replicas all seem restored, unless a problem reports missing messages already.
     pub(super) fn restored_disks(&self, inputs: &Inputs) -> Option<ProblemKind> {
         let is_reported = self.has(|kind| match kind {
-            ProblemKind::Irregularity(it) => it.harm() == Some(Finding::RESTORED_DISKS),
+            ProblemKind::Irregularity(finding) => finding.harm() == Some(Finding::RESTORED_DISKS),
             kind => matches!(kind, ProblemKind::Messages(_)),
         });
         let mut suspects: Vec<_> = self.plan.node_ids().collect();
@@ -34,7 +34,7 @@ impl Verdict<'_> {
             .with_headline(format!(
                 "messages are possibly lost: the disks of {nodes} may be older than the cluster"
             ))
-            .with_node_and_tag(None, Finding::RESTORED_DISKS);
+            .with_tag(Finding::RESTORED_DISKS);
         Some(ProblemKind::Irregularity(finding))
     }
 
@@ -49,9 +49,7 @@ impl Verdict<'_> {
             };
             is_about_data || kind.endangers_messages() || self.may_hide_loss(problem)
         });
-        let reason = self.claim().unmet_reason(Requirement::NoLoss);
-        reason
-            .filter(|_| !is_explained)
-            .map(ProblemKind::PossibleLoss)
+        let reason = self.claim().unmet_reason(Requirement::NoLoss)?;
+        (!is_explained).then_some(ProblemKind::PossibleLoss(reason))
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use engine::describe::{counted, nodes};
+use itertools::join;
 use records::NodeId;
 
 use crate::diagnose::Assumption;
@@ -24,9 +25,7 @@ pub(super) fn fit_headline(candidates: &[String], suffix: &str) -> String {
     }
     let last = candidates.last().map_or("", String::as_str);
     let start: String = last.chars().take(max_chars.saturating_sub(1)).collect();
-    let words = start
-        .rsplit_once(' ')
-        .map_or(start.as_str(), |(words, _)| words);
+    let words = &start[..start.rfind(' ').unwrap_or(start.len())];
     format!("{words} …{suffix}")
 }
 
@@ -81,19 +80,19 @@ pub struct LostRange {
 
 impl LostRange {
     pub(crate) fn add(ranges: &mut Vec<LostRange>, loss: &Loss) {
-        let is_same = |range: &&mut LostRange| {
+        let is_same = |range: &LostRange| {
             (range.offsets, range.epoch, &range.held_by)
                 == (loss.offsets, loss.epoch, &loss.held_by)
         };
-        if ranges.iter_mut().find(is_same).is_none() {
-            ranges.push(LostRange {
+        let range = match ranges.iter().position(is_same) {
+            Some(index) => &mut ranges[index],
+            None => ranges.push_mut(LostRange {
                 offsets: loss.offsets,
                 epoch: loss.epoch,
                 held_by: loss.held_by.clone(),
                 leaders: BTreeSet::new(),
-            });
-        }
-        let range = ranges.iter_mut().find(is_same).expect("it was just added");
+            }),
+        };
         if let LossCause::NotOnLeader(leader) = loss.cause {
             range.leaders.insert(leader);
         }
@@ -117,8 +116,8 @@ impl fmt::Display for LostRange {
         if self.leaders.is_empty() {
             return f.write_str("the log was truncated, and there is no leader");
         }
-        let names: Vec<String> = self.leaders.iter().map(ToString::to_string).collect();
-        write!(f, "node {} leads without {pronoun}", names.join(" or "))
+        let leaders = join(&self.leaders, " or ");
+        write!(f, "node {leaders} leads without {pronoun}")
     }
 }
 

@@ -5,12 +5,12 @@ use std::fmt;
 
 use engine::describe::{counted, nodes};
 use invariants::Skip;
-use itertools::join;
 use records::NodeId;
 
 use super::inputs::Inputs;
 use crate::config_override;
 use crate::inventory::{LogStatus, Obligation, ObligationScope, Uncertainty};
+use crate::lists::{agreeing, non_empty};
 use crate::messages::{BrokerStart, Placement};
 use crate::text::partition_list;
 use crate::{Messages, RunResults, Step, UnknownReason, entity_list};
@@ -30,9 +30,9 @@ pub struct Unchecked {
 impl fmt::Display for Unchecked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.description)?;
-        match self.nodes.iter().copied().collect::<Vec<_>>().as_slice() {
-            [] => Ok(()),
-            ids => write!(f, " ({})", nodes(ids)),
+        match non_empty(self.nodes.clone()) {
+            None => Ok(()),
+            Some(ids) => write!(f, " ({})", nodes(&ids)),
         }
     }
 }
@@ -84,27 +84,22 @@ pub(super) fn collect(
             let description = format!("{path}, which may hold records that Kafka does not read");
             add("unloaded-copy", description, Some(*node));
         }
-        let (name, description) = match &obligation.status {
-            LogStatus::Unknown(Uncertainty::VoterNotGiven, _) => (
-                "voters-not-given",
-                "voters that are not given, whose logs may hold more".to_owned(),
-            ),
-            LogStatus::Unknown(Uncertainty::Gap, entities) => {
-                let description = if entities.is_empty() {
-                    "anything".to_owned()
-                } else {
-                    entity_list(entities)
-                };
-                (
-                    "gap-between-logs",
-                    format!(
-                        "whether records that no given log has any more have changed {description}, or the logs have forked"
-                    ),
-                )
+        match &obligation.status {
+            LogStatus::Unknown(Uncertainty::VoterNotGiven, _) => {
+                let description = "voters that are not given, whose logs may hold more";
+                add("voters-not-given", description.into(), obligation.node());
             }
-            _ => continue,
-        };
-        add(name, description, obligation.node());
+            LogStatus::Unknown(Uncertainty::Gap, entities) => {
+                let changed = entities
+                    .first()
+                    .map_or("anything".into(), |_| entity_list(entities));
+                let description = format!(
+                    "whether records that no given log has any more have changed {changed}, or the logs have forked"
+                );
+                add("gap-between-logs", description, obligation.node());
+            }
+            _ => {}
+        }
     }
     for id in &inputs.next_restart.unchecked {
         let description = "whether a restart is safe after the recent deletions, because the log cannot be replayed";
@@ -137,7 +132,7 @@ pub(super) fn overridden_configs(results: &RunResults) -> Option<Unchecked> {
 
 /// The checks that are skipped on nodes that run real Kafka jars; `None` without such a node.
 pub(super) fn skipped_for_jars(results: &RunResults) -> Option<Unchecked> {
-    let mut runs = results.groups().iter().map(|group| &group.example);
+    let mut runs = results.examples();
     runs.any(|run| run.check_summary.skipped.contains(&Skip::RealNode))
         .then(|| Unchecked {
             name: "real-nodes",
@@ -210,31 +205,28 @@ fn add_messages(
 }
 
 fn describe_brokers(brokers: &[NodeId]) -> Option<String> {
-    let names = match brokers {
-        [] => return None,
-        [id] => {
-            return Some(format!(
-                "the release, configuration and disks of broker {id}"
-            ));
-        }
-        _ if brokers.len() <= MAX_NAMED_BROKERS => format!("brokers {}", join(brokers, ", ")),
-        _ => format!("{} brokers", brokers.len()),
+    let (plural, names) = match brokers.len() {
+        0 => return None,
+        count @ ..=MAX_NAMED_BROKERS => (agreeing(count, "", "s"), super::named_brokers(brokers)),
+        count => ("s", format!("{count} brokers")),
     };
-    Some(format!("the releases, configurations and disks of {names}"))
+    Some(format!(
+        "the release{plural}, configuration{plural} and disks of {names}"
+    ))
 }
 
 /// The nodes whose `controller.quorum.voters` has an entry that no controller lists. If that address is wrong, a run may still succeed,
 /// because a simulated listener without a host name accepts any address with its port.
 fn nodes_with_unlisted_voters(inputs: &Inputs) -> impl Iterator<Item = NodeId> {
+    let plan = &inputs.plans[0];
     let is_listed = move |voter| {
-        inputs.plans[0].servers().any(|server| {
-            server.has_role(config::ProcessRole::Controller) && server.quorum_voters.contains(voter)
-        })
+        let mut controllers = plan.nodes.iter().filter(|node| node.is_controller());
+        controllers.any(|node| node.server().quorum_voters.contains(voter))
     };
-    inputs.plans[0]
+    let unlisted = plan
         .servers()
-        .filter(move |server| !server.quorum_voters.iter().all(is_listed))
-        .map(|server| server.node_id)
+        .filter(move |server| !server.quorum_voters.iter().all(is_listed));
+    unlisted.map(|server| server.node_id)
 }
 
 fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Option<NodeId>)) {
@@ -243,20 +235,15 @@ fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Optio
     if let Some(description) = describe_brokers(&brokers) {
         add("brokers", description, None);
     }
-    let mut brokers_without_partitions = inputs.inventory.brokers();
-    brokers_without_partitions.retain(|id| {
-        inputs.inventory.partitions.not_copied.contains(id)
-            && inputs.inventory.lacks_partitions(*id)
-    });
-    for id in brokers_without_partitions {
-        let description = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
-        add("no-partitions", description.to_owned(), Some(id));
+    let inventory = &inputs.inventory;
+    for id in inventory.brokers() {
+        if inventory.partitions.not_copied.contains(&id) && inventory.lacks_partitions(id) {
+            let description = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
+            add("no-partitions", description.to_owned(), Some(id));
+        }
     }
     let has_step = |is_kind: fn(&Step) -> bool| inputs.plans[0].steps.iter().any(is_kind);
-    let is_broker_only = |id: NodeId| {
-        let node = inputs.plans[0].node(id);
-        node.is_none_or(|node| !node.server().has_role(config::ProcessRole::Controller))
-    };
+    let is_broker_only = |id| !inputs.plans[0].has_controller(id);
     if has_step(|step| matches!(step, Step::Roll(..)))
         && !has_step(|step| step.broker_release().is_some())
         && inputs.inventory.brokers().into_iter().any(is_broker_only)

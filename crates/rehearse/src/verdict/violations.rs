@@ -112,18 +112,14 @@ impl Causes {
 
     /// Whether there is a cause, and none is injected, so that the user can accept the violation.
     pub(crate) fn are_known(&self) -> bool {
-        !self.0.is_empty()
-            && self
-                .0
-                .iter()
-                .all(|(_, acceptance)| *acceptance != Acceptance::Injected)
+        self.are_all(|acceptance| acceptance != Acceptance::Injected)
     }
 
     pub(crate) fn are_accepted(&self) -> bool {
-        !self.0.is_empty()
-            && self
-                .0
-                .iter()
-                .all(|(_, acceptance)| acceptance.is_accepted())
+        self.are_all(Acceptance::is_accepted)
+    }
+
+    fn are_all(&self, holds: fn(Acceptance) -> bool) -> bool {
+        !self.0.is_empty() && self.0.iter().all(|(_, acceptance)| holds(*acceptance))
     }
 }

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::describe::{self, counted};
 use engine::judge::RunResult;
 use records::NodeId;
-use rehearse::FileDamage;
-use rehearse::diagnose::{Cause, Finding};
+use rehearse::diagnose::{Cause, Finding, NodeFacts};
 use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::recovery::{Diagnosis, Rejection};
 use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Verdict};
+use rehearse::{Entity, FileDamage};
 use viewer::summary::{Block, Summary, Tone};
 
 use super::details::details;
@@ -30,13 +30,8 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
     let (mut findings, mut risks) = (Vec::from_iter(&diagnosis.findings), risks(diagnosis));
     let (mut summary, other_bugs) = match acceptance::open_question(verdict) {
         Some(question) => {
-            let prediction = Block::step("prediction", diagnosis.first_line());
-            (
-                question
-                    .with(prediction)
-                    .with(cluster::running_nodes(cluster)),
-                None,
-            )
+            let question = question.with(Block::step("prediction", diagnosis.first_line()));
+            (question.with(cluster::running_nodes(cluster)), None)
         }
         None => opening(cluster, diagnosis, &mut findings, &mut risks),
     };
@@ -65,20 +60,20 @@ fn opening(
     let verdict = &diagnosis.verdict;
     let (status, stopped) = (verdict.status(), cluster::stopped_nodes(cluster));
     // Neither a mere warning nor a remark on the replicas of fenced brokers explains a cluster that does not work.
-    let is_outage = verdict
-        .worst()
-        .is_some_and(|problem| problem.kind.is_broker_outage());
+    let worst = verdict.worst();
+    let is_outage = worst.is_some_and(|problem| problem.kind.is_broker_outage());
     let deciding = deciding_problems(verdict);
-    let cause = findings
-        .iter()
-        .position(|finding| deciding.is_empty() || explains(diagnosis, finding, &deciding));
-    let cause = cause.filter(|_| status > Status::Passed && !is_outage);
-    let cause = cause.map(|index| findings.remove(index));
-    let lead = risks
-        .iter()
-        .position(|issue| deciding.is_empty() || is_among(issue.problems[0], &deciding));
-    let lead = lead.filter(|_| cause.is_none() && status > Status::Passed);
-    let lead = lead.map(|index| risks.remove(index));
+    let (mut cause, mut lead) = (None, None);
+    if status > Status::Passed && !is_outage {
+        let is_cause =
+            |finding: &mut &Finding| deciding.is_empty() || explains(diagnosis, finding, &deciding);
+        cause = findings.extract_if(.., is_cause).next();
+    }
+    if status > Status::Passed && cause.is_none() {
+        let is_lead =
+            |issue: &mut Issue| deciding.is_empty() || is_among(issue.problems[0], &deciding);
+        lead = risks.extract_if(.., is_lead).next();
+    }
     let damage = cause.and_then(|finding| damaged_file(diagnosis, finding));
     let mut problems = verdict.problems.iter();
     let harmful_start = problems.find(|problem| matches!(problem.kind, Kind::HarmfulStart(_)));
@@ -114,27 +109,18 @@ fn opening(
             "settle this before you start or restart a node; no recovery procedure is needed";
         summary.push(Block::step(TO_DO, text));
     } else if status == Status::Passed && !stopped.is_empty() {
-        summary.push(Block::step(
-            TO_DO,
-            format!("start {}", describe::nodes(&stopped)),
-        ));
+        let text = format!("start {}", describe::nodes(&stopped));
+        summary.push(Block::step(TO_DO, text));
     }
     summary.extend(actions);
-    summary.extend(
-        cause
-            .filter(|_| damage.is_some())
-            .map(|finding| Block::step("damage", finding.description())),
-    );
-    let nodes = vec![cluster::running_nodes(cluster)];
-    let lead = lead.map_or(issues::Lead::None, |issue| {
-        issues::Lead::Problem(issue.kind())
-    });
-    let (causes, other_bugs) =
-        issues::known_causes(verdict, cause.map_or(lead, issues::Lead::Finding));
-    (
-        summary.with_all([nodes, facts, causes].concat()),
-        Some(other_bugs),
-    )
+    let of_damage = damage.and(cause);
+    summary.extend(of_damage.map(|finding| Block::step("damage", finding.description())));
+    summary.push(cluster::running_nodes(cluster));
+    let lead = cause
+        .map(issues::Lead::Finding)
+        .or(lead.map(|issue| issue.lead()));
+    let (causes, other_bugs) = issues::known_causes(verdict, lead);
+    (summary.with_all([facts, causes].concat()), Some(other_bugs))
 }
 
 fn no_fault_title(stopped: &[records::NodeId]) -> String {
@@ -147,10 +133,8 @@ fn no_fault_title(stopped: &[records::NodeId]) -> String {
 
 /// The problems from which the first words follow: the failures, or else what is accepted.
 fn deciding_problems<'a>(verdict: &'a Verdict) -> Vec<&'a Problem> {
-    let problems = verdict.problems.iter();
-    let mut problems: Vec<_> = problems
-        .filter(|problem| problem.kind.status() > Status::Passed)
-        .collect();
+    let mut problems = Vec::from_iter(&verdict.problems);
+    problems.retain(|problem| problem.kind.status() > Status::Passed);
     let has_failure = problems.iter().any(|problem| problem.is_failure());
     problems.retain(|problem| problem.is_failure() || problem.is_accepted && !has_failure);
     problems
@@ -177,7 +161,9 @@ fn explains(diagnosis: &Diagnosis, finding: &Finding, problems: &[&Problem]) -> 
 /// Whether the cluster is broken, and not only about to be harmed by something that has a remedy of its own.
 fn needs_recovery(diagnosis: &Diagnosis) -> bool {
     diagnosis.verdict.has(|kind| match kind {
-        Kind::Irregularity(it) if it.cause == Cause::Configuration || kind.remedy().is_some() => {
+        Kind::Irregularity(finding)
+            if finding.cause == Cause::Configuration || kind.remedy().is_some() =>
+        {
             false
         }
         Kind::OverriddenConfigs { .. } | Kind::Stranded(_) => false,
@@ -187,22 +173,11 @@ fn needs_recovery(diagnosis: &Diagnosis) -> bool {
 
 /// The corrupt file that a finding is about.
 fn damaged_file<'a>(diagnosis: &'a Diagnosis, finding: &Finding) -> Option<&'a FileDamage> {
-    let place = finding
-        .evidence
-        .as_ref()
-        .filter(|_| finding.cause == Cause::DamagedFile)?;
-    diagnosis
-        .verdict
-        .problems
-        .iter()
-        .find_map(|problem| match &problem.kind {
-            Kind::Damage(file)
-                if problem.kind.status() == Status::Failed && place.file == file.file =>
-            {
-                Some(file)
-            }
-            _ => None,
-        })
+    let (place, mut files) = (
+        finding.evidence.as_ref()?,
+        diagnosis.verdict.corrupt_files(),
+    );
+    files.find(|file| finding.cause == Cause::DamagedFile && file.file == place.file)
 }
 
 /// What deletes a metadata segment often takes those of the topics too, and then one line tells both.
@@ -227,16 +202,12 @@ fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary
     let (warnings, causes): (Vec<_>, Vec<_>) = findings
         .into_iter()
         .partition(|finding| is_warning(diagnosis, finding));
-    let mut causes: Vec<Block> = causes
-        .iter()
-        .map(|finding| Block::step("-", finding.description()))
-        .collect();
+    let line = |finding: &Finding| Block::step("-", finding.description());
+    let mut causes: Vec<Block> = causes.into_iter().map(line).collect();
     if causes.len() > MAX_OTHER_CAUSES {
         let rest = causes.split_off(MAX_OTHER_CAUSES);
-        causes.push(Block::details(
-            counted(rest.len() as u64, "more finding"),
-            rest,
-        ));
+        let heading = counted(rest.len() as u64, "more finding");
+        causes.push(Block::details(heading, rest));
     }
     let warnings = warnings.iter().map(|finding| {
         let name = issues::name_step(problem_of(diagnosis, finding).into_iter());
@@ -249,6 +220,7 @@ fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary
 /// The problems that neither the findings nor the prediction report.
 fn risks<'a>(diagnosis: &'a Diagnosis) -> Vec<Issue<'a>> {
     let has_findings = !diagnosis.findings.is_empty();
+    let worst = diagnosis.verdict.worst().map(|problem| &problem.kind);
     Issue::all(&diagnosis.verdict, |kind| match kind {
         Kind::Irregularity(finding) if kind.status() > Status::Warning => {
             let mut findings = diagnosis.findings.iter();
@@ -256,14 +228,7 @@ fn risks<'a>(diagnosis: &'a Diagnosis) -> Vec<Issue<'a>> {
         }
         Kind::Fault(_) | Kind::Irregularity(_) | Kind::EntryPoint(..) => false,
         Kind::Violation(_) | Kind::HarmfulStart(_) => !has_findings,
-        Kind::MajorityBehind(_)
-            if diagnosis
-                .verdict
-                .worst()
-                .is_some_and(|problem| problem.kind == *kind) =>
-        {
-            !has_findings
-        }
+        Kind::MajorityBehind(_) if worst == Some(kind) => !has_findings,
         Kind::Damage(_) => {
             kind.status() < Status::Failed || !has_cause(diagnosis, Cause::DamagedFile)
         }
@@ -297,23 +262,16 @@ fn recovery(diagnosis: &Diagnosis) -> Vec<Block> {
     };
     let mut blocks = Vec::from_iter(first.map(|text| Block::step("first", text)));
     blocks.push(Block::step(TO_DO, &procedure.title));
-    blocks.extend(
-        procedure
-            .only_if
-            .iter()
-            .map(|text| Block::step("but only if", text)),
-    );
-    blocks.extend([
-        Block::step("result", procedure.outcome()),
-        Block::step(
-            "commands",
-            "add `--procedure 1` to print them, host by host",
-        ),
-    ]);
-    let withheld = withholding_reason(diagnosis);
-    blocks.extend(
-        withheld.map(|why| Block::warning(format!("another procedure is withheld: {why}"))),
-    );
+    let condition = procedure.only_if.iter();
+    blocks.extend(condition.map(|text| Block::step("but only if", text)));
+    blocks.push(Block::step("result", procedure.outcome()));
+    let hint = "add `--procedure 1` to print them, host by host";
+    blocks.push(Block::step("commands", hint));
+    if let Some(why) = withholding_reason(diagnosis) {
+        blocks.push(Block::warning(format!(
+            "another procedure is withheld: {why}"
+        )));
+    }
     blocks
 }
 
@@ -393,7 +351,8 @@ fn withholding_reason(diagnosis: &Diagnosis) -> Option<String> {
 
 fn no_procedure_message(diagnosis: &Diagnosis) -> String {
     let (verdict, facts) = (&diagnosis.verdict, &diagnosis.facts);
-    let has_facts = |id: &NodeId| facts.iter().any(|facts| facts.node == *id);
+    let has_facts = |id| facts.iter().any(|facts| facts.node == id);
+    let is_metadata = |entity: &Entity| !matches!(entity, Entity::PartitionFolder { .. });
     let hint = if verdict.has(|kind| matches!(kind, Kind::Interrupted)) {
         return "the search for a recovery procedure was interrupted".to_owned();
     } else if let Some(bugs) = blocking_bugs(diagnosis) {
@@ -411,18 +370,10 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
         ": put the misplaced directories back, and diagnose again"
     } else if verdict.has(Kind::is_broker_outage) {
         ": start the fenced brokers, or give them too"
-    } else if !facts
-        .iter()
-        .all(|facts| facts.voter_ids().iter().all(has_facts))
-    {
+    } else if !facts.iter().flat_map(NodeFacts::voter_ids).all(has_facts) {
         ": give the other voters too"
     } else if verdict.has(|kind| match kind {
-        Kind::Loss { missing, ranges } => {
-            !ranges.is_empty()
-                || missing
-                    .iter()
-                    .any(|entity| !matches!(entity, rehearse::Entity::PartitionFolder { .. }))
-        }
+        Kind::Loss { missing, ranges } => !ranges.is_empty() || missing.iter().any(is_metadata),
         kind => matches!(kind, Kind::Damage(_)),
     }) {
         ": look for a whole __cluster_metadata-0 in a backup, or on a node that is not given"

@@ -14,10 +14,11 @@ impl NodeFiles<'_> {
 
 impl Deployment for NodeFiles<'_> {
     fn setting(&self, node: NodeId, key: &str) -> Option<Setting> {
-        let setting = self.input_node(node)?.setting(key);
+        let input = self.input_node(node)?;
+        let setting = input.setting(key);
         let syntax = if !setting.is_property() {
             Syntax::Other
-        } else if self.input_node(node)?.has_continuations(&setting) {
+        } else if input.has_continuations(&setting) {
             Syntax::PropertiesWithContinuations
         } else {
             Syntax::Properties

@@ -2,6 +2,7 @@
 
 use engine::describe::counted;
 use itertools::join;
+use records::ReplicaKey;
 use rehearse::diagnose::NodeFacts;
 use rehearse::level_name;
 use rehearse::recovery::Diagnosis;
@@ -67,15 +68,10 @@ fn describe_node(facts: &NodeFacts) -> Vec<Block> {
     if !voters.is_empty() {
         parts.push(format!("voters {}", join(&voters, ", ")));
     }
-    if let Some((key, epoch)) = &facts.vote {
-        parts.push(format!("voted for {} in epoch {epoch}", key.id));
-    }
-    if let Some(id) = &facts.cluster_id {
-        parts.push(format!("cluster {id}"));
-    }
-    if let Some(id) = facts.directory_id {
-        parts.push(format!("directory {id}"));
-    }
+    let vote = |(key, epoch): (ReplicaKey, i32)| format!("voted for {} in epoch {epoch}", key.id);
+    parts.extend(facts.vote.map(vote));
+    parts.extend(facts.cluster_id.iter().map(|id| format!("cluster {id}")));
+    parts.extend(facts.directory_id.map(|id| format!("directory {id}")));
     let damage = facts.damage.iter();
     let damage = damage.map(|(location, reason)| Block::step("", format!("{location}: {reason}")));
     let state = Block::step(format!("node {}", facts.node), parts.join("; "));

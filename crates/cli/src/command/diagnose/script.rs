@@ -170,14 +170,11 @@ fn commented(instructions: &[Instruction]) -> Vec<Line> {
     for group in instructions.chunk_by(share_comment) {
         let mut nodes: Vec<_> = group.iter().filter_map(|step| step.node).collect();
         nodes.dedup();
-        let location = nodes
-            .first()
-            .map(|_| format!("on {}: ", describe::nodes(&nodes)));
-        let text = &group[0].text;
-        lines.push(line(
-            Tone::Faint,
-            format!("# {}{text}", location.unwrap_or_default()),
-        ));
+        let comment = match nodes.as_slice() {
+            [] => format!("# {}", group[0].text),
+            nodes => format!("# on {}: {}", describe::nodes(nodes), group[0].text),
+        };
+        lines.push(line(Tone::Faint, comment));
         for shell in group.iter().filter_map(|step| step.shell.as_ref()) {
             // `set -e` overlooks a failure before `&&`, but not that of a subshell.
             let shell = if shell.contains("&&") {

@@ -86,13 +86,8 @@ pub(in crate::command) fn accept_option(verdicts: &[Verdict]) -> Option<Block> {
 
 /// The option that accepts the remaining warnings of a rehearsal that has not failed.
 pub(in crate::command) fn accept_warnings(verdict: &Verdict) -> Option<Block> {
-    let open = verdict
-        .problems
-        .iter()
-        .filter(|problem| !problem.is_accepted);
-    let names: BTreeSet<String> = open
-        .filter_map(|problem| problem.kind.accept_name())
-        .collect();
+    let problems = verdict.problems.iter();
+    let names = super::issues::names(problems.filter(|problem| !problem.is_accepted));
     let has_warnings = !names.is_empty() && verdict.conclusion() == Conclusion::Success;
     has_warnings.then(|| Block::command("to accept", format!("--accept {}", join(names, ","))))
 }

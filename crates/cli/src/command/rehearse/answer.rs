@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use engine::judge::Batch;
 use itertools::join;
 use rehearse::Runs;
-use rehearse::diagnose::Cause;
+use rehearse::diagnose::{Cause, RecoveryProcedure};
 use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
 use releases::Release;
@@ -19,6 +20,15 @@ const OPENING_FACTS: usize = 2;
 const OPENING_CHARS: usize = 360;
 const MAX_TITLES_IN_HEADLINE: usize = 3;
 const BACKUP: &str = "copy every node's directories";
+
+/// The verdicts on all orders of a roll together.
+pub(super) fn batch(verdicts: &[Verdict]) -> Batch {
+    let mut batch = Batch::default();
+    for verdict in verdicts {
+        batch.merge(verdict.batch());
+    }
+    batch
+}
 
 /// `verdicts` has one entry for each order of a roll, the worst first.
 pub(super) fn summary(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]) -> Summary {
@@ -37,7 +47,7 @@ pub(super) fn summary(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]
     summary.with(Block::step("hash", identity))
 }
 
-pub(super) fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -> Summary {
+fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -> Summary {
     acceptance::unknown_state(cluster, verdict)
         .unwrap_or_else(|| of_first(cluster, runs, std::slice::from_ref(verdict)))
 }
@@ -47,46 +57,37 @@ fn of_first(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]) -> Summa
     let verdict = &verdicts[0];
     let mut all = issues(cluster, verdict);
     let question = acceptance::open_question(verdict);
-    let is_broken = question.is_none()
-        && all
-            .first()
-            .is_some_and(|issue| issue.problems[0].is_failure());
+    let is_failure = |issue: &Issue| issue.problems[0].is_failure();
+    let is_broken = question.is_none() && all.first().is_some_and(is_failure);
     let mut summary = question
         .unwrap_or_else(|| acceptance::headline(verdict, headline(verdict, &all, is_broken)));
-    let lead = all.first().filter(|_| is_broken);
-    let lead = lead.map_or(issues::Lead::None, |issue| {
-        issues::Lead::Problem(issue.kind())
-    });
+    let lead = is_broken.then(|| all[0].lead());
     let (causes, other_bugs) = issues::known_causes(verdict, lead);
     let nodes = cluster::running_nodes(cluster);
     if is_broken {
         let mut lead = all.remove(0);
         let mut room = OPENING_CHARS;
         let fits = |(_, text): &mut (_, String)| {
-            room.checked_sub(text.len())
-                .map(|rest| room = rest)
-                .is_some()
+            let fits = text.len() <= room;
+            room -= if fits { text.len() } else { 0 };
+            fits
         };
         let opening = lead.facts.extract_if(.., fits).take(OPENING_FACTS);
         summary.extend(opening.map(|(label, text)| Block::step(label, text)));
-        let (unmet, shown) = (
-            verdict.problems.iter(),
-            lead.problems[0].headline(verdict.results()),
-        );
-        let unmet =
-            unmet.filter(|problem| matches!(&problem.kind, Kind::Unmet(_, why) if *why != shown));
+        let shown = lead.problems[0].headline(verdict.results());
+        let unmet = verdict
+            .kinds()
+            .filter(|kind| matches!(kind, Kind::Unmet(_, why) if *why != shown));
         lead.facts
-            .extend(unmet.map(|problem| ("also", problem.kind.details().concat())));
+            .extend(unmet.map(|kind| ("also", kind.details().concat())));
         let [facts, actions] = lead.blocks();
         summary.extend([actions, vec![nodes], causes, facts].concat());
         let has_own_line = acceptance::accept_option(verdicts).is_some();
         summary.extend(issues::name_step(lead.problems.into_iter()).filter(|_| !has_own_line));
     } else {
-        summary.extend(
-            all.iter()
-                .any(is_doubt)
-                .then(|| Block::step("data", verdict.describe_data())),
-        );
+        if all.iter().any(is_doubt) {
+            summary.push(Block::step("data", verdict.describe_data()));
+        }
         summary.extend([vec![nodes], causes].concat());
     }
     summary.extend(acceptance::accept_option(verdicts));
@@ -141,17 +142,13 @@ fn headline(verdict: &Verdict, all: &[Issue], is_broken: bool) -> String {
         .filter(|problem| matches!(problem.kind, Kind::Unmet(..)))
         .collect();
     if is_broken {
-        parts.extend(
-            unmet
-                .iter()
-                .map(|problem| problem.headline(verdict.results())),
-        );
-        parts.join("; ")
+        let headlines = unmet
+            .iter()
+            .map(|problem| problem.headline(verdict.results()));
+        join(parts.into_iter().chain(headlines), "; ")
     } else if !unmet.is_empty() {
-        join(
-            unmet.iter().flat_map(|problem| problem.kind.details()),
-            "; ",
-        )
+        let details = unmet.iter().flat_map(|problem| problem.kind.details());
+        join(details, "; ")
     } else if parts.is_empty() {
         verdict.headline() + &no_rollback
     } else if verdict.status() == Status::Warning {
@@ -227,8 +224,8 @@ fn differences(cluster: &LoadedCluster, verdict: &Verdict) -> Vec<String> {
 }
 
 fn has_unsupported_level(verdict: &Verdict, index: usize) -> bool {
-    let runs = verdict.results().groups().iter();
-    let mut findings = runs.flat_map(|group| &group.example.phases[index].findings);
+    let runs = verdict.results().examples();
+    let mut findings = runs.flat_map(|run| &run.phases[index].findings);
     findings.any(|finding| finding.cause == Cause::UnsupportedMetadataVersion)
 }
 
@@ -251,10 +248,8 @@ fn advice(cluster: &LoadedCluster, verdict: &Verdict, issue: &Issue) -> Option<S
                 Kind::Fault(finding) => finding.procedures().first(),
                 _ => None,
             };
-            let correction = procedure
-                .map_or("correct the configuration or the format", |procedure| {
-                    procedure.title()
-                });
+            let correction = procedure.map(RecoveryProcedure::title);
+            let correction = correction.unwrap_or("correct the configuration or the format");
             format!("{correction}, and rehearse again")
         }
         Kind::Violation(_) => format!("{BACKUP} before any change; `--report FILE` shows the run"),
@@ -278,13 +273,10 @@ fn dropped_role(
     verdict: &Verdict,
     issue: &Issue,
 ) -> Option<(String, String)> {
-    let is_effect = issue.kind().is_loss();
-    let index = issue.problems[0].step.filter(|_| is_effect)?;
-    let ids = verdict
-        .plan
-        .loses_replicas_with_role(index, cluster.inputs.inventory());
+    let (index, inventory) = (issue.problems[0].step?, cluster.inputs.inventory());
+    let ids = verdict.plan.loses_replicas_with_role(index, inventory);
     let (step, named) = (index + 1, engine::describe::nodes(&ids));
-    (!ids.is_empty()).then(|| {
+    (issue.kind().is_loss() && !ids.is_empty()).then(|| {
         (
             format!("step {step} takes the broker role (process.roles) from {named}, whose replicas are then not loaded"),
             format!("first reassign the partitions of {named} to other brokers (kafka-reassign-partitions.sh)"),

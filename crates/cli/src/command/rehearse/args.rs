@@ -4,11 +4,12 @@ use std::path::PathBuf;
 
 use campaign::Seeds;
 use campaign::jobs::MAX_JOBS;
-use clap::{Args, ValueEnum};
+use clap::Args;
 use rehearse::diagnose::Assumption;
 use rehearse::input::given::NodesArgs;
 use rehearse::planning::Assignment;
-use rehearse::{MAX_SEEDS, RunSettings, verdict};
+use rehearse::verdict::Requirement;
+use rehearse::{MAX_SEEDS, RunSettings};
 
 use super::steps::PathArgs;
 use crate::log_args::LogArgs;
@@ -66,10 +67,6 @@ pub struct CopiesArgs {
 }
 
 impl CopiesArgs {
-    pub(super) fn override_args(&self) -> &OverrideArgs {
-        &self.quirks
-    }
-
     pub(super) fn first_seed(&self) -> u64 {
         let of_range = self.seeds.and_then(|seeds| seeds.first);
         of_range.or(self.seed).unwrap_or(1)
@@ -148,48 +145,4 @@ pub struct RehearseArgs {
     /// The output format.
     #[command(flatten)]
     pub output: crate::verdict::VerdictArgs,
-}
-
-/// A condition that `--require` checks in every run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Requirement {
-    /// A controller is active at the end of every step, and no rolling restart stopped halfway
-    Active,
-    /// Always required: no loss is predicted or suspected. What --accept names is still accepted
-    NoLoss,
-    /// After every step a controller is active, and the cluster can roll back to the earlier releases
-    Rollback,
-    /// Always required: no file is damaged, no request is refused, after every step all nodes run and follow an active controller,
-    /// and no partition stays unavailable. What --accept names is still accepted
-    Healthy,
-    /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection.
-    /// The first start and the time of a failover do not count; for the controllers, add quorum
-    Available,
-    /// The same as active, a majority of the voters stays up after the first start, and no configuration prevents a connection
-    Quorum,
-    /// There is no warning, other than those that --accept names. The downtime of --then is no warning
-    Passed,
-    /// The messages of every partition are shown to be kept
-    Messages,
-    /// Every voter and broker is given, and each metadata log is shown to be kept
-    Metadata,
-    /// No known bug occurs, not even one that is accepted
-    NoKnownBug,
-}
-
-impl From<Requirement> for verdict::Requirement {
-    fn from(requirement: Requirement) -> Self {
-        match requirement {
-            Requirement::Active => Self::Active,
-            Requirement::NoLoss => Self::NoLoss,
-            Requirement::Rollback => Self::Rollback,
-            Requirement::Healthy => Self::Healthy,
-            Requirement::Available => Self::Available,
-            Requirement::Messages => Self::Messages,
-            Requirement::Metadata => Self::Metadata,
-            Requirement::Quorum => Self::Quorum,
-            Requirement::Passed => Self::Passed,
-            Requirement::NoKnownBug => Self::NoKnownBug,
-        }
-    }
 }

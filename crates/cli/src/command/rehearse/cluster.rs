@@ -1,11 +1,11 @@
 //! Reads the nodes that the arguments name.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use engine::describe::nodes;
+use itertools::Itertools as _;
 use itertools::join;
 use records::NodeId;
-use rehearse::input::given::InputNode;
 use rehearse::input::rehearsal::{ClusterFiles, LoadedCluster};
 use rehearse::planning::PathLine;
 use serde::Serialize;
@@ -14,6 +14,8 @@ use viewer::summary::Block;
 
 use super::args::CopiesArgs;
 use crate::output::node_numbers;
+
+const NOT_RUNNING: (&str, &str) = ("not running", "not_running");
 
 /// Reads the nodes, and builds the plans that start them and then apply `steps`. `warnings` may explain an error, too.
 pub(in crate::command) fn read(
@@ -26,14 +28,14 @@ pub(in crate::command) fn read(
         archives: copies.archives.clone(),
         releases: copies.on.clone(),
         steps: steps.to_vec(),
-        bugs: copies.override_args().overrides()?,
+        bugs: copies.quirks.overrides()?,
         seed: copies.first_seed(),
         live_copies: copies.live_copies,
         assumptions: copies.assume.clone(),
         accepted: copies.accept.clone(),
     };
     for release in files.all_releases() {
-        copies.override_args().reject_overrides_on_jars(release)?;
+        copies.quirks.reject_overrides_on_jars(release)?;
     }
     LoadedCluster::read(&files, warnings)
 }
@@ -53,24 +55,18 @@ pub(in crate::command) fn with_warnings<T>(
 
 /// The nodes whose archives record that Kafka was not running.
 pub(in crate::command) fn stopped_nodes(cluster: &LoadedCluster) -> Vec<NodeId> {
-    let sources = cluster.sources.iter();
-    let stopped = sources.filter(|source| {
-        source
-            .collection
-            .is_some_and(|collection| !collection.was_running)
-    });
-    let ids: BTreeSet<NodeId> = stopped.map(InputNode::node).collect();
-    Vec::from_iter(ids)
+    let stopped = states(cluster).remove(&NOT_RUNNING);
+    stopped.unwrap_or_default()
 }
 
 /// The nodes by their state when their files were copied, which has a text and a key in JSON. Only an archive records it.
 fn states(cluster: &LoadedCluster) -> BTreeMap<(&'static str, &'static str), Vec<NodeId>> {
-    let mut states: BTreeMap<_, BTreeSet<NodeId>> = BTreeMap::new();
+    let mut states: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
     let contradicting = cluster.inputs.stopped_despite_live_copies();
-    for source in &cluster.sources {
+    for source in cluster.sources.iter().sorted_by_key(|source| source.node()) {
         let state = match source.collection {
             Some(collection) if collection.was_running => ("running", "running"),
-            Some(_) => ("not running", "not_running"),
+            Some(_) => NOT_RUNNING,
             None if cluster.is_stop_confirmed && source.has_lock_file => {
                 ("killed, as you have confirmed", "assumed_killed")
             }
@@ -90,12 +86,9 @@ fn states(cluster: &LoadedCluster) -> BTreeMap<(&'static str, &'static str), Vec
                 "assumed_stopped",
             ),
         };
-        states.entry(state).or_default().insert(source.node());
+        states.entry(state).or_default().push(source.node());
     }
     states
-        .into_iter()
-        .map(|(state, ids)| (state, Vec::from_iter(ids)))
-        .collect()
 }
 
 /// Which nodes were running when their files were copied.

@@ -2,34 +2,28 @@
 
 use engine::describe::nodes;
 use itertools::join;
-use rehearse::{CrashPoint, PhaseOutcome, Plan, QuorumFacts, Step, describe_releases, level_name};
+use rehearse::{CrashPoint, PhaseOutcome, Plan, QuorumFacts, describe_releases, level_name};
 
-/// Describes a phase by its step. `step` is `None` for the initial start.
-pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
-    let Some(step) = step else {
-        let releases = plan.nodes.iter();
-        let releases = releases.map(|node| (node.config.node_id(), node.release));
-        let late_joiners = plan.joins_later();
-        let suffix = late_joiners
-            .first()
-            .map(|_| format!(", without {}", nodes(&late_joiners)));
-        let running = plan.running_nodes();
-        let ids = plan.nodes.iter().map(|node| node.config.node_id());
-        let started: Vec<_> = ids
-            .filter(|id| !running.contains(id) && !late_joiners.contains(id))
-            .collect();
-        let action = match (running.is_empty(), started.is_empty()) {
-            (true, _) => "start".to_owned(),
-            (false, true) => "keep running".to_owned(),
-            (false, false) => format!("start {}", nodes(&started)),
-        };
-        return format!(
-            "{action} on {}{}",
-            describe_releases(&releases.collect()),
-            suffix.unwrap_or_default()
-        );
+/// Describes a phase by its step. Phase 0 is the initial start.
+pub(super) fn phase(plan: &Plan, index: usize) -> String {
+    if index > 0 {
+        return plan.steps[index - 1].to_string();
+    }
+    let releases = plan.nodes.iter();
+    let releases = releases.map(|node| (node.config.node_id(), node.release));
+    let (late_joiners, running) = (plan.joins_later(), plan.running_nodes());
+    let mut started: Vec<_> = releases.clone().map(|(id, _)| id).collect();
+    started.retain(|id| !running.contains(id) && !late_joiners.contains(id));
+    let action = match (running.is_empty(), started.is_empty()) {
+        (true, _) => "start".to_owned(),
+        (false, true) => "keep running".to_owned(),
+        (false, false) => format!("start {}", nodes(&started)),
     };
-    step.to_string()
+    let text = format!("{action} on {}", describe_releases(&releases.collect()));
+    if late_joiners.is_empty() {
+        return text;
+    }
+    format!("{text}, without {}", nodes(&late_joiners))
 }
 
 pub(in crate::command) fn crash_point(point: CrashPoint) -> String {
@@ -50,11 +44,9 @@ pub(in crate::command) fn quorum_changes(
     if previous == Some(current) {
         return None;
     }
-    let version = |facts: &QuorumFacts| {
-        facts.metadata_version.map_or_else(
-            || "unknown".to_owned(),
-            |level| level_name("metadata.version", level),
-        )
+    let version = |facts: &QuorumFacts| match facts.metadata_version {
+        Some(level) => level_name("metadata.version", level),
+        None => "unknown".to_owned(),
     };
     let mut parts = Vec::new();
     let mut push_change = |name: &str, old: Option<String>, new: String| match old {
@@ -74,10 +66,7 @@ pub(in crate::command) fn quorum_changes(
         let level = |facts: &QuorumFacts| facts.level(name).to_string();
         push_change(name, previous.map(level), level(current));
     }
-    push_change(
-        "voters",
-        previous.map(|facts| join(&facts.voters, ", ")),
-        join(&current.voters, ", "),
-    );
+    let voters = |facts: &QuorumFacts| join(&facts.voters, ", ");
+    push_change("voters", previous.map(voters), voters(current));
     Some(parts.join("; "))
 }

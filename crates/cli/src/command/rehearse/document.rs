@@ -1,48 +1,32 @@
 //! Serializes a rehearsal (a simulated run on copies of real nodes' files) as JSON.
 
-use std::collections::BTreeMap;
-
-use files::json;
-use files::json::Secrets;
+use files::json::{self, Secrets};
+use itertools::Itertools as _;
 use records::NodeId;
-use rehearse::Runs;
 use rehearse::diagnose::deduplicate;
 use rehearse::input::given::node_files::{indexed_log, list, shown_batches};
 use rehearse::input::given::subject::InputNode;
 use rehearse::input::rehearsal::LoadedCluster;
-use rehearse::verdict::{Verdict, VerdictReport};
-use rehearse::{
-    Audit, Availability, Loss, NodeOutcome, PartitionList, PhaseEnd, PhaseOutcome, Plan,
-    QuorumFacts, Rehearsal, Rollback, RunGroup,
-};
-use serde::{Serialize, Serializer};
-use serde_json::Value;
+use rehearse::verdict::Verdict;
+use rehearse::{Audit, NodeOutcome, PhaseEnd, PhaseOutcome, Plan, RunGroup, Runs};
+use serde::Serialize;
+use serde_json::{Value, json};
 
 use super::descriptions;
 use crate::builds::{Builds, JarsCaveats};
-use crate::output::{node_numbers, strings};
-
-/// An object with node ids as keys, in the order of insertion.
-struct ByNode<T>(Vec<(NodeId, T)>);
-
-impl<T: Serialize> Serialize for ByNode<T> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_map(self.0.iter().map(|(id, value)| (id.0, value)))
-    }
-}
+use crate::output::strings;
 
 #[derive(Serialize)]
 struct Document {
-    #[serde(rename = "found")]
-    inputs: ByNode<InputFiles>,
-    phases: Vec<Phase>,
-    all_violations: Vec<Value>,
-    hash: String,
-    outcomes: Vec<Outcome>,
-    rules_not_consulted: Vec<String>,
-    verdict: VerdictReport,
+    #[serde(flatten)]
+    runs: Value,
     #[serde(flatten)]
     jars: Option<JarsCaveats>,
+}
+
+/// An object with node ids as keys, in the order of the entries.
+fn by_node(entries: impl Iterator<Item = (NodeId, Value)>) -> Value {
+    entries.map(|(id, value)| (id.to_string(), value)).collect()
 }
 
 /// Builds the document: the input files, the result of each phase with the first seed, and the outcomes of all seeds.
@@ -50,360 +34,144 @@ pub(super) fn document(
     cluster: &LoadedCluster,
     runs: &Runs,
     verdict: &Verdict,
-    rules_not_consulted: Vec<String>,
+    rules_not_consulted: &[String],
     builds: &Builds,
     secrets: Secrets,
 ) -> impl Serialize {
-    let (sources, plans, rehearsal) = (&cluster.sources, cluster.inputs.plans(), &runs.first);
-    let outcomes = plans
-        .iter()
-        .zip(&runs.per_plan)
-        .flat_map(|(plan, results)| {
-            let groups = results.groups().iter();
-            groups.map(|group| outcome(plan, group))
-        });
-    let document = Document {
-        inputs: ByNode(sources.iter().map(input_files).collect()),
-        phases: rehearsal
-            .phases
-            .iter()
-            .map(|outcome| phase(sources, outcome, secrets))
-            .collect(),
-        all_violations: all_violations(rehearsal),
-        hash: format!("{:016x}", rehearsal.hash),
-        outcomes: outcomes.collect(),
-        rules_not_consulted,
-        verdict: verdict.report(),
-        jars: builds.caveats(),
-    };
-    super::cluster::with_running_nodes(cluster, document)
+    let (sources, first) = (&cluster.sources, &runs.first);
+    let groups = runs.groups(cluster.inputs.plans());
+    let phases = first.phases.iter();
+    let runs = json!({
+        "found": by_node(sources.iter().map(|source| (source.node(), input_files(source)))),
+        "phases": Vec::from_iter(phases.map(|outcome| phase(sources, outcome, secrets))),
+        "all_violations": Vec::from_iter(first.violations.iter().map(json::violation)),
+        "hash": format!("{:016x}", first.hash),
+        "outcomes": Vec::from_iter(groups.map(|(plan, group)| outcome(plan, group))),
+        "rules_not_consulted": rules_not_consulted,
+        "verdict": verdict.report(),
+    });
+    let jars = builds.caveats();
+    super::cluster::with_running_nodes(cluster, Document { runs, jars })
 }
 
-fn all_violations(run: &Rehearsal) -> Vec<Value> {
-    run.violations.iter().map(json::violation).collect()
+fn outcome(plan: &Plan, RunGroup { runs, example, .. }: &RunGroup) -> Value {
+    let phases = example.phases.iter().enumerate().map(|(index, phase)| {
+        let nodes = phase.nodes.iter();
+        let exited = nodes.filter(|(_, node)| node.refusal.is_some());
+        let answers = phase.answers.iter();
+        let answers = answers.map(|(command, text)| json!({"command": command, "answer": text}));
+        json!({
+            "step": descriptions::phase(plan, index),
+            "outcome": phase.verdict.name(),
+            "leader": phase.leader.map(|leader| leader.0),
+            "losses": phase.losses,
+            "quorum": phase.facts,
+            "brokers": brokers(&phase.audit),
+            "exited": Vec::from_iter(exited.map(|(id, _)| id.0)),
+            "answers": Vec::from_iter(answers),
+            "rollback": phase.rollbacks(),
+            "reasons": strings(deduplicate(&phase.findings)),
+        })
+    });
+    json!({
+        "seeds": Vec::from_iter(runs.iter().map(|run| run.seed)),
+        "phases": Vec::from_iter(phases),
+        "all_violations": Vec::from_iter(example.violations.iter().map(json::violation)),
+        "hash": format!("{:016x}", example.hash),
+    })
 }
 
-#[derive(Serialize)]
-struct Response {
-    command: String,
-    #[serde(rename = "answer")]
-    text: String,
-}
-
-#[derive(Serialize)]
-struct StepResult {
-    step: String,
-    outcome: &'static str,
-    leader: Option<i32>,
-    losses: Vec<LostRecords>,
-    quorum: Option<Quorum>,
-    brokers: Brokers,
-    exited: Vec<i32>,
-    #[serde(rename = "answers")]
-    responses: Vec<Response>,
-    rollback: Vec<RollbackDocument>,
-    reasons: Vec<String>,
-}
-
-#[derive(Serialize)]
-struct Outcome {
-    seeds: Vec<u64>,
-    phases: Vec<StepResult>,
-    all_violations: Vec<Value>,
-    hash: String,
-}
-
-fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
-    let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
-    let phases = steps
-        .zip(&group.example.phases)
-        .map(|(step, phase)| StepResult {
-            step: descriptions::phase(plan, step),
-            outcome: phase.verdict.name(),
-            leader: phase.leader.map(|leader| leader.0),
-            losses: phase.losses.iter().map(loss).collect(),
-            quorum: phase.facts.as_ref().map(quorum),
-            brokers: brokers(&phase.audit),
-            exited: phase
-                .nodes
-                .iter()
-                .filter(|(_, node)| node.refusal.is_some())
-                .map(|(id, _)| id.0)
-                .collect(),
-            responses: phase
-                .answers
-                .iter()
-                .cloned()
-                .map(|(command, text)| Response { command, text })
-                .collect(),
-            rollback: phase.rollbacks().iter().map(rollback).collect(),
-            reasons: strings(deduplicate(&phase.findings)),
-        });
-    Outcome {
-        seeds: group.runs.iter().map(|run| run.seed).collect(),
-        phases: phases.collect(),
-        all_violations: all_violations(&group.example),
-        hash: format!("{:016x}", group.example.hash),
-    }
-}
-
-#[derive(Serialize)]
-struct Partitions {
-    count: usize,
-    /// The names of the first few partitions.
-    first: Vec<String>,
-}
-
-#[derive(Serialize)]
-struct UnavailablePartitions {
-    offline: Partitions,
-    under_min_isr: Partitions,
-}
-
-#[derive(Serialize)]
-struct BrokerWarning {
-    broker: i32,
-    text: String,
-}
-
-#[derive(Serialize)]
-struct ImpliedRoll {
-    release: &'static str,
-    brokers: Vec<i32>,
-}
-
-#[derive(Serialize)]
-struct Brokers {
-    not_serving: ByNode<String>,
-    warnings: Vec<BrokerWarning>,
-    /// The partitions that became unavailable while a broker was down.
-    during: UnavailablePartitions,
-    at_end: UnavailablePartitions,
-    under_replicated: usize,
-    /// A roll of brokers that are not given, which the simulator inserted because the controller would refuse the step without it.
-    implied_roll: Option<ImpliedRoll>,
-}
-
-fn brokers(audit: &Audit) -> Brokers {
+fn brokers(audit: &Audit) -> Value {
     let brokers = &audit.brokers;
-    let list = |list: &PartitionList| Partitions {
-        count: list.count,
-        first: list.first.clone(),
+    let warnings = brokers.warnings.iter();
+    let warnings = warnings.map(|(id, text)| json!({"broker": id.0, "text": text}));
+    let rolled = Vec::from_iter(audit.old_brokers.iter().map(|broker| broker.id.0));
+    let roll = |release: releases::Release| json!({"release": release.name(), "brokers": rolled});
+    json!({
+        "not_serving": by_node(brokers.not_serving.iter().map(|(id, why)| (*id, json!(why)))),
+        "warnings": Vec::from_iter(warnings),
+        "during": brokers.during,
+        "at_end": brokers.at_end,
+        "under_replicated": brokers.under_replicated,
+        "implied_roll": brokers.implied_roll.map(roll),
+    })
+}
+
+fn input_files(source: &InputNode) -> Value {
+    let found = source.found.iter();
+    let files = found.map(|entry| file(&entry.name, entry.content.len() as u64, entry.text()));
+    json!({
+        "config": source.config_path,
+        "files": Vec::from_iter(files),
+        "notes": source.loaded.notes,
+    })
+}
+
+fn phase(sources: &[InputNode], phase: &PhaseOutcome, secrets: Secrets) -> Value {
+    let of_each = |value: &dyn Fn(&InputNode, &NodeOutcome) -> Value| {
+        by_node(sources.iter().filter_map(|source| {
+            let id = source.node();
+            Some((id, value(source, phase.nodes.get(&id)?)))
+        }))
     };
-    let unavailable = |availability: &Availability| UnavailablePartitions {
-        offline: list(&availability.offline),
-        under_min_isr: list(&availability.under_min_isr),
-    };
-    let warnings = brokers.warnings.iter().map(|(id, text)| BrokerWarning {
-        broker: id.0,
-        text: text.clone(),
+    let log = of_each(&|source, node| {
+        let log = indexed_log(&node.disk, source.server());
+        let batches = shown_batches(&log, 0).into_iter();
+        batches.map(|batch| json::batch(batch, secrets)).collect()
     });
-    let rolled_ids: Vec<i32> = audit.old_brokers.iter().map(|broker| broker.id.0).collect();
-    Brokers {
-        not_serving: ByNode(brokers.not_serving.clone().into_iter().collect()),
-        warnings: warnings.collect(),
-        during: unavailable(&brokers.during),
-        at_end: unavailable(&brokers.at_end),
-        under_replicated: brokers.under_replicated,
-        implied_roll: brokers.implied_roll.map(|release| ImpliedRoll {
-            release: release.name(),
-            brokers: rolled_ids,
-        }),
-    }
-}
-
-#[derive(Serialize)]
-struct LostRecords {
-    held_by: Vec<i32>,
-    first_offset: i64,
-    last_offset: i64,
-    epoch: i32,
-}
-
-fn loss(loss: &Loss) -> LostRecords {
-    LostRecords {
-        held_by: node_numbers(&loss.held_by),
-        first_offset: loss.offsets.0,
-        last_offset: loss.offsets.1,
-        epoch: loss.epoch,
-    }
-}
-
-#[derive(Serialize)]
-struct Quorum {
-    metadata_version: Option<i16>,
-    features: BTreeMap<String, i16>,
-    voters: Vec<i32>,
-}
-
-fn quorum(facts: &QuorumFacts) -> Quorum {
-    Quorum {
-        metadata_version: facts.metadata_version,
-        features: facts.features.clone(),
-        voters: node_numbers(&facts.voters),
-    }
-}
-
-#[derive(Serialize)]
-struct RollbackDocument {
-    release: &'static str,
-    /// Why the rollback is impossible; `None` if it is possible.
-    barred_by: Option<String>,
-    /// Whether the nodes return to their earlier configurations too.
-    restores_configs: bool,
-}
-
-fn rollback(rollback: &Rollback) -> RollbackDocument {
-    RollbackDocument {
-        release: rollback.release.name(),
-        barred_by: rollback.obstacle().map(str::to_owned),
-        restores_configs: rollback.restores_configs,
-    }
-}
-
-#[derive(Serialize)]
-struct InputFiles {
-    config: String,
-    files: Vec<File>,
-    notes: Vec<String>,
-}
-
-fn input_files(source: &InputNode) -> (NodeId, InputFiles) {
-    let files = InputFiles {
-        config: source.config_path.clone(),
-        files: source
-            .found
-            .iter()
-            .map(|entry| file(&entry.name, entry.content.len() as u64, entry.text()))
-            .collect(),
-        notes: source.loaded.notes.clone(),
-    };
-    (source.node(), files)
-}
-
-#[derive(Serialize)]
-struct Phase {
-    release: Releases,
-    outcome: &'static str,
-    leader: Option<i32>,
-    ended_by: &'static str,
-    simulated_us: u64,
-    hash: String,
-    reasons: Vec<String>,
-    nodes: ByNode<Node>,
-    log: ByNode<Vec<Value>>,
-    log_omitted_batches: ByNode<usize>,
-    files: ByNode<Vec<File>>,
-}
-
-fn phase(sources: &[InputNode], phase: &PhaseOutcome, secrets: Secrets) -> Phase {
-    Phase {
-        release: release(phase),
-        outcome: phase.verdict.name(),
-        leader: phase.leader.map(|leader| leader.0),
-        ended_by: match phase.end {
-            PhaseEnd::Quiet => "quiet",
-            PhaseEnd::TimeLimit => "time-limit",
-        },
-        simulated_us: phase.took.as_micros(),
-        hash: format!("{:016x}", phase.hash),
-        reasons: strings(deduplicate(&phase.findings)),
-        nodes: by_node(sources, phase, |_, node| node_summary(node)),
-        log: by_node(sources, phase, |source, node| {
-            let log = indexed_log(&node.disk, source.server());
-            shown_batches(&log, 0)
-                .into_iter()
-                .map(|batch| json::batch(batch, secrets))
-                .collect()
-        }),
-        log_omitted_batches: by_node(sources, phase, |source, node| {
-            let log = indexed_log(&node.disk, source.server());
-            log.len() - shown_batches(&log, 0).len()
-        }),
-        files: by_node(sources, phase, |source, node| {
-            let mut disk = node.disk.clone();
-            let files = list(&mut disk, source.server(), &source.config_path);
-            files
-                .iter()
-                .map(|entry| file(&entry.name, entry.size, entry.text(&mut disk).as_deref()))
-                .collect()
-        }),
-    }
-}
-
-fn by_node<T>(
-    sources: &[InputNode],
-    phase: &PhaseOutcome,
-    value: impl Fn(&InputNode, &NodeOutcome) -> T,
-) -> ByNode<T> {
-    let entries = sources.iter().filter_map(|source| {
-        let id = source.node();
-        Some((id, value(source, phase.nodes.get(&id)?)))
+    let omitted = of_each(&|source, node| {
+        let log = indexed_log(&node.disk, source.server());
+        json!(log.len() - shown_batches(&log, 0).len())
     });
-    ByNode(entries.collect())
+    let files = of_each(&|source, node| {
+        let mut disk = node.disk.clone();
+        let files = list(&mut disk, source.server(), &source.config_path).into_iter();
+        files
+            .map(|entry| file(&entry.name, entry.size, entry.text(&mut disk).as_deref()))
+            .collect()
+    });
+    json!({
+        "release": release(phase),
+        "outcome": phase.verdict.name(),
+        "leader": phase.leader.map(|leader| leader.0),
+        "ended_by": if phase.end == PhaseEnd::Quiet { "quiet" } else { "time-limit" },
+        "simulated_us": phase.took.as_micros(),
+        "hash": format!("{:016x}", phase.hash),
+        "reasons": strings(deduplicate(&phase.findings)),
+        "nodes": of_each(&|_, node| node_summary(node)),
+        "log": log,
+        "log_omitted_batches": omitted,
+        "files": files,
+    })
 }
 
-#[derive(Serialize)]
-#[serde(untagged)]
-enum Releases {
-    /// `None` if no node has started.
-    Same(Option<&'static str>),
-    Mixed(ByNode<&'static str>),
-}
-
-fn release(phase: &PhaseOutcome) -> Releases {
-    let nodes = phase.nodes.iter();
-    let names: Vec<_> = nodes.map(|(id, node)| (*id, node.release.name())).collect();
-    let first = names.first().map(|(_, name)| *name);
-    if names.iter().all(|(_, name)| Some(*name) == first) {
-        Releases::Same(first)
-    } else {
-        Releases::Mixed(ByNode(names))
+/// The common release, or that of each node if they differ. It is null if no node has started.
+fn release(phase: &PhaseOutcome) -> Value {
+    let mut names = phase.nodes.values().map(|node| node.release.name());
+    if names.clone().all_equal() {
+        return json!(names.next());
     }
+    by_node(phase.nodes.keys().copied().zip(names.map(Value::from)))
 }
 
-#[derive(Serialize)]
-struct Node {
-    release: &'static str,
-    exited: bool,
-    /// Why the process exited.
-    refusal: Option<String>,
-    leader: Option<i32>,
-    /// Describes the infinite loop in which the process hangs, if it does.
-    hangs: Option<String>,
-    bootstrap_source: &'static str,
-    bootstrap_records: usize,
-    activation: Option<String>,
-    warnings: Vec<String>,
-}
-
-fn node_summary(node: &NodeOutcome) -> Node {
+fn node_summary(node: &NodeOutcome) -> Value {
     let activation = node.deciding_activation();
-    Node {
-        release: node.release.name(),
-        exited: node.refusal.is_some(),
-        refusal: node.refusal.clone(),
-        leader: node.leader.map(|leader| leader.0),
-        hangs: node.hangs.clone(),
-        bootstrap_source: activation.map_or("none", |activation| activation.source.name()),
-        bootstrap_records: activation.map_or(0, |activation| activation.records.len()),
-        activation: activation.map(|activation| activation.text.clone()),
-        warnings: node.warnings.clone(),
-    }
+    json!({
+        "release": node.release.name(),
+        "exited": node.refusal.is_some(),
+        "refusal": node.refusal,
+        "leader": node.leader.map(|leader| leader.0),
+        "hangs": node.hangs,
+        "bootstrap_source": activation.map_or("none", |activation| activation.source.name()),
+        "bootstrap_records": activation.map_or(0, |activation| activation.records.len()),
+        "activation": activation.map(|activation| &activation.text),
+        "warnings": node.warnings,
+    })
 }
 
-#[derive(Serialize)]
-struct File {
-    name: String,
-    size: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    text: Option<String>,
-}
-
-fn file(name: &str, size: u64, text: Option<&str>) -> File {
-    File {
-        name: name.to_owned(),
-        size,
-        text: text.map(str::to_owned),
+fn file(name: &str, size: u64, text: Option<&str>) -> Value {
+    match text {
+        Some(text) => json!({"name": name, "size": size, "text": text}),
+        None => json!({"name": name, "size": size}),
     }
 }

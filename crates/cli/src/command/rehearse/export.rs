@@ -1,6 +1,6 @@
 //! Exports one example run per distinct rehearsal outcome: as a scenario, a report or final directories. Outcome N is saved as `ending-N`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use disk::{Disk as _, SharedFiles};
@@ -12,7 +12,7 @@ use files::scenarios::ScenarioText;
 use records::NodeId;
 use rehearse::Runs;
 use rehearse::input::given::DataLocation;
-use rehearse::{Plan, PlannedNode, Rehearsal, RunGroup};
+use rehearse::{Plan, PlannedNode, Rehearsal};
 use scenario::action::DiskAction;
 use scenario::{Command, Scenario, Spanned};
 use terminal::{Console, Diagnosis};
@@ -76,19 +76,6 @@ pub(super) fn check_outside_data(
     Ok(())
 }
 
-fn numbered_outcomes<'a>(
-    plans: &'a [Plan],
-    runs: &'a Runs,
-) -> impl Iterator<Item = (usize, &'a Plan, &'a RunGroup)> {
-    let outcomes = plans
-        .iter()
-        .zip(&runs.per_plan)
-        .flat_map(|(plan, results)| results.groups().iter().map(move |group| (plan, group)));
-    (1..)
-        .zip(outcomes)
-        .map(|(number, (plan, group))| (number, plan, group))
-}
-
 /// Writes the final directories of each node to `DIR/ending-N/node-ID`.
 pub(super) fn save_final_directories(
     plans: &[Plan],
@@ -97,7 +84,7 @@ pub(super) fn save_final_directories(
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
     create_private_folder(dir, "--keep", console, |folder| {
-        for (number, plan, group) in numbered_outcomes(plans, runs) {
+        for (number, (plan, group)) in (1..).zip(runs.groups(plans)) {
             let last = group.example.phases.last();
             for (id, node) in last.into_iter().flat_map(|phase| &phase.nodes) {
                 let mut configs = plan.nodes.iter().map(|planned| &planned.config);
@@ -197,7 +184,7 @@ fn replay_outcomes<'a>(
         shared.extend(&node.disk.shared_files());
     }
     let (mut reports, mut summary) = (Vec::new(), html.summary.clone());
-    for (number, plan, group) in numbered_outcomes(plans, runs) {
+    for (number, (plan, group)) in (1..).zip(runs.groups(plans)) {
         let name = format!("ending-{number}.scenario");
         let replay = |text| {
             let source = ScenarioText {
@@ -211,18 +198,11 @@ fn replay_outcomes<'a>(
         };
         let report = replay(as_scenario(plan, &group.example, &loads)).and_then(|report| {
             // A scenario fails for more than a rehearsal, such as an exit by design. It expects that, so that both have one verdict.
-            let ids = report
-                .outcome
-                .unexpected_violations()
-                .map(|violation| violation.id);
-            let is_added = |id: &&str| {
-                group
-                    .example
-                    .violations
-                    .iter()
-                    .all(|violation| violation.id != *id)
-            };
-            let added: std::collections::BTreeSet<&str> = ids.filter(is_added).collect();
+            let unexpected = report.outcome.unexpected_violations();
+            let mut added: BTreeSet<&str> = unexpected.map(|violation| violation.id).collect();
+            for violation in &group.example.violations {
+                added.remove(violation.id);
+            }
             if added.is_empty() {
                 return Ok(report);
             }
@@ -267,15 +247,9 @@ fn as_scenario(plan: &Plan, run: &Rehearsal, loads: &[Command]) -> String {
     let is_declaration = |command: &&Command| matches!(command, Command::Declaration(_));
     let declaration_count = run.script.iter().take_while(is_declaration).count();
     let (declarations, actions) = run.script.split_at(declaration_count);
-    let commands: Vec<Command> = declarations
-        .iter()
-        .chain(loads)
-        .chain(actions)
-        .cloned()
-        .collect();
-    let scenario = Scenario::from_commands("", &commands);
-    let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
-    let steps: Vec<String> = steps.map(|step| descriptions::phase(plan, step)).collect();
-    let title = scenario::action::Declaration::Title(format!("A rehearsal: {}", steps.join("; ")));
+    let scenario = Scenario::from_commands("", &[declarations, loads, actions].concat());
+    let steps = (0..=plan.steps.len()).map(|index| descriptions::phase(plan, index));
+    let title = format!("A rehearsal: {}", itertools::join(steps, "; "));
+    let title = scenario::action::Declaration::Title(title);
     format!("{title}\n{scenario}")
 }

@@ -56,23 +56,17 @@ pub(super) fn is_empty_leader(problem: &Problem) -> bool {
 
 /// Whether all that stays unavailable is stranded. That problem has other advice than to bring the brokers back.
 fn is_stranded(verdict: &Verdict, unavailable: &Unavailable) -> bool {
-    let stranded = verdict
-        .problems
-        .iter()
-        .filter_map(|problem| match &problem.kind {
-            Kind::Stranded(problem) => Some(&problem.partitions),
-            _ => None,
-        });
+    let stranded = verdict.kinds().filter_map(|kind| match kind {
+        Kind::Stranded(problem) => Some(&problem.partitions),
+        _ => None,
+    });
     let stranded: BTreeSet<&String> = stranded.flatten().collect();
     let lists = unavailable.partitions();
+    let mut offline = lists.offline.first.iter();
     unavailable.is_lasting()
         && lists.under_min_isr.count == 0
         && lists.offline.count <= stranded.len()
-        && lists
-            .offline
-            .first
-            .iter()
-            .all(|partition| stranded.contains(partition))
+        && offline.all(|partition| stranded.contains(partition))
 }
 
 /// Sorts by status, the accepted problems last. Among warnings, an outage and an irreversible change come first.
@@ -96,17 +90,12 @@ impl<'a> Issue<'a> {
         is_selected: impl Fn(&Kind) -> bool,
     ) -> Vec<Self> {
         let is_explained = verdict.has(|kind| kind.is_loss() || matches!(kind, Kind::Fault(_)));
-        let mut problems: Vec<&Problem> = verdict.problems.iter().collect();
+        let (mut problems, question) = (Vec::from_iter(&verdict.problems), verdict.open_question());
         problems.retain(|problem| match &problem.kind {
             Kind::Violation(_) if is_explained => false,
             Kind::Unmet(..) | Kind::NoRollback(_) | Kind::KnownBug(..) => false,
-            Kind::Partitions(it) if !problem.is_failure() && is_stranded(verdict, it) => false,
-            _ if verdict
-                .open_question()
-                .is_some_and(|other| std::ptr::eq(other, *problem)) =>
-            {
-                false
-            }
+            Kind::Partitions(list) if !problem.is_failure() && is_stranded(verdict, list) => false,
+            _ if question.is_some_and(|other| std::ptr::eq(other, *problem)) => false,
             kind => is_selected(kind),
         });
         problems.sort_by_key(|problem| rank(problem));
@@ -183,6 +172,13 @@ impl<'a> Issue<'a> {
         &self.problems[0].kind
     }
 
+    pub(in crate::command) fn lead(&self) -> Lead<'a> {
+        match self.kind() {
+            Kind::Fault(finding) | Kind::Irregularity(finding) => Lead::Finding(finding),
+            kind => Lead::Problem(kind),
+        }
+    }
+
     /// The blocks of the facts, and those of the actions.
     pub(in crate::command) fn blocks(&self) -> [Vec<Block>; 2] {
         let facts = self.facts.iter();
@@ -219,17 +215,20 @@ impl<'a> Issue<'a> {
 pub(in crate::command) fn name_step<'a>(
     problems: impl Iterator<Item = &'a Problem>,
 ) -> Option<Block> {
-    let names: BTreeSet<String> = problems
-        .filter_map(|problem| problem.kind.accept_name())
-        .collect();
+    let names = names(problems);
     (!names.is_empty()).then(|| Block::step("name", join(names, ", ")))
 }
 
+pub(super) fn names<'a>(problems: impl Iterator<Item = &'a Problem>) -> BTreeSet<String> {
+    let names = problems.filter_map(|problem| problem.kind.accept_name());
+    names.collect()
+}
+
 pub(super) fn in_step(index: Option<usize>, text: &str) -> String {
-    index.map_or_else(
-        || text.to_owned(),
-        |index| format!("step {}: {text}", index + 1),
-    )
+    match index {
+        Some(index) => format!("step {}: {text}", index + 1),
+        None => text.to_owned(),
+    }
 }
 
 fn title(verdict: &Verdict, problem: &Problem) -> String {
@@ -353,16 +352,12 @@ pub(in crate::command) fn tone(status: Status) -> Tone {
 pub(in crate::command) enum Lead<'a> {
     Finding(&'a Finding),
     Problem(&'a Kind),
-    None,
 }
 
 impl Lead<'_> {
     /// Whether a known bug that the runs have hit can be the cause. A fault of the files or of the plan has its own.
     fn can_follow_from(self, bug: &str) -> bool {
         match self {
-            Lead::Problem(Kind::Fault(finding) | Kind::Irregularity(finding)) => {
-                Lead::Finding(finding).can_follow_from(bug)
-            }
             Lead::Finding(finding) => {
                 use Cause::{NoMetadataVersion, UnsafeRestart, UnsupportedMetadataVersion};
                 finding.known_bug() == Some(bug)
@@ -374,15 +369,19 @@ impl Lead<'_> {
             Lead::Problem(kind) if kind.is_loss() => {
                 harm(bug).is_some_and(|harm| harm.severity >= Severity::High)
             }
-            Lead::Problem(_) | Lead::None => true,
+            Lead::Problem(_) => true,
         }
     }
 }
 
 /// The known bugs that can have caused `lead`, each with its workaround, and a section about those that the runs have only met.
-pub(in crate::command) fn known_causes(verdict: &Verdict, lead: Lead<'_>) -> (Vec<Block>, Summary) {
+pub(in crate::command) fn known_causes(
+    verdict: &Verdict,
+    lead: Option<Lead<'_>>,
+) -> (Vec<Block>, Summary) {
     let names = failing_bugs(verdict).into_iter();
-    let (causes, others): (Vec<_>, Vec<_>) = names.partition(|name| lead.can_follow_from(name));
+    let (causes, others): (Vec<_>, Vec<_>) =
+        names.partition(|name| lead.is_none_or(|lead| lead.can_follow_from(name)));
     let others = others.iter().map(|name| {
         let sentence = harm(name).map_or("", |harm| harm.sentence);
         Block::step(name, format!("{sentence} See `kraftsim explain {name}`."))
@@ -403,12 +402,7 @@ fn failing_bugs(verdict: &Verdict) -> Vec<String> {
     let mut names: BTreeSet<&str> = failing.map(|(name, _)| name).collect();
     // As for violations, an injected bug or real jars can imitate a finding.
     let is_stock = verdict.plan.bug_overrides().with.is_empty();
-    for run in verdict
-        .results()
-        .groups()
-        .iter()
-        .map(|group| &group.example)
-    {
+    for run in verdict.results().examples() {
         let mut nodes = run.phases.iter().flat_map(|phase| phase.nodes.values());
         if !is_stock || nodes.any(|node| node.release.runs_on_jars()) {
             continue;
@@ -440,12 +434,8 @@ pub(in crate::command) fn limits(verdict: &Verdict) -> Vec<Block> {
     for part in &verdict.not_checked {
         add(!part.is_general(), "not checked", part.to_string());
     }
-    for problem in verdict
-        .problems
-        .iter()
-        .filter(|problem| problem.kind.is_violation())
-    {
-        add(false, "violation", problem.kind.details().concat());
+    for kind in verdict.kinds().filter(|kind| kind.is_violation()) {
+        add(false, "violation", kind.details().concat());
     }
     if verdict.results().count() > 1 {
         add(false, "note", COUNTS_NOTE.to_owned());

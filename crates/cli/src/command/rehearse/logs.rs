@@ -45,10 +45,7 @@ pub(super) fn lines(
         return Vec::new();
     };
     let mut lines = changes(shown);
-    for other in logs
-        .iter()
-        .filter(|log| log.source.node() != shown.source.node())
-    {
+    for other in logs.iter().filter(|log| !std::ptr::eq(*log, shown)) {
         let common_len = other.after.common_len(0, &shown.after, 0);
         if common_len < other.after.len() {
             lines.extend(changes(other));

@@ -28,15 +28,14 @@ pub(super) fn problems<'a>(
 
 /// The step, after the roll that the simulator inserts for old brokers that are not given.
 pub(super) fn title(verdict: &Verdict, index: usize) -> String {
-    let step = index.checked_sub(1).map(|step| &verdict.plan.steps[step]);
-    let implied_roll = verdict.results().groups().iter().find_map(|group| {
-        let audit = &group.example.phases[index].audit;
+    let implied_roll = verdict.results().examples().find_map(|run| {
+        let audit = &run.phases[index].audit;
         let mut ids: Vec<NodeId> = audit.old_brokers.iter().map(|broker| broker.id).collect();
         ids.sort_unstable();
         let (brokers, release) = (named_brokers(&ids), audit.brokers.implied_roll?);
         Some(format!("roll {brokers} to {release} (implied), then "))
     });
-    implied_roll.unwrap_or_default() + &descriptions::phase(verdict.plan, step)
+    implied_roll.unwrap_or_default() + &descriptions::phase(verdict.plan, index)
 }
 
 pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
@@ -52,8 +51,10 @@ pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
         });
         let mut own = own.filter(|problem| problem.kind.status() > Status::Passed);
         let result = match own.next().map(|problem| (problem, problem.kind.status())) {
-            Some((it, _)) if it.is_accepted => Cell::new(Tone::Warning, "accepted"),
-            Some((it, Status::Failed)) if it.kind.is_loss() => Cell::new(Tone::Bad, "LOSS"),
+            Some((problem, _)) if problem.is_accepted => Cell::new(Tone::Warning, "accepted"),
+            Some((problem, Status::Failed)) if problem.kind.is_loss() => {
+                Cell::new(Tone::Bad, "LOSS")
+            }
             Some((_, status)) => Cell::new(tone(status), status.name()),
             _ if verdict.has(|kind| matches!(kind, ProblemKind::Violation(_))) => {
                 "see above".into()
@@ -62,15 +63,11 @@ pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
         };
         let active = verdict.results().active[index].keys();
         let active = active.map(|id| id.map_or("none".to_owned(), |id| id.to_string()));
-        let active = join(active, " or ").replacen(
-            " or ",
-            ", ",
-            verdict.results().active[index].len().saturating_sub(2),
-        );
+        let commas = active.len().saturating_sub(2);
+        let active = join(active, " or ").replacen(" or ", ", ", commas);
         let tried = rollbacks(verdict, runs, index);
-        let possible = tried
-            .iter()
-            .filter(|rollback| rollback.obstacle().is_none());
+        let possible = tried.iter();
+        let possible = possible.filter(|rollback| rollback.obstacle().is_none());
         let rollback = match join(possible, ", ") {
             releases if releases.is_empty() && !tried.is_empty() => {
                 Cell::new(Tone::Warning, "impossible")
@@ -115,12 +112,10 @@ pub(super) fn details(verdict: &Verdict, runs: &Runs) -> Block {
 
 /// Everything about a phase: how the quorum changes, what goes wrong, and which rollbacks work.
 pub(super) fn lines(verdict: &Verdict, runs: &Runs, index: usize) -> Vec<String> {
-    let example = verdict.results().groups().first();
-    let changes = example
-        .map(|group| &group.example.phases)
-        .and_then(|phases| {
-            descriptions::quorum_changes(phases[..index].last(), phases[index].facts.as_ref()?)
-        });
+    let changes = verdict.results().examples().next().and_then(|run| {
+        let phases = &run.phases;
+        descriptions::quorum_changes(phases[..index].last(), phases[index].facts.as_ref()?)
+    });
     let mut lines = Vec::from_iter(changes);
     lines.extend(reasons(verdict.results(), index));
     let own = problems(verdict, index).filter(|problem| problem.step.is_some());
@@ -213,25 +208,25 @@ pub(super) fn outcomes(results: &RunResults) -> Vec<Block> {
     steps.chain([Block::step("note", COUNTS_NOTE)]).collect()
 }
 
-/// A test case for each phase.
-pub(super) fn test_cases(verdict: &Verdict, runs: &Runs) -> Vec<Case> {
+/// A test case for each phase, whose name begins with `prefix`.
+pub(super) fn test_cases(verdict: &Verdict, runs: &Runs, prefix: &str) -> Vec<Case> {
+    let has_failed = verdict.conclusion() == Conclusion::Failure;
     let case = |index| {
-        let failure = problems(verdict, index).find(|problem| problem.is_failure());
-        let failure = failure.filter(|_| verdict.conclusion() == Conclusion::Failure);
-        let (exit, tone, label, text) = match failure {
-            Some(problem) => (
-                Exit::Failed,
-                Tone::Bad,
-                "failed",
-                problem.headline(verdict.results()),
+        let (exit, summary) = match problems(verdict, index).find(|problem| problem.is_failure()) {
+            Some(problem) if has_failed => {
+                let headline = problem.headline(verdict.results());
+                (Exit::Failed, Summary::new(Tone::Bad, "failed", headline))
+            }
+            _ => (
+                Exit::Success,
+                Summary::new(Tone::Good, "", title(verdict, index)),
             ),
-            None => (Exit::Success, Tone::Good, "", title(verdict, index)),
         };
         let lines = lines(verdict, runs, index).into_iter().map(Block::text);
         Case {
-            name: format!("{}. {}", index + 1, title(verdict, index)),
+            name: format!("{prefix}{}. {}", index + 1, title(verdict, index)),
             exit: Some(exit),
-            summary: Summary::new(tone, label, text).with_all(lines),
+            summary: summary.with_all(lines),
         }
     };
     (0..verdict.results().active.len()).map(case).collect()

@@ -60,8 +60,7 @@ impl Prepared {
         jars::check_roles(&builds, &cluster.inputs.plans()[0])?;
         let initial = args.copies.on.iter().map(|entry| entry.release);
         let releases = initial.chain(lines.iter().flat_map(PathLine::releases));
-        let releases =
-            releases.map(|release| Ok(args.copies.override_args().rules_of(release)?.release));
+        let releases = releases.map(|release| Ok(args.copies.quirks.rules_of(release)?.release));
         Ok(Prepared {
             releases: releases.collect::<Result<_, Diagnosis>>()?,
             args,
@@ -81,7 +80,7 @@ impl Prepared {
         let settings = RunSettings {
             leader: args.leader.map(NodeId),
             crash_each: args.crash_each,
-            requirements: args.require.iter().copied().map(Into::into).collect(),
+            requirements: args.require.clone(),
             ..args.copies.run_settings()
         };
         let ran = runner.run_all(inputs, &settings, self.releases.clone());

@@ -117,10 +117,8 @@ fn find_unused_changes(inputs: &Inputs, runs: &mut Runs, releases: Vec<Release>)
 }
 
 fn changes_a_run(inputs: &Inputs, runs: &Runs, id: &str) -> bool {
-    let per_plan = inputs.plans().iter().zip(&runs.per_plan);
-    let mut plans = per_plan.flat_map(|(plan, results)| {
-        let keys = results.groups().iter().flat_map(|group| &group.runs);
-        keys.map(|key| Plan {
+    let mut plans = runs.groups(inputs.plans()).flat_map(|(plan, group)| {
+        group.runs.iter().map(|key| Plan {
             seed: key.seed,
             crash: key.crash,
             way_back: if (key.seed, key.crash) == (runs.first.seed, None) {

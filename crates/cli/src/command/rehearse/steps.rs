@@ -212,13 +212,13 @@ impl Steps {
                 let id = parse_node(id)?;
                 self.push_and_start(&format!("format {id} ignore-formatted"), id, release)?;
             }
-            "kill" => {
+            "kill" | "reformat" => {
                 let id = parse_node(value)?;
-                self.push_and_start(&format!("crash {id}"), id, None)?;
-            }
-            "reformat" => {
-                let id = parse_node(value)?;
-                self.push_and_start(&format!("format {id} again"), id, None)?;
+                let first = match name {
+                    "kill" => format!("crash {id}"),
+                    _ => format!("format {id} again"),
+                };
+                self.push_and_start(&first, id, None)?;
             }
             "start-order" => self.push(Entry::StartOrder(parse_start_order(value)?)),
             _ => self.push(command(&format!("{name} {}", parse_node(value)?), None)?),
@@ -261,17 +261,17 @@ impl Steps {
     }
 
     fn make_downgrade_unsafe(&mut self) -> Result<(), String> {
-        match self.last_command() {
+        let request = match self.last_command() {
             Some(
-                scenario::Command::Action(Action::Client(ClientAction::UpdateFeature {
-                    change,
-                    ..
-                }))
-                | scenario::Command::Timing(Timing::Admin(ClientAction::UpdateFeature {
-                    change,
-                    ..
-                })),
-            ) if *change == UpgradeType::Downgrade => {
+                scenario::Command::Action(Action::Client(request))
+                | scenario::Command::Timing(Timing::Admin(request)),
+            ) => Some(request),
+            _ => None,
+        };
+        match request {
+            Some(ClientAction::UpdateFeature { change, .. })
+                if *change == UpgradeType::Downgrade =>
+            {
                 *change = UpgradeType::UnsafeDowngrade;
                 Ok(())
             }
@@ -307,9 +307,11 @@ fn with_releases(text: &str, value: &str) -> Result<PathStep, String> {
 
 /// Reads `ID=FILE`.
 pub(super) fn config(value: &str, implies_restart: bool) -> Result<Entry, String> {
-    let (node, file) = parse_node_and_value(value)?;
+    let (id, file) = value
+        .split_once('=')
+        .ok_or_else(|| format!("`{value}` names no node: write ID={value}"))?;
     Ok(Entry::Config {
-        node,
+        node: parse_node(id)?,
         file: file.to_owned(),
         implies_restart,
     })
@@ -324,17 +326,8 @@ fn word(value: &str) -> Result<&str, String> {
 }
 
 fn parse_node(text: &str) -> Result<NodeId, String> {
-    let id = text
-        .parse()
-        .map_err(|_| format!("`{text}` is not a node id"))?;
-    Ok(NodeId(id))
-}
-
-fn parse_node_and_value(text: &str) -> Result<(NodeId, &str), String> {
-    let (id, rest) = text
-        .split_once('=')
-        .ok_or_else(|| format!("`{text}` names no node: write ID={text}"))?;
-    Ok((parse_node(id)?, rest))
+    let id = text.parse().map(NodeId);
+    id.map_err(|_| format!("`{text}` is not a node id"))
 }
 
 fn parse_start_order(text: &str) -> Result<Vec<StartEvent>, String> {

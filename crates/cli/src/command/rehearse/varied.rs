@@ -81,30 +81,23 @@ pub(super) fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, Co
 }
 
 fn cell(variant: &Variant, prepared: &Prepared, judged: &Judged<'_>) -> Cell {
-    let mut problems = judged.verdicts[0].problems.iter();
-    let refusal = problems.find_map(|problem| match &problem.kind {
+    let refusal = judged.verdicts[0].kinds().find_map(|kind| match kind {
         ProblemKind::EntryPoint(_, exit) if exit.is_of_format => Some(&exit.text),
         _ => None,
     });
     if let Some(reason) = refusal.filter(|_| prepared.args.copies.nodes.new_cluster) {
         return variant.cell_without_cluster(FORMAT_REFUSED, reason);
     }
-    let mut batch = engine::judge::Batch::default();
-    for verdict in &judged.verdicts {
-        batch.merge(verdict.batch());
-    }
     let mut problem = answer::summary(&prepared.cluster, judged.runs, &judged.verdicts);
     // What follows the first step or table is about other problems.
-    let length = problem
-        .blocks
-        .iter()
-        .take_while(|block| matches!(block, Block::Step(..) | Block::Command(..)));
-    problem.blocks.truncate(length.count());
+    let is_step = |block: &&Block| matches!(block, Block::Step(..) | Block::Command(..));
+    let length = problem.blocks.iter().take_while(is_step).count();
+    problem.blocks.truncate(length);
     let cause = cause(&judged.verdicts[0]);
     Cell {
         combination: variant.combination.clone(),
         is_set_up: true,
-        batch,
+        batch: answer::batch(&judged.verdicts),
         problem: (!cause.is_empty()).then_some(problem),
         cause,
         ..Cell::default()
@@ -114,16 +107,10 @@ fn cell(variant: &Variant, prepared: &Prepared, judged: &Judged<'_>) -> Cell {
 /// The names of the problems that decide the result, or else those of the warnings.
 fn cause(verdict: &Verdict) -> String {
     let names = |is_selected: fn(&Problem) -> bool| {
-        let problems = verdict
-            .problems
-            .iter()
-            .filter(|problem| is_selected(problem));
-        let names = problems.map(|problem| {
-            problem
-                .kind
-                .accept_name()
-                .unwrap_or(problem.kind.name().to_owned())
-        });
+        let problems = verdict.problems.iter();
+        let problems = problems.filter(|problem| is_selected(problem));
+        let names =
+            problems.map(|Problem { kind, .. }| kind.accept_name().unwrap_or(kind.name().into()));
         join(names.collect::<BTreeSet<_>>(), ", ")
     };
     let failures = names(|problem| problem.is_failure() || problem.kind.prevents_verdict());

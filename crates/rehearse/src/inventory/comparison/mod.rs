@@ -186,10 +186,8 @@ pub(crate) fn lost_span<'a>(
         is_loss = is_loss || changes_state(batch) && !uncommitted.has(batch);
         spans.push((batch.base_offset(), batch.last_offset()));
     }
-    let span = spans
-        .into_iter()
-        .reduce(|all, next| (all.0.min(next.0), all.1.max(next.1)));
-    span.filter(|_| is_loss)
+    let (firsts, lasts): (Vec<_>, Vec<_>) = spans.into_iter().unzip();
+    is_loss.then_some((firsts.into_iter().min()?, lasts.into_iter().max()?))
 }
 
 /// The status of a log after a whole run. A later step can lose records that the first leader had.

@@ -153,9 +153,8 @@ fn compare_by_state(log: &StoredLog, other: &StoredLog, end: i64) -> Prefix {
     };
     for (earlier, later) in [(log, other), (other, log)] {
         let to = later.replayable_ranges().map(|known| *known.start()).min();
-        if let Some((from, to)) = last_replayable_offset(earlier, end)
-            .zip(to)
-            .filter(|(from, to)| from < to)
+        if let Some((from, to)) = last_replayable_offset(earlier, end).zip(to)
+            && from < to
         {
             return match compare_across_gap(earlier, from, later, to) {
                 // The records after the damage in the earlier log were not compared.
@@ -193,11 +192,10 @@ fn have_same_base(log: &StoredLog, other: &StoredLog, end: i64) -> bool {
     });
     let newest = shared_snapshots.max_by_key(|(offset, ..)| *offset);
     let base = newest.map_or(0, |(offset, ..)| offset);
+    let reaches_end = |log: &StoredLog| log.contiguous_end_offset(base) >= end;
     newest.is_none_or(|(_, own, peer)| records(own).eq(records(peer)))
-        && log
-            .contiguous_end_offset(base)
-            .min(other.contiguous_end_offset(base))
-            >= end
+        && reaches_end(log)
+        && reaches_end(other)
 }
 
 fn state_at(log: &StoredLog, offset: i64) -> Arc<State> {

@@ -7,6 +7,7 @@ use itertools::Itertools as _;
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG_FOLDER;
 use raft_log::{legacy, quorum_state};
 use records::NodeId;
+use world::SimDisk;
 
 use super::tools::CLUSTER_ID_VARIABLE;
 use super::{Action, Script, Setting, Syntax, operand, quoted};
@@ -32,11 +33,10 @@ impl Script<'_> {
         changed(path).or(inherited).unwrap_or_else(|| {
             let input = self.inputs.nodes.get(&id);
             let is_real = input.is_none_or(|node| !node.is_formatted_in_memory);
-            let disk = self
-                .input_node(id)
-                .filter(|_| is_real)
-                .map(|node| &node.disk);
-            disk.is_some_and(|disk| disk.peek(path).is_some() || disk.clone().list(path).is_ok())
+            let node = self.input_node(id);
+            let has_path =
+                |disk: &SimDisk| disk.peek(path).is_some() || disk.clone().list(path).is_ok();
+            is_real && node.is_some_and(|node| has_path(&node.disk))
         })
     }
 
@@ -203,12 +203,7 @@ impl Script<'_> {
     }
 
     pub(super) fn create(&mut self, created: &CreatedNode) {
-        let CreatedNode {
-            node,
-            like: template,
-            address,
-            ..
-        } = created;
+        let (node, template, address) = (&created.node, &created.like, &created.address);
         let text = format!(
             "on a new host, use the configuration of node {template} with node.id={node}, the controller listener at {address}, and that host's other listeners"
         );
@@ -228,12 +223,8 @@ fn set_property(setting: &Setting, key: &str, value: Option<&str>) -> String {
     } else {
         ""
     };
-    let pattern = key
-        .replace(
-            |c: char| !c.is_ascii_alphanumeric() && !"-_.".contains(c),
-            ".",
-        )
-        .replace('.', "[.]");
+    let is_special = |c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c);
+    let pattern = key.replace(is_special, "[.]");
     let file = operand(&setting.file);
     // `sed -i` would replace a symbolic link, or a file that is mounted into a container.
     let remove = format!(

@@ -14,8 +14,8 @@ use records::NodeId;
 use super::{HostCheck, HostState, Script, Syntax, operand, quoted};
 use crate::diagnose::UNKNOWN_CLUSTER_ID;
 use crate::edits::NODE_ID;
-use crate::inventory::meta_property_in;
 use crate::plan::PlannedNode;
+use crate::stored::meta_property_in;
 
 const CLUSTER_ID: &str = "cluster.id";
 
@@ -154,11 +154,8 @@ impl Script<'_> {
         let is_known = |path: &String| {
             path != UNKNOWN_CLUSTER_ID && path.bytes().all(|byte| byte.is_ascii_graphic())
         };
-        let named: Vec<_> = accepted
-            .iter()
-            .filter(|part| !part.is_empty())
-            .cloned()
-            .collect();
+        let mut named = Vec::from_iter(accepted.clone());
+        named.retain(|id| !id.is_empty());
         if named.is_empty() || !named.iter().all(is_known) {
             return None;
         }

@@ -20,6 +20,7 @@ use serde::Serialize;
 pub use self::deployment::{Deployment, Setting, Syntax};
 use super::step::{Condition, ProcedureStep};
 use crate::diagnose::NodeFacts;
+use crate::lists::agreeing;
 use crate::plan::{Edit, Plan, PlannedNode};
 use crate::serial;
 use crate::verdict::{Inputs, named_brokers};
@@ -143,17 +144,14 @@ pub(super) fn instructions(
     for facts in facts {
         digest.write_i64(facts.log_end());
     }
+    let nodes = plan.nodes.iter();
     let mut script = Script {
         inputs,
         deployment,
         facts,
         plan,
         tag: digest.value() as u32,
-        releases: plan
-            .nodes
-            .iter()
-            .map(|node| (node.id(), node.release))
-            .collect(),
+        releases: nodes.map(|node| (node.id(), node.release)).collect(),
         stopped: BTreeSet::new(),
         serving: Vec::new(),
         changed: BTreeMap::new(),
@@ -294,11 +292,7 @@ impl<'a> Script<'a> {
     }
 
     fn wait(&mut self, condition: Condition, ids: &[NodeId]) {
-        let (is, has) = if ids.len() == 1 {
-            ("is", "has")
-        } else {
-            ("are", "have")
-        };
+        let (is, has) = agreeing(ids.len(), ("is", "has"), ("are", "have"));
         // Kafka's tools show the ids with which the nodes run after the edits.
         let mut new_ids: Vec<_> = ids.iter().map(|id| self.plan.renumbered(*id)).collect();
         new_ids.sort_unstable();

@@ -8,6 +8,7 @@ use scenario::action::{Format, FormatVoters};
 
 use super::Condition;
 use super::{Action, Script, Syntax, operand, quoted};
+use crate::configs::all_listeners;
 use crate::diagnose::{NodeFacts, UNKNOWN_CLUSTER_ID, is_blank, voter_directory};
 use crate::{Step, level_name};
 
@@ -34,37 +35,26 @@ impl Script<'_> {
             .deployment
             .setting(id, "node.id")
             .filter(|setting| setting.syntax != Syntax::Other);
-        file.map_or_else(
-            || PROPERTIES_VARIABLE.to_owned(),
-            |setting| operand(&setting.file),
-        )
+        file.map_or(PROPERTIES_VARIABLE.to_owned(), |setting| {
+            operand(setting.file)
+        })
     }
 
     /// The address at which the others reach a controller. A listener without a host of its own does not tell.
     fn endpoint(&self, id: NodeId) -> Option<String> {
         let server = self.server(id);
         let name = server.controller_listener_names.first()?;
-        let mut listeners = server
-            .advertised_listeners
-            .iter()
-            .flatten()
-            .chain(&server.listeners);
+        let mut listeners = all_listeners(&server);
         let own =
             listeners.find(|listener| listener.name == *name && !listener.binds_all_interfaces());
         let own = own.and_then(|listener| Some(address(listener.host.as_deref()?, listener.port)));
         let configured = server.quorum_voters.iter().find(|(voter, _)| *voter == id);
         let configured = configured.map(|(_, address)| address.to_string());
         own.or(configured).or_else(|| {
-            let newest = self
-                .facts
-                .iter()
-                .max_by_key(|facts| (facts.last_epoch, facts.log_end()))?;
+            let newest = self.facts.iter().max_by_key(|facts| facts.position())?;
             let (_, voters) = newest.voters.as_ref()?;
-            let stored = voters
-                .iter()
-                .find(|voter| voter.voter_id == id.0)?
-                .endpoints
-                .first()?;
+            let voter = voters.iter().find(|voter| voter.voter_id == id.0)?;
+            let stored = voter.endpoints.first()?;
             let is_routable = !["", "localhost", "0.0.0.0"].contains(&&*stored.host);
             is_routable.then(|| address(&stored.host, stored.port.into()))
         })
@@ -89,11 +79,8 @@ impl Script<'_> {
     /// as it is (`4.4:tools/…/MetadataQuorumCommand.java`). So it gets a file of its own.
     fn add_controller(&self, id: NodeId, bootstrap: &str) -> String {
         let server = self.server(id);
-        let name = server
-            .controller_listener_names
-            .first()
-            .cloned()
-            .unwrap_or_default();
+        let name = server.controller_listener_names.first();
+        let name = name.map_or("", String::as_str);
         let keys = ["metadata.log.dir", "log.dirs", "log.dir"];
         let directories = keys.iter().find_map(|key| server.lines.get(*key));
         let directory = directories.map_or(&*server.metadata_log_dir, |all| {
@@ -132,22 +119,20 @@ impl Script<'_> {
     fn raise_level_through_broker(&mut self, step: &Step, version: &str, controller: NodeId) {
         let is_broker = |id: &NodeId| self.server(*id).has_role(config::ProcessRole::Broker);
         let broker = self.releases.keys().copied().find(is_broker);
-        let address = broker.and_then(|id| client_address(&self.server(id)));
-        let address = address.map_or(BROKER_VARIABLE.to_owned(), |address| quoted(&address));
-        match broker {
-            Some(id) if !self.serving.contains(&id) => self.wait(Condition::Unfenced, &[id]),
-            _ => {}
+        let address = self.broker_address(broker);
+        if let Some(id) = broker.filter(|id| !self.serving.contains(id)) {
+            self.wait(Condition::Unfenced, &[id]);
         }
         let text = format!("{step}; below 3.7-IV0, this needs a running broker");
         let command = KafkaCommand::RaiseMetadataVersion;
         let shell = command.with(&[("BROKER", &address), ("VERSION", version)]);
-        self.add(
-            broker.or(Some(controller)),
-            Action::Admin,
-            text,
-            Some(shell),
-        )
-        .tool = Some(command.script());
+        let node = broker.or(Some(controller));
+        self.add(node, Action::Admin, text, Some(shell)).tool = Some(command.script());
+    }
+
+    fn broker_address(&self, broker: Option<NodeId>) -> String {
+        let address = broker.and_then(|id| client_address(&self.server(id)));
+        address.map_or(BROKER_VARIABLE.to_owned(), |address| quoted(&address))
     }
 
     pub(super) fn format(&mut self, id: NodeId, format: &Format) {
@@ -231,13 +216,9 @@ impl Script<'_> {
 
     /// Adds an unclean election. The tool connects through a broker, so it runs on the host of a serving broker.
     pub(super) fn elect(&mut self, partitions: &[(String, i32)]) {
-        let broker = self
-            .serving
-            .iter()
-            .copied()
-            .find(|id| self.releases.contains_key(id));
-        let address = broker.and_then(|id| client_address(&self.server(id)));
-        let address = address.map_or(BROKER_VARIABLE.to_owned(), |address| quoted(&address));
+        let mut serving = self.serving.iter().copied();
+        let broker = serving.find(|id| self.releases.contains_key(id));
+        let address = self.broker_address(broker);
         // A legal topic name needs no escaping in JSON.
         let mut entries = partitions
             .iter()

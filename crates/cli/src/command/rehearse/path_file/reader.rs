@@ -91,10 +91,10 @@ impl Reader<'_> {
             }
             ("start", ["all", "on", release]) if !has_started => {
                 self.read_other_than_step("on", release)?;
-                self.push_first_start()?;
+                self.steps.push(self.parse_step("start all")?);
                 return Ok(true);
             }
-            ("start", ["all"]) if !has_started => self.push_first_start()?,
+            ("start", ["all"]) if !has_started => self.steps.push(self.parse_step("start all")?),
             ("every-order", []) => self.steps.push(Entry::EveryOrder),
             ("start-order", _) => self
                 .steps
@@ -116,11 +116,6 @@ impl Reader<'_> {
         }
         self.file.names.push(name.to_owned());
         Ok(true)
-    }
-
-    pub(super) fn push_first_start(&mut self) -> Result<(), Diagnosis> {
-        self.steps.push(self.parse_step("start all")?);
-        Ok(())
     }
 
     pub(super) fn begin_repeat(&mut self, value: &str) -> Result<(), Diagnosis> {
