@@ -178,20 +178,7 @@ fn run_phase(
         has_settled = runner.settle();
     }
     let mut outcome = observe_phase(runner, &before, has_settled, auditor.inventory);
-    if let Some(Step::UpdateFeature {
-        feature,
-        level,
-        change,
-    }) = step
-    {
-        // The request has the number of the level, and the report shows its name.
-        let [sent, shown] = [level.to_string(), level_name(feature, *level)]
-            .map(|level| Action::Client(update_request(feature, level, *change)).to_string());
-        let requests = outcome.answers.iter_mut().map(|(request, _)| request);
-        requests
-            .filter(|request| **request == sent)
-            .for_each(|request| request.clone_from(&shown));
-    }
+    insert_level_name(step, &mut outcome);
     // `troubled` records that the fault occurred. Replacing a disk disarms a pending crash, so a crash is confirmed by the crash count.
     let is_crash = matches!(fault, Some(PhaseFault::Crash(..)));
     outcome.troubled =
@@ -224,6 +211,25 @@ fn run_phase(
     auditor.add_unverified_folders(&mut outcome.audit.messages);
     add_findings(runner, &mut outcome);
     outcome
+}
+
+/// The request of a feature update has the number of the level, and the report shows its name.
+fn insert_level_name(step: Option<&Step>, outcome: &mut PhaseOutcome) {
+    let Some(Step::UpdateFeature {
+        feature,
+        level,
+        change,
+    }) = step
+    else {
+        return;
+    };
+    let [sent, shown] = [level.to_string(), level_name(feature, *level)]
+        .map(|level| Action::Client(update_request(feature, level, *change)).to_string());
+    for (request, _) in &mut outcome.answers {
+        if *request == sent {
+            request.clone_from(&shown);
+        }
+    }
 }
 
 /// A running node that exits before any other node has started shows only that it could not start again.
