@@ -3,22 +3,13 @@
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-/// The state of the `.lock` file in a log directory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lock {
-    /// A process holds the lock.
-    Held,
-    /// The lock file looks stale: its process has died, or runs in another container or on another host.
-    LeftBehind,
-}
-
-/// Looks a lock file up in `/proc/locks`. Trying to acquire the lock instead could make a starting server fail.
-pub fn lock_state(path: &Path) -> Lock {
-    let held = std::fs::metadata(path).is_ok_and(|metadata| {
+/// Whether a visible process holds a lock file, according to `/proc/locks`. Trying to acquire the lock instead could make a starting
+/// server fail. A process in another container or on another host is not visible.
+pub fn is_locked(path: &Path) -> bool {
+    std::fs::metadata(path).is_ok_and(|metadata| {
         let locks = std::fs::read_to_string("/proc/locks").unwrap_or_default();
         is_held(&locks, metadata.dev(), metadata.ino())
-    });
-    if held { Lock::Held } else { Lock::LeftBehind }
+    })
 }
 
 /// Whether the text of `/proc/locks` lists this file, as `major:minor:inode` with hexadecimal device numbers.

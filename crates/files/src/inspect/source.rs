@@ -12,7 +12,7 @@ use raft_log::batch::first_unsupported;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use terminal::Diagnosis;
 
-use super::in_use::{Lock, lock_state};
+use super::in_use::is_locked;
 use super::topic_folders::TopicFolders;
 use super::{FileReport, InspectReport};
 use crate::archive::{self, Compression};
@@ -200,11 +200,10 @@ fn read_policy(
 }
 
 fn describe_lock(dir: &str) -> String {
-    match lock_state(&Path::new(dir).join(".lock")) {
-        Lock::Held => format!("{dir}: a process holds .lock, so some files may be incomplete"),
-        Lock::LeftBehind => format!(
-            "{dir}: .lock exists, but no visible process holds it: the process died, or it runs where its locks are \
-             not visible"
-        ),
+    if is_locked(&Path::new(dir).join(".lock")) {
+        return format!("{dir}: a process holds .lock, so some files may be incomplete");
     }
+    format!(
+        "{dir}: .lock exists, but no visible process holds it: the process died, or it runs where its locks are not visible"
+    )
 }

@@ -2,18 +2,17 @@
 
 use std::path::Path;
 
+use bytes::Bytes;
 use config::properties::Properties;
 use config::providers::{Sources, resolve};
 use config::{ConfigError, ServerConfig};
 use disk::regular;
-use releases::Rules;
-use terminal::Diagnosis;
-
-use bytes::Bytes;
 use files::invisible::describe_invisible;
 use files::limits::MAX_CONFIG_BYTES;
 use files::misplaced_secret::check_joined_lines;
 use files::{server_log, text_file};
+use releases::Rules;
+use terminal::Diagnosis;
 
 /// Reads a configuration file of any format.
 pub(crate) fn read_bytes(path: &Path) -> Result<Bytes, Diagnosis> {

@@ -9,7 +9,6 @@ use node::{AdvertisedRouting, NodeConfig};
 use raft_log::FileKind;
 use raft_log::batch::first_unsupported;
 use raft_log::log::METADATA_LOG_DIR_NAME;
-
 use world::{SimDisk, is_metadata_log};
 
 /// A file that no controller uses is skipped if it is larger than this.

@@ -5,11 +5,12 @@ use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
-use crate::UnreadFolder;
 use bytes::Buf as _;
 use crc32c::{Crc32cWriter, crc32c, crc32c_append};
 use disk::regular::{self, RegularFile};
 use raft_log::batch::{BATCH_OVERHEAD, LOG_OVERHEAD};
+
+use crate::UnreadFolder;
 
 /// The size of the batch header up to and including the last offset delta (`4.4:clients/…/record/internal/DefaultRecordBatch.java`).
 const HEADER_BYTES: usize = 27;

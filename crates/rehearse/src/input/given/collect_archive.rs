@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::input::{EntryFilter, ScannedDirectory};
 use bytes::Bytes;
 use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, TreeContents};
 use disk::{EntryKind, Via, path};
+use files::archive;
+use itertools::chain;
 use serde::de::DeserializeOwned;
 use terminal::Diagnosis;
 use world::unloaded_copies::is_in_nested_log_dir;
@@ -15,8 +16,7 @@ use super::collect_format::{self as format, Directory, Folder, Log, Manifest};
 use super::host_copy::missing_directory;
 use super::node_properties::NodeProperties;
 use super::setting::Setting;
-use files::archive;
-use itertools::chain;
+use crate::input::{EntryFilter, ScannedDirectory};
 
 /// The end of the year 9999.
 const MAX_TIME_MS: i64 = 253_402_300_799_999;
@@ -61,7 +61,7 @@ impl Members {
         }
         let folder_paths = content.folders.iter().flat_map(|folder| {
             let misnamed = match &folder.log {
-                Some(Log::Known { misnamed, .. }) => misnamed.as_slice(),
+                Some(Log::Known(log)) => log.misnamed.as_slice(),
                 _ => &[],
             };
             folder.files.keys().chain(misnamed).chain([&folder.name])
@@ -180,10 +180,8 @@ impl CollectArchive {
     /// The `configured` directories, followed by the others in the archive.
     pub(super) fn paths(&self, mut configured: Vec<String>) -> Vec<String> {
         for (directory, _) in self.existing_dirs() {
-            if configured
-                .iter()
-                .all(|dir| path::clean(dir) != path::clean(&directory.path))
-            {
+            let is_same = |dir: &String| path::clean(dir) == path::clean(&directory.path);
+            if !configured.iter().any(is_same) {
                 configured.push(directory.path.clone());
             }
         }
@@ -216,11 +214,8 @@ impl CollectArchive {
     pub(super) fn shared_directory(&self, other: &CollectArchive) -> Option<&String> {
         let others = &other.manifest.directories;
         let is_shared = |identity| others.iter().any(|dir| dir.identity == Some(identity));
-        self.manifest
-            .directories
-            .iter()
-            .find(|directory| directory.identity.is_some_and(is_shared))
-            .map(|directory| &directory.path)
+        let mut own = self.manifest.directories.iter();
+        Some(&own.find(|dir| dir.identity.is_some_and(is_shared))?.path)
     }
 
     /// Reads the entries of `dir` that `select` selects. Files for which the archive stores only a size appear empty.
@@ -257,17 +252,12 @@ impl Content {
                 _ => {}
             }
         }
-        let inline_files = self.folders.iter().flat_map(|folder| {
-            folder
-                .files
+        let inline_files = self.folders.iter().flat_map(|Folder { name, files, .. }| {
+            files
                 .iter()
-                .map(|(name, text)| (path::join(&folder.name, name), Bytes::from(text.clone())))
+                .map(|(file, text)| (path::join(name, file), Bytes::from(text.clone())))
         });
-        let copied = self
-            .files
-            .iter()
-            .cloned()
-            .chain(inline_files)
+        let copied = chain(self.files.clone(), inline_files)
             .map(|(path, content)| (path, content.len() as u64, content));
         let listed = directory
             .listed

@@ -120,42 +120,45 @@ pub(super) struct Folder {
     pub(super) log: Option<Log>,
 }
 
-/// The serialized offset summary of a partition's log. [`SegmentOffsets`] documents the fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[expect(clippy::large_enum_variant, reason = "nearly every log is known")]
 pub(super) enum Log {
-    Known {
-        offsets: Range<i64>,
-        gaps: Vec<Range<i64>>,
-        #[serde(default)]
-        truncated: Vec<Range<i64>>,
-        torn_end: Option<i64>,
-        misnamed: Vec<String>,
-        excess: Vec<(String, u64, bool)>,
-        #[serde(default)]
-        skips_offsets: bool,
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        batch_after_gap: Option<(String, u64, bool)>,
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        unframed_batch: Option<(String, u64)>,
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        misordered_batch: Option<(String, u64)>,
-        #[serde(default)]
-        samples: Vec<((i64, i32), u16)>,
-        #[serde(default)]
-        is_verified: bool,
-        #[serde(default)]
-        timestamps: Option<(i64, i64)>,
-        #[serde(default)]
-        later_segment_bytes: Option<u64>,
-    },
+    Known(KnownLog),
     Unknown(UnreadFolder),
+}
+
+/// The serialized offset summary of a partition's log. [`SegmentOffsets`] documents the fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct KnownLog {
+    pub(super) offsets: Range<i64>,
+    gaps: Vec<Range<i64>>,
+    #[serde(default)]
+    truncated: Vec<Range<i64>>,
+    pub(super) torn_end: Option<i64>,
+    pub(super) misnamed: Vec<String>,
+    excess: Vec<(String, u64, bool)>,
+    #[serde(default)]
+    skips_offsets: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    batch_after_gap: Option<(String, u64, bool)>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    unframed_batch: Option<(String, u64)>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    misordered_batch: Option<(String, u64)>,
+    #[serde(default)]
+    samples: Vec<((i64, i32), u16)>,
+    #[serde(default)]
+    is_verified: bool,
+    #[serde(default)]
+    timestamps: Option<(i64, i64)>,
+    #[serde(default)]
+    later_segment_bytes: Option<u64>,
 }
 
 impl From<Result<SegmentOffsets, UnreadFolder>> for Log {
     fn from(summary: Result<SegmentOffsets, UnreadFolder>) -> Self {
-        summary.map_or_else(Log::Unknown, |summary| Log::Known {
+        let stored = summary.map(|summary| KnownLog {
             offsets: summary.offsets,
             gaps: summary.gaps,
             truncated: summary.truncated,
@@ -170,42 +173,31 @@ impl From<Result<SegmentOffsets, UnreadFolder>> for Log {
             is_verified: !summary.has_unverified_batches,
             timestamps: summary.timestamps,
             later_segment_bytes: summary.later_segment_bytes,
-        })
+        });
+        stored.map_or_else(Log::Unknown, Log::Known)
     }
 }
 
 impl From<Log> for Result<SegmentOffsets, UnreadFolder> {
     fn from(log: Log) -> Self {
-        match log {
-            Log::Unknown(reason) => Err(reason),
-            Log::Known {
-                offsets,
-                gaps,
-                truncated,
-                torn_end,
-                misnamed,
-                excess,
-                skips_offsets,
-                batch_after_gap,
-                unframed_batch,
-                misordered_batch,
-                samples,
-                is_verified,
-                timestamps,
-                later_segment_bytes,
-            } => {
-                let mut summary = SegmentOffsets::from(offsets);
-                (summary.gaps, summary.truncated, summary.torn_end) = (gaps, truncated, torn_end);
-                (summary.misnamed, summary.excess) = (misnamed, excess);
-                (summary.skips_offsets, summary.samples) = (skips_offsets, samples);
-                summary.batch_after_gap = batch_after_gap;
-                summary.unframed_batch = unframed_batch;
-                summary.misordered_batch = misordered_batch;
-                summary.has_unverified_batches = !is_verified;
-                (summary.timestamps, summary.later_segment_bytes) =
-                    (timestamps, later_segment_bytes);
-                Ok(summary)
-            }
-        }
+        let stored = match log {
+            Log::Known(stored) => stored,
+            Log::Unknown(reason) => return Err(reason),
+        };
+        let mut summary = SegmentOffsets::from(stored.offsets);
+        summary.gaps = stored.gaps;
+        summary.truncated = stored.truncated;
+        summary.torn_end = stored.torn_end;
+        summary.misnamed = stored.misnamed;
+        summary.excess = stored.excess;
+        summary.skips_offsets = stored.skips_offsets;
+        summary.batch_after_gap = stored.batch_after_gap;
+        summary.unframed_batch = stored.unframed_batch;
+        summary.misordered_batch = stored.misordered_batch;
+        summary.samples = stored.samples;
+        summary.has_unverified_batches = !stored.is_verified;
+        summary.timestamps = stored.timestamps;
+        summary.later_segment_bytes = stored.later_segment_bytes;
+        Ok(summary)
     }
 }

@@ -3,29 +3,29 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use config::{ProcessRole, ServerConfig};
+use config::ProcessRole;
 use terminal::Diagnosis;
 
 use super::container::mounts::Mount;
 use super::container::service::Service;
-use super::directories::Directories;
+use super::directories::{Directories, Node};
 use super::neighbours::linked_logs;
 use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
 
-/// A node's input (`.0`), validated configuration (`.1`) and log directories (`.2`).
-pub(super) type Node = (NodeSource, ServerConfig, Directories);
-
 /// Rejects setups that cannot work, and records for each node the connections that could not be verified.
 pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
-    let local: Vec<LocalLogs> = nodes.iter().map(|node| LocalLogs::of(&node.2)).collect();
+    let local: Vec<LocalLogs> = nodes
+        .iter()
+        .map(|node| LocalLogs::of(&node.directories))
+        .collect();
     for index in 0..nodes.len() {
         let a = &nodes[index];
         let mut unverified: Vec<UncheckedInput> =
             unknown_bootstrap_host(a, nodes).into_iter().collect();
         unverified.extend(foreign_bind_addresses(a));
         let others = nodes.iter().zip(&local);
-        for (b, logs) in others.filter(|(b, _)| b.1.node_id != a.1.node_id) {
+        for (b, logs) in others.filter(|(b, _)| b.config.node_id != a.config.node_id) {
             if let Some(error) = shared_directory_error(a, b, local[index].link_to(logs))
                 .or_else(|| unreachable_controller(a, b, nodes))
             {
@@ -33,12 +33,12 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
             }
             unverified.extend(unverified_route(a, b));
         }
-        nodes[index].0.not_checked.extend(unverified);
+        nodes[index].source.not_checked.extend(unverified);
     }
     // Unless the project is self-contained, a host name that it does not define may belong to another machine.
     if nodes.iter().all(|node| is_self_contained(node, nodes)) {
-        for (source, ..) in nodes {
-            mark_unknown_hosts(source);
+        for node in nodes {
+            mark_unknown_hosts(&mut node.source);
         }
     }
     Ok(())
@@ -46,10 +46,10 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
 
 /// Whether a node is a fully analyzed service of the first node's Compose file, and all its static voters are among `nodes`.
 fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
-    let (source, config, _) = node;
-    let is_in_input = |id| nodes.iter().any(|other| other.1.node_id == id);
+    let Node { source, config, .. } = node;
+    let is_in_input = |id| nodes.iter().any(|other| other.config.node_id == id);
     default_dns_service(node).is_some()
-        && source.file == nodes[0].0.file
+        && source.file == nodes[0].source.file
         && config.quorum_voters.iter().all(|(id, _)| is_in_input(*id))
         && !source.not_checked.iter().any(|item| {
             matches!(
@@ -76,31 +76,10 @@ fn mark_unknown_hosts(source: &mut NodeSource) {
 }
 
 fn shared_directory_error(a: &Node, b: &Node, shared_log: Option<&String>) -> Option<Diagnosis> {
-    let [paths_a, paths_b] = [a, b].map(|(source, config, directories)| {
-        let dirs = config.all_directories();
-        let real = directories
-            .real_paths()
-            .into_iter()
-            .take(dirs.len())
-            .flatten();
-        // The services of one file run on one host, even if their directories do not exist yet.
-        let is_local = matches!(directories, Directories::Local(_)) && a.0.file == b.0.file;
-        let mounted =
-            dirs.iter()
-                .filter(|_| is_local)
-                .filter_map(|dir| match source.mount(dir)? {
-                    Mount::Bind(path) => Some(path),
-                    Mount::Volume { name, path } => {
-                        Some(format!("{path} in the Docker volume {name}"))
-                    }
-                    _ => None,
-                });
-        real.map(|path| path.display().to_string())
-            .chain(mounted)
-            .collect::<Vec<_>>()
-    });
+    // The services of one file run on one host, even if their directories do not exist yet.
+    let [paths_a, paths_b] = [a, b].map(|node| storage_paths(node, a.source.file == b.source.file));
     let mut advice = "give each node its own directory or volume; for nodes on other hosts, name each one's copy with --data";
-    let shared = match (&a.2, &b.2) {
+    let shared = match (&a.directories, &b.directories) {
         (Directories::Archive(archive, _), Directories::Archive(other, _)) => {
             // An archive also has the nearby directories with its node's id, even if `log.dirs` does not list them.
             advice = "check log.dirs of both nodes and node.id in the directory's meta.properties, then collect again";
@@ -111,13 +90,27 @@ fn shared_directory_error(a: &Node, b: &Node, shared_log: Option<&String>) -> Op
             .find(|path| paths_b.contains(path))
             .or_else(|| shared_log.cloned())?,
     };
-    let error = Diagnosis::new(format!(
-        "nodes {} and {} have the same directory",
-        a.1.node_id, b.1.node_id
-    ))
-    .at(shared)
-    .advice(advice);
-    Some(error)
+    let [first, second] = [a, b].map(|node| node.config.node_id);
+    let message = format!("nodes {first} and {second} have the same directory");
+    Some(Diagnosis::new(message).at(shared).advice(advice))
+}
+
+/// Where the configured directories of a node really are, and optionally the sources of their mounts.
+fn storage_paths(node: &Node, with_mounts: bool) -> Vec<String> {
+    let dirs = node.config.all_directories();
+    let real = node.directories.real_paths().into_iter().take(dirs.len());
+    let mut paths: Vec<_> = real
+        .flatten()
+        .map(|path| path.display().to_string())
+        .collect();
+    if with_mounts && matches!(node.directories, Directories::Local(_)) {
+        paths.extend(dirs.iter().filter_map(|dir| match node.source.mount(dir)? {
+            Mount::Bind(path) => Some(path),
+            Mount::Volume { name, path } => Some(format!("{path} in the Docker volume {name}")),
+            _ => None,
+        }));
+    }
+    paths
 }
 
 /// The log directories of a node on this machine, and the targets of the partition folders in them that are links.
@@ -146,10 +139,9 @@ impl LocalLogs {
 }
 
 /// The node's Compose service, unless keys such as `network_mode` or `extra_hosts` change how host names resolve.
-fn default_dns_service((source, ..): &Node) -> Option<&Service> {
-    source
-        .compose_service()
-        .filter(|service| !service.has_custom_network)
+fn default_dns_service(node: &Node) -> Option<&Service> {
+    let service = node.source.compose_service()?;
+    (!service.has_custom_network).then_some(service)
 }
 
 pub(super) fn is_loopback(host: &str) -> bool {
@@ -161,45 +153,44 @@ pub(super) fn is_loopback(host: &str) -> bool {
 
 /// The host name that node `from` uses to connect to the controller `to`; `None` if `from` has no address for `to`.
 fn controller_host<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
-    if !from.1.quorum_voters.is_empty() {
-        return Some(&from.1.quorum_voter(to.1.node_id)?.host);
+    if !from.config.quorum_voters.is_empty() {
+        return Some(&from.config.quorum_voter(to.config.node_id)?.host);
     }
-    let listener = to.1.controller_listeners().next()?;
-    let mut advertised = to.1.advertised_listeners.iter().flatten();
+    let listener = to.config.controller_listeners().next()?;
+    let mut advertised = to.config.advertised_listeners.iter().flatten();
     let listener = advertised
         .find(|candidate| candidate.name == listener.name)
         .unwrap_or(listener);
-    let host = listener
-        .host
-        .as_deref()
-        .filter(|_| !listener.binds_all_interfaces());
-    host.or(to.0.service()?.name.as_deref())
+    match &listener.host {
+        Some(host) if !listener.binds_all_interfaces() => Some(host),
+        _ => to.source.service()?.name.as_deref(),
+    }
 }
 
 /// Returns an error if the container `from` certainly cannot connect to the controller in the container `to`.
 fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
     let (client, server) = (default_dns_service(from)?, default_dns_service(to)?);
     let (host, name) = (controller_host(from, to)?, server.name.as_ref()?);
-    let (sender, id) = (from.1.node_id, to.1.node_id);
+    let (sender, id) = (from.config.node_id, to.config.node_id);
     let error =
         |reason: &str| Diagnosis::new(format!("node {sender} cannot reach node {id}: {reason}"));
-    let mut listeners = to.1.controller_listeners();
-    if to.1.has_role(ProcessRole::Controller)
+    let mut listeners = to.config.controller_listeners();
+    if to.config.has_role(ProcessRole::Controller)
         && listeners.all(|listener| listener.host.as_deref().is_some_and(is_loopback))
     {
         let error =
             error("its controller listener is bound to the loopback interface of its container")
-                .at(to.0.setting("listeners").to_string())
+                .at(to.source.setting("listeners").to_string())
                 .advice(format!("listen on {name}, or leave the host empty"));
         return Some(error);
     }
     if server.is_reachable_from(client, host) {
         return None;
     }
-    let location = if from.1.quorum_voters.is_empty() {
-        to.0.setting("advertised.listeners")
+    let location = if from.config.quorum_voters.is_empty() {
+        to.source.setting("advertised.listeners")
     } else {
-        from.0.setting("controller.quorum.voters")
+        from.source.setting("controller.quorum.voters")
     };
     let mut neighbours = nodes
         .iter()
@@ -231,21 +222,18 @@ fn unverified_route(from: &Node, to: &Node) -> Option<UncheckedInput> {
         let host = host.to_owned();
         return Some(UncheckedInput::HostName { host, service });
     }
-    let listener =
-        to.1.advertised_broker_listener(&from.1.inter_broker_listener_name()?)?;
+    let listener = to
+        .config
+        .advertised_broker_listener(&from.config.inter_broker_listener_name()?)?;
     // Ignore loopback addresses, which a separate check reports as errors.
-    let host = listener
-        .host
-        .as_deref()
-        .filter(|host| !is_loopback(host))
-        .unwrap_or(&service);
-    let host = Some(host).filter(is_unresolved)?.to_owned();
+    let host = listener.host.as_deref().filter(|host| !is_loopback(host));
+    let host = host.or(Some(&service)).filter(is_unresolved)?.to_owned();
     Some(UncheckedInput::BrokerHostName { host, service })
 }
 
 /// Reports the listener hosts that are not known addresses of the node's container, which may therefore fail to bind them.
 fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = UncheckedInput> {
-    node.1.listeners.iter().filter_map(|listener| {
+    node.config.listeners.iter().filter_map(|listener| {
         let (container, host) = (default_dns_service(node)?, listener.host.clone()?);
         let is_wildcard = host
             .parse()
@@ -258,10 +246,10 @@ fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = UncheckedInput> {
 
 /// Reports a broker without static voters if none of its bootstrap servers resolves to a controller service.
 fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<UncheckedInput> {
-    let is_controller = |node: &&Node| node.1.has_role(ProcessRole::Controller);
+    let is_controller = |node: &&Node| node.config.has_role(ProcessRole::Controller);
     let client = default_dns_service(from)
-        .filter(|_| from.1.quorum_voters.is_empty() && !is_controller(&from))?;
-    let servers = &from.1.quorum_bootstrap_servers;
+        .filter(|_| from.config.quorum_voters.is_empty() && !is_controller(&from))?;
+    let servers = &from.config.quorum_bootstrap_servers;
     let mut controllers = nodes
         .iter()
         .filter(is_controller)

@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::input::{EntryFilter, ScannedDirectory};
 use config::ServerConfig;
 use disk::path;
 use disk::tree::{Budget, SkippedEntry};
 use files::read_local_tree;
+use itertools::Itertools as _;
 use terminal::Diagnosis;
 
 use super::collect_archive::CollectArchive;
@@ -17,6 +17,14 @@ use super::host_copy::{HostCopy, LocatedDir, missing_directory};
 use super::node_source::NodeSource;
 use super::ownership::{Owner, Place, owner};
 use super::{metadata_logs, neighbours};
+use crate::input::{EntryFilter, ScannedDirectory};
+
+/// A node whose configuration is validated, and whose directories are located but not read yet.
+pub(super) struct Node {
+    pub(super) source: NodeSource,
+    pub(super) config: ServerConfig,
+    pub(super) directories: Directories,
+}
 
 /// A node's configured log directories, followed by any unconfigured directories in which it has a metadata log.
 pub(super) enum Directories {
@@ -112,7 +120,8 @@ impl Directories {
             let is_read = |dir: &String| {
                 mounts
                     .iter()
-                    .any(|(_, mount)| *mount == source.storage_of(dir))
+                    .map(|(_, mount)| mount)
+                    .contains(&source.storage_of(dir))
             };
             let unknown = mounted_logs(source, config).into_iter();
             let unknown = unknown.filter(|(dir, owner)| *owner == Owner::Unknown && !is_read(dir));
@@ -251,15 +260,14 @@ fn mounted_logs(source: &NodeSource, config: &ServerConfig) -> Vec<(String, Owne
 
 /// Adds its sibling directories to each node that is read from its configured paths, except those that another node uses. Parallel paths
 /// are not searched, because this machine may hold copies of many clusters.
-pub(super) fn add_siblings(nodes: &mut [(NodeSource, ServerConfig, Directories)]) {
-    let in_use: Vec<_> = nodes
-        .iter()
-        .flat_map(|(.., directories)| directories.real_paths())
-        .collect();
-    for (source, config, directories) in nodes {
-        let dirs = directories.paths();
-        if let (None, Directories::Local(mounts)) = (&source.container, directories) {
-            let mut found = neighbours::find(&dirs, config.node_id, neighbours::Search::Siblings);
+pub(super) fn add_siblings(nodes: &mut [Node]) {
+    let in_use = nodes.iter().flat_map(|node| node.directories.real_paths());
+    let in_use: Vec<_> = in_use.collect();
+    for node in nodes {
+        let (dirs, id) = (node.directories.paths(), node.config.node_id);
+        if let (None, Directories::Local(mounts)) = (&node.source.container, &mut node.directories)
+        {
+            let mut found = neighbours::find(&dirs, id, neighbours::Search::Siblings);
             found.retain(|dir| !in_use.contains(&std::fs::canonicalize(dir).ok()));
             mounts.extend(found.into_iter().map(|dir| (dir.clone(), Mount::Bind(dir))));
         }

@@ -2,6 +2,9 @@
 
 use std::path::Path;
 
+use files::invisible::describe_invisible;
+use files::{archive, text_file};
+use itertools::Itertools as _;
 use releases::is_known_key;
 use terminal::Diagnosis;
 
@@ -12,9 +15,6 @@ use super::node_source::{NodeSource, Participation};
 use super::not_checked::UncheckedInput;
 use super::validation::zookeeper_mode_error;
 use crate::input::config_file::read_bytes;
-use files::invisible::describe_invisible;
-use files::{archive, text_file};
-use itertools::Itertools as _;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Format {

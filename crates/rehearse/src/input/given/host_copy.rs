@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::input::{EntryFilter, ScannedDirectory};
 use config::meta_properties;
 use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents};
 use disk::{DiskError, EntryKind, Operation, Via, path};
+use files::limits::MAX_CONFIG_BYTES;
+use files::{archive, read_local_tree, server_log};
+use itertools::Itertools as _;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use terminal::Diagnosis;
@@ -16,9 +18,7 @@ use world::unloaded_copies::may_hold_records;
 use super::metadata_logs::{self, MetadataLogs};
 use super::ownership::{Ids, Owner, Place, owner};
 use super::subfolders;
-use files::limits::MAX_CONFIG_BYTES;
-use files::{archive, read_local_tree, server_log};
-use itertools::Itertools as _;
+use crate::input::{EntryFilter, ScannedDirectory};
 
 const SYMLINK_SKIP_REASON: &str = "a symbolic link, whose target on this machine may differ from that on the host: copy its target, as cp -L and tar -h do";
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use disk::regular::{self, MAX_FILE_BYTES};
-use files::inspect::in_use::{Lock, lock_state};
+use files::inspect::in_use::is_locked;
 use raft_log::offset_checkpoint::{self, CLEAN_SHUTDOWN_FILE, RECOVERY_POINTS};
 
 /// The state in which a broker has left a log directory.
@@ -29,7 +29,7 @@ impl LogRecovery {
         if file(CLEAN_SHUTDOWN_FILE).exists() {
             return Self::None;
         }
-        if is_running || lock_state(&file(".lock")) == Lock::Held {
+        if is_running || is_locked(&file(".lock")) {
             return Self::Running;
         }
         let content = regular::read(&file(RECOVERY_POINTS), MAX_FILE_BYTES).unwrap_or_default();

@@ -51,7 +51,7 @@ use storage_tool::ValueSource as _;
 use terminal::{CommandError, Console, Diagnosis};
 
 pub use self::container::image::Image;
-use self::directories::Directories;
+use self::directories::{Directories, Node};
 use self::node_files::NodeFile;
 use self::node_source::{NodeSource, Participation};
 pub(crate) use self::not_checked::UncheckedInput;
@@ -188,9 +188,13 @@ impl NodesArgs {
                 Directories::find(&source, &config, copy.map(|data| data.path.as_str()))?
             };
             directories.check_is_no_part_of_archive()?;
-            nodes.push((source, config, directories));
+            known_ids.push(config.node_id);
+            nodes.push(Node {
+                source,
+                config,
+                directories,
+            });
         }
-        known_ids.extend(nodes.iter().map(|(_, config, _)| config.node_id));
         self.check_node_options(&known_ids)?;
         drop_incomplete_nodes(&mut nodes);
         if !self.new_cluster {
@@ -198,26 +202,22 @@ impl NodesArgs {
         }
         // Check the sizes of all nodes before loading any, so that oversized input is rejected early.
         let mut size_budget = Budget::default();
-        for (_, config, directories) in &nodes {
-            let oversized = directories.oversized_files(&mut size_budget);
-            check_fully_read(&[(config.node_id, &oversized)])?;
+        for node in &nodes {
+            let oversized = node.directories.oversized_files(&mut size_budget);
+            check_fully_read([(node.config.node_id, &oversized)])?;
         }
         conflicts::check(&mut nodes)?;
         if self.new_cluster {
-            let sources = nodes
-                .iter_mut()
-                .map(|(source, config, _)| (source, &*config));
-            storage::plan_new_cluster(&mut sources.collect::<Vec<_>>(), setup);
+            storage::plan_new_cluster(&mut nodes, setup);
         }
         let mut budget = Budget::default();
-        let read = |(source, config, directories)| {
-            InputNode::read(source, config, &directories, &mut budget, self.clock_ms())
-        };
+        let read = |node| InputNode::read(node, &mut budget, self.clock_ms());
         let mut inputs: Vec<InputNode> = nodes.into_iter().map(read).collect();
-        let not_read = inputs
-            .iter()
-            .map(|input| (input.node(), input.loaded.not_read.as_slice()));
-        check_fully_read(&not_read.collect::<Vec<_>>())?;
+        check_fully_read(
+            inputs
+                .iter()
+                .map(|input| (input.node(), &input.loaded.not_read)),
+        )?;
         if !self.new_cluster {
             check_directories_exist(&self.unformatted, &inputs)?;
         }
@@ -274,15 +274,14 @@ impl NodesArgs {
             return Err(no_such_node(nodes, unknown));
         }
         for (index, data) in self.data.iter().enumerate() {
-            let mut earlier = self.data[..index].iter();
-            if let Some(other) = earlier.find(|other| other.node == data.node) {
-                return Err(Diagnosis::new(format!(
-                    "two places for the directories of node {}",
-                    data.node
-                ))
-                .found(other.path.as_str())
-                .found(data.path.as_str())
-                .advice("put them into one directory, each under its path on the host"));
+            let id = data.node;
+            if let Some(other) = self.data[..index].iter().find(|other| other.node == id) {
+                let error = Diagnosis::new(format!("two places for the directories of node {id}"))
+                    .found(&other.path)
+                    .found(&data.path);
+                return Err(
+                    error.advice("put them into one directory, each under its path on the host")
+                );
             }
         }
         Ok(())
@@ -299,9 +298,9 @@ fn check_node_count(count: usize) -> Result<(), Diagnosis> {
 }
 
 /// Drops the nodes for which `collect` could not read an essential file, as if the user had not passed them.
-fn drop_incomplete_nodes(nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>) {
-    let first_unreadable = |(.., directories): &conflicts::Node| {
-        let unreadable = directories.archive()?.manifest.unreadable();
+fn drop_incomplete_nodes(nodes: &mut Vec<Node>) {
+    let first_unreadable = |node: &Node| {
+        let unreadable = node.directories.archive()?.manifest.unreadable();
         unreadable.into_iter().next()
     };
     // If every node is incomplete, keep them all, so that `check_fully_read` reports the error.
@@ -313,17 +312,19 @@ fn drop_incomplete_nodes(nodes: &mut Vec<(NodeSource, config::ServerConfig, Dire
         let Some(file) = first_unreadable(node) else {
             return true;
         };
-        let id = node.1.node_id;
+        let id = node.config.node_id;
         warnings.push(format!(
             "node {id} counts as not given, because collect could not read {file}"
         ));
         false
     });
-    nodes[0].0.notes.extend(warnings);
+    nodes[0].source.notes.extend(warnings);
 }
 
 /// Fails if any file could not be read. Treating such a file as missing would give a wrong result.
-fn check_fully_read(skipped_by_node: &[(NodeId, &[SkippedEntry])]) -> Result<(), Diagnosis> {
+fn check_fully_read<'a>(
+    skipped_by_node: impl IntoIterator<Item = (NodeId, &'a Vec<SkippedEntry>)>,
+) -> Result<(), Diagnosis> {
     let (mut nodes, mut not_read) = (Vec::new(), Vec::new());
     for (node, entries) in skipped_by_node {
         if !entries.is_empty() {
@@ -331,10 +332,8 @@ fn check_fully_read(skipped_by_node: &[(NodeId, &[SkippedEntry])]) -> Result<(),
             not_read.extend_from_slice(entries);
         }
     }
-    if not_read.is_empty() {
-        return Ok(());
-    }
     let node_label = match nodes.as_slice() {
+        [] => return Ok(()),
         [id] => format!("node {id}"),
         several => format!("nodes {}", several.join(", ")),
     };

@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 
 use config::meta_properties;
 use disk::path;
+use itertools::Itertools as _;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::partition_metadata;
 use records::NodeId;
 use world::unloaded_copies::may_hold_records;
 
 use super::ownership::{Ids, Owner, Place, owner};
-use itertools::Itertools as _;
 
 /// Where [`find`] looks.
 #[derive(Clone, Copy, PartialEq, Eq)]

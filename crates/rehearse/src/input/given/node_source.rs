@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use files::misplaced_secret::{has_secret_key, masked_name};
 use records::NodeId;
 use releases::is_known_key;
 use terminal::Diagnosis;
@@ -16,7 +17,6 @@ use super::node_properties::NodeProperties;
 use super::not_checked::UncheckedInput;
 use super::setting::Setting;
 use crate::input::config_file::read_referenced_file;
-use files::misplaced_secret::{has_secret_key, masked_name};
 
 /// Properties that are not yet validated against a Kafka release, and where they came from.
 #[derive(Clone, Debug, Default)]
@@ -270,35 +270,31 @@ impl NodeSource {
 
     /// Warns about the log directories that may be lost when the container is replaced, or whose location is unknown.
     pub(super) fn directory_warnings(&self, dirs: &[String]) -> Vec<UncheckedInput> {
-        let volume_warning = |dir: &String| match (self.storage_of(dir), dir.clone()) {
-            (Mount::Container | Mount::Tmpfs, dir) => Some(UncheckedInput::NoVolume { dir }),
-            (Mount::Anonymous, dir) => Some(UncheckedInput::AnonymousVolume { dir }),
-            _ => None,
-        };
-        let in_memory = dirs
-            .iter()
-            .filter(|dir| self.storage_of(dir) == Mount::Tmpfs);
-        let in_memory = in_memory.map(|dir| UncheckedInput::ComposeParts {
-            parts: vec![format!("the tmpfs of {dir}, which every restart empties")],
-        });
+        let (mut warnings, mut parts) = (Vec::new(), Vec::new());
+        for dir in dirs.iter().cloned() {
+            let mount = self.storage_of(&dir);
+            if mount == Mount::Tmpfs {
+                parts.push(format!("the tmpfs of {dir}, which every restart empties"));
+            }
+            match mount {
+                Mount::Container | Mount::Tmpfs => warnings.push(UncheckedInput::NoVolume { dir }),
+                Mount::Anonymous => warnings.push(UncheckedInput::AnonymousVolume { dir }),
+                _ => {}
+            }
+        }
         // The default working directory is known only for Apache's image, where it is `/`.
-        let has_unknown_working_dir = self.container.as_ref().is_some_and(|container| {
-            let service = &container.service;
-            container.image != Image::Apache
-                && service.name.is_some()
-                && service.working_dir.is_none()
-        });
-        let relative = dirs
-            .iter()
-            .filter(|dir| has_unknown_working_dir && !dir.starts_with('/'));
-        let relative = relative.map(|dir| UncheckedInput::ComposeParts {
-            parts: vec![format!("the `working_dir` to which {dir} is relative")],
-        });
-        let unverified = in_memory.chain(relative);
-        dirs.iter()
-            .filter_map(volume_warning)
-            .chain(unverified)
-            .collect()
+        if let Some(Container { service, image, .. }) = &self.container
+            && *image != Image::Apache
+            && service.name.is_some()
+            && service.working_dir.is_none()
+        {
+            for dir in dirs.iter().filter(|dir| !dir.starts_with('/')) {
+                parts.push(format!("the `working_dir` to which {dir} is relative"));
+            }
+        }
+        let unverified = |part| UncheckedInput::ComposeParts { parts: vec![part] };
+        warnings.extend(parts.into_iter().map(unverified));
+        warnings
     }
 
     pub(super) fn host_path(&self, path: &str) -> String {
@@ -353,17 +349,12 @@ fn unused_variables(service: &Service, image: Image, properties: &NodeProperties
     let has_secret = has_secret_key(names.clone().map(String::as_str));
     let is_conventional_name =
         |name: &str| name.contains('_') && !name.contains(char::is_lowercase);
-    let mut names: Vec<String> = names
-        .filter(|name| !used.contains(name.as_str()))
-        .map(|name| masked_name(name))
-        .map(|name| {
-            if has_secret && !is_conventional_name(&name) {
-                "***".to_owned()
-            } else {
-                name
-            }
-        })
-        .collect();
+    let printable = |name: &String| match masked_name(name) {
+        name if has_secret && !is_conventional_name(&name) => "***".to_owned(),
+        name => name,
+    };
+    let unused = names.filter(|name| !used.contains(name.as_str()));
+    let mut names: Vec<String> = unused.map(printable).collect();
     names.sort_by_key(|name| !name.starts_with("KAFKA_"));
     names
 }

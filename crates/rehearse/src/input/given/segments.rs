@@ -4,17 +4,17 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::input::ScannedDirectory;
 use disk::tree::Candidate;
 use disk::{EntryKind, path};
+use files::archive;
+use files::topic_data::is_partition_file_name;
 use raft_log::{FileKind, SegmentOffsets};
 
 use super::directories::Directories;
 use super::log_recovery::LogRecovery;
 use crate::UnreadFolder;
+use crate::input::ScannedDirectory;
 use crate::input::segment_end::{self, Batches, SegmentEnd};
-use files::archive;
-use files::topic_data::is_partition_file_name;
 
 /// For each partition folder of a node, by path: its offsets, or the reason why they could not be read.
 #[derive(Default)]

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use crate::planning::Setup;
 use config::meta_properties::{self, MetaProperties};
 use config::{ProcessRole, ServerConfig};
 use determinism::Rng;
@@ -17,31 +16,28 @@ use world::SimDisk;
 
 use super::container::bitnami;
 use super::container::image::Image;
+use super::directories::Node;
 use super::entry_point::{Exit, script_name};
 use super::node_source::{NewNode, NodeSource};
 use super::not_checked::UncheckedInput;
 use super::setting::Setting;
 use crate::diagnose::Cause;
+use crate::planning::Setup;
 
 const FALLBACK_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
 
 /// Prepares `--new-cluster`: sets the cluster id and initial voters of each node that is not formatted by a container's entry point.
-pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], setup: &Setup) {
-    let container_cluster_id = |(source, _): &(&mut NodeSource, _)| {
+pub(super) fn plan_new_cluster(nodes: &mut [Node], setup: &Setup) {
+    let of_container = nodes.iter().find_map(|Node { source, .. }| {
         let default = || source.entry_point_image()?.default_cluster_id();
-        Some(source.container_cluster_id().or_else(default)?.to_owned())
-    };
-    let cluster_id = nodes
-        .iter()
-        .find_map(container_cluster_id)
-        .unwrap_or_else(|| FALLBACK_CLUSTER_ID.to_owned());
+        source.container_cluster_id().or_else(default)
+    });
+    let cluster_id = of_container.unwrap_or(FALLBACK_CLUSTER_ID).to_owned();
     let mut random = SeededValues::new(Rng::from_seed(u64::MAX), 0);
-    let voter = |(source, config): &(&mut NodeSource, &ServerConfig)| {
+    let voter = |Node { source, config, .. }: &Node| {
         let unadvertised = config.release.rules().config.unadvertised_controller;
-        let listener = config
-            .effective_advertised_controller_listeners(unadvertised)
-            .into_iter()
-            .next()?;
+        let listeners = config.effective_advertised_controller_listeners(unadvertised);
+        let listener = listeners.into_iter().next()?;
         let id = config.node_id;
         let host = listener.host.or_else(|| source.service()?.name.clone());
         let host = match host.unwrap_or_else(|| format!("node-{id}")) {
@@ -51,17 +47,16 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], s
         let directory_id = random.directory_id("");
         Some(format!("{id}@{host}:{}:{directory_id}", listener.port))
     };
-    let controllers = nodes
+    let (added, initial): (Vec<_>, Vec<_>) = nodes
         .iter()
-        .filter(|(_, config)| config.has_role(ProcessRole::Controller));
-    let (added, initial): (Vec<_>, Vec<_>) =
-        controllers.partition(|(_, config)| setup.is_later(config.node_id));
+        .filter(|node| node.config.has_role(ProcessRole::Controller))
+        .partition(|node| setup.is_later(node.config.node_id));
     // A quorum needs a first voter, so the steps cannot add all of them.
     let has_initial = !initial.is_empty();
     let has_all = added.is_empty() || !has_initial;
     let voters = if has_initial { initial } else { added };
     let voters: Vec<String> = voters.into_iter().filter_map(voter).collect();
-    for (source, config) in nodes.iter_mut() {
+    for Node { source, config, .. } in nodes {
         source.format = setup.format_of(config).map(Format::with_unquoted_scram);
         if source.may_get_cluster_id_from_command() {
             source.cluster_id = Some(cluster_id.clone());
@@ -201,22 +196,18 @@ fn choose_quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
         Some(NewNode::Initial { voters, .. }) => Some(voters.as_str()),
         _ => None,
     };
-    match from_variable.or(of_new_cluster) {
-        Some(voters) => (
-            QuorumFlag::InitialControllers(voters.to_owned()),
-            ", with --initial-controllers",
-        ),
-        None if has_entry_point => (QuorumFlag::Standalone, ", with --standalone"),
-        None => {
-            if source.new_node.is_none() {
-                source.not_checked.push(UncheckedInput::QuorumFlag);
-            }
-            (
-                QuorumFlag::NoInitialControllers,
-                ", with --no-initial-controllers",
-            )
-        }
+    if let Some(voters) = from_variable.or(of_new_cluster) {
+        let flag = QuorumFlag::InitialControllers(voters.to_owned());
+        return (flag, ", with --initial-controllers");
     }
+    if has_entry_point {
+        return (QuorumFlag::Standalone, ", with --standalone");
+    }
+    if source.new_node.is_none() {
+        source.not_checked.push(UncheckedInput::QuorumFlag);
+    }
+    let note = ", with --no-initial-controllers";
+    (QuorumFlag::NoInitialControllers, note)
 }
 
 /// The cluster id to format with; `None` for a random one. `stored` has the path and cluster id of each formatted directory.

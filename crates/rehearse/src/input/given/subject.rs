@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::input::{LoadedNode, load};
 use config::ServerConfig;
 use disk::tree::{Budget, Candidate};
 use disk::{EntryKind, Via};
@@ -15,7 +14,7 @@ use super::collect_format::Collection;
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::Service;
-use super::directories::Directories;
+use super::directories::{Directories, Node};
 use super::masking::Masking;
 use super::node_files::{NodeFile, files};
 use super::node_source::{NodeSource, Participation};
@@ -24,6 +23,8 @@ use super::segments::SegmentCollector;
 use super::setting::Setting;
 use super::{entry_point, formats, subfolders, validation};
 use crate::UnreadFolder;
+use crate::input::load::lock_note;
+use crate::input::{LoadedNode, load};
 
 /// A node with its user-supplied configuration and files.
 pub struct InputNode {
@@ -62,13 +63,8 @@ impl InputNode {
     }
 
     /// Reads the directories of a node within the limits of `budget`, and runs its entry point or start script on the simulated disk.
-    pub(super) fn read(
-        mut source: NodeSource,
-        config: ServerConfig,
-        directories: &Directories,
-        budget: &mut Budget,
-        clock_ms: i64,
-    ) -> Self {
+    pub(super) fn read(node: Node, budget: &mut Budget, clock_ms: i64) -> Self {
+        let (mut source, config, directories) = (node.source, node.config, &node.directories);
         let (dirs, all_dirs) = (config.all_directories(), directories.paths());
         let (mut segment_collector, mut has_links) = (SegmentCollector::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
@@ -85,9 +81,9 @@ impl InputNode {
                     index_stems.extend(stem.map(|stem| disk::path::join(dir, stem)));
                 }
                 copies.extend(copies_in_entry(directories, dir, entry));
-                lock_notes.extend(
-                    (entry.path == ".lock").then(|| crate::input::load::lock_note(dir, entry.path)),
-                );
+                if entry.path == ".lock" {
+                    lock_notes.push(lock_note(dir, entry.path));
+                }
                 has_links |= entry.via == Via::Link;
                 select(dir, entry)
             });

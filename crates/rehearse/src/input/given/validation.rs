@@ -5,6 +5,7 @@ use std::path::Path;
 
 use config::providers::{Sources, resolve, resolve_available};
 use config::{ConfigError, ProcessRole, ServerConfig};
+use files::misplaced_secret::{check_joined_lines, masked_name};
 use itertools::Itertools as _;
 use releases::{Rules, is_known_key};
 use scenario::nearest_key;
@@ -16,7 +17,6 @@ use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
 use super::redaction;
 use crate::input::config_file::{RealSources, read_referenced_file};
-use files::misplaced_secret::{check_joined_lines, masked_name};
 
 /// Properties that must be resolved, because falling back to their defaults would change the cluster.
 const ESSENTIAL_KEYS: [&str; 9] = [

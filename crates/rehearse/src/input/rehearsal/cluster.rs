@@ -1,9 +1,5 @@
 //! Loads the user's node files, and builds the plans (sequences of upgrade steps) to simulate on them.
 
-use crate::diagnose::Assumption;
-use crate::planning::{self, Assignment, Entry, NextConfigs, PathLine, Setup};
-use crate::verdict::{AcceptError, Accepted, EarlyExit, Inputs, NodeInput};
-use crate::{Plan, PlannedNode};
 use config::ProcessRole;
 use engine::run::BugOverrides;
 use node::{AdvertisedRouting, NodeConfig};
@@ -12,8 +8,12 @@ use releases::{Release, Rules};
 use terminal::Diagnosis;
 
 use super::plan_error::diagnosis;
+use crate::diagnose::Assumption;
 use crate::input::given::entry_point::Exit;
 use crate::input::given::{InputNode, NodesArgs, UncheckedInput};
+use crate::planning::{self, Assignment, Entry, NextConfigs, PathLine, Setup};
+use crate::verdict::{AcceptError, Accepted, EarlyExit, Inputs, NodeInput};
+use crate::{Plan, PlannedNode};
 
 /// The files of a cluster's nodes, what is known about them, and the steps to rehearse.
 #[derive(Clone, Debug)]
@@ -217,18 +217,17 @@ impl ClusterFiles {
 }
 
 fn distinct_ids(sources: &[InputNode]) -> Result<Vec<NodeId>, Diagnosis> {
-    let nodes: Vec<NodeId> = sources.iter().map(InputNode::node).collect();
-    for (at, node) in nodes.iter().enumerate() {
-        if let Some(first) = nodes[..at].iter().position(|other| other == node) {
-            return Err(
-                Diagnosis::new(format!("two configurations are of node {node}"))
-                    .at(format!(
-                        "{} and {}",
-                        sources[first].config_path, sources[at].config_path
-                    ))
-                    .expected("one server.properties for each node, with the node.id of its meta.properties"),
-            );
+    let mut nodes = Vec::new();
+    for source in sources {
+        let node = source.node();
+        if let Some(first) = nodes.iter().position(|other| *other == node) {
+            let files = format!("{} and {}", sources[first].config_path, source.config_path);
+            let expected =
+                "one server.properties for each node, with the node.id of its meta.properties";
+            let error = Diagnosis::new(format!("two configurations are of node {node}"));
+            return Err(error.at(files).expected(expected));
         }
+        nodes.push(node);
     }
     Ok(nodes)
 }

@@ -1,11 +1,11 @@
 //! Words the mistakes in the steps of a rehearsal.
 
-use crate::planning::{MAX_PERMUTED_NODES, MAX_WAIT, PlanError, PlanErrorKind as Kind};
 use records::NodeId;
 use scenario::{Problem, duration};
 use terminal::Diagnosis;
 
 use crate::input::given::no_such_node;
+use crate::planning::{MAX_PERMUTED_NODES, MAX_WAIT, PlanError, PlanErrorKind as Kind};
 
 const ANOTHER_THEN: &str = "for a release after a restart, add another --then";
 

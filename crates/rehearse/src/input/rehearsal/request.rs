@@ -2,11 +2,6 @@
 
 use std::path::Path;
 
-use crate::diagnose::Assumption;
-use crate::planning::{Assignment, PathLine, PathStep};
-use crate::recovery::Sequential;
-use crate::verdict::{Inputs, Requirement, Verdict};
-use crate::{MAX_SEEDS, RunSettings, Runs};
 use engine::run::BugOverrides;
 use records::NodeId;
 use releases::Release;
@@ -14,7 +9,12 @@ use terminal::Diagnosis;
 
 use super::cluster::{ClusterFiles, LoadedCluster};
 use super::plan_error::of_problem;
+use crate::diagnose::Assumption;
 use crate::input::given::{DataLocation, NodesArgs, Timestamp};
+use crate::planning::{Assignment, PathLine, PathStep};
+use crate::recovery::Sequential;
+use crate::verdict::{Inputs, Requirement, Verdict};
+use crate::{MAX_SEEDS, RunSettings, Runs};
 
 /// The nodes and the steps of a rehearsal. The methods correspond to options of `kraftsim rehearse`, and have the same defaults.
 #[derive(Clone, Debug)]

@@ -4,9 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
+use files::inspect::in_use::is_locked;
 use raft_log::log::METADATA_LOG_DIR_NAME;
-
-use files::inspect::in_use::{Lock, lock_state};
 
 /// How long to wait for a log write: three times the default `metadata.max.idle.interval.ms`.
 const MAX_WAIT: Duration = Duration::from_millis(1500);
@@ -27,7 +26,7 @@ impl Activity {
             .flat_map(|dir| fs::read_dir(Path::new(dir).join(METADATA_LOG_DIR_NAME)));
         Activity {
             has_lock_file: locks().any(|lock| lock.exists()),
-            is_locked: locks().any(|lock| lock_state(&lock) == Lock::Held),
+            is_locked: locks().any(|lock| is_locked(&lock)),
             last_write: logs
                 .flatten()
                 .filter_map(|file| file.ok()?.metadata().ok()?.modified().ok())

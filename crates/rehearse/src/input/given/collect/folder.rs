@@ -5,6 +5,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use disk::regular;
+use files::limits::MAX_CONFIG_BYTES;
 use world::unloaded_copies::copy_of;
 
 use crate::UnreadFolder;
@@ -12,7 +13,6 @@ use crate::input::given::collect_format::{Folder, Log};
 use crate::input::given::log_recovery::LogRecovery;
 use crate::input::given::segments::PartitionFiles;
 use crate::input::given::subfolders::unloaded_copies;
-use files::limits::MAX_CONFIG_BYTES;
 
 pub(super) const MAX_READ_ATTEMPTS: usize = 5;
 const SMALL_FILES: [&str; 2] = ["leader-epoch-checkpoint", "partition.metadata"];
@@ -162,9 +162,7 @@ mod tests {
         });
         assert_eq!(scan.folder.name, "orders-0");
         match scan.folder.log.unwrap() {
-            Log::Known {
-                offsets, torn_end, ..
-            } => Ok((offsets.start, offsets.end, torn_end)),
+            Log::Known(log) => Ok((log.offsets.start, log.offsets.end, log.torn_end)),
             Log::Unknown(reason) => Err(reason),
         }
     }
@@ -175,22 +173,16 @@ mod tests {
             write_segment(path, 0, if call == 1 { 250 } else { 300 });
         });
         assert_eq!(completed, Ok((0, 3, None)));
-        assert_eq!(
-            scan_while_changing(|path, _| write_segment(path, 0, 250)),
-            Ok((0, 2, Some(3)))
-        );
-        assert_eq!(
-            scan_while_changing(|path, call| write_segment(path, 0, 250 + 100 * call)),
-            Err(UnreadFolder::Unreadable)
-        );
+        let torn = scan_while_changing(|path, _| write_segment(path, 0, 250));
+        assert_eq!(torn, Ok((0, 2, Some(3))));
+        let growing = scan_while_changing(|path, call| write_segment(path, 0, 250 + 100 * call));
+        assert_eq!(growing, Err(UnreadFolder::Unreadable));
     }
 
     #[test]
     fn a_rolled_or_deleted_segment_is_read_again() {
-        assert_eq!(
-            scan_while_changing(|path, _| write_segment(path, 2, 100)),
-            Ok((0, 3, None))
-        );
+        let rolled = scan_while_changing(|path, _| write_segment(path, 2, 100));
+        assert_eq!(rolled, Ok((0, 3, None)));
         let after_retention = scan_while_changing(|path, call| {
             if call == 1 {
                 write_segment(path, 2, 100);

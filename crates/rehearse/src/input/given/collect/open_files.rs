@@ -6,13 +6,13 @@ use std::path::Path;
 
 use disk::regular::{self, MAX_FILE_BYTES, RegularFile};
 use disk::{Disk as _, Entry, EntryKind, StdDisk, Via, path};
+use files::limits::MAX_CONFIG_BYTES;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use super::folder::MAX_READ_ATTEMPTS;
 use crate::input::given::old::COPY_MARKER;
 use crate::input::given::subfolders::unloaded_copies;
-use files::limits::MAX_CONFIG_BYTES;
 
 const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::variables::Lookup;
 use files::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
 use files::misplaced_secret::may_hold_secret;
+
+use super::variables::Lookup;
 
 /// The program whose expansion rules apply.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use terminal::Diagnosis;
-
 use files::limits::MAX_CONFIG_BYTES;
 use files::misplaced_secret::masked_name;
+use terminal::Diagnosis;
 
 /// Looks a variable up outside the file that is being read.
 pub(crate) type Lookup<'a> = dyn Fn(&str) -> Option<String> + 'a;

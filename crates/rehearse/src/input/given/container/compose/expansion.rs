@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use files::limits::MAX_CONFIG_BYTES;
 use terminal::Diagnosis;
 
 use super::merge::with_override_history;
 use super::yaml::{Node, Tag, Value};
 use crate::input::given::container::interpolation::{Dialect, Interpolation, printable_names};
 use crate::input::given::container::variables::Lookup;
-use files::limits::MAX_CONFIG_BYTES;
 
 /// The size charged for a node in addition to its text. Otherwise YAML aliases could repeat empty collections without limit.
 const NODE_BYTES: usize = 8;

@@ -6,6 +6,8 @@ use std::path::Path;
 use std::rc::Rc;
 
 use disk::path;
+use files::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH, MAX_SERVICES};
+use files::text_file;
 use terminal::Diagnosis;
 
 use super::dotenv::{self, Format};
@@ -13,8 +15,6 @@ use super::expansion::Expansion;
 use super::merge::{apply_tags, merge};
 use super::yaml::{self, Node, Origin, Value};
 use crate::input::given::container::variables::{Environment, Lookup};
-use files::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH, MAX_SERVICES};
-use files::text_file;
 
 /// Compose uses the first existing file of this list, and likewise of `OVERRIDE_FILES` (`compose-spec/compose-go`: `cli/options.go`).
 const MAIN_FILES: [&str; 4] = [

@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 
+use files::invisible::describe_invisible;
+use files::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
+use files::misplaced_secret::masked_name;
 use libyaml_safer::{Event, EventData, Parser, ScalarStyle};
 use terminal::Diagnosis;
 
 use super::scalar;
-use files::invisible::describe_invisible;
-use files::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
-use files::misplaced_secret::masked_name;
 
 /// The expansion of the tag prefix `!!`.
 const CORE_TAG: &str = "tag:yaml.org,2002:";
