@@ -8,6 +8,7 @@ use records::feature::{
     Feature, FeatureLevel, KRAFT_VERSION, METADATA_VERSION, MetadataVersionInfo,
     UnstableFeatureVersions,
 };
+use records::metadata::{VersionedRecord, feature_record};
 use releases::Rules;
 use releases::storage::{FormatKRaftVersion, FormatOptions};
 
@@ -154,4 +155,41 @@ pub(crate) fn dependencies(
         requirements.push((METADATA_VERSION, METADATA_VERSION_3_9_IV0));
     }
     requirements
+}
+
+/// The records of the levels: `metadata.version` first, then every other feature with a level above 0, sorted by name. `kraft.version` is
+/// omitted, because it is stored in a Raft control record instead.
+pub(crate) fn bootstrap_records(levels: &Levels) -> Vec<VersionedRecord> {
+    let others = levels
+        .iter()
+        .filter(|(name, level)| *name != METADATA_VERSION && *name != KRAFT_VERSION && **level > 0);
+    let version = levels.get_key_value(METADATA_VERSION);
+    version
+        .into_iter()
+        .chain(others)
+        .map(|(name, level)| feature_record(name, *level))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn metadata_version_is_first_and_kraft_version_is_omitted() {
+        let levels = [
+            ("kraft.version", 1),
+            ("metadata.version", 21),
+            ("group.version", 1),
+            ("share.version", 0),
+        ];
+        let levels = Levels::from(levels.map(|(name, level)| (name.to_owned(), level)));
+        assert_eq!(
+            bootstrap_records(&levels),
+            [
+                feature_record("metadata.version", 21),
+                feature_record("group.version", 1)
+            ]
+        );
+    }
 }

@@ -14,7 +14,7 @@
 //! This crate does not parse the command line or model how a server later uses the files.
 //!
 //! Reading order: [`FormatRequest`] (the request), [`ValueSource`] (random values and times), `version` and `levels` (the
-//! features), `bootstrap_records` and `scram` (the records), `dynamic_voters` and `voters_record`, `directory_scan`
+//! features), `scram` (the credentials), `dynamic_voters`, `directory_scan`
 //! (the current state of the directories), `plan`, `write`, [`ValidationError`]; separate commands are in [`info`](fn@info)
 //! and `feature_queries`.
 //!
@@ -43,7 +43,6 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-mod bootstrap_records;
 mod directory_scan;
 mod dynamic_voters;
 mod error;
@@ -55,7 +54,6 @@ mod request;
 mod scram;
 mod value_source;
 mod version;
-mod voters_record;
 mod write;
 
 pub use dynamic_voters::DynamicVotersError;

@@ -16,11 +16,10 @@ use releases::storage::{
 use releases::{Mutants, Rules, Safeguard, mutant};
 
 use crate::directory_scan::DirectoryScan;
-use crate::dynamic_voters::{self, DynamicVoters};
-use crate::voters_record::voters_record;
+use crate::dynamic_voters::{self, DynamicVoters, voters_record};
 use crate::{
-    AlreadyFormatted, FormatError, FormatRequest, QuorumFlag, ValidationError, ValueSource,
-    bootstrap_records, levels, scram, version,
+    AlreadyFormatted, FormatError, FormatRequest, QuorumFlag, ValidationError, ValueSource, levels,
+    scram, version,
 };
 
 /// The purpose of a directory.
@@ -147,7 +146,7 @@ pub fn plan(
         levels::effective_levels(rules, config, &request.quorum, version, &requested_levels)?;
     check_log_dirs(rules, config, version)?;
     version::check_bootstrap(rules, version)?;
-    let mut bootstrap_records = bootstrap_records::from_levels(&levels);
+    let mut bootstrap_records = levels::bootstrap_records(&levels);
     if mutant!(rules, FormatLosesAFeature) && bootstrap_records.len() > 1 {
         bootstrap_records.pop();
     }

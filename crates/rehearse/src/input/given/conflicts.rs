@@ -15,10 +15,7 @@ use super::not_checked::UncheckedInput;
 
 /// Rejects setups that cannot work, and records for each node the connections that could not be verified.
 pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
-    let local: Vec<LocalLogs> = nodes
-        .iter()
-        .map(|node| LocalLogs::of(&node.directories))
-        .collect();
+    let local: Vec<LocalLogs> = nodes.iter().map(LocalLogs::of).collect();
     for index in 0..nodes.len() {
         let a = &nodes[index];
         let mut unverified: Vec<UncheckedInput> =
@@ -120,7 +117,7 @@ struct LocalLogs {
 }
 
 impl LocalLogs {
-    fn of(directories: &Directories) -> Self {
+    fn of(Node { directories, .. }: &Node) -> Self {
         let mut dirs = BTreeSet::new();
         if let Directories::Local(_) = directories {
             let real = directories.real_paths().into_iter().flatten();

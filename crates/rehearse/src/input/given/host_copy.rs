@@ -408,14 +408,12 @@ fn record_directories(directories: &mut BTreeMap<String, DirKind>, member: &str,
         record(member, DirKind::Directory);
     }
     let mut inner = member;
-    loop {
+    // The name of a member is relative, and not empty.
+    while !inner.is_empty() {
         let outer = path::parent(inner);
         record(outer, DirKind::Directory);
         if MARKER_FILES.contains(&path::file_name(inner)) {
             record(outer, DirKind::LogDirectory);
-        }
-        if outer.is_empty() {
-            return;
         }
         inner = outer;
     }

@@ -8,10 +8,8 @@ use files::inspect::in_use::is_locked;
 use raft_log::offset_checkpoint::{self, CLEAN_SHUTDOWN_FILE, RECOVERY_POINTS};
 
 /// The state in which a broker has left a log directory.
-#[derive(Default)]
 pub(super) enum LogRecovery {
     /// After a clean shutdown, Kafka verifies nothing.
-    #[default]
     None,
     /// The broker is running, and verifying its recent segments would compete with it for the disk.
     Running,

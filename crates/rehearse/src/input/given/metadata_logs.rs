@@ -51,14 +51,10 @@ pub(super) fn files(dir: &str) -> Vec<(String, u64)> {
 
 /// The path and size of a metadata log entry. `None` unless the simulator loads the entry's content.
 pub(super) fn size_if_loaded(file: String, kind: EntryKind) -> Option<(String, u64)> {
-    match kind {
-        EntryKind::File { size }
-            if FileKind::from_name(path::file_name(&file)) != FileKind::Index =>
-        {
-            Some((file, size))
-        }
-        _ => None,
-    }
+    let EntryKind::File { size } = kind else {
+        return None;
+    };
+    (FileKind::from_name(path::file_name(&file)) != FileKind::Index).then_some((file, size))
 }
 
 /// The log directory above a metadata log folder, or above a file in that folder. `None` for any other path.

@@ -103,10 +103,8 @@ fn walk(disk: &mut impl Disk, directory: &str, config_dir: &str, listing: &mut V
 
 /// The batches of the metadata log. It reuses the batch indexes of files that were already parsed.
 pub fn indexed_log(disk: &SimDisk, config: &ServerConfig) -> LogBatches {
-    LogBatches::read(
-        disk,
-        &path::join(&config.metadata_log_dir, METADATA_LOG_DIR_NAME),
-    )
+    let log = path::join(&config.metadata_log_dir, METADATA_LOG_DIR_NAME);
+    LogBatches::read(disk, &log)
 }
 
 /// The batches to print, starting at index `from`. If they have more than `MAX_SHOWN_RECORDS` records, only the newest are returned.

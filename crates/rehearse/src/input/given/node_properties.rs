@@ -22,13 +22,12 @@ impl NodeProperties {
     /// Reads a properties file as Kafka does.
     pub(crate) fn read(file: &str) -> Result<NodeProperties, Diagnosis> {
         let properties = read_properties(Path::new(file))?;
+        let problem = byte_order_mark_problem(&properties);
         let mut result = NodeProperties {
+            entries: BTreeMap::new(),
             file: Some(file.to_owned()),
-            ..NodeProperties::default()
+            notes: Vec::from_iter(problem.map(|problem| format!("{file}: {problem}"))),
         };
-        result.notes.extend(
-            byte_order_mark_problem(&properties).map(|problem| format!("{file}: {problem}")),
-        );
         for (line, key, value) in properties.iter_with_line_numbers() {
             result.set(key, value, Some(Setting::property(key, file, Some(line))));
         }

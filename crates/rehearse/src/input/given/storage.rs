@@ -249,13 +249,11 @@ fn choose_cluster_id(
         // The id is often passed outside the input files, so assume that it matches the stored id.
         (configured, Some((_, stored))) => {
             let variable = image.and_then(|image| image.cluster_id_variables().first());
-            if let Some(variable) =
-                variable.filter(|_| configured.is_some() || default.as_ref() != Some(&stored))
-            {
+            let is_assumed = configured.is_some() || default.as_ref() != Some(&stored);
+            if is_assumed && let Some(variable) = variable {
                 let stored = stored.clone();
-                source
-                    .not_checked
-                    .push(UncheckedInput::ClusterId { variable, stored });
+                let assumption = UncheckedInput::ClusterId { variable, stored };
+                source.not_checked.push(assumption);
             }
             Ok(Some(stored))
         }

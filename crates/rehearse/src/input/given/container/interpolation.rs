@@ -124,10 +124,8 @@ pub(super) fn printable_names(
     if unset.is_empty() || !is_secret() {
         return unset.into_iter().collect();
     }
-    unset
-        .into_iter()
-        .map(|name| redact_name(name, text, location))
-        .collect()
+    let redact = |name| redact_name(name, text, location);
+    unset.into_iter().map(redact).collect()
 }
 
 /// Replaces `name` with its `location`, unless all of `text` is one `${NAME}`. The name could be part of a password that contains `$`.

@@ -5,7 +5,6 @@
 //! Reading order: `batches` (files of record batches), `records` (the content of one batch), `text` (Kafka's small text files).
 
 mod batches;
-mod erase;
 mod records;
 #[cfg(test)]
 mod tests;
@@ -22,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use self::batches::MaskedBatches;
 pub(super) use self::records::Masker;
 
+const MASK: u8 = b'*';
 /// The size of a producer snapshot without producers. The metadata log has none.
 const EMPTY_PRODUCER_SNAPSHOT_BYTES: u64 = 10;
 
@@ -85,4 +85,11 @@ fn kind_of(name: &str) -> FileKind {
             .find(|original| name.starts_with(original))
             .unwrap_or(name),
     )
+}
+
+/// Removes the content of bytes that cannot be decoded. Zeros stay, because they tell a power loss from other damage.
+fn erase(bytes: &mut [u8]) {
+    for byte in bytes.iter_mut().filter(|byte| **byte != 0) {
+        *byte = MASK;
+    }
 }

@@ -11,8 +11,7 @@ use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path, Reader};
 use sha2::{Digest as _, Sha256};
 
-use super::Masking;
-use super::erase::{MASK, erase};
+use super::{MASK, Masking, erase};
 use crate::input::given::redaction::checksum_digits;
 
 /// The version and the type of a control record.

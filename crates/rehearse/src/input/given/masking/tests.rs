@@ -108,11 +108,9 @@ fn a_checksum_tells_two_passwords_apart_and_can_be_removed() {
     assert_eq!(masked("old-FAKE").matches('*').count(), 4);
     assert_eq!(masked("FAKE").matches('*').count(), 2);
     let with_checksums = mask_as(Masking::Hashed, SEGMENT, &secret_batch(0));
-    assert_ne!(with_checksums, mask(SEGMENT, &secret_batch(0)));
-    assert_eq!(
-        mask(SEGMENT, &with_checksums),
-        mask(SEGMENT, &secret_batch(0))
-    );
+    let blank = mask(SEGMENT, &secret_batch(0));
+    assert_ne!(with_checksums, blank);
+    assert_eq!(mask(SEGMENT, &with_checksums), blank);
 }
 
 #[test]
