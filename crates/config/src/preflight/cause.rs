@@ -157,7 +157,17 @@ impl Cause {
             | Cause::RemoteStorageWithoutPlugin
             | Cause::InvalidAtStart { .. }
             | Cause::UnroutableVoter => Effect::Exits,
-            _ => Effect::RequestsFail,
+            Cause::VoterSetsDiffer { .. }
+            | Cause::VotersShareAnAddress { .. }
+            | Cause::SecurityProtocolMismatch { .. }
+            | Cause::SaslMechanismNotEnabled { .. }
+            | Cause::PlainCredentialsRejected { .. }
+            | Cause::ScramBetweenControllers { .. }
+            | Cause::UnknownScramUser { .. }
+            | Cause::ListenerStartsLate { .. }
+            | Cause::AuthorizerBlocksVotes { .. }
+            | Cause::ClusterActionDenied { .. }
+            | Cause::ReplicationDenied { .. } => Effect::RequestsFail,
         }
     }
 
