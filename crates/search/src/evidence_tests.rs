@@ -30,6 +30,16 @@ fn run_of(scenario: &Scenario) -> Run {
     trial.run
 }
 
+#[test]
+fn a_trial_that_ends_early_continues_with_its_waiting_commands() {
+    let scenario = parse_semicolon_separated(&format!("{DYNAMIC}; at 8s crash 1; at 10s crash 2"));
+    let (options, stop) = (Options::default(), StopRule::Stuck(Time::MAX));
+    let mut trial = trial(&scenario, &options, &InputFiles::new(), stop).unwrap();
+    trial.continue_until(Time::from_secs(9));
+    let runs = |id| trial.run.machine(NodeId(id)).unwrap().process().is_some();
+    assert!(trial.is_complete && !runs(1) && runs(2));
+}
+
 /// Runs the commands, and returns the results other than violations: checked invariants, skipped checks and process exits.
 fn summary_of(commands: &str) -> CheckSummary {
     run_of(&parse_semicolon_separated(commands)).check_summary()

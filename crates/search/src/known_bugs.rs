@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::{StopRule, Trial, run_until};
+use engine::playback::StopRule;
 use engine::run::BugOverrides;
 use invariants::known_failures::KNOWN_FAILURES;
 use invariants::{CheckSummary, Violation};
@@ -16,7 +16,7 @@ use crate::failure::Failure;
 use crate::inputs::ScenarioInputs;
 use crate::model_run::ModelRun;
 use crate::rerunnable::{Evidence, Rerun, Rerunnable};
-use crate::shrink::file_loader;
+use crate::shrink::trial;
 
 /// A scenario often ends at its failure. Reruns go on for this long, so that a fix which only delays the failure does not seem to remove it.
 const DELAY_BY_A_FIX: Time = Time::from_secs(1);
@@ -85,28 +85,17 @@ fn rerun(
     fixed.extend(without.iter().map(|id| (*id).to_owned()));
     let rescheduled = schedule.map(|seed| inputs.scenario.with_schedule(seed));
     let scenario = rescheduled.as_ref().unwrap_or(inputs.scenario);
-    let Trial {
-        mut run,
-        is_complete,
-        ..
-    } = run_until(
-        scenario,
-        &options,
-        StopRule::Stuck(earliest_end),
-        &mut file_loader(inputs.files),
-    )
-    .ok()?;
-    let events = run.world().events();
-    if is_complete && run.now() < earliest_end {
-        run.run_for(earliest_end - run.now());
-    }
-    let summary = run.check_summary();
+    let stop = StopRule::Stuck(earliest_end);
+    let mut trial = trial(scenario, &options, inputs.files, stop).ok()?;
+    let events = trial.run.world().events();
+    trial.continue_until(earliest_end);
+    let summary = trial.run.check_summary();
     let exits = summary.process_exits.iter().filter(|exit| {
         exit.justification.is_none() || justified_exits.contains(&Failure::of(&exit.violation))
     });
     let violations = (summary.violations().iter()).chain(exits.map(|exit| &exit.violation));
     let evidence = Evidence {
-        stuck_at: (!is_complete).then(|| run.now()),
+        stuck_at: (!trial.is_complete).then(|| trial.run.now()),
         ..Evidence::of(violations, events)
     };
     Some(Rerun::new(evidence, &summary))

@@ -151,6 +151,15 @@ impl Executor<'_, '_> {
 }
 
 impl Trial {
+    /// Lets a complete trial go on until `end`, with the commands that still wait for their time. Another release or a fix can shorten
+    /// the waits of a recorded scenario, which would otherwise end before its last faults.
+    pub fn continue_until(&mut self, end: Time) {
+        if self.is_complete && self.run.now() < end {
+            self.is_complete = self.run.advance(end, &mut self.agent, |_| false).is_ok();
+            self.run.check_state();
+        }
+    }
+
     /// Judges the executed part of the scenario. Each call compares the state of every process once more.
     pub fn judge(&self) -> Judgement {
         self.agent.judge(&self.run, &[])
