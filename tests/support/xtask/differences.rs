@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use campaign::{Campaign, Seeds};
+use determinism::Time;
 use engine::playback::{Options, StopRule, run_until};
 use invariants::outputs::{Output, Outputs};
 use kraftsim::Jars;
@@ -39,18 +40,19 @@ pub(super) fn run(args: &Args) -> TaskResult {
     for path in &args.scenarios {
         let scenario = parse(&std::fs::read_to_string(path)?);
         let scenario = scenario.map_err(|problem| format!("{}: {problem}", path.display()))?;
-        scenarios.push((path.display().to_string(), scenario));
+        scenarios.push((path.display().to_string(), scenario, Some(jars.release())));
     }
     for seed in args.seeds.iter().flat_map(|seeds| seeds.from..seeds.to) {
         let profile = PROFILES[seed as usize % PROFILES.len()];
         let exploration = Exploration::new(profile, &[jars.release()], BugOverrides::default())?;
         let campaign = Campaign::from_exploration(exploration, true);
-        scenarios.push((format!("seed {seed}"), campaign.replay(seed).scenario));
+        // A seed names the jars itself, and may let the model write its first log. Its times fit only that choice.
+        scenarios.push((format!("seed {seed}"), campaign.replay(seed).scenario, None));
     }
     let (mut different, mut responses) = (0, 0);
-    for (name, scenario) in &scenarios {
-        let [ours, theirs] = [model, jars.release()].map(|release| outputs(scenario, release));
-        let (ours, mut theirs) = ours.zip(theirs).ok_or(format!("{name} cannot run"))?;
+    for (name, scenario, on_jars) in &scenarios {
+        let both = outputs(scenario, [Some(model), *on_jars]);
+        let [ours, mut theirs] = both.ok_or(format!("{name} cannot run"))?;
         for (model, jars) in ours.responses.iter().zip(&mut theirs.responses) {
             if is_deletion_at_a_standby(model, jars) {
                 println!("{name}: standby-refuses-deletion after {}", jars.at);
@@ -84,21 +86,24 @@ fn is_deletion_at_a_standby(model: &Output, jars: &Output) -> bool {
         && result_is(jars, "UNKNOWN_TOPIC_")
 }
 
-fn outputs(scenario: &Scenario, release: Release) -> Option<Outputs> {
-    let options = Options {
-        release: Some(release),
-        ..Options::default()
-    };
-    let run = run_until(
-        scenario,
-        &options,
-        StopRule::Stuck(determinism::Time::MAX),
-        &mut |path| Err(format!("{path} is not loaded")),
-    )
-    .ok()?
-    .run;
-    run.check_summary()
-        .driver_failure
-        .is_none()
-        .then(|| run.outputs())
+/// Runs the scenario on the model and on the jars until the same moment, so that neither misses a command that waits for its time.
+fn outputs(scenario: &Scenario, releases: [Option<Release>; 2]) -> Option<[Outputs; 2]> {
+    let [first, second] = releases.map(|release| {
+        let options = Options {
+            release,
+            ..Options::default()
+        };
+        let mut load = |path: &str| Err(format!("{path} is not loaded"));
+        run_until(scenario, &options, StopRule::Stuck(Time::MAX), &mut load).ok()
+    });
+    let mut trials = [first?, second?];
+    let end = trials[0].run.now().max(trials[1].run.now());
+    for trial in &mut trials {
+        trial.continue_until(end);
+    }
+    let on_jars = &trials[1].run;
+    if !on_jars.has_real_node() || on_jars.driver_failure().is_some() {
+        return None;
+    }
+    Some(trials.map(|trial| trial.run.outputs()))
 }
