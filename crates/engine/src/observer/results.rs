@@ -117,10 +117,19 @@ impl Results {
 
     /// Reports a change on a node to the invariants, and records any violation.
     pub(super) fn check(&mut self, now: Time, node: NodeId, event: Observed<'_>) {
+        let committed_end = self.invariants.logs().committed_end();
         if let Observed::HighWatermark(offset) = event
-            && offset > self.invariants.logs().committed_end()
+            && offset > committed_end
             && self.invariants.has_skipped(Skip::RealNode)
         {
+            // The committed log begins again after every node's files were changed, and so do the times of its records.
+            if self
+                .commits
+                .last()
+                .is_some_and(|(end, _)| *end > committed_end)
+            {
+                self.commits = vec![(committed_end, now)];
+            }
             self.commits.push((offset, now));
         }
         self.invariants
