@@ -13,6 +13,8 @@ use world::{DownReason, Machine};
 
 use super::Run;
 
+const CHANGED_RULES: &str = "a known bug or a rule that is switched on or off";
+
 fn is_real(machine: &Machine) -> bool {
     ExternalNode::is_needed(machine.config(), machine.rules())
 }
@@ -97,6 +99,12 @@ impl Run {
             {
                 Some("an injected error of the controller")
             }
+            Action::Disk(DiskAction::Format(format))
+                if self.spec.changes_rules()
+                    && self.spec.tool_release(format.release).runs_on_jars() =>
+            {
+                Some(CHANGED_RULES)
+            }
             Action::Process(ProcessAction::Start(nodes, explicit_release)) => {
                 let mut ids = self.select_all(nodes).into_iter();
                 ids.find_map(|id| {
@@ -117,7 +125,7 @@ impl Run {
         if !release.runs_on_jars() || !machine.has_role(ProcessRole::Controller) {
             None
         } else if spec.changes_rules() {
-            Some("a known bug or a rule that is switched on or off")
+            Some(CHANGED_RULES)
         } else if spec.small_appends.is_some() {
             Some("`small-appends`")
         } else if spec.brokers.contains(&id) {

@@ -36,6 +36,9 @@ expect 0 kraftsim run simulations/quorum/{changes-that-are-refused,first-electio
     --jars "4.4.0=$JARS_4_4_0" --json
 json 'assert all(run["real_nodes"] for run in out["scenarios"])'
 expect 2 kraftsim matrix --kafka "$jars" --rule both-files=legacy-file
+# The real storage tool lacks an injected bug, so its refusal would be no result of the scenario.
+expect 2 kraftsim run simulations/museum/KAFKA-17794.scenario --jars "4.4.0=$JARS_4_4_0"
+grep -q '^error: this scenario cannot run on real nodes' "$work/err"
 expect 2 kraftsim rehearse --path simulations/upgrades/restart.path --roll-brokers "$jars" --seeds 1
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 
