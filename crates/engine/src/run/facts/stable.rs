@@ -4,7 +4,7 @@
 //! cluster without faults, it lasts until the next request or the next periodic election of partition leaders.
 
 use determinism::Time;
-use node::{Broker, NodeView, RegistrationState};
+use node::{Broker, BrokerState, NodeView, RegistrationState};
 use raft::Role;
 use records::{NodeId, ReplicaKey};
 use releases::raft::{AutoJoin, KRaftVersionUpgrade, PreVote, UpdateVoter};
@@ -99,6 +99,10 @@ struct WritableCluster<'a> {
 
 impl Run {
     pub(super) fn is_stable(&self, reason: &mut Reason<'_>) -> bool {
+        // A wait asks after every event, and a broker that starts decides the answer far more cheaply than the quorum.
+        if matches!(reason, Reason::Discard) && self.has_starting_broker() {
+            return false;
+        }
         let is_writable = self.is_writable(reason);
         let Some(leader) = self.active_process().filter(|_| is_writable) else {
             return false;
@@ -110,6 +114,19 @@ impl Run {
         });
         reason.blame(pending.map(|(id, _)| id));
         pending.is_none()
+    }
+
+    /// Whether a broker does not serve yet, although no fault keeps it from the active controller.
+    fn has_starting_broker(&self) -> bool {
+        let is_starting = |broker: &Broker| broker.state() != BrokerState::Running;
+        self.unpaused_processes().any(|node| {
+            node.broker().is_some_and(is_starting)
+                && self.active_process().is_some_and(|leader| {
+                    WritableCluster::new(self, leader)
+                        .round_trip(node)
+                        .is_some()
+                })
+        })
     }
 
     /// What a node has yet to register or report, if the controller may have refused a request only because it came before that.
