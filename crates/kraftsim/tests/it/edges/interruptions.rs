@@ -137,11 +137,11 @@ mod signals {
             &dir,
             "explore --table --profile quorum --seeds 1..1000000 --new-only",
         );
-        // These commands have no partial result, so the signal terminates them immediately.
-        for command in ["matrix --jobs 1", "bench idle3 --runs 1000000"] {
-            assert_eq!(run_and_terminate(&dir, command, false).signal(), Some(15));
-            assert_eq!(dir.read("stdout"), "");
-        }
+        run_and_interrupt(&dir, "matrix");
+        // A benchmark has no partial result, so the signal terminates it immediately.
+        let status = run_and_terminate(&dir, "bench idle3 --runs 1000000", false);
+        assert_eq!(status.signal(), Some(15));
+        assert_eq!(dir.read("stdout"), "");
     }
 
     #[test]
