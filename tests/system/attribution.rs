@@ -154,7 +154,9 @@ fn the_causal_slice_has_the_triggering_event() {
                 && matches!(entry.what.as_trace(), Some(TraceEvent::Arrived { .. }))
         };
         let trigger = journal[..violation].iter().rposition(is_message_arrival);
-        (slice.len() < 2 || trigger.is_some_and(|index| !slice.contains(&index)))
+        // Nothing precedes a violation of the first `format`.
+        let lacks_causes = slice.len() < 2 && violation > 0;
+        (lacks_causes || trigger.is_some_and(|index| !slice.contains(&index)))
             .then(|| format!("{slice:?} lacks {trigger:?}"))
     });
 
