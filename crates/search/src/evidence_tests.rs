@@ -36,7 +36,15 @@ fn a_trial_that_ends_early_continues_with_its_waiting_commands() {
     let (options, stop) = (Options::default(), StopRule::Stuck(Time::MAX));
     let mut trial = trial(&scenario, &options, &InputFiles::new(), stop).unwrap();
     trial.continue_until(Time::from_secs(9));
-    let runs = |id| trial.run.machine(NodeId(id)).unwrap().process().is_some();
+    let runs = |id| {
+        trial
+            .run
+            .world()
+            .machine(NodeId(id))
+            .unwrap()
+            .process()
+            .is_some()
+    };
     assert!(trial.is_complete && !runs(1) && runs(2));
 }
 

@@ -94,7 +94,8 @@ fn outputs(scenario: &Scenario, releases: [Option<Release>; 2]) -> Option<[Outpu
             ..Options::default()
         };
         let mut load = |path: &str| Err(format!("{path} is not loaded"));
-        run_until(scenario, &options, StopRule::Stuck(Time::MAX), &mut load).ok()
+        let trial = run_until(scenario, &options, StopRule::Stuck(Time::MAX), &mut load);
+        trial.ok().map(Box::new)
     });
     let mut trials = [first?, second?];
     let end = trials[0].run.now().max(trials[1].run.now());
