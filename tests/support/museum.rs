@@ -52,7 +52,10 @@ pub fn check_reproduction(bug: &KnownBug, root: &Path) -> Result<(), String> {
     let text = fs::read_to_string(root.join(scenario)).map_err(|error| error.to_string())?;
     let scenario = parse(&text).map_err(|problem| format!("{problem:?}"))?;
     let run_scenario = |with: Vec<String>, without: Vec<String>| {
-        let options = Options::default().with_bug_overrides(BugOverrides { with, without });
+        let options = Options {
+            bug_overrides: BugOverrides { with, without },
+            ..Options::default()
+        };
         let mut load = |_: &str| Err("the museum loads no directories".to_owned());
         let outcome = run(&scenario, &options, &mut load);
         Ok::<_, String>((outcome.map_err(|problem| format!("{problem:?}"))?, options))

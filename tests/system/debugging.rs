@@ -152,7 +152,7 @@ fn rule_descriptions_do_not_answer_open_questions_with_yes_or_no() {
         let is_open = question_words
             .iter()
             .any(|word| row.question.starts_with(word));
-        for answer in row.behaviours.iter().map(releases::Behaviour::description) {
+        for answer in row.behaviours.iter().map(|behaviour| behaviour.description) {
             let is_yes_or_no = yes_no_prefixes
                 .iter()
                 .any(|prefix| answer.starts_with(prefix));

@@ -166,7 +166,7 @@ fn a_value_is_never_parsed_as_further_commands() {
     let counts = table
         .cells
         .iter()
-        .map(|cell| kraftsim::play(&cell.text).unwrap().final_states().len());
+        .map(|cell| kraftsim::play(&cell.text).unwrap().final_states.len());
     assert_eq!(counts.collect::<Vec<_>>(), [1, 3]);
 }
 

@@ -57,7 +57,10 @@ fn attributed(judgement: &Judgement) -> Attributed {
 /// The failures that a scenario has only with the unannounced `bug`, and that it is known to cause.
 fn failures_of_bug(scenario: &Scenario, release: Option<Release>, bug: &KnownBug) -> Attributed {
     let run = |bugs| {
-        let mut options = Options::default().with_bug_overrides(bugs);
+        let mut options = Options {
+            bug_overrides: bugs,
+            ..Options::default()
+        };
         options.release = release;
         let run = run_until(
             scenario,

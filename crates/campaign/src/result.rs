@@ -317,10 +317,10 @@ impl ViolationRecord {
             at_us: violation.at.as_micros(),
             symptom: failure.symptom.name().to_owned(),
             what: violation.message(),
-            statement: violation.statement().to_owned(),
+            statement: violation.statement.to_owned(),
             known_bugs,
             exit: failure.exit.map(ExitReason::stored_name),
-            normalized_message: failure.label().to_owned(),
+            normalized_message: failure.label.clone(),
             ..Self::default()
         }
     }

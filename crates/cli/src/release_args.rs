@@ -30,16 +30,16 @@ impl ReleaseArgs {
     }
 }
 
-/// The options that inject (`planted`) or fix (`mended`) known bugs, and change rules.
+/// The options that inject or fix known bugs, and change rules.
 #[derive(Clone, Debug, Default, Args)]
 pub struct OverrideArgs {
     /// Inject a known bug into every release that does not have it (kraftsim explain lists them); or, with a rule-set file, use its
     /// rules wherever its base release runs
     #[arg(long = "with", value_name = "BUG", value_parser = KnownBugParser, hide_possible_values = true)]
-    pub planted: Vec<&'static str>,
+    pub injected_bugs: Vec<&'static str>,
     /// Fix a known bug in every release that has it
     #[arg(long = "without", value_name = "BUG", value_parser = KnownBugParser, hide_possible_values = true)]
-    pub mended: Vec<&'static str>,
+    pub fixed_bugs: Vec<&'static str>,
     /// Give a rule another behaviour, in the release of --kafka or the target of an upgrade, or else in every release
     /// (kraftsim explain activation lists some)
     #[arg(id = "rule", long = "rule", value_name = "RULE=BEHAVIOUR")]
@@ -49,8 +49,8 @@ pub struct OverrideArgs {
 impl OverrideArgs {
     /// The requested bug and rule overrides. Fails if a bug is both injected and fixed, or if a rule is set twice.
     pub fn overrides(&self) -> Result<BugOverrides, Diagnosis> {
-        let mut injected = self.planted.iter();
-        if let Some(bug) = injected.find(|bug| self.mended.contains(bug)) {
+        let mut injected = self.injected_bugs.iter();
+        if let Some(bug) = injected.find(|bug| self.fixed_bugs.contains(bug)) {
             let message = format!("--with {bug} and --without {bug} contradict each other");
             return Err(Diagnosis::new(message).advice("keep one of them"));
         }
@@ -60,21 +60,13 @@ impl OverrideArgs {
         }
         Ok(BugOverrides {
             with: strings(self.added_ids()),
-            without: strings(&self.mended),
+            without: strings(&self.fixed_bugs),
         })
-    }
-
-    pub(crate) fn injected_bugs(&self) -> &[&'static str] {
-        &self.planted
-    }
-
-    pub(crate) fn fixed_bugs(&self) -> &[&'static str] {
-        &self.mended
     }
 
     /// The ids of the injected bugs and of the changed rules.
     pub(crate) fn added_ids(&self) -> Vec<&'static str> {
-        self.planted
+        self.injected_bugs
             .iter()
             .copied()
             .chain(self.rules.iter().map(|change| change.id()))
@@ -116,7 +108,8 @@ impl OverrideArgs {
         }
         Ok(Options {
             release,
-            ..Options::default().with_bug_overrides(args.overrides()?)
+            bug_overrides: args.overrides()?,
+            ..Options::default()
         })
     }
 }

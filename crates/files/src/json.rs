@@ -128,7 +128,7 @@ fn violation_json(violation: &Violation, known_bugs: Option<&[&str]>) -> Value {
         at_us: violation.at.as_micros(),
         symptom: violation.breach.symptom().name(),
         details: &violation.message(),
-        invariant: violation.statement(),
+        invariant: violation.statement,
         known_bugs,
         permitted_because: violation
             .breach

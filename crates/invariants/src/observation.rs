@@ -265,21 +265,14 @@ pub enum SnapshotContent {
 #[derive(Clone, Copy, Debug)]
 pub struct Voters<'a> {
     pub count: usize,
-    /// The intact voters: those whose disks still have the directory id from the voter set. In a static quorum, these are all voters.
-    pub at_home: &'a [NodeId],
+    /// The voters whose disks still have the directory id from the voter set. In a static quorum, these are all voters.
+    pub intact: &'a [NodeId],
 }
 
 impl<'a> Voters<'a> {
     /// `count` voters, of which the `intact` ones still have the directory id from the voter set.
     pub fn new(count: usize, intact: &'a [NodeId]) -> Self {
-        Self {
-            count,
-            at_home: intact,
-        }
-    }
-
-    pub fn intact(self) -> &'a [NodeId] {
-        self.at_home
+        Self { count, intact }
     }
 }
 

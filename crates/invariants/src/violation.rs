@@ -20,21 +20,16 @@ pub struct Violation {
     /// The first record, key or topic that differs, if `breach` does not name it.
     pub difference: Option<String>,
     /// The rule in one sentence.
-    pub sentence: &'static str,
+    pub statement: &'static str,
     /// Where Kafka or its documents state the rule.
     pub source: &'static str,
 }
 
 impl Violation {
-    /// The rule that was violated, in one sentence.
-    pub fn statement(&self) -> &'static str {
-        self.sentence
-    }
-
     pub(crate) fn new(
         at: Time,
         node: Option<NodeId>,
-        (id, sentence, source): Definition,
+        (id, statement, source): Definition,
         breach: Breach,
     ) -> Self {
         let (breach, difference) = match breach {
@@ -47,7 +42,7 @@ impl Violation {
             node,
             breach,
             difference,
-            sentence,
+            statement,
             source,
         }
     }

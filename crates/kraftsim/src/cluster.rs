@@ -337,9 +337,8 @@ fn declarations(environment: EnvironmentKind, seed: u64, voters: u8, quorum: Quo
 }
 
 fn parse_condition(text: &str) -> Result<Condition, Problem> {
-    // `Judging` is the variant for assertion commands.
     match parse_command(&format!("expect {text}"))? {
-        Command::Judging(Assertion::Expect(condition, None)) => Ok(condition),
+        Command::Assertion(Assertion::Expect(condition, None)) => Ok(condition),
         _ => Err(Problem::new(
             0..text.len(),
             format!("`{text}` is not a condition"),

@@ -59,8 +59,8 @@ impl Start {
             config: Arc::new(NodeConfig::new(config)),
             rules: Arc::new(rules),
             // Run all components, because broker sessions would otherwise never expire.
-            parts: Components::AllRoles,
-            chance: NodeRng::from_rng(Rng::from_seed(self.seed)),
+            components: Components::AllRoles,
+            rng: NodeRng::from_rng(Rng::from_seed(self.seed)),
             wall_clock: raft::WallClock::starting_at(self.wall_clock_ms),
         }
     }

@@ -43,8 +43,8 @@
 //! let start = NodeStart {
 //!     config: Arc::new(config),
 //!     rules: Arc::new(Release::V4_4_0.rules()),
-//!     parts: Components::Server,
-//!     chance: NodeRng::from_rng(Rng::from_seed(1)),
+//!     components: Components::Server,
+//!     rng: NodeRng::from_rng(Rng::from_seed(1)),
 //!     wall_clock: WallClock::starting_at(1_700_000_000_000),
 //! };
 //! let mut node = Node::start(start, Time::ZERO, &mut disk).expect("the directory is formatted");

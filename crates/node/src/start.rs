@@ -36,9 +36,9 @@ pub struct NodeStart {
     /// The behaviour of the process's Kafka release.
     pub rules: Arc<Rules>,
     /// The components to run in addition to the raft client.
-    pub parts: Components,
+    pub components: Components,
     /// The random number streams of the process.
-    pub chance: NodeRng,
+    pub rng: NodeRng,
     /// The wall clock of the node's machine.
     pub wall_clock: raft::WallClock,
 }
@@ -126,8 +126,8 @@ impl Node {
         let NodeStart {
             config,
             rules,
-            parts: components,
-            chance: rngs,
+            components,
+            rng: rngs,
             wall_clock,
         } = start;
         let (rng, config) = (rngs.process, reparse_for_release(config, &rules)?);

@@ -45,8 +45,8 @@ pub struct Activation {
     /// The number of bootstrap records that were written.
     pub bootstrap_records: usize,
     pub records: Vec<VersionedRecord>,
-    /// The atomicity of the write: whether all records had to be in one batch.
-    pub shape: Atomicity,
+    /// Whether all records had to be in one batch.
+    pub atomicity: Atomicity,
     /// Start offset of the transaction that was aborted, if there was one.
     pub aborted_transaction: Option<i64>,
     /// The name of the bootstrap metadata.version if the log was empty, and otherwise of the current one.
@@ -76,15 +76,10 @@ pub enum ActivationError {
 }
 
 impl Activation {
-    /// Whether the records must be written in one append.
-    pub fn atomicity(&self) -> Atomicity {
-        self.shape
-    }
-
     pub(crate) fn result(&self) -> ControllerResult {
         ControllerResult {
             records: self.records.clone(),
-            shape: self.shape,
+            atomicity: self.atomicity,
         }
     }
 }
@@ -105,7 +100,7 @@ pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, Activa
             .bootstrap
             .map_or(0, |bootstrap| bootstrap.records().len()),
         records: plan.to_records(),
-        shape: plan.atomicity(),
+        atomicity: plan.atomicity(),
         aborted_transaction: input.transaction_start,
         message: message::describe(&plan, log == LogContent::Empty, input.transaction_start),
         metadata_version: plan.version,

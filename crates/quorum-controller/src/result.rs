@@ -28,7 +28,7 @@ pub enum Atomicity {
 pub struct ControllerResult {
     pub records: Vec<VersionedRecord>,
     /// Whether `records` must be written in one append.
-    pub shape: Atomicity,
+    pub atomicity: Atomicity,
 }
 
 impl ControllerResult {
@@ -36,7 +36,7 @@ impl ControllerResult {
     pub fn atomic(records: Vec<VersionedRecord>) -> Self {
         ControllerResult {
             records,
-            shape: Atomicity::Atomic,
+            atomicity: Atomicity::Atomic,
         }
     }
 
@@ -52,7 +52,7 @@ impl ControllerResult {
     pub fn splittable(records: Vec<VersionedRecord>) -> Self {
         ControllerResult {
             records,
-            shape: Atomicity::MayBeSplit,
+            atomicity: Atomicity::MayBeSplit,
         }
     }
 }

@@ -70,15 +70,15 @@ impl PlanRunner<'_> {
             Command::Action(Action::Disk(action)) => self.change_disks(action, changes)?,
             Command::Action(action) => self.inject(action)?,
             Command::Timing(timing) => self.execute_timing(timing, changes)?,
-            Command::Judging(Assertion::Expect(condition, _)) => {
+            Command::Assertion(Assertion::Expect(condition, _)) => {
                 let run = self.run();
                 ensure(run.holds(condition), || run.explain(condition))?;
             }
-            Command::Judging(Assertion::Never(condition)) => {
+            Command::Assertion(Assertion::Never(condition)) => {
                 self.expectations.forbid(command, condition);
             }
             Command::Declaration(start_time) => self.cluster.declare(start_time.clone()),
-            Command::Judging(Assertion::Audit) => self.cluster.audit(),
+            Command::Assertion(Assertion::Audit) => self.cluster.audit(),
             _ => unreachable!("a path does not take `{command}`"),
         }
         Ok(())

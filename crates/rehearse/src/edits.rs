@@ -40,7 +40,7 @@ impl Plan {
         if lines == node.server().lines {
             return Some(node.config.clone());
         }
-        let rules = self.bug_overrides().rules(node.release).ok()?;
+        let rules = self.bug_overrides.rules(node.release).ok()?;
         ServerConfig::parse(&rules, lines).ok().map(node_config)
     }
 

@@ -132,7 +132,7 @@ impl PlanRunner<'_> {
 
     fn runs_release(&self, id: NodeId, release: Release) -> bool {
         // A rule that is changed in every release is part of the name of the release that runs.
-        let overridden = self.plan.bug_overrides().rules(release);
+        let overridden = self.plan.bug_overrides.rules(release);
         let overridden = overridden.map_or(release, |rules| rules.release);
         self.running_process(id)
             .is_some_and(|node| [release, overridden].contains(&node.rules().release))

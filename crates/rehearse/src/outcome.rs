@@ -68,11 +68,11 @@ pub struct PhaseOutcome {
     /// The node after which a rolling restart stopped early, because no controller was active.
     pub stopped_after: Option<NodeId>,
     /// The rollback results, one for each release that ran before, the newest first. Empty if rollbacks were not tried.
-    pub way_back: Vec<Rollback>,
+    pub rollbacks: Vec<Rollback>,
     /// What Kafka's tools would print. Empty if rollbacks were not tried, or if there is no leader.
     pub tools: Vec<ToolOutput>,
     /// Whether the planned fault of this phase fired. A crash does not fire if the node never performs its disk operation.
-    pub troubled: bool,
+    pub fault_fired: bool,
     /// What each started node did.
     pub nodes: BTreeMap<NodeId, NodeOutcome>,
 }
@@ -134,16 +134,10 @@ pub struct Rollback {
     pub release: Release,
     /// Why the rollback is impossible: a finalized level that the release does not support, or the error of a process. `None` if a restart
     /// of all nodes on that release results in an active controller and loses nothing.
-    pub barred_by: Option<String>,
+    #[serde(rename = "barred_by")]
+    pub obstacle: Option<String>,
     /// Whether the nodes have also returned to the configurations that they had on that release.
     pub restores_configs: bool,
-}
-
-impl Rollback {
-    /// Why the rollback is impossible, if it is.
-    pub fn obstacle(&self) -> Option<&str> {
-        self.barred_by.as_deref()
-    }
 }
 
 impl Rehearsal {
@@ -153,11 +147,6 @@ impl Rehearsal {
 }
 
 impl PhaseOutcome {
-    /// The rollback results, one for each release that ran before, the newest first.
-    pub fn rollbacks(&self) -> &[Rollback] {
-        &self.way_back
-    }
-
     /// Whether records, entities or committed messages were lost in this phase.
     pub fn has_losses(&self) -> bool {
         self.loses_metadata() || self.audit.messages.state() == MessageState::Lost

@@ -24,8 +24,8 @@ pub struct Plan {
     /// The order of the first start. Each [`PlannedNode`] specifies its own release.
     pub order: StartOrder,
     pub steps: Vec<Step>,
-    /// The bug overrides: known bugs that are injected into, or fixed in, every release.
-    pub quirks: BugOverrides,
+    /// The known bugs that are injected into, or fixed in, every release.
+    pub bug_overrides: BugOverrides,
     /// The seed of all random choices: delays, elections and pauses between starts.
     pub seed: u64,
     /// The maximum duration of a phase, in simulated time. Quorum timeouts above their defaults extend it.
@@ -33,12 +33,12 @@ pub struct Plan {
     /// The initial wall-clock time of the nodes, in milliseconds since 1970.
     pub clock_ms: i64,
     pub crash: Option<CrashPoint>,
-    /// The rollback check: whether each phase tries a rollback to the earlier releases.
-    pub way_back: RollbackCheck,
+    /// Whether each phase tries a rollback to the earlier releases.
+    pub rollback_check: RollbackCheck,
     /// The maximum number of attempts to update a feature level or to add a voter.
     pub attempts: u32,
     /// The fault to inject in each phase, by phase number. The first start is phase 0.
-    pub troubles: BTreeMap<usize, PhaseFault>,
+    pub faults: BTreeMap<usize, PhaseFault>,
     /// The bootstrap servers that reach the controllers, although no listener has their address.
     pub aliases: Vec<config::HostAndPort>,
 }
@@ -261,22 +261,6 @@ impl PlannedNode {
 }
 
 impl Plan {
-    pub fn faults(&self) -> &BTreeMap<usize, PhaseFault> {
-        &self.troubles
-    }
-
-    pub fn faults_mut(&mut self) -> &mut BTreeMap<usize, PhaseFault> {
-        &mut self.troubles
-    }
-
-    pub fn bug_overrides(&self) -> &BugOverrides {
-        &self.quirks
-    }
-
-    pub fn bug_overrides_mut(&mut self) -> &mut BugOverrides {
-        &mut self.quirks
-    }
-
     pub(crate) fn node_ids(&self) -> impl Iterator<Item = NodeId> {
         self.nodes.iter().map(PlannedNode::id)
     }
@@ -366,14 +350,14 @@ impl Plan {
             edits: Vec::new(),
             order: StartOrder::Random,
             steps: Vec::new(),
-            quirks: BugOverrides::default(),
+            bug_overrides: BugOverrides::default(),
             seed: 1,
             phase_limit: Time::from_secs(12),
             clock_ms: EPOCH_MS,
             crash: None,
-            way_back: RollbackCheck::NotTried,
+            rollback_check: RollbackCheck::NotTried,
             attempts: 1,
-            troubles: BTreeMap::new(),
+            faults: BTreeMap::new(),
             aliases: Vec::new(),
         }
     }

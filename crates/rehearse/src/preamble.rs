@@ -28,7 +28,7 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
     declarations.push(Declaration::Quorum(QuorumKind::Static));
     declarations.push(Declaration::Environment(EnvironmentKind::LAN));
     declarations.push(Declaration::Clock(plan.clock_ms));
-    declarations.extend(plan.bug_overrides().declarations());
+    declarations.extend(plan.bug_overrides.declarations());
     let mut spec = ClusterSpec::default();
     for declaration in &declarations {
         spec.apply(declaration, &(0..0));

@@ -57,7 +57,7 @@ pub(super) fn rollbacks<'a>(
         let obstacle =
             |configs| rollback_obstacle(clone_cluster(), (release, configs), auditor.clone());
         let has_changed = !changed.is_empty();
-        let (barred_by, restores_configs) = match facts.unsupported_by(&run.spec().rules(release)) {
+        let (obstacle, restores_configs) = match facts.unsupported_by(&run.spec().rules(release)) {
             Some(level) => (Some(level), false),
             None => match obstacle(changed) {
                 None => (None, has_changed),
@@ -67,7 +67,7 @@ pub(super) fn rollbacks<'a>(
         };
         Rollback {
             release,
-            barred_by,
+            obstacle,
             restores_configs,
         }
     };

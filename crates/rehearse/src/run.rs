@@ -75,9 +75,8 @@ fn run_phases(
     };
     let initial_end = log_end(&runner);
     let last_phase = operator.map_or(plan.steps.len(), |_| 0);
-    // `way_back` is the rollback check.
     let initial_state =
-        (plan.way_back == RollbackCheck::Tried).then(|| (runner.clone(), auditor.clone()));
+        (plan.rollback_check == RollbackCheck::Tried).then(|| (runner.clone(), auditor.clone()));
     let phases = (0..=last_phase).map(|phase| {
         let mut outcome = run_phase(&mut runner, &mut auditor, phase, operator);
         if let Some(initial_state) = &initial_state {
@@ -85,7 +84,7 @@ fn run_phases(
             let copy = || copy_after(phase, &runner, initial_state, operator);
             // The fault would be in the way of a rollback, and not the steps so far.
             if !outcome.audit.is_under_fault {
-                outcome.way_back = rollbacks(runner.run(), copy, &past_releases, &auditor);
+                outcome.rollbacks = rollbacks(runner.run(), copy, &past_releases, &auditor);
             }
             outcome.tools = tools::outputs(copy());
         }
@@ -151,7 +150,7 @@ fn run_phase(
         logs: runner.logs(),
         journal_len: runner.run().observer().journal().len(),
     };
-    let fault = runner.plan.faults().get(&phase);
+    let fault = runner.plan.faults.get(&phase);
     let step = runner.plan.step_of(phase);
     if let Some(fault) = fault {
         runner.begin_fault(fault);
@@ -179,9 +178,9 @@ fn run_phase(
     }
     let mut outcome = observe_phase(runner, &before, has_settled, auditor.inventory);
     insert_level_name(step, &mut outcome);
-    // `troubled` records that the fault occurred. Replacing a disk disarms a pending crash, so a crash is confirmed by the crash count.
+    // Replacing a disk disarms a pending crash, so a crash is confirmed by the crash count.
     let is_crash = matches!(fault, Some(PhaseFault::Crash(..)));
-    outcome.troubled =
+    outcome.fault_fired =
         has_fired && (!is_crash || runner.run().observer().crashes_at_disk() > crashes_before);
     let (brokers, old_brokers) = runner.brokers.end_phase(&runner.cluster.run);
     let is_last = phase == runner.plan.steps.len();
@@ -328,9 +327,9 @@ fn observe_phase(
         codes,
         stopped_after: runner.stopped_after,
         audit: Audit::default(),
-        way_back: Vec::new(),
+        rollbacks: Vec::new(),
         tools: Vec::new(),
-        troubled: false,
+        fault_fired: false,
         nodes: world
             .machines()
             .map(|machine| node_outcome(world, machine))

@@ -15,7 +15,7 @@ use super::plan::CrashPoint;
 #[derive(Clone, Debug, Default)]
 pub struct RunResults {
     /// The groups of runs with equal outcomes, the most frequent first. Ties are in order of first occurrence.
-    pub endings: Vec<RunGroup>,
+    pub groups: Vec<RunGroup>,
     /// The distinct losses of all runs.
     pub losses: Vec<Loss>,
     /// For each phase, the number of runs that ended it with each node as the active controller; the key `None` means no controller.
@@ -55,13 +55,9 @@ impl RunResults {
         results
     }
 
-    pub fn groups(&self) -> &[RunGroup] {
-        &self.endings
-    }
-
     /// The first run of each group.
     pub fn examples(&self) -> impl Iterator<Item = &Rehearsal> {
-        self.endings.iter().map(|group| &group.example)
+        self.groups.iter().map(|group| &group.example)
     }
 
     /// Adds a rehearsal to the group with the same outcome, or to a new group.
@@ -76,13 +72,13 @@ impl RunResults {
             *counts.entry(phase.leader).or_default() += 1;
         }
         let Rehearsal { seed, crash, .. } = rehearsal;
-        let mut groups = self.groups().iter();
+        let mut groups = self.groups.iter();
         match groups.position(|group| have_same_outcome(&group.example, &rehearsal)) {
             Some(index) => {
-                self.endings[index].runs.push(RunKey { seed, crash });
-                self.endings.sort_by_key(|group| Reverse(group.runs.len()));
+                self.groups[index].runs.push(RunKey { seed, crash });
+                self.groups.sort_by_key(|group| Reverse(group.runs.len()));
             }
-            None => self.endings.push(RunGroup {
+            None => self.groups.push(RunGroup {
                 runs: vec![RunKey { seed, crash }],
                 example: rehearsal,
             }),
@@ -122,12 +118,12 @@ impl RunResults {
     }
 
     pub fn count(&self) -> usize {
-        self.groups().iter().map(|group| group.runs.len()).sum()
+        self.groups.iter().map(|group| group.runs.len()).sum()
     }
 
     /// The number of runs that satisfy a predicate, which is evaluated on one example of each outcome.
     pub fn count_where(&self, predicate: impl Fn(&Rehearsal) -> bool) -> usize {
-        let groups = self.groups().iter();
+        let groups = self.groups.iter();
         let matching = groups.filter(|group| predicate(&group.example));
         matching.map(|group| group.runs.len()).sum()
     }

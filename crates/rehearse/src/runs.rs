@@ -160,7 +160,7 @@ impl Runs {
             let plan = Plan {
                 seed,
                 crash,
-                way_back: rollback,
+                rollback_check: rollback,
                 ..plan.clone()
             };
             let run = rehearse_against(&plan, inputs.inventory());
@@ -201,7 +201,7 @@ impl Runs {
         plans: &'a [Plan],
     ) -> impl Iterator<Item = (&'a Plan, &'a RunGroup)> {
         let per_plan = plans.iter().zip(&self.per_plan);
-        per_plan.flat_map(|(plan, results)| std::iter::repeat(plan).zip(results.groups()))
+        per_plan.flat_map(|(plan, results)| std::iter::repeat(plan).zip(&results.groups))
     }
 
     /// The verdict on each plan that ran. The first is the worst, and decides.

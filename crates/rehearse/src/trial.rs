@@ -17,9 +17,9 @@ pub struct Trial {
     /// The number of runs in which each node is the final leader.
     #[serde(serialize_with = "counts_by_node")]
     pub led_by: BTreeMap<NodeId, usize>,
-    /// The unhealthy nodes: those that are down, fenced or know no leader at the end of some run.
-    #[serde(serialize_with = "serial::ids")]
-    pub left_out: BTreeSet<NodeId>,
+    /// The nodes that are down, fenced or know no leader at the end of some run.
+    #[serde(rename = "left_out", serialize_with = "serial::ids")]
+    pub unhealthy_nodes: BTreeSet<NodeId>,
     /// The number of runs that end with a leader that has no metadata.version.
     #[serde(rename = "without_metadata_version")]
     pub without_version: usize,
@@ -44,10 +44,6 @@ fn counts_by_node<S: Serializer>(
 }
 
 impl Trial {
-    pub fn unhealthy_nodes(&self) -> &BTreeSet<NodeId> {
-        &self.left_out
-    }
-
     /// Summarizes the runs of one plan.
     pub fn of(results: &RunResults) -> Self {
         let runs = || results.examples().map(|run| &run.phases);
@@ -74,7 +70,7 @@ impl Trial {
             led_by: final_leaders
                 .filter_map(|(node, count)| Some(((*node)?, *count)))
                 .collect(),
-            left_out: unhealthy.collect(),
+            unhealthy_nodes: unhealthy.collect(),
             without_version,
             losses: results.losses.clone(),
             missing: missing.cloned().collect(),

@@ -7,16 +7,12 @@ use std::fmt;
 #[non_exhaustive]
 pub struct RuleChange {
     /// The component that the rule belongs to, such as `controller`.
-    pub room: &'static str,
+    pub component: &'static str,
     pub name: &'static str,
     pub behaviour: &'static str,
 }
 
 impl RuleChange {
-    pub fn component(self) -> &'static str {
-        self.room
-    }
-
     /// The `Display` text as an interned string. [`crate::Rules::with`] and [`crate::Rules::without`] accept it in place of a bug id.
     pub fn id(self) -> &'static str {
         static IDS: crate::interner::Interner<String> = crate::interner::Interner::new();
@@ -25,16 +21,16 @@ impl RuleChange {
 
     /// Whether the change overrides the rule `full_name`, given as `component.name`.
     pub(crate) fn targets(self, full_name: &str) -> bool {
-        full_name.split_once('.') == Some((self.component(), self.name))
+        full_name.split_once('.') == Some((self.component, self.name))
     }
 
     pub(crate) fn targets_same_rule(self, other: RuleChange) -> bool {
-        (self.component(), self.name) == (other.component(), other.name)
+        (self.component, self.name) == (other.component, other.name)
     }
 }
 
 impl fmt::Display for RuleChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}={}", self.component(), self.name, self.behaviour)
+        write!(f, "{}.{}={}", self.component, self.name, self.behaviour)
     }
 }

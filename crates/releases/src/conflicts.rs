@@ -105,8 +105,7 @@ impl Rules {
                     prerequisites.iter().map(ToString::to_string).collect();
                 choices.push(format!(
                     "another behaviour of {}.{}",
-                    unmet.component(),
-                    unmet.name
+                    unmet.component, unmet.name
                 ));
                 return Err(RuleError::Conflict {
                     change: *change,

@@ -58,20 +58,15 @@ static RULES_BY_NAME: LazyLock<BTreeMap<String, Vec<RuleRow>>> = LazyLock::new(|
 });
 
 impl RuleRow {
-    /// The component that implements the rule, such as `controller`.
-    pub fn component(&self) -> &'static str {
-        self.room
-    }
-
     /// The name prefixed with its component, such as `controller.empty_log_test`.
     pub fn full_name(&self) -> String {
-        format!("{}.{}", self.component(), self.name)
+        format!("{}.{}", self.component, self.name)
     }
 
     /// The change that sets this rule to its current behaviour.
     pub fn as_change(&self) -> RuleChange {
         RuleChange {
-            room: self.component(),
+            component: self.component,
             name: self.name,
             behaviour: self.behaviour.name,
         }
@@ -89,8 +84,8 @@ impl RuleChange {
                 let short_name = rule.rsplit('.').next().unwrap_or(rule);
                 let closest = nearest(short_name, rows.iter().map(|row| row.name));
                 rows.sort_by_key(|row| row.name != closest);
-                let component = rows[0].component();
-                let same_component = rows.iter().filter(|row| row.component() == component);
+                let component = rows[0].component;
+                let same_component = rows.iter().filter(|row| row.component == component);
                 let choices = same_component.take(8).map(RuleRow::full_name).collect();
                 return Err(RuleError::UnknownRule { given, choices });
             }

@@ -36,7 +36,7 @@ impl Rules {
     /// The active known bugs, and every rule that has several behaviours and is not set by an active bug.
     pub fn active_rules(&self) -> Vec<ActiveRule> {
         let can_vary = |row: &RuleRow| {
-            let component_and_name = Some((row.component(), row.name));
+            let component_and_name = Some((row.component, row.name));
             row.behaviours.len() > 1
                 && self
                     .active_bugs()
@@ -44,7 +44,7 @@ impl Rules {
         };
         let rules = self.rows().into_iter().filter(can_vary);
         let rules =
-            rules.map(|row| ActiveRule::Rule([row.component(), row.name, row.behaviour.name]));
+            rules.map(|row| ActiveRule::Rule([row.component, row.name, row.behaviour.name]));
         rules
             .chain(self.active_bugs().map(|bug| ActiveRule::Quirk(bug.id)))
             .collect()

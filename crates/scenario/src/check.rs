@@ -136,13 +136,13 @@ impl Checker {
             Command::Declaration(declaration) => self.check_declaration(declaration, span),
             Command::Action(action) => self.check_action(action, span),
             Command::Timing(timing) => self.check_timing(timing, span),
-            Command::Looking(inspection) => self.check_inspection(inspection),
-            Command::Judging(Assertion::Expect(condition, invariant)) => {
+            Command::Inspection(inspection) => self.check_inspection(inspection),
+            Command::Assertion(Assertion::Expect(condition, invariant)) => {
                 self.check_condition(condition).and(check_else(invariant))
             }
-            Command::Judging(Assertion::Never(condition)) => self.check_condition(condition),
-            Command::Judging(Assertion::Audit) => Ok(()),
-            Command::Judging(Assertion::Violation(id)) => names::check_violation(id),
+            Command::Assertion(Assertion::Never(condition)) => self.check_condition(condition),
+            Command::Assertion(Assertion::Audit) => Ok(()),
+            Command::Assertion(Assertion::Violation(id)) => names::check_violation(id),
         }
     }
 

@@ -26,7 +26,7 @@ impl Command {
     /// The assertion, if this command is one, such as `expect` or `never`.
     pub fn as_assertion(&self) -> Option<&Assertion> {
         match self {
-            Command::Judging(assertion) => Some(assertion),
+            Command::Assertion(assertion) => Some(assertion),
             _ => None,
         }
     }
@@ -34,7 +34,7 @@ impl Command {
     /// The inspection, if this command only prints cluster state.
     pub fn as_inspection(&self) -> Option<&Inspection> {
         match self {
-            Command::Looking(inspection) => Some(inspection),
+            Command::Inspection(inspection) => Some(inspection),
             _ => None,
         }
     }
@@ -96,7 +96,7 @@ impl Command {
     /// The command's condition, if it has one. The condition of a nested command is not included.
     pub fn condition(&self) -> Option<&Condition> {
         match self {
-            Command::Judging(Assertion::Expect(condition, _) | Assertion::Never(condition))
+            Command::Assertion(Assertion::Expect(condition, _) | Assertion::Never(condition))
             | Command::Timing(
                 Timing::RunUntil(condition, ..)
                 | Timing::RunWhile(condition, ..)
@@ -112,7 +112,7 @@ impl Command {
 
     pub(crate) fn condition_mut(&mut self) -> Option<&mut Condition> {
         match self {
-            Command::Judging(Assertion::Expect(condition, _) | Assertion::Never(condition))
+            Command::Assertion(Assertion::Expect(condition, _) | Assertion::Never(condition))
             | Command::Timing(
                 Timing::RunUntil(condition, ..)
                 | Timing::RunWhile(condition, ..)
@@ -131,9 +131,9 @@ impl Command {
                 declaration,
                 Set { .. } | Unset { .. } | With(_) | Without(_) | Release(_)
             ),
-            Command::Timing(Timing::Repeat(..)) | Command::Looking(_) | Command::Judging(_) => {
-                false
-            }
+            Command::Timing(Timing::Repeat(..))
+            | Command::Inspection(_)
+            | Command::Assertion(_) => false,
             Command::Timing(_) | Command::Action(_) => !self.is_wait(),
         }
     }
@@ -197,15 +197,15 @@ pub(crate) fn command(input: &mut Input<'_>) -> ParseResult<Command> {
         declaration.map(Command::Declaration),
         action.map(Command::Action),
         |input: &mut Input<'_>| timing(input, command).map(Command::Timing),
-        inspection.map(Command::Looking),
-        assertion.map(Command::Judging),
+        inspection.map(Command::Inspection),
+        assertion.map(Command::Assertion),
     ))
     .parse_next(input)
 }
 
 impl From<Assertion> for Command {
     fn from(assertion: Assertion) -> Self {
-        Command::Judging(assertion)
+        Command::Assertion(assertion)
     }
 }
 
@@ -256,8 +256,8 @@ impl fmt::Display for Command {
             Command::Declaration(command) => command.fmt(f),
             Command::Action(command) => command.fmt(f),
             Command::Timing(command) => command.fmt(f),
-            Command::Looking(command) => command.fmt(f),
-            Command::Judging(command) => command.fmt(f),
+            Command::Inspection(command) => command.fmt(f),
+            Command::Assertion(command) => command.fmt(f),
         }
     }
 }

@@ -21,22 +21,16 @@ pub struct Condition {
 /// A predicate ([`Fact`]) or its negation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clause {
-    /// The polarity: whether the fact is negated with `no`.
-    pub sense: Polarity,
+    /// Whether the fact is negated with `no`.
+    pub polarity: Polarity,
     pub fact: Fact,
-}
-
-impl Clause {
-    pub fn polarity(&self) -> Polarity {
-        self.sense
-    }
 }
 
 impl Condition {
     /// The condition that all these facts hold.
     pub fn all(facts: impl IntoIterator<Item = Fact>) -> Self {
         let clause = |fact| Clause {
-            sense: Polarity::Positive,
+            polarity: Polarity::Positive,
             fact,
         };
         Condition {
@@ -48,7 +42,7 @@ impl Condition {
     #[doc(hidden)]
     pub fn requires_stable(&self) -> bool {
         let is_stable =
-            |clause: &Clause| clause.fact == Fact::Stable && clause.sense == Polarity::Positive;
+            |clause: &Clause| clause.fact == Fact::Stable && clause.polarity == Polarity::Positive;
         self.clauses.iter().any(is_stable)
     }
 

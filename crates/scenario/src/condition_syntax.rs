@@ -29,12 +29,12 @@ pub(crate) fn condition(input: &mut Input<'_>) -> ParseResult<Condition> {
 
 fn clause(input: &mut Input<'_>) -> ParseResult<Clause> {
     let (is_negated, fact) = (flag("no"), fact).parse_next(input)?;
-    let sense = if is_negated {
+    let polarity = if is_negated {
         Polarity::Negative
     } else {
         Polarity::Positive
     };
-    Ok(Clause { sense, fact })
+    Ok(Clause { polarity, fact })
 }
 
 fn fact(input: &mut Input<'_>) -> ParseResult<Fact> {

@@ -10,7 +10,7 @@ use crate::token::{quoted, word_or_quoted};
 
 impl fmt::Display for Condition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let clauses = self.clauses.iter().map(|clause| match clause.sense {
+        let clauses = self.clauses.iter().map(|clause| match clause.polarity {
             Polarity::Positive => clause.fact.to_string(),
             Polarity::Negative => format!("no {}", clause.fact),
         });

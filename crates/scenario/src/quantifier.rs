@@ -69,7 +69,7 @@ pub fn with_quantifier(quantifier: Quantifier, fact: &Fact) -> Fact {
 /// Whether a clause could mean either `any of` or `all of` its nodes. `in_never`: the clause is negated by a `never` command.
 pub(crate) fn is_ambiguous(clause: &Clause, in_never: bool) -> bool {
     use NodeSelector::{All, Brokers, Controllers, Followers, Running, Zone};
-    let is_negated = in_never || clause.polarity() == Polarity::Negative;
+    let is_negated = in_never || clause.polarity == Polarity::Negative;
     nodes_of(&clause.fact).is_some_and(|nodes| match nodes.0.as_slice() {
         [] => false,
         [only] => {

@@ -89,12 +89,12 @@ impl Scenario {
                 }
                 Command::Timing(Timing::RunUntil(condition, ..)) => {
                     is_idle = condition.clauses.iter().any(|clause| {
-                        clause.polarity() == Polarity::Positive
+                        clause.polarity == Polarity::Positive
                             && [Fact::Stable, Fact::Writable, Fact::Quiescent]
                                 .contains(&clause.fact)
                     });
                 }
-                Command::Looking(_) | Command::Judging(_) => {}
+                Command::Inspection(_) | Command::Assertion(_) => {}
                 _ => is_idle = false,
             }
             if is_idle {

@@ -185,7 +185,7 @@ impl<'a> Attribution<'a> {
         let additions = self.simulation.additions();
         // An injected bug can cause an exit for the same reason as a finding, so the messages must match too.
         let is_same =
-            |(other, _): &(Failure, Time)| other == failure && other.label() == failure.label();
+            |(other, _): &(Failure, Time)| other == failure && other.label == failure.label;
         let is_of_release = additions.is_empty()
             || self
                 .rerun_without(additions)?

@@ -193,7 +193,7 @@ mod tests {
             breach: invariants::Breach::ImageDiffers { offset: 1 },
             difference: None,
             source: "",
-            sentence: "",
+            statement: "",
         }))
     }
 

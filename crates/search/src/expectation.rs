@@ -407,7 +407,7 @@ fn relies_on(expectation: &Command, request: &ClientAction) -> bool {
         // Without the request that creates a topic, for example, a later one would be refused for a trivial reason.
         return failed != request;
     }
-    let (Command::Judging(Assertion::Expect(condition, _))
+    let (Command::Assertion(Assertion::Expect(condition, _))
     | Command::Timing(Timing::RunUntil(condition, ..) | Timing::RunWhile(condition, ..))) =
         expectation.deferred().unwrap_or(expectation)
     else {

@@ -14,7 +14,7 @@ pub struct Failure {
     /// Why the process exited; `None` unless the symptom is [`Symptom::ProcessExits`].
     pub exit: Option<ExitReason>,
     /// A label for reports: the violation's message with its numbers removed.
-    pub place: String,
+    pub label: String,
 }
 
 impl Failure {
@@ -24,13 +24,8 @@ impl Failure {
             id,
             symptom,
             exit,
-            place: String::new(),
+            label: String::new(),
         }
-    }
-
-    /// The violation's message without its numbers, for reports.
-    pub fn label(&self) -> &str {
-        &self.place
     }
 
     /// The failure that a violation is an instance of.
@@ -45,7 +40,7 @@ impl Failure {
             id: violation.id,
             symptom: violation.breach.symptom(),
             exit: violation.breach.exit_reason(),
-            place: without_numbers(label),
+            label: without_numbers(label),
         }
     }
 
@@ -106,7 +101,7 @@ mod tests {
             breach,
             difference,
             source: "",
-            sentence: "",
+            statement: "",
         })
     }
 

@@ -29,7 +29,8 @@ impl<'a> ScenarioInputs<'a> {
             release: self.options.release,
             variation: self.options.variation.clone(),
             wire: self.options.wire,
-            ..Options::default().with_bug_overrides(self.options.bug_overrides().clone())
+            bug_overrides: self.options.bug_overrides.clone(),
+            ..Options::default()
         }
     }
 
@@ -40,7 +41,7 @@ impl<'a> ScenarioInputs<'a> {
             Command::Declaration(Declaration::With(bug)) => Some(&bug.value),
             _ => None,
         });
-        let overrides = &self.options.bug_overrides().with;
+        let overrides = &self.options.bug_overrides.with;
         declared.chain(overrides).cloned().collect()
     }
 }

@@ -81,7 +81,7 @@ fn rerun(
     justified_exits: &[Failure],
 ) -> Option<Rerun> {
     let mut options = inputs.plain_options();
-    let fixed = &mut options.bug_overrides_mut().without;
+    let fixed = &mut options.bug_overrides.without;
     fixed.extend(without.iter().map(|id| (*id).to_owned()));
     let rescheduled = schedule.map(|seed| inputs.scenario.with_schedule(seed));
     let scenario = rescheduled.as_ref().unwrap_or(inputs.scenario);
@@ -116,7 +116,7 @@ fn releases_and_changes(inputs: ScenarioInputs<'_>) -> (BTreeSet<Release>, BugOv
             _ => {}
         }
     }
-    without.extend(options.bug_overrides().without.iter().cloned());
+    without.extend(options.bug_overrides.without.iter().cloned());
     with.retain(|id| !without.contains(id));
     let releases = scenario.releases().chain([default]).chain(options.release);
     (releases.collect(), BugOverrides { with, without })

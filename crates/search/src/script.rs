@@ -370,8 +370,8 @@ pub(super) fn only_prints_or_checks(command: &Command) -> bool {
         command,
         Command::Declaration(
             Declaration::Title(_) | Declaration::Shows(_) | Declaration::Version(_)
-        ) | Command::Looking(_)
-            | Command::Judging(
+        ) | Command::Inspection(_)
+            | Command::Assertion(
                 Assertion::Expect(_, None) | Assertion::Never(_) | Assertion::Violation(_),
             )
     )

@@ -51,18 +51,14 @@ pub enum SweepOutcome {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SweepRun {
     /// The outcome without run-specific numbers, so that runs can be grouped by it.
-    pub ending: SweepOutcome,
+    pub outcome: SweepOutcome,
     /// A description of the outcome, with the actual times, offsets and ids.
     pub text: String,
 }
 
 impl SweepRun {
-    fn new(ending: SweepOutcome, text: String) -> Self {
-        Self { ending, text }
-    }
-
-    pub fn outcome(&self) -> &SweepOutcome {
-        &self.ending
+    fn new(outcome: SweepOutcome, text: String) -> Self {
+        Self { outcome, text }
     }
 }
 

@@ -153,8 +153,8 @@ impl Serialize for ReportRun<'_> {
         // The report sends these options to the simulator to rerun the scenario.
         let run_options = json!({
             "release": options.release.map(Release::name),
-            "with": options.bug_overrides().with,
-            "without": options.bug_overrides().without,
+            "with": options.bug_overrides.with,
+            "without": options.bug_overrides.without,
         });
         map.serialize_entry("choices", &run_options)?;
         map.serialize_entry("held", &self.passed)?;
@@ -249,7 +249,7 @@ impl ReportRun<'_> {
 /// Writes the ids of all nodes, of broker-only nodes, and of unobserved nodes: the peers of a node that `kraftsim live` runs.
 fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Result<(), M::Error> {
     let ids = |predicate: fn(&FinalNodeState) -> bool| -> Vec<i32> {
-        let final_states = outcome.final_states();
+        let final_states = &outcome.final_states;
         let states = final_states.iter().filter(|state| predicate(state));
         states.map(|state| state.node.0).collect()
     };
@@ -288,7 +288,7 @@ fn violations(judgement: &Judgement) -> Vec<ViolationJson> {
             at: violation.at.as_micros(),
             node: violation.node.map(|node| node.0),
             message: violation.message(),
-            rule: violation.statement(),
+            rule: violation.statement,
             source: violation.source,
             permitted_because: violation
                 .breach

@@ -62,9 +62,10 @@ fn run_request(request: &Request) -> Result<String, Problem> {
     };
     let options = Options {
         release,
-        ..crate::options().with_bug_overrides(overrides)
+        bug_overrides: overrides,
+        ..crate::options()
     };
-    let bug_id_check = options.bug_overrides().rules(Release::ALL[0]);
+    let bug_id_check = options.bug_overrides.rules(Release::ALL[0]);
     bug_id_check.map_err(|error| Problem::new(0..0, error.to_string()))?;
     let mut loaded = BTreeMap::new();
     let mut run_text = |text: &str| {

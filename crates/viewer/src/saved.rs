@@ -89,7 +89,7 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     let mut lines = scenario.lines.clone();
     override_lines(&mut lines, options);
     let id = |id: &String| Spanned::unspanned(id.clone());
-    let overrides = options.bug_overrides();
+    let overrides = &options.bug_overrides;
     let with = overrides.with.iter().map(id).map(Declaration::With);
     let without = overrides.without.iter().map(id);
     let declarations = with
@@ -109,7 +109,7 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
         }
     }
     lines.splice(insert_at..insert_at, declarations);
-    if options.release.is_some() || !options.bug_overrides().is_empty() {
+    if options.release.is_some() || !options.bug_overrides.is_empty() {
         allow_redundant_bug_lines(&mut lines);
     }
     if let Some(release) = options.release {
@@ -133,7 +133,7 @@ fn allow_redundant_bug_lines(lines: &mut [ScenarioLine]) {
 }
 
 fn override_lines(lines: &mut Vec<ScenarioLine>, options: &Options) {
-    let overrides = options.bug_overrides();
+    let overrides = &options.bug_overrides;
     let overridden_bugs = || overrides.with.iter().chain(&overrides.without);
     lines.retain_mut(|line| {
         let ScenarioLine::Statement(statement) = line else {

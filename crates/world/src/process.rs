@@ -118,8 +118,8 @@ impl World {
         let start = NodeStart {
             config: machine.config_for_start(),
             rules: machine.rules.clone(),
-            parts: components,
-            chance: rng,
+            components,
+            rng,
             wall_clock: machine.wall_clock,
         };
         machine.startup_settings = (start.config.clone(), start.rules.clone());

@@ -77,7 +77,7 @@ pub fn compare_path(recording: &Recording, max_seed: u64) -> Result<PathVerdict,
     };
     for network in [Network::Healthy, Network::IsolatesFirstLeaders] {
         if network == Network::IsolatesFirstLeaders {
-            plan.faults_mut().insert(0, PhaseFault::LeadersCutOff);
+            plan.faults.insert(0, PhaseFault::LeadersCutOff);
         }
         for seed in 1..=max_seed {
             plan.seed = seed;

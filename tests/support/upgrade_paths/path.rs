@@ -79,9 +79,9 @@ impl Path {
         }
         let mut plan = Plan::new(Vec::new());
         (plan.seed, plan.phase_limit, plan.attempts) = (seed, PHASE_LIMIT, REQUEST_ATTEMPTS);
-        plan.bug_overrides_mut().clone_from(bugs);
+        plan.bug_overrides.clone_from(bugs);
         plan.steps.clone_from(&self.steps);
-        plan.faults_mut().clone_from(&self.faults);
+        plan.faults.clone_from(&self.faults);
         rehearse_in(cluster, &plan)
     }
 

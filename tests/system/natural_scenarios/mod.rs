@@ -23,7 +23,7 @@ fn known_bugs() -> impl Iterator<Item = &'static str> {
 
 fn options(mutant: Option<&str>) -> Options {
     let mut options = Options::default();
-    let overrides = options.bug_overrides_mut();
+    let overrides = &mut options.bug_overrides;
     overrides.without = known_bugs().map(str::to_owned).collect();
     overrides.with = Vec::from_iter(mutant.map(str::to_owned));
     options
@@ -70,7 +70,7 @@ fn a_natural_scenario_survives_any_single_fault() {
         let text = generator::scenario(seed);
         let (scenario, files) = (parse(&text).unwrap(), InputFiles::new());
         let sweep = Sweep::accepting(&scenario, &files, &options(None), None).unwrap();
-        assert_eq!(*sweep.without.outcome(), SweepOutcome::Passed, "{text}");
+        assert_eq!(sweep.without.outcome, SweepOutcome::Passed, "{text}");
         assert_eq!(sweep.unmet_liveness_property(), None, "{text}");
         // A whole sweep has thousands of runs, so each seed takes other ones.
         let counts = by_tier([1, 3, 1], [2, 20, 6], [4, 60, 16]);
@@ -90,12 +90,12 @@ fn a_natural_scenario_survives_any_single_fault() {
                 if !causes.is_empty() && causes.iter().all(|cause| KnownBug::named(cause).is_err())
                 {
                     finding_count += 1;
-                } else if *trial.run.outcome() != SweepOutcome::Passed {
+                } else if trial.run.outcome != SweepOutcome::Passed {
                     let description = format!(
                         "seed {seed}, {point}: {}\n{}",
                         trial.run.text, trial.scenario
                     );
-                    failures.entry(trial.run.ending).or_insert(description);
+                    failures.entry(trial.run.outcome).or_insert(description);
                 }
             }
         }
@@ -171,13 +171,13 @@ fn a_sweep_finds_the_loss_of_an_acknowledged_change() {
         });
         let misses_change = |point: &&&SweepPoint| {
             let trial = sweep.judge(point);
-            trial.run.outcome().is_failure()
+            trial.run.outcome.is_failure()
                 && trial
                     .outcome
                     .is_some_and(|outcome| !outcome.failures.is_empty())
         };
         let is_lost = candidates.any(|point| misses_change(&point));
-        assert!(is_lost || sweep.without.outcome().is_failure(), "{text}");
+        assert!(is_lost || sweep.without.outcome.is_failure(), "{text}");
         losses += u32::from(is_lost);
     }
     assert!(losses >= 3, "{losses}");

@@ -20,7 +20,7 @@ const BOOTSTRAP: &str =
 fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPoint, SweepTrial)> {
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::accepting(&scenario, &files, &Options::default(), None).unwrap();
-    assert_eq!(*sweep.without.outcome(), SweepOutcome::Passed, "{text}");
+    assert_eq!(sweep.without.outcome, SweepOutcome::Passed, "{text}");
     let points = sweep.points.iter().filter(|point| is_selected(point));
     points
         .map(|point| (point.clone(), sweep.judge(point)))
@@ -30,7 +30,7 @@ fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPo
 fn failures(trials: &[(SweepPoint, SweepTrial)]) -> Vec<String> {
     let failed = trials
         .iter()
-        .filter(|(_, trial)| trial.run.outcome().is_failure());
+        .filter(|(_, trial)| trial.run.outcome.is_failure());
     failed
         .map(|(point, trial)| format!("{point}: {}", trial.run.text))
         .collect()
@@ -41,7 +41,7 @@ fn every_point_injects_its_fault() {
     let (scenario, files) = (parse(BOOTSTRAP).unwrap(), InputFiles::new());
     let sweep = Sweep::accepting(&scenario, &files, &Options::default(), None).unwrap();
     let baseline = &sweep.without;
-    assert_eq!(*baseline.outcome(), SweepOutcome::Passed);
+    assert_eq!(baseline.outcome, SweepOutcome::Passed);
     let is_crash = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
     let crashes = sweep.points.iter().filter(is_crash).count();
     assert!(

@@ -43,7 +43,7 @@ fn an_exit_that_exit_1_permits_fails_with_its_reason_and_violates_nothing() {
         exit.breach.exit_justification(),
         Some(ExitJustification::UnsupportedLevel)
     );
-    assert_eq!(exit.statement(), StrictProperty::NoExit.definition().1);
+    assert_eq!(exit.statement, StrictProperty::NoExit.definition().1);
     assert!(matches!(
         judgement.checks().result("EXIT-1"),
         CheckResult::Passed { .. }

@@ -223,11 +223,11 @@ fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
             judgement.policy = sweep
                 .judgement
                 .policy_with(AddedFaults::RequestsMustSucceed);
-            if *trial.run.outcome() == SweepOutcome::Unacknowledged {
+            if trial.run.outcome == SweepOutcome::Unacknowledged {
                 assert!(judgement.first_failure().is_none(), "{text}");
             } else {
                 assert_eq!(
-                    trial.run.outcome().is_failure(),
+                    trial.run.outcome.is_failure(),
                     !judgement.passed(),
                     "{text}"
                 );
@@ -351,7 +351,7 @@ fn sweep_and_exhaust_detect_a_stalled_broker() {
             );
             let is_stalled = !kraftsim::judge(&extended_text).unwrap().passed();
             assert_eq!(
-                sweep.judge(point).run.outcome().is_failure(),
+                sweep.judge(point).run.outcome.is_failure(),
                 is_stalled,
                 "{extended_text}"
             );

@@ -194,7 +194,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         repeat(end, commands)
     });
     let changes = outcomes::scenario_rule_changes(&source.text, &options);
-    let additions = (changes, &options.bug_overrides().with[..]);
+    let additions = (changes, &options.bug_overrides.with[..]);
     let search_without = |id: &str| search_from(start, &outcomes::revert_rule(&options, id))?.ok();
     summary.unused_rules =
         unused_rules(args, (&search, &summary), additions, &jobs, search_without);

@@ -120,7 +120,7 @@ pub(crate) fn flags(options: &Options) -> String {
         let state = if wire == world::Wire::On { "on" } else { "off" };
         format!("--wire {state}")
     });
-    let bugs = options.bug_overrides();
+    let bugs = &options.bug_overrides;
     let overrides = crate::release_args::override_flags(&bugs.with, &bugs.without);
     release
         .into_iter()
@@ -228,7 +228,7 @@ pub(crate) fn doubts(unused: &[String], requested: &[RuleChange]) -> Vec<Doubt> 
 
 /// The rules that `options` change.
 pub(crate) fn requested_rules(options: &Options) -> Vec<RuleChange> {
-    changed_rules(options.release, options.bug_overrides())
+    changed_rules(options.release, &options.bug_overrides)
 }
 
 /// The part of a search's first line that names the bugs and rules without effect; `None` if there is none.
@@ -238,7 +238,7 @@ pub(crate) fn describe_unused(ids: &[String]) -> Option<String> {
 
 pub(crate) fn revert_rule(options: &Options, id: &str) -> Options {
     let mut options = options.clone();
-    options.bug_overrides_mut().without.push(id.to_owned());
+    options.bug_overrides.without.push(id.to_owned());
     options
 }
 

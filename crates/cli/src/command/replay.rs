@@ -88,7 +88,8 @@ pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandErro
     let overrides = args.overrides.overrides()?;
     let changed = Options {
         release: args.kafka,
-        ..original.clone().with_bug_overrides(overrides)
+        bug_overrides: overrides,
+        ..original.clone()
     };
     let source = scenarios::find_one(&args.scenario)?;
     if args.recorded.is_none() && changed == original {

@@ -79,7 +79,7 @@ pub(crate) fn run_sources(
         });
     }
     let has_summary = args.report.is_some() || args.output.needs_summary();
-    let injected = &options.bug_overrides().with;
+    let injected = &options.bug_overrides.with;
     let unused_rules = with_progress("repeating some runs", || {
         for report in reports.iter_mut().filter(|_| has_summary) {
             seeds::add_examples(report, args.report.is_some());
@@ -237,7 +237,7 @@ fn save_html(
         || args.insert.is_some()
         || args.vary.is_given()
         || options.wire.is_some()
-        || !options.bug_overrides().is_empty();
+        || !options.bug_overrides.is_empty();
     // `typed` is the command line as the user entered it.
     let command_line = needs_command_line.then(|| console.typed.clone());
     // The report has its own table of the times, with histograms.

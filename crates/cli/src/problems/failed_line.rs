@@ -53,7 +53,7 @@ impl FailedLine<'_> {
             return Vec::new();
         };
         let (condition, limit) = match &statement.command.value {
-            Command::Judging(Assertion::Expect(condition, None)) => (condition, Time::ZERO),
+            Command::Assertion(Assertion::Expect(condition, None)) => (condition, Time::ZERO),
             Command::Timing(Timing::RunUntil(condition, limit, None)) => (condition, *limit),
             command => return self.steps_of_command(command, index),
         };

@@ -38,7 +38,7 @@ pub(super) struct Lanes(Vec<(NodeId, Vec<(usize, LaneState)>)>);
 
 impl Lanes {
     pub(super) fn from_history(history: &History) -> Self {
-        let final_states = history.outcome().final_states().iter();
+        let final_states = history.outcome().final_states.iter();
         let mut lanes: Vec<(NodeId, Vec<(usize, LaneState)>)> = final_states
             .map(|state| (state.node, vec![(0, DOWN)]))
             .collect();

@@ -51,7 +51,7 @@ pub(super) fn decision(activation: &Activation) -> ActivationDecision {
         source: source(activation),
         bootstrap_records: activation.bootstrap_records,
         records: activation.records.len(),
-        in_transaction: activation.atomicity() == Atomicity::MayBeSplit,
+        in_transaction: activation.atomicity == Atomicity::MayBeSplit,
         metadata_version: activation.metadata_version.clone(),
     }
 }

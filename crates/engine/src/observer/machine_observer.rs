@@ -406,7 +406,7 @@ impl MachineObserver<'_> {
                 node: self.id,
                 release: node.rules().release,
                 epoch: activation.epoch,
-                log_rule: log_rule.description(),
+                log_rule: log_rule.description,
                 source,
                 bootstrap_records: activation.bootstrap_records,
                 text,

@@ -61,7 +61,7 @@ pub(super) struct SkippedCount {
 impl SkippedCount {
     pub(super) fn all_of(condition: &Condition) -> Vec<Self> {
         let clauses = condition.clauses.iter().enumerate();
-        let positive = clauses.filter(|(_, clause)| clause.polarity() == Polarity::Positive);
+        let positive = clauses.filter(|(_, clause)| clause.polarity == Polarity::Positive);
         let watchers = positive.filter_map(|(index, clause)| {
             let mut relaxed = condition.clone();
             relaxed.clauses[index].fact = with_at_least(&clause.fact)?;

@@ -28,8 +28,8 @@ pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;
 pub struct Options {
     /// A release for every process, which overrides the scenario.
     pub release: Option<Release>,
-    /// Bug overrides: known bugs that are added to or removed from every release, after the scenario's declarations.
-    pub quirks: BugOverrides,
+    /// Known bugs that are added to or removed from every release, after the scenario's declarations.
+    pub bug_overrides: BugOverrides,
     /// Rules whose behaviour is overridden after the known bugs are applied.
     pub variation: Variation,
     /// Whether messages are serialized to Kafka's wire format and parsed again. This overrides the scenario.
@@ -58,23 +58,8 @@ pub enum States {
 }
 
 impl Options {
-    pub fn bug_overrides(&self) -> &BugOverrides {
-        &self.quirks
-    }
-
-    pub fn bug_overrides_mut(&mut self) -> &mut BugOverrides {
-        &mut self.quirks
-    }
-
-    /// Replaces the known bugs that are injected or fixed.
-    #[must_use]
-    pub fn with_bug_overrides(mut self, overrides: BugOverrides) -> Self {
-        self.quirks = overrides;
-        self
-    }
-
     pub(super) fn has_no_overrides(&self) -> bool {
-        self.release.is_none() && self.quirks.is_empty() && self.variation.varied.is_empty()
+        self.release.is_none() && self.bug_overrides.is_empty() && self.variation.varied.is_empty()
     }
 }
 
@@ -166,7 +151,7 @@ impl<'l, 's> Executor<'l, 's> {
                 Timing::At(..) | Timing::After(..) | Timing::When(..) | Timing::MarkLeader,
             ) => SavePoint::PartOfAction,
             Command::Timing(_) => SavePoint::Wait,
-            Command::Looking(_) | Command::Judging(_) => SavePoint::Inspection, // Inspections and assertions.
+            Command::Inspection(_) | Command::Assertion(_) => SavePoint::Inspection,
             Command::Action(_) => SavePoint::Action,
         };
         self.agent.save_state(&mut self.run, point);
@@ -266,7 +251,7 @@ fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
     if let Some(release) = options.release {
         spec.force_release(release);
     }
-    spec.forced_bugs = options.quirks.clone();
+    spec.forced_bugs = options.bug_overrides.clone();
     spec.variation = options.variation.clone();
     spec
 }

@@ -34,8 +34,7 @@ impl ExternalRun {
         for (path, content) in files {
             disk.put(path, content.clone());
         }
-        let (components, rng) = (start.parts, start.chance);
-        world.start_manually(id, components, rng);
+        world.start_manually(id, start.components, start.rng);
         let mut run = Run::with_world(world, ClusterSpec::default());
         run.observer_mut().keep_progress();
         ExternalRun {
@@ -129,7 +128,7 @@ impl ExternalRun {
             bootstrap,
             events,
             simulated,
-            left: final_states.collect(),
+            final_states: final_states.collect(),
             changes,
             ..ScenarioOutcome::default()
         }

@@ -123,7 +123,7 @@ impl ScenarioAgent {
             bootstrap: observer.bootstrap_outcome().clone(),
             events: run.world().events(),
             simulated: run.now(),
-            left: final_states(&run),
+            final_states: final_states(&run),
             measurements,
             answers: run.answers(&options.questions),
             changes,

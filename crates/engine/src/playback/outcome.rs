@@ -53,7 +53,7 @@ pub struct ScenarioOutcome {
     /// The simulated time at the end of the run.
     pub simulated: Time,
     /// The final state of every node, voters first.
-    pub left: Vec<FinalNodeState>,
+    pub final_states: Vec<FinalNodeState>,
     /// The changes of files and metadata in order, if they were recorded.
     pub changes: Vec<StateChange>,
     /// For each journal entry, its step: the number of events and actions so far. Empty unless `changes` were recorded.
@@ -85,10 +85,6 @@ pub struct Mismatch {
 }
 
 impl ScenarioOutcome {
-    pub fn final_states(&self) -> &[FinalNodeState] {
-        &self.left
-    }
-
     /// The violations that the scenario does not expect.
     pub fn unexpected_violations(&self) -> impl Iterator<Item = &Violation> {
         self.judgement.failures().map(|entry| &entry.violation)

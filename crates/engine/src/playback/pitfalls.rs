@@ -149,7 +149,7 @@ pub(super) fn weak_assertion_warning(
     let checks_writable = clauses.any(|clause| clause.fact == Fact::Writable);
     let message = condition.clauses.iter().find_map(|clause| {
         trimmed_log_warning(run, &clause.fact).or_else(|| {
-            if clause.polarity() == forbidden {
+            if clause.polarity == forbidden {
                 // A `never` watches its counts over the whole run.
                 let is_negated = forbidden == Polarity::Negative;
                 implicit_all_warning(run, &clause.fact)

@@ -194,7 +194,7 @@ impl ScenarioAgent {
         });
     }
 
-    /// Executes a command that takes no simulated time: an action, an inspection (`Looking`) or an assertion (`Judging`).
+    /// Executes a command that takes no simulated time: an action, an inspection or an assertion.
     pub(super) fn execute(
         &mut self,
         run: &mut Run,
@@ -206,12 +206,12 @@ impl ScenarioAgent {
                 self.perform(run, action, span)?;
                 self.print_output(run);
             }
-            Command::Looking(inspection) => {
+            Command::Inspection(inspection) => {
                 for line in super::inspection::lines(run, inspection) {
                     self.print(run, &line);
                 }
             }
-            Command::Judging(assertion) => self.check_assertion(run, assertion, span),
+            Command::Assertion(assertion) => self.check_assertion(run, assertion, span),
             Command::Declaration(_) | Command::Timing(_) => {
                 unreachable!("`check` lets only what takes no time wait for its moment")
             }

@@ -143,10 +143,13 @@ fn a_release_or_a_known_bug_can_be_forced() {
     assert_eq!(outcome(text).activations[0].release, Release::V4_3_1);
     let stale_bootstrap =
         "controllers 1\nformat 1 with 3.9.2 metadata-version 3.3-IV0\nstart 1 on 4.0.0\n";
-    let without_bug = Options::default().with_bug_overrides(BugOverrides {
-        with: Vec::new(),
-        without: vec!["KAFKA-19192".to_owned()],
-    });
+    let without_bug = Options {
+        bug_overrides: BugOverrides {
+            with: Vec::new(),
+            without: vec!["KAFKA-19192".to_owned()],
+        },
+        ..Options::default()
+    };
     let result = outcome(&format!("{stale_bootstrap}expect exited 1 \"level 4\"\n"));
     assert_eq!(result.failures, []);
     let text = format!("{stale_bootstrap}expect running 1\n");

@@ -150,5 +150,5 @@ fn differs_for_process(before: &Rules, after: &Rules) -> bool {
 fn differs_for_storage_tool(before: &Rules, after: &Rules) -> bool {
     let mut rows = before.rows().into_iter().zip(after.rows());
     before.mutants != after.mutants
-        || rows.any(|(old, new)| old != new && ["config", "storage"].contains(&old.component()))
+        || rows.any(|(old, new)| old != new && ["config", "storage"].contains(&old.component))
 }

@@ -62,7 +62,7 @@ impl LastCommit {
         cx.coverage.mark();
         if offset >= self.committed_end {
             (self.committed_end, self.voter_count) = (offset, voters.count);
-            voters.intact().clone_into(&mut self.intact_voters);
+            voters.intact.clone_into(&mut self.intact_voters);
             self.replaced_disks.clear();
         }
         // An acknowledgement can still be on its way when its sender loses power, so this takes the logs of the last processes.
@@ -71,7 +71,7 @@ impl LastCommit {
                 .replica(**id)
                 .is_some_and(|log| log.end_offset() >= offset)
         };
-        let replica_count = voters.intact().iter().filter(has_offset).count();
+        let replica_count = voters.intact.iter().filter(has_offset).count();
         if replica_count > voters.count / 2 {
             return self.check_disks(cx.logs);
         }

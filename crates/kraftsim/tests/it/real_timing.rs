@@ -65,7 +65,7 @@ fn a_difference_caused_by_a_bug_fix_is_reported() {
     ] {
         let scenario = load_scenario(name);
         let mut options = Options::default();
-        options.bug_overrides_mut().without.push(bug.to_owned());
+        options.bug_overrides.without.push(bug.to_owned());
         let mut outcome = run(&scenario, &options, &mut no_files).unwrap();
         assert!(outcome.expectations_hold(), "{name}");
         outcome.mismatches = mismatches(&scenario, &outcome.printed);

@@ -66,7 +66,7 @@ fn run_until(script: &[Command], end: Time) -> Result<Run, Problem> {
             Command::Timing(Timing::RunUntil(condition, within, _)) => {
                 session.poll(condition, left.min(*within))?;
             }
-            Command::Judging(_) => {}
+            Command::Assertion(_) => {}
             _ => drop(session.execute(&command.to_string())?),
         }
     }

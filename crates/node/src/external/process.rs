@@ -90,7 +90,7 @@ impl ExternalNode {
         now: Time,
         disk: &mut dyn Disk,
     ) -> Result<Result<Self, Box<StartFailure>>, DriverError> {
-        let (config, rules, rng) = (start.config, start.rules, start.chance.process);
+        let (config, rules, rng) = (start.config, start.rules, start.rng.process);
         let (server, mut seed_rng) = (config.server(), rng.fork("external"));
         let listeners =
             server.effective_advertised_controller_listeners(rules.config.unadvertised_controller);

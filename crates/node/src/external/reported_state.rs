@@ -112,7 +112,7 @@ impl ReportedState {
                 0
             },
             records,
-            shape: if has_transaction {
+            atomicity: if has_transaction {
                 Atomicity::MayBeSplit
             } else {
                 Atomicity::Atomic

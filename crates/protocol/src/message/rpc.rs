@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::{Arc, LazyLock};
 
-use raft_log::batch::CorruptBatch;
+use raft_log::Corrupt;
 use records::wire::{Described, message};
 use records::{METADATA_TOPIC, OffsetAndEpoch};
 
@@ -34,7 +34,7 @@ pub(crate) enum ContentError {
         expected: &'static str,
         found: String,
     },
-    Records(CorruptBatch),
+    Records(Corrupt),
 }
 
 impl ContentError {

@@ -1,4 +1,4 @@
-use raft_log::batch::CorruptBatch;
+use raft_log::Corrupt;
 
 use super::api::{Api, Kind};
 use crate::message::{ContentError, UnsupportedVersion};
@@ -63,7 +63,7 @@ pub enum DecodeError {
     },
     /// The record batches in a fetch response are corrupt. Positions are relative to the first batch.
     #[error("FetchResponse.responses[0].partitions[0].records: {0}")]
-    Records(#[from] CorruptBatch),
+    Records(#[from] Corrupt),
 }
 
 impl EncodeError {

@@ -322,7 +322,7 @@ impl Controller {
         result: &ControllerResult,
         raft: &mut impl RaftClient,
     ) -> Result<i64, WriteError> {
-        let (records, atomicity) = (&result.records, result.shape);
+        let (records, atomicity) = (&result.records, result.atomicity);
         let limit = self.config.max_records_per_batch;
         if atomicity == Atomicity::Atomic {
             if records.len() > limit {

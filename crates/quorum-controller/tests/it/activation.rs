@@ -51,7 +51,7 @@ fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
     );
     let activation = &env.controller.activations()[0];
     assert_eq!(
-        (activation.log, activation.atomicity()),
+        (activation.log, activation.atomicity),
         (LogContent::Empty, Atomicity::MayBeSplit)
     );
     assert_eq!(activation.source.as_ref().unwrap().kind(), "legacy-file");
@@ -63,10 +63,7 @@ fn an_old_metadata_version_gets_one_atomic_batch() {
     for release in [Release::V3_9_2, Release::V4_0_2, Release::V4_4_0] {
         let env = activate(release, vec![version(12)]);
         assert_eq!(env.raft.record_names(), ["FeatureLevelRecord"], "{release}");
-        assert_eq!(
-            env.controller.activations()[0].atomicity(),
-            Atomicity::Atomic
-        );
+        assert_eq!(env.controller.activations()[0].atomicity, Atomicity::Atomic);
         assert!(env.activation_message().ends_with(", in one atomic batch"));
     }
 }

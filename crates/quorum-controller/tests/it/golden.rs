@@ -143,7 +143,7 @@ fn activations_match_recordings_of_real_kafka() {
             assert_eq!(activation.log, LogContent::Empty, "{name}");
             assert_eq!(activation.bootstrap_records, count, "{name}");
             assert_eq!(
-                activation.atomicity() == Atomicity::MayBeSplit,
+                activation.atomicity == Atomicity::MayBeSplit,
                 is_transactional,
                 "{name}"
             );

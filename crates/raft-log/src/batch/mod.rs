@@ -61,8 +61,7 @@ use records::build::Schemas;
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 
-/// The error for a corrupt batch. All readers of this crate use the same error type.
-pub type CorruptBatch = crate::Corrupt;
+use crate::Corrupt;
 
 /// Size of the batch header in bytes.
 pub const BATCH_OVERHEAD: usize = 61;
@@ -102,15 +101,15 @@ impl Batch {
     }
 
     /// Reads a single batch from `bytes`, and verifies its checksum. `name` is the file name in errors.
-    pub fn parse(name: &str, bytes: &Bytes) -> Result<Batch, CorruptBatch> {
+    pub fn parse(name: &str, bytes: &Bytes) -> Result<Batch, Corrupt> {
         let mut reader = read_batches(name, bytes, 0);
-        let empty = || CorruptBatch::torn(name, 0, "a record batch", "no bytes at all");
+        let empty = || Corrupt::torn(name, 0, "a record batch", "no bytes at all");
         let batch = reader.next().ok_or_else(empty)??;
         let end = reader.position();
         if end < bytes.len() as u64 {
             let found = format!("{} more bytes", bytes.len() as u64 - end);
             let expected = "the end of the one batch";
-            return Err(CorruptBatch::invalid(name, end, expected, found));
+            return Err(Corrupt::invalid(name, end, expected, found));
         }
         Ok(batch)
     }

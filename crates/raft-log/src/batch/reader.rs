@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 
-use super::{BATCH_OVERHEAD, Batch, CorruptBatch, LENGTH_AT, LOG_OVERHEAD, MAGIC_AT};
-use crate::{CorruptionKind, Damage};
+use super::{BATCH_OVERHEAD, Batch, LENGTH_AT, LOG_OVERHEAD, MAGIC_AT};
+use crate::{Corrupt, CorruptionKind, Damage};
 
 /// The minimum length of a batch that Kafka's readers accept for any magic (`LegacyRecord.RECORD_OVERHEAD_V0`).
 const MIN_LENGTH: usize = 14;
@@ -70,15 +70,15 @@ impl BatchReader {
         (self.base_position + self.position) as u64
     }
 
-    fn next_batch(&mut self) -> Result<Batch, CorruptBatch> {
+    fn next_batch(&mut self) -> Result<Batch, Corrupt> {
         let start = self.base_position + self.position;
         let rest = self.remaining();
         let torn = |expected: &str| {
             let found = format!("the end of the file after {} bytes", rest.len());
-            CorruptBatch::torn(&self.file, (start + rest.len()) as u64, expected, found)
+            Corrupt::torn(&self.file, (start + rest.len()) as u64, expected, found)
         };
         let invalid = |field_at: usize, expected: &str, found: String| {
-            CorruptBatch::invalid(&self.file, (start + field_at) as u64, expected, found)
+            Corrupt::invalid(&self.file, (start + field_at) as u64, expected, found)
         };
         // Kafka reads all bytes up to the magic byte before it checks the length
         // (4.4:clients/…/internal/ByteBufferLogInputStream.java).
@@ -127,7 +127,7 @@ impl BatchReader {
 }
 
 impl Iterator for BatchReader {
-    type Item = Result<Batch, CorruptBatch>;
+    type Item = Result<Batch, Corrupt>;
 
     fn next(&mut self) -> Option<Self::Item> {
         if self.is_finished || self.position == self.bytes.len() {

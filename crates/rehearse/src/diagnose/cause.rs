@@ -63,21 +63,6 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// Only the first eleven causes, because the length is part of this public type. [`Cause::all`] yields every cause.
-    pub const ALL: [Cause; 11] = [
-        Cause::NoVoterKnown,
-        Cause::TooFewVoters,
-        Cause::OtherDirectoryId,
-        Cause::OtherAddress,
-        Cause::OtherClusterId,
-        Cause::DamagedFile,
-        Cause::UnsupportedMetadataVersion,
-        Cause::NoMetadataVersion,
-        Cause::StartedTooEarly,
-        Cause::LogsDiffer,
-        Cause::Unclassified,
-    ];
-
     pub fn all() -> impl Iterator<Item = Cause> {
         Self::iter()
     }

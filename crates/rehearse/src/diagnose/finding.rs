@@ -27,11 +27,11 @@ pub struct Finding {
     is_deferred: bool,
     known_bug: Option<&'static str>,
     pub cause: Cause,
-    /// The description: the node, the fact and its consequence.
-    pub sentence: String,
+    /// The node, the fact and its consequence.
+    pub description: String,
     pub evidence: Option<FileLocation>,
     /// Candidate recovery procedures, the least harmful first. To verify one, run the plan from [`RecoveryProcedure::applied_to`].
-    pub ways_out: Vec<RecoveryProcedure>,
+    pub procedures: Vec<RecoveryProcedure>,
 }
 
 impl Finding {
@@ -57,10 +57,6 @@ impl Finding {
         crate::config_override::KIND,
     ];
 
-    pub fn description(&self) -> &str {
-        &self.sentence
-    }
-
     pub(crate) fn new(cause: Cause, description: impl Into<String>) -> Self {
         Finding {
             cause,
@@ -71,15 +67,10 @@ impl Finding {
             is_deferred: false,
             known_bug: None,
             key: (None, ""),
-            sentence: shorten_nul_runs(description.into()),
+            description: shorten_nul_runs(description.into()),
             evidence: None,
-            ways_out: Vec::new(),
+            procedures: Vec::new(),
         }
-    }
-
-    /// The candidate recovery procedures, the least harmful first.
-    pub fn procedures(&self) -> &[RecoveryProcedure] {
-        &self.ways_out
     }
 
     /// A finding that reads `node {node} {fact}`.
@@ -96,7 +87,7 @@ impl Finding {
     pub(crate) fn defer_to_next_start(&mut self) {
         if let Some((node, fact)) = self.node.zip(self.fact.as_mut()) {
             *fact = format!("is running, but at its next start it {fact}");
-            self.sentence = format!("node {node} {fact}");
+            self.description = format!("node {node} {fact}");
             (self.plural_fact, self.is_deferred) = (None, true);
         }
     }
@@ -202,7 +193,7 @@ impl Finding {
         mut self,
         procedures: impl IntoIterator<Item = RecoveryProcedure>,
     ) -> Self {
-        self.ways_out.extend(procedures);
+        self.procedures.extend(procedures);
         self
     }
 }
@@ -219,7 +210,7 @@ fn shorten_nul_runs(mut text: String) -> String {
 
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.description())
+        f.write_str(&self.description)
     }
 }
 
@@ -228,14 +219,15 @@ pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<F
     let mut groups: Vec<(Finding, BTreeSet<NodeId>)> = Vec::new();
     for finding in findings {
         let same = |(kept, _): &&mut (Finding, _)| {
-            kept.sentence == finding.sentence || (kept.fact.is_some() && kept.fact == finding.fact)
+            kept.description == finding.description
+                || (kept.fact.is_some() && kept.fact == finding.fact)
         };
         match groups.iter_mut().find(same) {
             Some((kept, nodes)) => {
                 nodes.extend(finding.node);
-                let mut new = finding.procedures().to_vec();
-                new.retain(|procedure| !kept.procedures().contains(procedure));
-                kept.ways_out.extend(new);
+                let mut new = finding.procedures.clone();
+                new.retain(|procedure| !kept.procedures.contains(procedure));
+                kept.procedures.extend(new);
             }
             None => groups.push((finding.clone(), finding.node.into_iter().collect())),
         }
@@ -243,7 +235,7 @@ pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<F
     let merge = |(mut finding, nodes): (Finding, BTreeSet<NodeId>)| {
         if let Some(fact) = finding.fact.take_if(|_| nodes.len() > 1) {
             let nodes = describe::nodes(&Vec::from_iter(nodes));
-            finding.sentence = match finding.plural_fact {
+            finding.description = match finding.plural_fact {
                 Some(plural) => format!("{nodes} {plural}"),
                 None => format!("each of {nodes} {fact}"),
             };
@@ -257,7 +249,7 @@ pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<F
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecoveryProcedure {
     /// The title of the procedure, in the imperative.
-    pub words: String,
+    pub title: String,
     /// The precondition that an operator must verify first, because the input files do not show it. `None` if there is none.
     pub only_if: Option<String>,
     /// The changes to make while no node is running.
@@ -273,14 +265,10 @@ pub struct RecoveryProcedure {
 impl RecoveryProcedure {
     pub(crate) fn new(title: impl Into<String>, edits: impl IntoIterator<Item = Edit>) -> Self {
         RecoveryProcedure {
-            words: title.into(),
+            title: title.into(),
             edits: Vec::from_iter(edits),
             ..RecoveryProcedure::default()
         }
-    }
-
-    pub fn title(&self) -> &str {
-        &self.words
     }
 
     pub(super) fn only_if(mut self, condition: impl Into<String>) -> Self {
@@ -334,7 +322,7 @@ impl RecoveryProcedure {
     #[must_use]
     pub fn and(&self, other: &RecoveryProcedure) -> RecoveryProcedure {
         RecoveryProcedure {
-            words: format!("{}; {}", self.title(), other.title()),
+            title: format!("{}; {}", self.title, other.title),
             only_if: match (&self.only_if, &other.only_if) {
                 (Some(first), Some(second)) if first != second => {
                     Some(format!("{first}, and {second}"))

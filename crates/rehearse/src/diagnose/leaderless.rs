@@ -165,7 +165,7 @@ fn upgrade_to_dynamic_quorum(
     let title = format!(
         "{}{start}, raise {KRAFT_VERSION} to 1, and restart the nodes without \
          the list: from then on controller.quorum.bootstrap.servers is enough",
-        restore_voters.title()
+        restore_voters.title
     );
     let mut procedure = RecoveryProcedure::new(title, restore_voters.edits.clone());
     procedure.first = newer_release;

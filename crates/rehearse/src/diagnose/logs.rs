@@ -154,7 +154,7 @@ pub(super) fn restore_log(
         }
     }
     if !id_edits.is_empty() {
-        procedure.words += ", and give them the ids that this log knows";
+        procedure.title += ", and give them the ids that this log knows";
     }
     formats.dedup();
     procedure.edits = [id_edits, procedure.edits, formats].concat();

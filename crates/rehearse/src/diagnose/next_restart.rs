@@ -59,7 +59,7 @@ fn creates_topic(step: &Step, topic: &str) -> bool {
 
 /// The hazards on one release, or `None` if the log cannot be replayed. A topic that a step recreates inherits its orphaned configs.
 fn hazards(plans: &[Plan], replay: &Replay<'_>, release: Release) -> Option<ReplayHazards> {
-    let mut hazards = replay.hazards(&plans[0].bug_overrides().rules(release).ok()?)?;
+    let mut hazards = replay.hazards(&plans[0].bug_overrides.rules(release).ok()?)?;
     let recreated = hazards.orphaned.extract_if(.., |(topic, _)| {
         steps(plans).any(|step| creates_topic(step, topic))
     });

@@ -36,9 +36,9 @@ pub struct ScannedDirectory {
     /// The path in the configuration.
     pub dir: String,
     /// The source from which the directory was read, for use in messages.
-    pub place: String,
+    pub source: String,
     /// The contents of the directory, or the read error.
-    pub reading: Result<TreeContents, DiskError>,
+    pub contents: Result<TreeContents, DiskError>,
 }
 
 impl ScannedDirectory {
@@ -46,8 +46,8 @@ impl ScannedDirectory {
     pub fn new(dir: String, source: String, contents: Result<TreeContents, DiskError>) -> Self {
         Self {
             dir,
-            place: source,
-            reading: contents,
+            source,
+            contents,
         }
     }
 }
@@ -82,8 +82,8 @@ pub fn load(
         None => filter_entry(dir, entry, notes),
     });
     for directory in directories {
-        let (source, read_result) = (directory.place, directory.reading);
-        match read_result {
+        let source = directory.source;
+        match directory.contents {
             Ok(contents) => node.copy(&directory.dir, &source, contents, &folders),
             Err(error) => node.record_error(source, error),
         }

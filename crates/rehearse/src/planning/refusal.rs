@@ -32,10 +32,12 @@ pub(super) fn advice(command: &Command, outcome: ExpectedOutcome) -> Option<&'st
         }
         Command::Action(Action::Network(NetworkAction::Single { .. })) => Some(IN_A_SCENARIO),
         Command::Timing(timing) => of_timing(timing),
-        Command::Looking(_) => Some(PRINTS),
-        Command::Judging(Assertion::Expect(_, Some(_))) => Some("leave out `else`"),
-        Command::Judging(Assertion::Violation(_)) => Some("name its known bug in an `accept` line"),
-        Command::Action(Action::Network(_) | Action::Machine(_)) | Command::Judging(_) => None,
+        Command::Inspection(_) => Some(PRINTS),
+        Command::Assertion(Assertion::Expect(_, Some(_))) => Some("leave out `else`"),
+        Command::Assertion(Assertion::Violation(_)) => {
+            Some("name its known bug in an `accept` line")
+        }
+        Command::Action(Action::Network(_) | Action::Machine(_)) | Command::Assertion(_) => None,
     }
 }
 

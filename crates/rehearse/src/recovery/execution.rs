@@ -117,7 +117,7 @@ impl Execution<'_, '_> {
         for (original_id, release) in releases {
             let (id, edited) = (self.plan.renumbered(*original_id), &self.lines[original_id]);
             if self.runner.cluster.machine(id).config().server().lines != *edited {
-                let rules = self.plan.bug_overrides().rules(*release).ok()?;
+                let rules = self.plan.bug_overrides.rules(*release).ok()?;
                 let server = ServerConfig::parse(&rules, edited.clone()).ok()?;
                 self.runner.configure(id, &node_config(server));
             }

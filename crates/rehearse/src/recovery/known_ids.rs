@@ -82,8 +82,8 @@ impl KnownIds {
                     .is_some_and(|id| self.voters.contains(&id))
             {
                 if let Some(replaced) = meta.directory_id.replace(*id) {
-                    procedure.words = procedure
-                        .words
+                    procedure.title = procedure
+                        .title
                         .replace(&replaced.to_string(), &id.to_string());
                 }
                 *content = meta.to_bytes("");

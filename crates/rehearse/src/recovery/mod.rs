@@ -213,7 +213,7 @@ impl<'a> Diagnosis<'a> {
             let mut outcomes = starts.filter_map(|start| start.nodes.get(&id));
             let effect = if outcomes.any(|node| node.refusal.is_some()) {
                 "exits"
-            } else if self.now.left_out.contains(&id) {
+            } else if self.now.unhealthy_nodes.contains(&id) {
                 "starts, but does not work"
             } else if is_truncated {
                 "starts, and truncates its log from the damaged batch on"

@@ -15,7 +15,7 @@ impl Serialize for Diagnosis<'_> {
         let findings = self.findings.iter().map(|finding| {
             json!({
                 "cause": finding.cause.name(),
-                "description": finding.description(),
+                "description": finding.description,
                 "evidence": finding.evidence.as_ref().map(ToString::to_string),
             })
         });

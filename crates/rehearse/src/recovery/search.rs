@@ -95,13 +95,13 @@ impl Search<'_> {
         findings: &[Finding],
     ) -> (Vec<VerifiedProcedure>, Vec<RejectedProcedure>) {
         let mut failed = Vec::new();
-        let proposals = distinct(findings.iter().flat_map(Finding::procedures));
+        let proposals = distinct(findings.iter().flat_map(|finding| &finding.procedures));
         let mut verified: Vec<VerifiedProcedure> = Vec::new();
         let kinds: BTreeSet<_> = proposals.iter().map(RecoveryProcedure::kind).collect();
         for kind in kinds {
             // Several nodes can have the same fault, and then one procedure should repair all of them.
             let is_of_kind = |procedure: &&RecoveryProcedure| procedure.kind() == kind;
-            let lists = findings.iter().map(Finding::procedures);
+            let lists = findings.iter().map(|finding| &finding.procedures);
             let candidates = distinct(lists.filter_map(|list| list.iter().find(is_of_kind)));
             let affected = candidates
                 .iter()
@@ -145,7 +145,7 @@ impl Search<'_> {
         }
         // The procedure without a title only repeats a plain start, and an impossible one can name ids that do not exist.
         failed.retain(|(procedure, reason)| {
-            !procedure.title().is_empty() && *reason != Rejection::Impossible
+            !procedure.title.is_empty() && *reason != Rejection::Impossible
         });
         // The first of a kind is the one for all nodes, and the others are its parts.
         failed.dedup_by(|(later, why), (first, reason)| {
@@ -155,7 +155,7 @@ impl Search<'_> {
             .into_iter()
             .map(|(procedure, reason)| RejectedProcedure {
                 kind: procedure.kind(),
-                title: self.known_ids.with_registered_ids(&procedure).words,
+                title: self.known_ids.with_registered_ids(&procedure).title,
                 reason,
             });
         (self.least_destructive(verified), rejected.collect())
@@ -239,7 +239,7 @@ impl Search<'_> {
     pub(super) fn title(&self, candidate: &VerifiedProcedure) -> String {
         let procedure = self.known_ids.with_registered_ids(&candidate.procedure);
         let mut parts =
-            Vec::from_iter(Some(procedure.words.clone()).filter(|title| !title.is_empty()));
+            Vec::from_iter(Some(procedure.title.clone()).filter(|title| !title.is_empty()));
         let unchanged = self.unchanged_running_nodes(&procedure);
         if !unchanged.is_empty() {
             parts.push(format!("that changes nothing on {}", nodes(&unchanged)));
@@ -316,7 +316,7 @@ impl Search<'_> {
             && let Some((procedure, findings_after)) = self.next_part(&parts, &unresolved)
         {
             unresolved.retain(|finding| {
-                !finding.procedures().contains(&procedure) && findings.contains(finding)
+                !finding.procedures.contains(&procedure) && findings.contains(finding)
             });
             unresolved.extend(findings_after);
             parts.push(procedure);
@@ -351,11 +351,11 @@ impl Search<'_> {
     ) -> Option<(RecoveryProcedure, Vec<Finding>)> {
         let candidates = unresolved
             .iter()
-            .flat_map(|finding| std::iter::repeat(finding).zip(finding.procedures()));
+            .flat_map(|finding| std::iter::repeat(finding).zip(&finding.procedures));
         let mut candidates: Vec<_> = candidates
             .filter(|(_, procedure)| {
                 !parts.contains(procedure)
-                    && !procedure.title().is_empty()
+                    && !procedure.title.is_empty()
                     && procedure.kind() != ProcedureKind::Reformat
             })
             .collect();
@@ -425,7 +425,7 @@ fn distinct<'a>(procedures: impl Iterator<Item = &'a RecoveryProcedure>) -> Vec<
 
 /// Combines procedures. The empty procedure, which only orders the starts, is implied by every other.
 fn combine(procedures: &[RecoveryProcedure]) -> RecoveryProcedure {
-    let parts = procedures.iter().filter(|part| !part.title().is_empty());
+    let parts = procedures.iter().filter(|part| !part.title.is_empty());
     let all = parts.cloned().reduce(|all, part| all.and(&part));
     all.unwrap_or_default()
 }

@@ -25,7 +25,7 @@ impl Search<'_> {
         let (before, after) = (cost(self.baseline), cost(&candidate.trial));
         let is_needless_copy =
             self.do_logs_catch_up && after >= before && procedure.kind() == ProcedureKind::CopyLog;
-        let is_empty = (procedure.title().is_empty() || is_needless_copy)
+        let is_empty = (procedure.title.is_empty() || is_needless_copy)
             && candidate.schedule.describe_elections().is_none();
         // If the cluster has a leader, a procedure that loses more data is rejected.
         let is_worse = self.baseline.always_has_leader()
@@ -162,13 +162,13 @@ impl Search<'_> {
                 violations.add(self.inputs, (schedule, &plan, &[]), &run)?;
                 let majority_trial = Trial::of(&run);
                 if majority_trial.always_has_leader() || majority_trial.loses_metadata() {
-                    results.endings.extend(run.endings);
+                    results.groups.extend(run.groups);
                 }
                 trial.losses.extend(majority_trial.losses);
                 trial.missing.extend(majority_trial.missing);
             }
             // A majority of lagging voters could elect its own leader, and act as a second cluster until a higher epoch wins.
-            let facts = results.groups()[0].example.phases[0].facts.as_ref();
+            let facts = results.groups[0].example.phases[0].facts.as_ref();
             let voters = &facts.ok_or_else(|| Rejection::unhealthy(&results))?.voters;
             let mut behind = self.inputs.lagging_voters(voters);
             behind.retain(|id| procedure.votes_with_current_log(*id));

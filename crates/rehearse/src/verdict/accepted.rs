@@ -93,7 +93,7 @@ impl Accepted {
 
     /// Whether a known bug fails the runs of `plan`.
     pub(crate) fn acceptance(&self, plan: &Plan, bug: &str) -> Acceptance {
-        let mut injected = plan.bug_overrides().with.iter();
+        let mut injected = plan.bug_overrides.with.iter();
         if injected.any(|name| Rules::known_bug(name) == Ok(bug)) {
             Acceptance::Injected
         } else if self.has_all_bugs || AcceptedBugs::named(&self.bugs).names(bug) {

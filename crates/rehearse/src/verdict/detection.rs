@@ -144,7 +144,7 @@ fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
 
 /// Reports that a majority of the voters lacks records, unless `--start-order` determines which nodes start first.
 pub(super) fn majority_behind(inputs: &Inputs, results: &RunResults) -> Option<Kind> {
-    let facts = results.groups().first()?.example.phases[0].facts.as_ref()?;
+    let facts = results.groups.first()?.example.phases[0].facts.as_ref()?;
     let behind = inputs.lagging_voters(&facts.voters);
     let is_possible =
         inputs.plans[0].order == StartOrder::Random && behind.len() > facts.voters.len() / 2;
@@ -162,7 +162,7 @@ pub(super) fn run_problems(
         let (step, is_last) = (plan.step_of(index), index == plan.steps.len());
         problems.extend(metadata_loss(results, index));
         problems.extend(message_loss(results, messages, index));
-        for group in results.groups() {
+        for group in &results.groups {
             let phases = &group.example.phases;
             let ending = if is_last && harms::stays_unavailable(inputs, &phases[index]) {
                 OutagePeriod::Final
@@ -353,8 +353,8 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome, ending: OutagePerio
             _ => Kind::Outage(ids),
         });
     }
-    let rollbacks = phase.rollbacks().iter();
-    let blocked = rollbacks.filter(|rollback| rollback.obstacle().is_some());
+    let rollbacks = phase.rollbacks.iter();
+    let blocked = rollbacks.filter(|rollback| rollback.obstacle.is_some());
     kinds.extend(blocked.map(|rollback| Kind::NoRollback(rollback.release)));
     kinds
 }

@@ -177,7 +177,7 @@ impl Inputs {
             let runs_on_jars = |node| plan.starts(node).any(|(_, release)| release.runs_on_jars());
             if !plan.nodes.iter().any(runs_on_jars) {
                 let bugs = next_restart.reported_bugs.iter();
-                let fixed = &mut plan.bug_overrides_mut().without;
+                let fixed = &mut plan.bug_overrides.without;
                 fixed.extend(bugs.map(|id| (*id).to_owned()));
             }
         }

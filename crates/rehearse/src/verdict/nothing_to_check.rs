@@ -15,7 +15,7 @@ impl Verdict<'_> {
         let is_new = inputs.inventory.is_new_cluster() && !formatted.is_empty();
         let is_empty = match requirement {
             Requirement::Available => !self.has_partitions_during_steps(),
-            Requirement::Rollback => first.phases.iter().all(|phase| phase.way_back.is_empty()),
+            Requirement::Rollback => first.phases.iter().all(|phase| phase.rollbacks.is_empty()),
             Requirement::Messages => {
                 self.messages.state() == MessageState::Kept && !self.messages.has_checked_partition
             }

@@ -11,7 +11,7 @@ const ASSUMPTION: &str = crate::diagnose::Assumption::OBSERVERS;
 
 /// Reports the controllers that are observers at the end of the plan. `None` if there are none, or the quorum has other findings.
 pub(crate) fn finding(plan: &Plan, results: &RunResults) -> Option<Finding> {
-    let last_phase = results.groups().first()?.example.phases.last()?;
+    let last_phase = results.groups.first()?.example.phases.last()?;
     let facts = last_phase.facts.as_ref();
     let voters = &facts.filter(|_| last_phase.findings.is_empty())?.voters;
     let mut observers: Vec<NodeId> = last_phase.nodes.keys().copied().collect();

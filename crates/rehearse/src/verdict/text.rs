@@ -61,7 +61,7 @@ pub(super) fn frequency(count: usize, results: &RunResults) -> String {
 
 /// The plural noun for counting the runs of a plan: `seeds`, or `runs` if they also differ in their crash points.
 pub fn run_noun(results: &RunResults) -> &'static str {
-    let mut runs = results.groups().iter().flat_map(|group| &group.runs);
+    let mut runs = results.groups.iter().flat_map(|group| &group.runs);
     if runs.any(|run| run.crash.is_some()) {
         "runs"
     } else {

@@ -24,7 +24,7 @@ impl Attribution {
     pub(super) fn of(inputs: &Inputs, plan: &Plan, results: &RunResults) -> Self {
         let (mut attribution, mut problems) = (Attribution::default(), BTreeMap::new());
         let rerun = |plan: &Plan| rehearse_against(plan, &inputs.inventory);
-        for group in results.groups() {
+        for group in &results.groups {
             let (run, mut counted) = (&group.example, BTreeSet::new());
             let all = Causes::of_each(&inputs.accepted, (plan, &rerun), run, &run.violations);
             for (violation, causes) in run.violations.iter().zip(all) {
@@ -85,7 +85,7 @@ impl Causes {
             fixed.seed = run.seed.wrapping_add(schedule.unwrap_or(0));
             fixed.crash = run.crash;
             let ids = without.iter().map(|id| (*id).to_owned());
-            fixed.bug_overrides_mut().without.extend(ids);
+            fixed.bug_overrides.without.extend(ids);
             let other = rehearse(&fixed);
             Some(Rerun::completed(
                 &other.violations,
@@ -96,7 +96,7 @@ impl Causes {
         let model = ModelRun {
             summary: &run.check_summary,
             releases: &releases,
-            bugs: plan.bug_overrides(),
+            bugs: &plan.bug_overrides,
             rerun: &rerun,
         };
         let judge = |cause| (cause, accepted.acceptance(plan, cause));

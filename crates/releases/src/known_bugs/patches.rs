@@ -43,7 +43,7 @@ mod tests {
         for patch in PATCHES {
             let row = |rules: &Rules| {
                 let mut rows = rules.rows().into_iter();
-                rows.find(|row| patch.field.split_once('.') == Some((row.component(), row.name)))
+                rows.find(|row| patch.field.split_once('.') == Some((row.component, row.name)))
                     .unwrap()
             };
             let without_bugs = Rules::without_bugs(patch.release);

@@ -106,11 +106,11 @@ pub(super) fn condition() -> Gen<Condition> {
     let polarity = select(vec![Polarity::Positive, Polarity::Negative]);
     let quantifier = option::of(select(vec![Quantifier::Any, Quantifier::All]));
     let fact = prop_oneof![facts, more_facts];
-    let clause = (polarity, quantifier, fact).prop_map(|(sense, quantifier, mut fact)| {
+    let clause = (polarity, quantifier, fact).prop_map(|(polarity, quantifier, mut fact)| {
         if let Some(quantifier) = quantifier {
             fact = quantifier::with_quantifier(quantifier, &fact);
         }
-        Clause { sense, fact }
+        Clause { polarity, fact }
     });
     vec(clause, 1..3)
         .prop_map(|clauses| Condition { clauses })

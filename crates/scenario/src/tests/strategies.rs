@@ -316,7 +316,7 @@ fn immediate_command() -> Gen<Command> {
     prop_oneof![
         declaration().prop_map(Command::Declaration),
         action().prop_map(Command::Action),
-        inspection().prop_map(Command::Looking), // the variant for inspections
+        inspection().prop_map(Command::Inspection),
         assertion().prop_map(Command::from),
     ]
     .boxed()

@@ -17,10 +17,10 @@ pub enum Command {
     Action(Action),
     /// Advances simulated time, or schedules another command.
     Timing(Timing),
-    /// An inspection command, which prints cluster state.
-    Looking(Inspection),
-    /// An assertion, such as `expect` or `never`.
-    Judging(Assertion),
+    /// Prints cluster state.
+    Inspection(Inspection),
+    /// Checks the cluster, as `expect` and `never` do.
+    Assertion(Assertion),
 }
 
 /// A command that advances simulated time, or schedules another command.

@@ -42,8 +42,8 @@ fn is_change(line: &ScenarioLine) -> bool {
             Timing::RunFor(_) | Timing::RunUntil(..) | Timing::RunWhile(..) | Timing::MarkLeader,
         )
         | Command::Declaration(_)
-        | Command::Looking(_)
-        | Command::Judging(_) => false,
+        | Command::Inspection(_)
+        | Command::Assertion(_) => false,
         Command::Action(_) | Command::Timing(_) => true,
     }
 }
@@ -60,7 +60,7 @@ pub(super) fn trailing_expectations_start(lines: &[ScenarioLine]) -> usize {
     let is_trailing = |line: &&ScenarioLine| {
         matches!(
             line.command(),
-            None | Some(Command::Judging(Assertion::Expect(_, None)) | Command::Looking(_))
+            None | Some(Command::Assertion(Assertion::Expect(_, None)) | Command::Inspection(_))
         )
     };
     lines.len() - lines.iter().rev().take_while(is_trailing).count()

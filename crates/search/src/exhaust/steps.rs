@@ -98,17 +98,17 @@ impl Step {
         let as_ready = Condition::all(readiness.fact());
         match self.command() {
             Command::Timing(Timing::RunFor(_) | Timing::RunUntil(..))
-            | Command::Looking(_)
+            | Command::Inspection(_)
             | Command::Declaration(_) => None,
             // `stable` does not wait for a process that is down.
             _ if readiness == Readiness::Stable => Some(Wait::with_restarts(as_ready)),
-            Command::Judging(Assertion::Expect(condition, _))
+            Command::Assertion(Assertion::Expect(condition, _))
                 if is_disturbed && !run.holds(condition) =>
             {
                 Some(Wait::with_restarts(condition.clone()))
             }
             // The admin client waits by itself.
-            Command::Timing(Timing::Admin(_)) | Command::Judging(Assertion::Expect(..)) => None,
+            Command::Timing(Timing::Admin(_)) | Command::Assertion(Assertion::Expect(..)) => None,
             command => Some(Wait {
                 for_restarts: may_need(command, run, killed),
                 condition: as_ready,

@@ -165,7 +165,7 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
         let path = format!("t{topic}-{number}/partition.metadata");
         let mut condition = Condition::from(Fact::File(file_on(*id, path)));
         if partition.is_none_or(|partition| !partition.replicas.contains(&id.0)) {
-            condition.clauses[0].sense = Polarity::Negative;
+            condition.clauses[0].polarity = Polarity::Negative;
         }
         condition
     });

@@ -89,7 +89,7 @@ impl Sweep<'_> {
             *handling = Handling::new(restart);
             return true;
         }
-        if !is_safe || !trial.run.outcome().is_failure() {
+        if !is_safe || !trial.run.outcome.is_failure() {
             return false;
         }
         if handling.start.is_none() {
@@ -194,7 +194,7 @@ impl Sweep<'_> {
     fn postpone_final_checks(&self, handling: &mut Handling, trial: &SweepTrial, at: Time) -> bool {
         let lines = self.scenario.lines.iter().rev();
         let is_check =
-            |command: &Command| matches!(command, Command::Judging(_) | Command::Looking(_));
+            |command: &Command| matches!(command, Command::Assertion(_) | Command::Inspection(_));
         let checks = lines.take_while(|line| line.command().is_none_or(is_check));
         let count = checks.count();
         let is_down = trial

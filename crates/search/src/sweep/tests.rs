@@ -17,7 +17,7 @@ fn sweep_of(scenario: &Scenario) -> Sweep<'_> {
 fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPoint, SweepTrial)> {
     let scenario = parse(text).unwrap();
     let sweep = sweep_of(&scenario);
-    assert_eq!(*sweep.without.outcome(), SweepOutcome::Passed, "{text}");
+    assert_eq!(sweep.without.outcome, SweepOutcome::Passed, "{text}");
     let points = sweep.points.iter().filter(|point| is_selected(point));
     points
         .map(|point| (point.clone(), sweep.judge(point)))
@@ -27,7 +27,7 @@ fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPo
 fn failures(trials: &[(SweepPoint, SweepTrial)]) -> Vec<String> {
     let failed = trials
         .iter()
-        .filter(|(_, trial)| trial.run.outcome().is_failure());
+        .filter(|(_, trial)| trial.run.outcome.is_failure());
     failed
         .map(|(point, trial)| format!("{point}: {}", trial.run.text))
         .collect()
@@ -64,7 +64,7 @@ fn a_lost_response_excuses_only_the_lines_that_depend_on_the_request() {
         assert_eq!(failures(&trials), [""; 0], "{text}");
         let lost = trials.iter().map(|(_, trial)| trial);
         let lost: Vec<_> = lost
-            .filter(|trial| *trial.run.outcome() == SweepOutcome::Unacknowledged)
+            .filter(|trial| trial.run.outcome == SweepOutcome::Unacknowledged)
             .collect();
         // The request or the response is lost, or the node crashes before the append or before the sync.
         assert_eq!(lost.len(), 4, "{text}");
@@ -101,7 +101,7 @@ fn an_acknowledged_change_that_is_missing_fails() {
     let sweep = |mutant: &str, end: &str| {
         let text = format!("version 5\nenvironment ideal\ncontrollers 1\n{mutant}\n{lines}{end}");
         let trials = trials(&text, |point| point.at() >= Time::from_millis(1_200));
-        let outcomes = trials.into_iter().map(|(_, trial)| trial.run.ending);
+        let outcomes = trials.into_iter().map(|(_, trial)| trial.run.outcome);
         outcomes
             .filter(SweepOutcome::is_failure)
             .collect::<Vec<_>>()
@@ -169,7 +169,7 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
     let text = "environment ideal\nrelease 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until ready within 20s\n";
     let scenario = parse(text).unwrap();
     let sweep = sweep_of(&scenario);
-    let exits = |point: &&SweepPoint| matches!(sweep.judge(point).run.outcome(), SweepOutcome::Violated(failure) if failure.id == "EXIT-1");
+    let exits = |point: &&SweepPoint| matches!(&sweep.judge(point).run.outcome, SweepOutcome::Violated(failure) if failure.id == "EXIT-1");
     let fatal_points = sweep.points.iter().filter(exits);
     let fatal_points: Vec<String> = fatal_points.map(ToString::to_string).collect();
     // A crash is fatal after the node has written its own vote to quorum-state, and before it has recorded its leadership.

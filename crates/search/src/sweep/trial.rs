@@ -121,7 +121,7 @@ impl Sweep<'_> {
         );
         outcome.failures = judgement.failed_lines().cloned().collect();
         let mut run = classify(judgement);
-        if !run.outcome().is_failure() && !lost.requests.is_empty() {
+        if !run.outcome.is_failure() && !lost.requests.is_empty() {
             run = SweepRun::new(SweepOutcome::Unacknowledged, "not acknowledged".to_owned());
         }
         (run, lost)

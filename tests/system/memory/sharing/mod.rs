@@ -146,8 +146,7 @@ fn damaged_and_diverged_logs_give_equal_results() {
         let mut plan = roll_plan([1, 2, 3].map(|id| random_node(id, history.clone(), &mut rng)));
         match case % 4 {
             0 => plan.steps.insert(0, Step::Reformat(NodeId(2))),
-            // `way_back` is the rollback check: also try a rollback after each phase.
-            1 => plan.way_back = RollbackCheck::Tried,
+            1 => plan.rollback_check = RollbackCheck::Tried,
             _ => {}
         }
         let rehearsal = assert_sharing_is_neutral(&format!("case {case}"), &plan);
@@ -177,7 +176,7 @@ fn mutants_are_found_after_a_correct_run_on_the_same_files() {
         ("MUTANT-LOADER-SKIPS-A-RECORD", "SNAP-3"),
         ("MUTANT-OLD-REGISTRATION-STAYS", "BOOT-2"),
     ] {
-        plan.bug_overrides_mut().with = vec![mutant.to_owned()];
+        plan.bug_overrides.with = vec![mutant.to_owned()];
         assert!(
             violation_ids(&assert_sharing_is_neutral(mutant, &plan)).contains(&invariant),
             "{mutant}"

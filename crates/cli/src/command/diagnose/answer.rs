@@ -95,7 +95,7 @@ fn opening(
         .start_with_damage()
         .unwrap_or_else(|| diagnosis.first_line());
     let first = match harmful_start.and(cause) {
-        Some(finding) => Block::step("cause", finding.description()),
+        Some(finding) => Block::step("cause", &finding.description),
         None => Block::step("prediction", prediction),
     };
     let mut summary = acceptance::headline(verdict, title).with(first);
@@ -114,7 +114,7 @@ fn opening(
     }
     summary.extend(actions);
     let of_damage = damage.and(cause);
-    summary.extend(of_damage.map(|finding| Block::step("damage", finding.description())));
+    summary.extend(of_damage.map(|finding| Block::step("damage", &finding.description)));
     summary.push(cluster::running_nodes(cluster));
     let lead = cause
         .map(issues::Lead::Finding)
@@ -194,7 +194,7 @@ fn is_warning(diagnosis: &Diagnosis, finding: &Finding) -> bool {
 }
 
 fn problem_of<'a>(diagnosis: &'a Diagnosis, finding: &Finding) -> Option<&'a Problem> {
-    let is_same = |problem: &&Problem| matches!(&problem.kind, Kind::Irregularity(other) | Kind::Fault(other) if other.description() == finding.description());
+    let is_same = |problem: &&Problem| matches!(&problem.kind, Kind::Irregularity(other) | Kind::Fault(other) if other.description == finding.description);
     diagnosis.verdict.problems.iter().find(is_same)
 }
 
@@ -202,7 +202,7 @@ fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary
     let (warnings, causes): (Vec<_>, Vec<_>) = findings
         .into_iter()
         .partition(|finding| is_warning(diagnosis, finding));
-    let line = |finding: &Finding| Block::step("-", finding.description());
+    let line = |finding: &Finding| Block::step("-", &finding.description);
     let mut causes: Vec<Block> = causes.into_iter().map(line).collect();
     if causes.len() > MAX_OTHER_CAUSES {
         let rest = causes.split_off(MAX_OTHER_CAUSES);
@@ -211,7 +211,7 @@ fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary
     }
     let warnings = warnings.iter().map(|finding| {
         let name = issues::name_step(problem_of(diagnosis, finding).into_iter());
-        Summary::new(Tone::Warning, "warning", finding.description()).with_all(name)
+        Summary::new(Tone::Warning, "warning", &finding.description).with_all(name)
     });
     let causes = Summary::section("Other findings").with_all(causes);
     [causes].into_iter().chain(warnings).collect()
@@ -224,7 +224,7 @@ fn risks<'a>(diagnosis: &'a Diagnosis) -> Vec<Issue<'a>> {
     Issue::all(&diagnosis.verdict, |kind| match kind {
         Kind::Irregularity(finding) if kind.status() > Status::Warning => {
             let mut findings = diagnosis.findings.iter();
-            findings.all(|other| other.description() != finding.description())
+            findings.all(|other| other.description != finding.description)
         }
         Kind::Fault(_) | Kind::Irregularity(_) | Kind::EntryPoint(..) => false,
         Kind::Violation(_) | Kind::HarmfulStart(_) => !has_findings,

@@ -201,7 +201,7 @@ impl Reproducer<'_> {
     ) -> Result<String, Diagnosis> {
         let options = self.options;
         let has_changed_rules =
-            !outcomes::changed_rules(options.release, options.bug_overrides()).is_empty();
+            !outcomes::changed_rules(options.release, &options.bug_overrides).is_empty();
         let text = match scenario::parse(text) {
             Ok(parsed) if has_changed_rules => {
                 let changed = viewer::with_options(&parsed, options);

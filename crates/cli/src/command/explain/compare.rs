@@ -40,7 +40,7 @@ pub(super) const READING_OF_THE_DRAFTS: &str = "The drafts say that the controll
     literal reading, under which a failover revives a deleted user and lowers metadata.version.";
 
 pub(super) fn affects_activation(row: &RuleRow) -> bool {
-    row.component() == "bootstrap" || ACTIVATION_RULES.contains(&row.full_name().as_str())
+    row.component == "bootstrap" || ACTIVATION_RULES.contains(&row.full_name().as_str())
 }
 
 pub(super) struct Comparison {

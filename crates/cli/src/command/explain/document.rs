@@ -32,7 +32,7 @@ pub(super) fn release(release: Release) -> Value {
             "rule": row.full_name(),
             "question": row.question,
             "behaviour": row.behaviour.name,
-            "sentence": row.behaviour.description(),
+            "sentence": row.behaviour.description,
             "source": row.source,
         })
     });
@@ -88,7 +88,7 @@ pub(super) fn rules(rows: &[RuleRow]) -> Value {
         let behaviours = row.behaviours.iter().map(|behaviour| {
             json!({
                 "name": behaviour.name,
-                "sentence": behaviour.description(),
+                "sentence": behaviour.description,
                 "releases": releases_with(row, behaviour),
             })
         });

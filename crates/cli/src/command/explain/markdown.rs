@@ -54,8 +54,8 @@ fn write_page(page: &mut String) -> fmt::Result {
     write_overview(page, &columns)?;
     let mut component = "";
     for (at, row) in columns[0].iter().enumerate() {
-        if row.component() != component {
-            component = row.component();
+        if row.component != component {
+            component = row.component;
             writeln!(page, "\n## Rules of {}", component_title(component))?;
         }
         let active_behaviours: Vec<&'static str> =
@@ -122,7 +122,7 @@ fn write_rule(page: &mut String, row: &RuleRow, active_behaviours: &[&str]) -> f
             .map(|bug| bug.id)
             .collect();
         let lines_and_bugs = [release_lines, bug_ids].concat().join(", ");
-        let (name, description) = (behaviour.name, behaviour.description());
+        let (name, description) = (behaviour.name, behaviour.description);
         writeln!(page, "| {name} | {lines_and_bugs} | {description} |")?;
     }
     for bug in KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name()) {

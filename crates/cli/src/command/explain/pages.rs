@@ -34,7 +34,7 @@ pub(super) fn release(release: Release) -> Summary {
     );
     let bugs = counted(rules.active_bugs().count() as u64, "known bug");
     let behaviours = rules.rows().into_iter().map(|row| {
-        let behaviour = format!("{} ({})", row.behaviour.description(), row.behaviour.name);
+        let behaviour = format!("{} ({})", row.behaviour.description, row.behaviour.name);
         titled(&row.full_name(), row.question).with(Block::text(behaviour))
     });
     let more = "`kraftsim explain BUG` has the trigger and the workaround of each. `kraftsim explain bugs` also lists those that \

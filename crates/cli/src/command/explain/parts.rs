@@ -21,7 +21,7 @@ pub(super) fn combined(pages: impl IntoIterator<Item = Summary>) -> Summary {
 }
 
 pub(super) fn behaviour_step(behaviour: &Behaviour, releases: &str) -> Block {
-    let text = format!("{} ({releases})", behaviour.description());
+    let text = format!("{} ({releases})", behaviour.description);
     Block::step(behaviour.name, text)
 }
 

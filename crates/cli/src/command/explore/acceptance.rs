@@ -13,7 +13,7 @@ use crate::problems::acceptance_steps;
 impl ExploreArgs {
     /// The known bugs that the options accept; `None` without `--accept`.
     pub(super) fn accepted(&self) -> Result<Option<AcceptedBugs>, Diagnosis> {
-        let injected = self.overrides.injected_bugs();
+        let injected = &self.overrides.injected_bugs;
         if let Some(bug) = self.accept.iter().find(|cause| injected.contains(cause)) {
             let message = format!("--with injects {bug}, and an injected bug is never accepted");
             return Err(Diagnosis::new(message).advice("remove it from --with or from --accept"));

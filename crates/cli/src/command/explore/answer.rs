@@ -169,7 +169,7 @@ impl Findings<'_> {
 
     /// Counts the known bugs of the releases; `None` if the only one follows at once, and for a comparison, which lists them.
     fn describe_bugs(&self, hazards: &[HazardRow]) -> Option<String> {
-        let (bugs, injected) = (self.batch.known_bugs(), self.args.overrides.injected_bugs());
+        let (bugs, injected) = (self.batch.known_bugs(), &self.args.overrides.injected_bugs);
         let hit = hazards.iter().filter(|row| row.paths > 0);
         let mut names: BTreeSet<&str> = bugs.iter().map(|(name, _)| name).collect();
         names.extend(hit.clone().map(|row| row.name));

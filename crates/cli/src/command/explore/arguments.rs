@@ -209,9 +209,11 @@ impl ExploreArgs {
     /// Undoes an injected bug or a changed rule. A changed rule is fixed instead of removed, so that its release keeps its name.
     pub(super) fn revert(&mut self, id: &'static str) {
         if id.parse::<releases::RuleChange>().is_ok() {
-            self.overrides.mended.push(id);
+            self.overrides.fixed_bugs.push(id);
         }
-        self.overrides.planted.retain(|injected| *injected != id);
+        self.overrides
+            .injected_bugs
+            .retain(|injected| *injected != id);
     }
 
     /// The shrinking budget, in simulated events. `is_reduced` lowers the default, but never an explicit `--effort`.
@@ -396,7 +398,7 @@ impl ExploreArgs {
         parts.extend(self.unsupported.then(|| "--unsupported".to_owned()));
         parts.extend(crate::release_args::override_flags(
             &self.overrides.added_ids(),
-            self.overrides.fixed_bugs(),
+            &self.overrides.fixed_bugs,
         ));
         parts.join(" ")
     }

@@ -26,7 +26,7 @@ impl ExploreArgs {
             return Vec::new();
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
-        let injected = self.overrides.injected_bugs().iter().copied();
+        let injected = self.overrides.injected_bugs.iter().copied();
         injected
             .filter(|id| KnownBug::named(id).is_ok_and(is_in_all))
             .collect()

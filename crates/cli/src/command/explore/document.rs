@@ -54,8 +54,8 @@ pub(super) fn of_faults(args: &ExploreArgs, summary: &Summary, stop_reason: Stop
 /// The injected and fixed bugs, and the seeds that ran.
 pub(super) fn extent(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> Value {
     json!({
-        "with": args.overrides.injected_bugs(),
-        "without": args.overrides.fixed_bugs(),
+        "with": args.overrides.injected_bugs,
+        "without": args.overrides.fixed_bugs,
         "seeds": args.seeds,
         "ran": summary.seed_count(),
         "interrupted": stop_reason == StopReason::Interrupted,

@@ -133,7 +133,7 @@ fn shrinker_for<'a>(
 ) -> Shrinker<'a> {
     // An injected bug gets the full budget, because users inject a bug to get its shortest reproducer.
     let causes = &failure.violation.known_bugs;
-    let injected_bugs = args.overrides.injected_bugs();
+    let injected_bugs = &args.overrides.injected_bugs;
     let is_injected = causes.iter().any(|id| injected_bugs.contains(&id.as_str()));
     let budget = args.shrink_budget(args.has_jars() || !causes.is_empty() && !is_injected);
     // A hang is not shrunk, because every attempt would wait for the JVM watchdog.

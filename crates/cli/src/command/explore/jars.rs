@@ -69,7 +69,7 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         return Ok(());
     }
     let overrides = &args.overrides;
-    if args.new_only || !overrides.added_ids().is_empty() || !overrides.fixed_bugs().is_empty() {
+    if args.new_only || !overrides.added_ids().is_empty() || !overrides.fixed_bugs.is_empty() {
         let message = "known bugs and rules cannot be switched in jars";
         return Err(Diagnosis::new(message).advice(
             "leave out --new-only, --with, --without and --rule, and compare with --baseline DIR",

@@ -41,7 +41,7 @@ pub(super) fn warn(
         )?;
     }
     if summary.failed == 0 {
-        outcomes::warn_pedantic_bugs(console, args.overrides.injected_bugs())?;
+        outcomes::warn_pedantic_bugs(console, &args.overrides.injected_bugs)?;
     }
     // The first line of the result names injected bugs too.
     let mut rules = summary.without_effect.clone();

@@ -41,7 +41,7 @@ fn origin_of(
     first: &ViolationRecord,
 ) -> (Option<&'static str>, Option<String>) {
     let likely = comparison::describe_likely_causes(&first.likely_causes);
-    let injected = args.overrides.injected_bugs();
+    let injected = &args.overrides.injected_bugs;
     let is_injected = |name: &String| injected.contains(&name.as_str());
     let (origin, text) = if comparison::is_consequence(summary, &first.signature) {
         (Some("consequence"), "seen only after an introduced failure")

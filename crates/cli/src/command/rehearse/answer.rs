@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use engine::judge::Batch;
 use itertools::join;
 use rehearse::Runs;
-use rehearse::diagnose::{Cause, RecoveryProcedure};
+use rehearse::diagnose::Cause;
 use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
 use releases::Release;
@@ -245,10 +245,10 @@ fn advice(cluster: &LoadedCluster, verdict: &Verdict, issue: &Issue) -> Option<S
         // A new cluster has nothing to copy or to recover.
         _ if step == 1 && cluster.inputs.inventory().is_new_cluster() => {
             let procedure = match kind {
-                Kind::Fault(finding) => finding.procedures().first(),
+                Kind::Fault(finding) => finding.procedures.first(),
                 _ => None,
             };
-            let correction = procedure.map(RecoveryProcedure::title);
+            let correction = procedure.map(|procedure| procedure.title.as_str());
             let correction = correction.unwrap_or("correct the configuration or the format");
             format!("{correction}, and rehearse again")
         }
@@ -329,9 +329,13 @@ fn no_rollback(verdict: &Verdict) -> Option<(usize, Release)> {
 
 pub(super) fn rollback_advice(verdict: &Verdict, runs: &Runs) -> Option<String> {
     let (index, release) = no_rollback(verdict)?;
-    let mut tried = runs.first.phases[index].rollbacks().iter();
-    let obstacle =
-        tried.find_map(|rollback| rollback.obstacle().filter(|_| rollback.release == release));
+    let mut tried = runs.first.phases[index].rollbacks.iter();
+    let obstacle = tried.find_map(|rollback| {
+        rollback
+            .obstacle
+            .as_deref()
+            .filter(|_| rollback.release == release)
+    });
     let obstacle = obstacle.map_or_default(|text| format!(" ({text})"));
     let step = index + 1;
     Some(format!(

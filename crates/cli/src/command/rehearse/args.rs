@@ -41,9 +41,8 @@ pub struct CopiesArgs {
         value_parser = |text: &str| Assignment::parse(text, crate::builds::parse_release)
     )]
     pub on: Vec<Assignment>,
-    /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: OverrideArgs,
+    pub overrides: OverrideArgs,
     /// The first seed: it decides delays, elections and pauses between starts [default: 1]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,

@@ -28,14 +28,14 @@ pub(in crate::command) fn read(
         archives: copies.archives.clone(),
         releases: copies.on.clone(),
         steps: steps.to_vec(),
-        bugs: copies.quirks.overrides()?,
+        bugs: copies.overrides.overrides()?,
         seed: copies.first_seed(),
         live_copies: copies.live_copies,
         assumptions: copies.assume.clone(),
         accepted: copies.accept.clone(),
     };
     for release in files.all_releases() {
-        copies.quirks.reject_overrides_on_jars(release)?;
+        copies.overrides.reject_overrides_on_jars(release)?;
     }
     LoadedCluster::read(&files, warnings)
 }

@@ -69,7 +69,7 @@ fn outcome(plan: &Plan, RunGroup { runs, example, .. }: &RunGroup) -> Value {
             "brokers": brokers(&phase.audit),
             "exited": Vec::from_iter(exited.map(|(id, _)| id.0)),
             "answers": Vec::from_iter(answers),
-            "rollback": phase.rollbacks(),
+            "rollback": phase.rollbacks,
             "reasons": strings(deduplicate(&phase.findings)),
         })
     });

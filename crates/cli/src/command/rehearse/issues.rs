@@ -292,7 +292,7 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
         given.filter(|id| !running.contains(id)).collect::<Vec<_>>()
     };
     let voter_count = || {
-        let run = &verdict.results().groups().first()?.example;
+        let run = &verdict.results().groups.first()?.example;
         Some(run.phases.get(problem.step?)?.facts.as_ref()?.voters.len())
     };
     let text = match &problem.kind {
@@ -401,7 +401,7 @@ fn failing_bugs(verdict: &Verdict) -> Vec<String> {
     let failing = bugs.iter().filter(|(_, state)| !state.is_accepted());
     let mut names: BTreeSet<&str> = failing.map(|(name, _)| name).collect();
     // As for violations, an injected bug or real jars can imitate a finding.
-    let is_stock = verdict.plan.bug_overrides().with.is_empty();
+    let is_stock = verdict.plan.bug_overrides.with.is_empty();
     for run in verdict.results().examples() {
         let mut nodes = run.phases.iter().flat_map(|phase| phase.nodes.values());
         if !is_stock || nodes.any(|node| node.release.runs_on_jars()) {

@@ -67,7 +67,7 @@ pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
         let active = join(active, " or ").replacen(" or ", ", ", commas);
         let tried = rollbacks(verdict, runs, index);
         let possible = tried.iter();
-        let possible = possible.filter(|rollback| rollback.obstacle().is_none());
+        let possible = possible.filter(|rollback| rollback.obstacle.is_none());
         let rollback = match join(possible, ", ") {
             releases if releases.is_empty() && !tried.is_empty() => {
                 Cell::new(Tone::Warning, "impossible")
@@ -89,7 +89,7 @@ fn rollbacks<'a>(verdict: &Verdict, runs: &'a Runs, index: usize) -> &'a [Rollba
     {
         return &[];
     }
-    runs.first.phases[index].rollbacks()
+    &runs.first.phases[index].rollbacks
 }
 
 pub(super) fn details(verdict: &Verdict, runs: &Runs) -> Block {
@@ -124,12 +124,14 @@ pub(super) fn lines(verdict: &Verdict, runs: &Runs, index: usize) -> Vec<String>
             lines.push(line);
         }
     }
-    lines.extend(rollbacks(verdict, runs, index).iter().map(
-        |rollback| match rollback.obstacle() {
-            None => format!("can roll back to {rollback}"),
-            Some(reason) => format!("cannot roll back to {}: {reason}", rollback.release),
-        },
-    ));
+    lines.extend(
+        rollbacks(verdict, runs, index)
+            .iter()
+            .map(|rollback| match &rollback.obstacle {
+                None => format!("can roll back to {rollback}"),
+                Some(reason) => format!("cannot roll back to {}: {reason}", rollback.release),
+            }),
+    );
     lines
 }
 
@@ -137,7 +139,7 @@ pub(super) fn lines(verdict: &Verdict, runs: &Runs, index: usize) -> Vec<String>
 /// node become one.
 pub(super) fn reasons(results: &RunResults, index: usize) -> Vec<String> {
     let mut counts: Vec<(String, BTreeSet<NodeId>, usize)> = Vec::new();
-    for group in results.groups() {
+    for group in &results.groups {
         for (node, reason) in reasons_of_run(&group.example.phases[index]) {
             match counts.iter_mut().find(|(known, ..)| *known == reason) {
                 Some((_, nodes, count)) => {
@@ -185,7 +187,7 @@ fn reasons_of_run(phase: &PhaseOutcome) -> impl Iterator<Item = (Option<NodeId>,
 /// If the runs end in several ways, each of these with its count and a way to reproduce it.
 pub(super) fn outcomes(results: &RunResults) -> Vec<Block> {
     let mut kinds: BTreeMap<&str, (usize, &Rehearsal)> = BTreeMap::new();
-    for group in results.groups() {
+    for group in &results.groups {
         let ending = match group.example.phases.last().map(|phase| phase.verdict) {
             _ if group.example.has_losses() => "records are lost",
             Some(PhaseVerdict::Active) => "a controller is active at the end",

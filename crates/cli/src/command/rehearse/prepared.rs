@@ -60,7 +60,7 @@ impl Prepared {
         jars::check_roles(&builds, &cluster.inputs.plans()[0])?;
         let initial = args.copies.on.iter().map(|entry| entry.release);
         let releases = initial.chain(lines.iter().flat_map(PathLine::releases));
-        let releases = releases.map(|release| Ok(args.copies.quirks.rules_of(release)?.release));
+        let releases = releases.map(|release| Ok(args.copies.overrides.rules_of(release)?.release));
         Ok(Prepared {
             releases: releases.collect::<Result<_, Diagnosis>>()?,
             args,

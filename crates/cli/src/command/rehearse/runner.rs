@@ -7,7 +7,7 @@ use engine::run::BugOverrides;
 use indicatif::ProgressBar;
 use rehearse::verdict::Inputs;
 use rehearse::{
-    PhaseOutcome, Plan, Rehearsal, RollbackCheck, RunKey, RunResults, RunSettings, Runs, Workers,
+    Plan, Rehearsal, RollbackCheck, RunKey, RunResults, RunSettings, Runs, Workers,
     rehearse_against,
 };
 use releases::{Release, RuleChange};
@@ -94,7 +94,7 @@ impl rehearse::recovery::Runner for Runner {
 /// Finds the rule changes of `releases` and of the plan that affect no run, and returns their ids. If a whole `--with` or `--rule` has
 /// no effect, that is added to `runs`.
 fn find_unused_changes(inputs: &Inputs, runs: &mut Runs, releases: Vec<Release>) -> Vec<String> {
-    let overrides = inputs.plans()[0].bug_overrides();
+    let overrides = &inputs.plans()[0].bug_overrides;
     let changes = changed_rules(releases, overrides);
     let mut unused = unused_rules(changes, &overrides.with, |id| {
         inputs.predicts(id) || changes_a_run(inputs, runs, id)
@@ -121,7 +121,7 @@ fn changes_a_run(inputs: &Inputs, runs: &Runs, id: &str) -> bool {
         group.runs.iter().map(|key| Plan {
             seed: key.seed,
             crash: key.crash,
-            way_back: if (key.seed, key.crash) == (runs.first.seed, None) {
+            rollback_check: if (key.seed, key.crash) == (runs.first.seed, None) {
                 RollbackCheck::Tried
             } else {
                 RollbackCheck::NotTried
@@ -133,15 +133,15 @@ fn changes_a_run(inputs: &Inputs, runs: &Runs, id: &str) -> bool {
         let run = rehearse_against(plan, inputs.inventory());
         let nodes = run.phases.iter().flat_map(|phase| phase.nodes.values());
         let file_counts: Vec<_> = nodes.map(|node| node.disk.files_in("").count()).collect();
-        let rollbacks = run.phases.iter().flat_map(PhaseOutcome::rollbacks);
+        let rollbacks = run.phases.iter().flat_map(|phase| &phase.rollbacks);
         let rollbacks: Vec<_> = rollbacks
-            .map(|rollback| rollback.obstacle().is_some())
+            .map(|rollback| rollback.obstacle.is_some())
             .collect();
         (run.hash, file_counts, rollbacks, run.violations.len())
     };
     plans.any(|mut plan| {
         let original = fingerprint(&plan);
-        plan.bug_overrides_mut().without.push(id.to_owned());
+        plan.bug_overrides.without.push(id.to_owned());
         fingerprint(&plan) != original
     })
 }

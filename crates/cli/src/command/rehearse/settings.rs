@@ -102,7 +102,7 @@ fn conflict(first: &str, second: &str) -> Diagnosis {
 impl CopiesArgs {
     /// Adds options that were given earlier. Of two values for one option, the later one counts.
     pub(in crate::command) fn merge(&mut self, earlier: CopiesArgs) {
-        let (nodes, overrides) = (&mut self.nodes, &mut self.quirks);
+        let (nodes, overrides) = (&mut self.nodes, &mut self.overrides);
         prepend(&mut nodes.config, earlier.nodes.config);
         fill(&mut nodes.image, earlier.nodes.image);
         prepend(&mut nodes.data, earlier.nodes.data);
@@ -110,9 +110,12 @@ impl CopiesArgs {
         nodes.new_cluster |= earlier.nodes.new_cluster;
         fill(&mut nodes.cluster_id, earlier.nodes.cluster_id);
         fill(&mut nodes.now, earlier.nodes.now);
-        prepend(&mut overrides.planted, earlier.quirks.planted);
-        prepend(&mut overrides.mended, earlier.quirks.mended);
-        prepend(&mut overrides.rules, earlier.quirks.rules);
+        prepend(
+            &mut overrides.injected_bugs,
+            earlier.overrides.injected_bugs,
+        );
+        prepend(&mut overrides.fixed_bugs, earlier.overrides.fixed_bugs);
+        prepend(&mut overrides.rules, earlier.overrides.rules);
         prepend(&mut self.on, earlier.on);
         fill(&mut self.seed, earlier.seed);
         fill(&mut self.seeds, earlier.seeds);

@@ -40,7 +40,7 @@ pub struct RunArgs {
     #[arg(value_name = "FILE|DIR", required = true)]
     pub paths: Vec<PathBuf>,
     /// Write what the commands print into the scenarios as their expected output
-    #[arg(long, conflicts_with_all = ["kafka", "planted", "mended", "rule", "insert", "bound", "axes"])]
+    #[arg(long, conflicts_with_all = ["kafka", "injected_bugs", "fixed_bugs", "rule", "insert", "bound", "axes"])]
     pub bless: bool,
     /// Print each scenario with the output of its commands
     #[arg(long)]

@@ -140,7 +140,8 @@ pub(super) fn without_tracing(options: &Options) -> Options {
         release: options.release,
         wire: options.wire,
         questions: options.questions.clone(),
-        ..Options::default().with_bug_overrides(options.bug_overrides().clone())
+        bug_overrides: options.bug_overrides.clone(),
+        ..Options::default()
     }
 }
 

@@ -355,7 +355,7 @@ fn failed_line(
     let line = report.lines.describe(line_number(text, &failure.span));
     let (label, gist) = match statement.map(|statement| &statement.command.value) {
         _ if failure.span.is_empty() => ("error", "the run cannot be trusted".to_owned()),
-        Some(Command::Judging(_)) if !is_command => (
+        Some(Command::Assertion(_)) if !is_command => (
             "failed expectation",
             format!("the expectation in {line} does not hold"),
         ),

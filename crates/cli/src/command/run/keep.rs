@@ -101,7 +101,7 @@ fn write_scenario(report: &RunReport, dir: &str) -> Result<(), Diagnosis> {
     let folder =
         NewFolder::create_with(Path::new(dir), folder_name(&report.source)?, access(report))
             .map_err(write_error)?;
-    let final_states = report.outcome.final_states();
+    let final_states = &report.outcome.final_states;
     for state in final_states {
         write_node(state, &folder, &format!("node-{}", state.node)).map_err(write_error)?;
     }

@@ -144,7 +144,7 @@ fn run_seed(report: &RunReport, seed: u64) -> Result<(ScenarioOutcome, Measureme
     let mut outcome = engine::playback::run(&scenario, &options, &mut loader(report))?;
     let measurements = std::mem::take(&mut outcome.measurements);
     // Drop the journal and the final node states (`left`), because results are buffered until earlier seeds finish.
-    (outcome.journal, outcome.left) = Default::default();
+    (outcome.journal, outcome.final_states) = Default::default();
     set_policy(report, &mut outcome);
     ScenarioInputs::new(&scenario, &report.options, &report.loaded)
         .attribute(&mut outcome.judgement, outcome.events);

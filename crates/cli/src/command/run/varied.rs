@@ -88,7 +88,7 @@ fn cell(args: &RunArgs, variant: &Variant, mut report: RunReport) -> Cell {
         batch.add_many((), report.batch().as_one_run(), 0);
     }
     let changes = outcomes::requested_rules(&report.options);
-    let injected = &report.options.bug_overrides().with;
+    let injected = &report.options.bug_overrides.with;
     let unused = if changes.is_empty() && injected.is_empty() {
         Vec::new()
     } else {

@@ -158,7 +158,7 @@ pub(super) fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
     let (violation, scenario) = (&shrunk.violation, &shrunk.scenario);
     let rule = match violation.breach.exit_justification() {
         Some(justification) => format!("{}.", justification.explanation()),
-        None => format!("{}: {}", violation.id, violation.statement()),
+        None => format!("{}: {}", violation.id, violation.statement),
     };
     let violation = violation.to_string();
     format!(

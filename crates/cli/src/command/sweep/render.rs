@@ -68,9 +68,7 @@ fn verdict(results: &Results<'_>) -> String {
         );
     }
     match (failed, counts.known_bug) {
-        _ if results.sweep.without.outcome().is_failure() => {
-            " fails even without a fault".to_owned()
-        }
+        _ if results.sweep.without.outcome.is_failure() => " fails even without a fault".to_owned(),
         _ if planned == 0 => {
             ": nothing was tested, since it has no such disk operation or message".to_owned()
         }

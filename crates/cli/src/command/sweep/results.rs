@@ -39,16 +39,16 @@ pub(super) struct Group<'a> {
 
 impl Group<'_> {
     pub(super) fn has_failed(&self) -> bool {
-        self.trial.run.outcome().is_failure()
+        self.trial.run.outcome.is_failure()
     }
 
     /// False if the fault keeps a command from executing.
     fn has_run(&self) -> bool {
-        !matches!(self.trial.run.outcome(), SweepOutcome::Stuck(_))
+        !matches!(self.trial.run.outcome, SweepOutcome::Stuck(_))
     }
 
     pub(super) fn is_unacknowledged(&self) -> bool {
-        *self.trial.run.outcome() == SweepOutcome::Unacknowledged
+        self.trial.run.outcome == SweepOutcome::Unacknowledged
     }
 
     pub(super) fn result(&self) -> RunResult {
@@ -170,7 +170,7 @@ impl<'a> Results<'a> {
                 }
                 let bugs = group.batch.known_bugs();
                 let bugs = Vec::from_iter(bugs.iter().map(|(name, _)| name.to_owned()));
-                let outcome = group.trial.run.outcome().clone();
+                let outcome = group.trial.run.outcome.clone();
                 let entry = groups.entry((outcome, group.causes.clone(), group.result(), bugs));
                 entry
                     .and_modify(|known| known.merge(&group))

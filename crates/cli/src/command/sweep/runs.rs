@@ -76,7 +76,7 @@ fn unused_rules(
 ) -> Vec<String> {
     outcomes::unused_rules(
         outcomes::scenario_rule_changes(&source.text, sweep.options()),
-        &sweep.options().bug_overrides().with,
+        &sweep.options().bug_overrides.with,
         |id| {
             let variants = [
                 sweep.options().clone(),
@@ -107,7 +107,8 @@ pub(super) fn reports(results: &Results<'_>) -> Result<Vec<RunReport>, Diagnosis
         );
         let options = Options {
             release: sweep.options().release,
-            ..viewer::options().with_bug_overrides(sweep.options().bug_overrides().clone())
+            bug_overrides: sweep.options().bug_overrides.clone(),
+            ..viewer::options()
         };
 
         let report = run::run_scenario(with_text(source, &text), jar_releases, &options);

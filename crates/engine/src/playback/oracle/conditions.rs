@@ -129,7 +129,7 @@ struct Sample {
 
 fn condition(text: &str) -> Condition {
     match parse_command(&format!("never {text}")) {
-        Ok(Command::Judging(Assertion::Never(condition))) => condition, // `Judging` wraps an assertion.
+        Ok(Command::Assertion(Assertion::Never(condition))) => condition,
         other => panic!("{text}: {other:?}"),
     }
 }

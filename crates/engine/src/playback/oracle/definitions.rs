@@ -84,7 +84,7 @@ pub(super) struct Reference<'a> {
 impl<'a> Reference<'a> {
     pub(super) fn value(&self, condition: &Condition) -> Value {
         let clauses = condition.clauses.iter();
-        and(clauses.map(|clause| match clause.polarity() {
+        and(clauses.map(|clause| match clause.polarity {
             Polarity::Positive => self.fact(&clause.fact),
             Polarity::Negative => not(self.fact(&clause.fact)),
         }))

@@ -36,7 +36,7 @@ pub(crate) fn facts_of(condition: &Condition) -> impl Iterator<Item = &Fact> {
 pub(crate) fn positive_facts(condition: &Condition) -> impl Iterator<Item = &Fact> {
     let clauses = condition.clauses.iter();
     clauses
-        .filter(|clause| clause.polarity() == Polarity::Positive)
+        .filter(|clause| clause.polarity == Polarity::Positive)
         .map(|clause| clause.fact.unquantified())
 }
 
@@ -108,7 +108,7 @@ impl Run {
     }
 
     fn evaluate_clause(&self, clause: &Clause, reason: &mut Reason<'_>) -> Truth {
-        match clause.polarity() {
+        match clause.polarity {
             Polarity::Positive => self.evaluate_fact(&clause.fact, reason),
             Polarity::Negative => !self.evaluate_fact(&clause.fact, reason),
         }

@@ -198,7 +198,7 @@ fn lost_data(trial: &Trial) -> BTreeSet<String> {
     let losses = trial.messages.losses.iter();
     let losses = losses.filter(|loss| !loss.held_by.is_empty());
     // `trial.missing` lists the lost metadata entities and folders. A node that does not start keeps its partition folders.
-    let is_untouched = |entity: &Entity| matches!(entity, Entity::PartitionFolder { node, .. } if trial.unhealthy_nodes().contains(node));
+    let is_untouched = |entity: &Entity| matches!(entity, Entity::PartitionFolder { node, .. } if trial.unhealthy_nodes.contains(node));
     let entities = trial
         .missing
         .iter()

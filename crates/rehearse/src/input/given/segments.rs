@@ -86,7 +86,7 @@ impl SegmentCollector {
     }
 
     pub(super) fn add_unreadable(&mut self, directory: &ScannedDirectory) {
-        let Ok(tree) = &directory.reading else {
+        let Ok(tree) = &directory.contents else {
             return;
         };
         for skipped in tree.clone().into_parts().1 {

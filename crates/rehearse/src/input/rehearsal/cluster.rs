@@ -178,7 +178,7 @@ impl ClusterFiles {
         });
         let mut plan = Plan::new(nodes.collect());
         plan.seed = self.seed;
-        plan.bug_overrides_mut().clone_from(&self.bugs);
+        plan.bug_overrides.clone_from(&self.bugs);
         let collections = sources.iter().filter_map(|source| source.collection);
         let last_collected_ms = collections.map(|collection| collection.time_ms).max();
         plan.clock_ms = match (self.nodes.now, last_collected_ms) {
