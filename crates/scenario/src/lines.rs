@@ -38,7 +38,7 @@ pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
 
 /// Parses one command, as written on a line of a scenario.
 pub fn parse_command(text: &str) -> Result<Command, Problem> {
-    match parse_line(text, 0, &Parameters::default(), VERSION)? {
+    match parse_line(text, 0, &Parameters::default(), Some(VERSION))? {
         // Reject a `try` or `refused` prefix: it sets the statement's expected outcome (`demand`), which a `Command` cannot hold.
         ParsedLine::Statement(statement)
             if statement.expected_outcome() == ExpectedOutcome::Effect =>
@@ -66,7 +66,7 @@ enum ParsedLine {
 struct Reader<'a> {
     lines: Peekable<vec::IntoIter<(&'a str, usize)>>,
     parameters: Parameters,
-    version: u32,
+    version: Option<u32>,
     /// The length of the text.
     end: usize,
 }
@@ -128,7 +128,7 @@ fn parse_line(
     line: &str,
     start: usize,
     parameters: &Parameters,
-    version: u32,
+    version: Option<u32>,
 ) -> Result<ParsedLine, Problem> {
     let text = line.trim_start();
     if output_of(line).is_some() {
@@ -147,7 +147,7 @@ fn parse_line(
     }
     let mut lexed = tokenize(line, start)?;
     lexed.tokens = parameters.substitute(lexed.tokens);
-    crate::old::convert_tokens(&mut lexed.tokens, version);
+    crate::old::tokens::convert(&mut lexed.tokens, version);
     let (Some(first), Some(last)) = (lexed.tokens.first(), lexed.tokens.last()) else {
         let comment = lexed.comment.map(ScenarioLine::Comment);
         return Ok(ParsedLine::Other(comment.unwrap_or(ScenarioLine::Blank)));
@@ -179,8 +179,8 @@ fn parse_line(
     }
 }
 
-/// Returns the format version, and rejects a newer one. The check precedes parsing, because a newer file can have unknown commands anywhere.
-fn check_version(text: &str) -> Result<u32, Problem> {
+/// Returns the declared format version, and rejects a newer one. The check precedes parsing, because a newer file can have unknown commands anywhere.
+fn check_version(text: &str) -> Result<Option<u32>, Problem> {
     let mut declared = None;
     for (text, start) in lines(text) {
         let command = text.split('#').next().unwrap_or_default();
@@ -199,5 +199,5 @@ fn check_version(text: &str) -> Result<u32, Problem> {
                 .with_suggestion("use a newer kraftsim"));
         }
     }
-    Ok(declared.unwrap_or(VERSION))
+    Ok(declared)
 }

@@ -5,28 +5,20 @@
 //! ones: [`comparable_output`] reduces both to what they have in common.
 
 mod commands;
+pub(crate) mod tokens;
 mod transcript;
 
 use commands::version_of;
+pub use tokens::with_quoted_names;
 pub use transcript::{comparable_line, comparable_output};
 
 use crate::action::{Declaration, EnvironmentKind};
 use crate::limits::VERSION;
 use crate::lines::parse_as_written;
-use crate::token::{Token, TokenKind};
 use crate::{ExpectedOutcome, Problem, Scenario, ScenarioLine, Statement};
 
 /// Marks the line that [`as_version_1`] appends.
 const INFERRED: &str = " inferred from the transcript";
-
-/// Up to version 4, a quote at the end of a word was a part of it, as it is today in double quotes.
-pub(crate) fn convert_tokens(tokens: &mut [Token], version: u32) {
-    for token in tokens {
-        if version <= 4 && token.has_stray_quote() {
-            token.kind = TokenKind::Text(token.kind.as_written().to_owned());
-        }
-    }
-}
 
 /// Converts a freshly parsed tree to the current language.
 pub(crate) fn convert(scenario: &mut Scenario) {

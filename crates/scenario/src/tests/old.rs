@@ -50,6 +50,12 @@ fn conditions_get_their_quantifiers_and_standard_names_and_comments_stay() {
 fn a_quote_at_the_end_of_a_name_stays_a_part_of_it() {
     let new = converted("version 4;controllers 1;never scram-user alice'");
     assert!(new.ends_with(";never scram-user \"alice'\""), "{new}");
+    let unversioned = parse("controllers 1\nnever scram-user alice'\n").unwrap();
+    assert!(unversioned.to_string().contains("\"alice'\""));
+    assert_eq!(
+        crate::old::with_quoted_names("set-quota a 1 for user b' client-id \"c' d\""),
+        "set-quota a 1 for user \"b'\" client-id \"c' d\""
+    );
     assert!(agree(4, "`create-topic a'`", "`create-topic \"a'\"`"));
 }
 

@@ -153,8 +153,8 @@ fn other_quotes_than_straight_double_ones_are_refused() {
         ("format 1 scram “alice”", 16),
         ("title “A write”", 7),
     ] {
-        let error = error_for(&format!("controllers 1\n{line}\n"));
-        let start = format!("s:2:{column}: this is not a quote");
+        let error = error_for(&format!("version 5\ncontrollers 1\n{line}\n"));
+        let start = format!("s:3:{column}: this is not a quote");
         assert!(error.starts_with(&start), "{error}");
         assert!(error.contains("straight double quotes"), "{error}");
     }

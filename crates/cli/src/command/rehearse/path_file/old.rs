@@ -40,7 +40,7 @@ pub(super) fn read_line(reader: &mut Reader<'_>, line: &str) -> Result<(), Diagn
             return Err(Diagnosis::new(reason).advice(advice));
         }
     }
-    let step = reader.parse_step(line)?;
+    let step = reader.parse_step(&scenario::old::with_quoted_names(line))?;
     for step in converted(step, reader) {
         reader.steps.push(step);
     }
