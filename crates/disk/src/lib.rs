@@ -151,11 +151,13 @@ pub enum DiskError {
 }
 
 impl DiskError {
+    /// The error of an operation on a path that does not exist.
     pub fn not_found(operation: Operation, path: &str) -> Self {
         let path = path.to_owned();
         DiskError::NotFound { operation, path }
     }
 
+    /// The error of an operation that has failed for `reason`.
     pub fn failed(operation: Operation, path: &str, reason: &str) -> Self {
         DiskError::Failed {
             operation,

@@ -1,7 +1,7 @@
 //! Decodes the JVM's replies. `Pipe.java` encodes them, and defines the numeric tags.
 
 use std::collections::BTreeSet;
-use std::sync::Mutex;
+use std::sync::{Mutex, PoisonError};
 
 use bytes::{Buf as _, Bytes};
 use determinism::Time;
@@ -273,7 +273,7 @@ fn non_negative<T: Default + PartialOrd>(number: T) -> Option<T> {
 /// Leaks each distinct name once, because faults store exception and method names as `&'static str`. A build has few such names.
 fn intern(name: String) -> &'static str {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
-    let mut names = crate::process::lock(&NAMES);
+    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
     let known = names.get(name.as_str()).copied();
     let static_name = known.unwrap_or_else(|| name.leak());
     names.insert(static_name);

@@ -9,6 +9,7 @@ use releases::config::UnadvertisedController;
 
 use super::listeners::{Listener, PROTOCOL_MAP, security_protocol};
 use super::quorum::HostAndPort;
+use super::role::ProcessRole;
 use super::settings::{MetadataLogSettings, QuorumSettings, TopicSettings};
 
 /// The part of a `server.properties` that concerns a controller quorum, as one release reads it.
@@ -47,15 +48,6 @@ pub struct ServerConfig {
     pub zookeeper_migration: ZookeeperMigration,
     /// The raw properties of the file by key, including those without a typed field.
     pub lines: BTreeMap<String, String>,
-}
-
-/// A value of `process.roles`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ProcessRole {
-    /// The process stores partitions.
-    Broker,
-    /// The process can be a voter of the quorum.
-    Controller,
 }
 
 /// Whether the migration of a `ZooKeeper` cluster to KRaft (KIP-866) is enabled.

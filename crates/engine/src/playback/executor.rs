@@ -3,17 +3,18 @@
 use disk::SharedFiles;
 use releases::{Release, Variation};
 use scenario::action::{
-    Action, ClientAction, Declaration, DiskAction, Format, FormatVoters, ProcessAction, QuorumKind,
+    Action, ClientAction, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind,
 };
 use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement, statements};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::inspection::Inspection;
 use scenario::verbs::time::Timing;
-use scenario::{Problem, Span, Spanned};
+use scenario::{Problem, Span};
 use world::{TraceOptions, Wire};
 
 use super::abridgement::Abridgement;
+use super::commands::{as_format, commands};
 use super::recorder::Recorder;
 use super::saver::SavePoint;
 use super::scenario_agent::ScenarioAgent;
@@ -254,19 +255,6 @@ fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
     spec.forced_bugs = options.bug_overrides.clone();
     spec.variation = options.variation.clone();
     spec
-}
-
-/// The commands of a scenario, including those inside a `repeat`.
-pub(super) fn commands(scenario: &Scenario) -> impl DoubleEndedIterator<Item = &Spanned<Command>> {
-    let statements = scenario.all_statements().into_iter();
-    statements.map(|statement| &statement.command)
-}
-
-pub(super) fn as_format(command: &Command) -> Option<&Format> {
-    match command {
-        Command::Action(Action::Disk(DiskAction::Format(format))) => Some(format),
-        _ => None,
-    }
 }
 
 /// Whether the scenario has `start-broker`, or is only the header of an interactive session, whose commands come later.

@@ -8,6 +8,7 @@ use world::TraceOptions;
 use super::executor::{Executor, LoadFiles, Options};
 use super::outcome::ScenarioOutcome;
 use super::saver::{SavedState, StateSaver, Stop};
+use super::scenario_agent::ScenarioAgent;
 use super::trial::StopRule;
 use crate::run::{Echo, Run};
 
@@ -28,7 +29,7 @@ use crate::run::{Echo, Run};
 pub struct History {
     outcome: ScenarioOutcome,
     stops: Vec<Stop>,
-    saved: Vec<SavedState>,
+    saved: Vec<SavedState<ScenarioAgent>>,
 }
 
 impl History {
@@ -133,13 +134,13 @@ impl History {
         None
     }
 
-    fn preceding_saved_state(&self, stop: usize) -> SavedState {
+    fn preceding_saved_state(&self, stop: usize) -> SavedState<ScenarioAgent> {
         let saved = self.saved.partition_point(|saved| saved.next_stop <= stop);
         self.saved[saved - 1].clone()
     }
 }
 
-impl SavedState {
+impl SavedState<ScenarioAgent> {
     fn replay_to(&mut self, stop: &Stop) {
         let is_at_stop = |run: &Run| run.iterations >= stop.iterations;
         let result = self.run.advance(Time::MAX, &mut self.agent, is_at_stop);

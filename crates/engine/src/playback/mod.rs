@@ -8,6 +8,7 @@
 //! (stepping back through a run); `recorder` (files and metadata for HTML reports); [`Session`] (a scenario that is built as it runs).
 
 mod abridgement;
+mod commands;
 pub(crate) mod continued;
 pub(crate) mod convert;
 #[cfg(test)]

@@ -10,8 +10,8 @@ use scenario::condition::{Entity, Fact, Polarity, Quantifier};
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, ExpectedOutcome, Problem, Scenario, Span, quantifier};
 
+use super::commands::{as_format, commands};
 use super::exact_counts::exceeded_count_warning;
-use super::executor::{as_format, commands};
 use crate::run::Run;
 
 /// The facts in the conditions of a command, and of the command that it defers.

@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use determinism::Time;
 
-use super::scenario_agent::ScenarioAgent;
 use crate::run::Run;
 
 /// The number of event loop iterations between two saved states.
@@ -43,20 +42,20 @@ pub(super) enum SavePoint {
 
 /// A saved state from which the run can be replayed, up to the next change made outside the event loop.
 #[derive(Clone, Debug)]
-pub(super) struct SavedState {
+pub(super) struct SavedState<A> {
     /// The first stop that can be reached from this state.
     pub(super) next_stop: usize,
     pub(super) run: Run,
-    pub(super) agent: ScenarioAgent,
+    pub(super) agent: A,
     /// Whether the event loop alone leads to this state from the previous one.
     pub(super) is_periodic: bool,
 }
 
-/// Saves periodic copies of a run for replay.
+/// Saves periodic copies of a run for replay. `A` is the agent that drives the run and owns the saver.
 #[derive(Clone, Debug)]
-pub(super) struct StateSaver {
+pub(super) struct StateSaver<A> {
     pub(super) stops: Vec<Stop>,
-    pub(super) saved: Vec<SavedState>,
+    pub(super) saved: Vec<SavedState<A>>,
     /// The index of the command that is being executed.
     pub(super) statement: usize,
     /// The length of the journal at the last stop.
@@ -64,7 +63,7 @@ pub(super) struct StateSaver {
     save_interval: u64,
 }
 
-impl StateSaver {
+impl<A: Clone> StateSaver<A> {
     pub(super) fn new() -> Self {
         StateSaver {
             stops: Vec::new(),
@@ -75,7 +74,7 @@ impl StateSaver {
         }
     }
 
-    pub(super) fn observe(&mut self, run: &mut Run, agent: &ScenarioAgent, point: SavePoint) {
+    pub(super) fn observe(&mut self, run: &mut Run, agent: &A, step: u64, point: SavePoint) {
         let journal_len = run.observer().journal().len();
         let has_new_entries = journal_len > self.journal_len;
         let is_stop = has_new_entries || matches!(point, SavePoint::Inspection | SavePoint::Action);
@@ -85,7 +84,7 @@ impl StateSaver {
                 at: run.now(),
                 statement: self.statement,
                 entries: self.journal_len..journal_len,
-                step: agent.steps(run),
+                step,
                 iterations: run.iterations,
             });
             self.journal_len = journal_len;
@@ -102,7 +101,7 @@ impl StateSaver {
             return;
         }
         // This state replaces the last one if both have the same next stop and neither is periodic.
-        let is_replaced = |saved: &mut SavedState| {
+        let is_replaced = |saved: &mut SavedState<A>| {
             saved.next_stop == next_stop && !is_periodic && !saved.is_periodic
         };
         self.saved.pop_if(is_replaced);

@@ -71,7 +71,7 @@ pub(super) struct ScenarioAgent {
     /// Set for a trial (a run that stops at a violation): its stop condition and its maximum number of events.
     pub(super) trial: Option<(ViolationFilter, u64)>,
     /// Saves states of the run for replay, if enabled.
-    pub(super) saver: Option<Box<StateSaver>>,
+    pub(super) saver: Option<Box<StateSaver<Self>>>,
     /// Records the changes of files and metadata for an HTML report, if enabled.
     pub(super) recorder: Option<Box<Recorder>>,
     pub(super) abridgement: Option<Abridgement>,
@@ -173,7 +173,8 @@ impl ScenarioAgent {
             }
         }
         if let Some(mut saver) = self.saver.take() {
-            saver.observe(run, self, point);
+            let step = self.steps(run);
+            saver.observe(run, self, step, point);
             self.saver = Some(saver);
         }
     }

@@ -3,7 +3,8 @@
 use scenario::action::{Action, ProcessAction};
 use scenario::{Command, Problem, Scenario, ScenarioLine};
 
-use super::executor::{Executor, LoadFiles, Options, as_format};
+use super::commands::as_format;
+use super::executor::{Executor, LoadFiles, Options};
 
 /// What Kafka refuses before any process starts.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,7 +6,8 @@ use scenario::verbs::time::Timing;
 use scenario::{Command, Problem, Scenario, Span};
 
 use super::abridgement::Abridgement;
-use super::executor::{Executor, LoadFiles, Options, commands};
+use super::commands::commands;
+use super::executor::{Executor, LoadFiles, Options};
 use super::finish::StatementOutput;
 use super::outcome::ScenarioOutcome;
 use super::requirements::IneffectiveCommand;

@@ -1,27 +1,8 @@
 //! Audits a run's metadata, and gives the results of all checks.
 
-use std::sync::{Arc, OnceLock};
-
 use invariants::CheckSummary;
-use releases::{Release, Rules};
 
 use super::Run;
-use super::setting::ClusterSpec;
-
-/// The rules of the releases that must be able to load a snapshot. They are built at the first audit, and clones of a run share them.
-#[derive(Clone, Debug, Default)]
-pub(super) struct SnapshotReaders(Arc<OnceLock<Vec<Rules>>>);
-
-impl SnapshotReaders {
-    fn get(&self, spec: &ClusterSpec) -> &[Rules] {
-        self.0.get_or_init(|| {
-            let all = Release::ALL.iter().map(|release| spec.rules(*release));
-            let mut readers: Vec<Rules> = all.collect();
-            readers.dedup_by_key(|rules| (rules.features.line, image::Dialect::from_rules(rules)));
-            readers
-        })
-    }
-}
 
 impl Run {
     /// Compares the metadata and the snapshots of every process with the reference model (SNAP-3). Each release that supports

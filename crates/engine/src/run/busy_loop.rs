@@ -1,30 +1,10 @@
 //! Detects and pauses a process in a busy loop (invariant LIVE-5), which could otherwise take hours to simulate.
 
-use determinism::Time;
 use invariants::inspection::{self, Inspection};
 use records::NodeId;
 
 use super::Run;
-
-/// Statistics of the events since the last check for a busy loop.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct EventStats {
-    since: Time,
-    messages_before: u64,
-    /// The node with the most events, estimated by the Boyer-Moore majority vote algorithm, and that algorithm's counter.
-    busiest: (Option<NodeId>, u32),
-}
-
-impl EventStats {
-    #[inline]
-    fn count(&mut self, node: NodeId) {
-        match &mut self.busiest {
-            (busiest, lead) if *busiest == Some(node) => *lead += 1,
-            busiest @ (_, 0) => *busiest = (Some(node), 1),
-            (_, lead) => *lead -= 1,
-        }
-    }
-}
+use super::event_stats::EventStats;
 
 const EVENTS_PER_CHECK: u64 = 16_384;
 

@@ -1,8 +1,5 @@
 //! Collects the [`Outputs`] of a run: the files of the storage tool, the committed records and the responses.
 
-use std::collections::BTreeMap;
-
-use bytes::Bytes;
 use config::meta_properties::FILE_NAME as META_PROPERTIES;
 use determinism::Time;
 use invariants::one_line::joined;
@@ -14,39 +11,10 @@ use scenario::action::{DiskAction, Format};
 use world::{AdminResponse, EPOCH_MS};
 
 use super::effects::{AMBIGUOUS_ERRORS, Effect};
+use super::output_log::ToolRun;
 use super::responses::response_code;
 use super::{RefusedItem, Run};
 use crate::observer::ResponseCode;
-
-/// What the outputs of a run need, and the rest of a run does not keep.
-#[derive(Clone, Debug, Default)]
-pub(super) struct OutputLog {
-    tool_runs: Vec<ToolRun>,
-    /// When each request was sent. With its response, also when that came, and its index in [`Run::responses`].
-    requests: BTreeMap<u32, (Time, Option<(Time, usize)>)>,
-}
-
-#[derive(Clone, Debug)]
-struct ToolRun {
-    at: Time,
-    node: NodeId,
-    format: Format,
-    effect: Effect,
-    /// The new content of each changed file; `None` if it was deleted.
-    files: Vec<(String, Option<Bytes>)>,
-}
-
-impl OutputLog {
-    pub(super) fn on_request(&mut self, number: u32, now: Time) {
-        self.requests.insert(number, (now, None));
-    }
-
-    pub(super) fn on_response(&mut self, number: u32, now: Time, index: usize) {
-        if let Some((_, response)) = self.requests.get_mut(&number) {
-            *response = Some((now, index));
-        }
-    }
-}
 
 impl Run {
     /// Whether the run can be compared with another: it uses jars, or it is forced onto a release, as the model is for a comparison with

@@ -10,15 +10,15 @@ use scenario::{Problem, Span};
 use world::{AdminRequest, AdminResponse, Machine, TraceOptions, World};
 
 use super::admin_requests::AdminRequests;
-use super::audits::SnapshotReaders;
-use super::availability::Availability;
-use super::busy_loop::EventStats;
 use super::effects::Effects;
-use super::outputs::OutputLog;
+use super::event_stats::EventStats;
+use super::measurements::Availability;
+use super::output_log::OutputLog;
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{describe, kraft_version_detail, response_code};
 use super::setting::ClusterSpec;
+use super::snapshot_readers::SnapshotReaders;
 use crate::observer::{EventDetail, JournalEntry, JournalEvent, Observer, ResponseCode};
 
 /// The files of a directory, with their relative paths.

@@ -20,28 +20,8 @@ use disk::tree::Budget;
 pub use document::Document;
 pub use file_report::FileReport;
 use raft_log::FileKind;
-pub use source::Source;
+pub use source::{InspectReport, Source};
 use terminal::Diagnosis;
-
-/// The content of a source, file by file.
-#[derive(Clone, Debug)]
-pub struct InspectReport {
-    pub source: Source,
-    /// The files, sorted by path.
-    pub files: Vec<FileReport>,
-}
-
-impl InspectReport {
-    /// Whether the whole source was read.
-    pub fn is_complete(&self) -> bool {
-        self.source.not_read.is_empty()
-    }
-
-    pub fn damaged_count(&self) -> usize {
-        let damaged = self.files.iter().filter(|file| !file.damage.is_empty());
-        damaged.count()
-    }
-}
 
 /// Reads a directory, an archive or a file. It writes nothing.
 pub fn inspect(path: &str, budget: &mut Budget) -> Result<InspectReport, Diagnosis> {

@@ -12,9 +12,9 @@ use raft_log::batch::first_unsupported;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use terminal::Diagnosis;
 
+use super::FileReport;
 use super::in_use::is_locked;
 use super::topic_folders::TopicFolders;
-use super::{FileReport, InspectReport};
 use crate::archive::{self, Compression};
 use crate::limits::MAX_INSPECTED_ENTRIES;
 use crate::read_local_tree;
@@ -41,6 +41,26 @@ pub struct Source {
     pub in_use: Vec<String>,
     /// Number of topic partition folders. Their files are not read.
     pub topic_folders: usize,
+}
+
+/// The content of a source, file by file.
+#[derive(Clone, Debug)]
+pub struct InspectReport {
+    pub source: Source,
+    /// The files, sorted by path.
+    pub files: Vec<FileReport>,
+}
+
+impl InspectReport {
+    /// Whether the whole source was read.
+    pub fn is_complete(&self) -> bool {
+        self.source.not_read.is_empty()
+    }
+
+    pub fn damaged_count(&self) -> usize {
+        let damaged = self.files.iter().filter(|file| !file.damage.is_empty());
+        damaged.count()
+    }
 }
 
 /// Reads the source at `path`, without parsing its files.

@@ -3,11 +3,8 @@
 //! Kafka ignores the bytes after the last field and the stated size of a known tagged field, and it replaces invalid UTF-8.
 
 use bytes::Bytes;
-use protocol::wire::frame::RequestPrefix;
 use records::wire::{Encoding, Layout, Path, Reader, write_uvarint};
 use records::{FieldKind, FieldSchema, StructSchema};
-
-use crate::server::apis::request_schema;
 
 /// Size of the header's API key, version and correlation id.
 const PREFIX_BYTES: u64 = 8;
@@ -21,10 +18,13 @@ pub(crate) struct NormalizedRequest {
     pub(crate) cluster_id: Option<String>,
 }
 
-/// Normalizes a frame. If Kafka could not read it either, it is returned unchanged.
-pub(crate) fn normalize(prefix: RequestPrefix, frame: &Bytes) -> NormalizedRequest {
+/// Normalizes a frame. If it has no schema, or Kafka could not read it either, it is returned unchanged.
+pub(crate) fn normalize(
+    schema: Option<(&StructSchema, Layout)>,
+    frame: &Bytes,
+) -> NormalizedRequest {
     let (mut frame, mut cluster_id) = (frame.clone(), None);
-    if let Some((schema, layout)) = request_schema(prefix) {
+    if let Some((schema, layout)) = schema {
         let mut copier = Copier::new(&frame, layout);
         let is_valid = copier.copy_header().is_some() && copier.copy_fields(schema).is_some();
         cluster_id = copier.cluster_id;

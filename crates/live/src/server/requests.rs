@@ -74,11 +74,11 @@ impl Requests {
 fn route(node: &Node, frame: &Bytes) -> Result<Route, Rejection> {
     let prefix = RequestPrefix::decode(frame)?;
     if prefix.api_key == ApiKey::ApiVersions.code() {
-        let request = normalize(prefix, frame);
+        let request = normalize(apis::request_schema(prefix), frame);
         return apis::api_versions_response(node, prefix, &request.frame).map(Route::Respond);
     }
     apis::check_served(node.rules(), prefix)?;
-    let request = normalize(prefix, frame);
+    let request = normalize(apis::request_schema(prefix), frame);
     match prefix.api_key {
         cluster::API_KEY => cluster::describe(node, prefix, &request.frame).map(Route::Respond),
         // The broker shares its connection among all clients, so a bad request inside an envelope must not close it.
@@ -103,7 +103,7 @@ fn route_envelope(
     if !envelope::is_forwardable(prefix.api_key) {
         return Err(Errors::INVALID_REQUEST);
     }
-    let request = normalize(prefix, &envelope.request);
+    let request = normalize(apis::request_schema(prefix), &envelope.request);
     route_request(node, prefix, Some(envelope_prefix), &request).map_err(|_| parse_error)
 }
 

@@ -14,45 +14,12 @@ use world::SimDisk;
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::{Service, Startup};
+use super::entry_point_exit::Exit;
 use super::node_source::{Container, NodeSource};
 use super::not_checked::UncheckedInput;
 use super::storage;
-use crate::diagnose::Cause;
 
 const ADVERTISED: &str = "KAFKA_ADVERTISED_LISTENERS";
-
-/// Why a container or a start script exits before Kafka starts.
-#[derive(Clone, Debug)]
-pub(crate) struct Exit {
-    pub(crate) cause: Cause,
-    pub(crate) problem: String,
-    /// The change that lets the node start.
-    pub(crate) advice: String,
-    /// Whether a container's entry point failed, rather than the start script that `--cluster-id` or `--new-cluster` simulates.
-    pub(crate) is_container: bool,
-    /// Whether the storage tool has refused to format.
-    pub(crate) is_of_format: bool,
-}
-
-impl Exit {
-    /// The exit of the entry point of `image`, or else of a start script.
-    pub(super) fn new(image: Option<Image>, problem: &str, advice: impl Into<String>) -> Self {
-        Exit {
-            cause: Cause::Configuration,
-            problem: format!("{} exits with status 1: {problem}", script_name(image)),
-            advice: advice.into(),
-            is_container: image.is_some(),
-            is_of_format: false,
-        }
-    }
-}
-
-pub(super) fn script_name(image: Option<Image>) -> String {
-    match image {
-        Some(image) => format!("the entry point of {}", image.name()),
-        None => "the start script".to_owned(),
-    }
-}
 
 /// Runs the entry point or the start script of the node, if it has one, on the simulated disk.
 pub(super) fn run(

@@ -17,7 +17,7 @@ use world::SimDisk;
 use super::container::bitnami;
 use super::container::image::Image;
 use super::directories::Node;
-use super::entry_point::{Exit, script_name};
+use super::entry_point_exit::{Exit, script_name};
 use super::node_source::{NewNode, NodeSource};
 use super::not_checked::UncheckedInput;
 use super::setting::Setting;

@@ -15,6 +15,7 @@ use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::Service;
 use super::directories::{Directories, Node};
+use super::entry_point_exit::Exit;
 use super::masking::Masking;
 use super::node_files::{NodeFile, files};
 use super::node_source::{NodeSource, Participation};
@@ -52,7 +53,7 @@ pub struct InputNode {
     /// Notes for the user on how the configuration was interpreted.
     pub notes: Vec<String>,
     /// Set if the node's container exits before Kafka starts.
-    pub(crate) exit: Option<entry_point::Exit>,
+    pub(crate) exit: Option<Exit>,
     pub(super) source: NodeSource,
 }
 

@@ -9,7 +9,7 @@ use terminal::Diagnosis;
 
 use super::plan_error::diagnosis;
 use crate::diagnose::Assumption;
-use crate::input::given::entry_point::Exit;
+use crate::input::given::entry_point_exit::Exit;
 use crate::input::given::{InputNode, NodesArgs, UncheckedInput};
 use crate::planning::{self, Assignment, Entry, NextConfigs, PathLine, Setup};
 use crate::verdict::{AcceptError, Accepted, EarlyExit, Inputs, NodeInput};

@@ -10,8 +10,8 @@ use raft_log::batch::{
     BATCH_OVERHEAD, Batch, Checksum, LOG_OVERHEAD, MAX_BATCH_SIZE_BYTES, read_batches_with,
 };
 
+use super::erase::{MASK, erase};
 use super::records::Masker;
-use super::{MASK, erase};
 
 // The fields of a batch header: see `raft_log::batch`.
 const LENGTH: Range<usize> = 8..LOG_OVERHEAD;

@@ -5,6 +5,7 @@
 //! Reading order: `batches` (files of record batches), `records` (the content of one batch), `text` (Kafka's small text files).
 
 mod batches;
+mod erase;
 mod records;
 #[cfg(test)]
 mod tests;
@@ -16,27 +17,13 @@ use bytes::Bytes;
 use disk::path;
 use raft_log::batch::Checksum;
 use raft_log::{FileKind, legacy};
-use serde::{Deserialize, Serialize};
 
 use self::batches::MaskedBatches;
 pub(super) use self::records::Masker;
+pub use self::records::Masking;
 
-const MASK: u8 = b'*';
 /// The size of a producer snapshot without producers. The metadata log has none.
 const EMPTY_PRODUCER_SNAPSHOT_BYTES: u64 = 10;
-
-/// What is left of the secrets in a node's files. Each level can be derived from those before it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Masking {
-    /// The files are unchanged.
-    #[default]
-    None,
-    /// A secret keeps its length and a checksum of up to 16 bits, which shows that it has changed or was lost.
-    Hashed,
-    /// A secret keeps only its length.
-    Blank,
-}
 
 impl Masker {
     /// The masked content of the file at `file`, which has `size` bytes. Only a compressed batch can change the size.
@@ -85,11 +72,4 @@ fn kind_of(name: &str) -> FileKind {
             .find(|original| name.starts_with(original))
             .unwrap_or(name),
     )
-}
-
-/// Removes the content of bytes that cannot be decoded. Zeros stay, because they tell a power loss from other damage.
-fn erase(bytes: &mut [u8]) {
-    for byte in bytes.iter_mut().filter(|byte| **byte != 0) {
-        *byte = MASK;
-    }
 }

@@ -9,14 +9,28 @@ use records::control::ControlRecord;
 use records::metadata::{ConfigRecord, MetadataRecord, RecordKind, VersionedRecord};
 use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path, Reader};
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{MASK, Masking, erase};
+use super::erase::{MASK, erase};
 use crate::input::given::redaction::checksum_digits;
 
 /// The version and the type of a control record.
 const CONTROL_KEY_BYTES: usize = 4;
 const VARINT: Path<'static> = Path::Root("varint");
+
+/// What is left of the secrets in a node's files. Each level can be derived from those before it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Masking {
+    /// The files are unchanged.
+    #[default]
+    None,
+    /// A secret keeps its length and a checksum of up to 16 bits, which shows that it has changed or was lost.
+    Hashed,
+    /// A secret keeps only its length.
+    Blank,
+}
 
 /// Masks the files of one or more nodes.
 pub(crate) struct Masker {

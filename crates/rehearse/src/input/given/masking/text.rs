@@ -7,7 +7,7 @@ use config::properties::Properties;
 use raft_log::FileKind;
 use regex_lite::Regex;
 
-use super::MASK;
+use super::erase::MASK;
 
 const META_PROPERTIES_KEYS: [&str; 5] = [
     "version",
