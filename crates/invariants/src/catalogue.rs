@@ -1,8 +1,8 @@
 //! The ids, definitions and kinds of the built-in invariants.
 
 use crate::checker_groups::{Checkers, MetadataPromises, PedanticPromises, StrictCheckers};
+use crate::history_checks::{EFFECTS_MATCH, RESPONSES_MATCH};
 use crate::invariant::Check;
-use crate::strict_property::{EFFECTS_MATCH, RESPONSES_MATCH};
 use crate::{CheckKind, Invariants, LIVENESS_PROPERTIES};
 
 fn strict_checks() -> impl Iterator<Item = Check> {

@@ -17,6 +17,7 @@ use super::custom_checker::CustomChecker;
 use super::fact::Fact;
 use super::finding_mechanisms::FindingMechanisms;
 use super::history::History;
+use super::history_checks::RESPONSES_MATCH;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::liveness_property::LIVENESS_PROPERTIES;
@@ -30,7 +31,7 @@ use super::promise::pedantic::PedanticChecks;
 use super::reports::Reports;
 use super::shared_batches::SharedBatches;
 use super::skip::{Skip, Subject};
-use super::strict_property::{RESPONSES_MATCH, StrictProperty};
+use super::strict_property::StrictProperty;
 use super::violation::Violation;
 use super::{Checker, Unhashed};
 

@@ -45,8 +45,10 @@ mod exit_justification;
 mod explanation;
 mod fact;
 mod finding_mechanisms;
+mod follower;
 pub mod format_model;
 mod history;
+mod history_checks;
 #[doc(hidden)]
 pub mod inspection;
 mod invariant;
@@ -77,6 +79,8 @@ mod shared_batches;
 mod signature;
 mod skip;
 mod strict_property;
+#[cfg(test)]
+mod test_harness;
 #[cfg(test)]
 mod testing;
 mod transactional;

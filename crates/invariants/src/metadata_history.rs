@@ -6,12 +6,12 @@ use std::sync::Arc;
 use determinism::Time;
 use protocol::controller::ControllerRequest;
 use records::NodeId;
-use records::metadata::{MetadataRecord, VersionedRecord};
+use records::metadata::{MetadataRecord, PartitionRecord, VersionedRecord};
 
-use crate::committed_history::Follower;
 use crate::content::CommittedBatch;
 use crate::coverage::Coverage;
 use crate::fact::Fact;
+use crate::follower::Follower;
 use crate::inspection::{Inspection, RequestKey};
 use crate::logs::Logs;
 use crate::metadata_facts::{Change, Course, EarlierPartitions, Exchange, Leader, Metadata};
@@ -235,13 +235,7 @@ impl MetadataHistory {
         let epoch = batch.leader_epoch();
         self.advance_to(batch, emit);
         let leader = self.leaders.get(&epoch).copied();
-        let is_no_op = |record: &VersionedRecord| {
-            matches!(record.record, MetadataRecord::NoOp(_)) && record.as_opaque().is_none()
-        };
-        let limit = leader
-            .and_then(|leader| leader.settings.small_appends)
-            .unwrap_or(MAX_APPEND);
-        let is_full = batch.metadata().len() >= limit && !batch.metadata().iter().all(is_no_op);
+        let is_full = is_full_append(batch, leader.as_ref());
         let may_be_split = std::mem::replace(&mut self.was_last_batch_full, is_full) || is_full;
         let companions = companions(batch);
         let mut earlier = EarlierPartitions::default();
@@ -293,12 +287,8 @@ impl MetadataHistory {
                 self.bootstraps.remove(&epoch);
             }
             if offset < batch.last_offset()
-                && let MetadataRecord::PartitionChange(changed) = &record.record
-                && let Some(old) = before.partition(changed.topic_id, changed.partition_id)
-                && let Some(new) = self
-                    .metadata
-                    .current
-                    .partition(changed.topic_id, changed.partition_id)
+                && let Some((old, new)) =
+                    changed_partition(&record.record, &before, &self.metadata.current)
             {
                 earlier.add(old, new);
             }
@@ -327,6 +317,33 @@ impl MetadataHistory {
             ));
         }
     }
+}
+
+fn is_no_op(record: &VersionedRecord) -> bool {
+    matches!(record.record, MetadataRecord::NoOp(_)) && record.as_opaque().is_none()
+}
+
+/// Whether `batch` has as many records as `leader` puts into one append, so that an operation may continue in the next batch.
+fn is_full_append(batch: &CommittedBatch, leader: Option<&Leader>) -> bool {
+    let limit = leader
+        .and_then(|leader| leader.settings.small_appends)
+        .unwrap_or(MAX_APPEND);
+    batch.metadata().len() >= limit && !batch.metadata().iter().all(is_no_op)
+}
+
+/// The partition that `record` changes, before and after the change.
+fn changed_partition<'a>(
+    record: &MetadataRecord,
+    before: &'a Metadata,
+    after: &'a Metadata,
+) -> Option<(&'a PartitionRecord, &'a PartitionRecord)> {
+    let MetadataRecord::PartitionChange(changed) = record else {
+        return None;
+    };
+    let (topic, partition) = (changed.topic_id, changed.partition_id);
+    before
+        .partition(topic, partition)
+        .zip(after.partition(topic, partition))
 }
 
 /// See [`Change::companions`].

@@ -1,6 +1,7 @@
 //! [`StrictProperty`]: the invariants of a strict run that are reported from outside their checkers.
 
-use crate::invariant::{Check, CheckKind, Checker};
+use crate::history_checks::EFFECTS_MATCH;
+use crate::invariant::Checker;
 use crate::promise::{exits, process};
 
 /// An invariant that is checked only in a [strict](crate::Invariants::strict) run, and that other code than its checker can report.
@@ -22,25 +23,3 @@ impl StrictProperty {
         }
     }
 }
-
-pub(crate) const RESPONSES_MATCH: Check = Check {
-    definition: (
-        "LIN-2",
-        "Every response to an administrator is one that a sequential model gives at some moment of the request, and \
-         every committed change was requested.",
-        "KIP-584; KIP-778; KIP-853; KIP-1022",
-    ),
-    input: "a conclusive response to a modelled request, and the committed log from offset 0",
-    kind: CheckKind::Conformance,
-};
-
-pub(crate) const EFFECTS_MATCH: Check = Check {
-    definition: (
-        "LIN-3",
-        "A request about brokers, partitions, configs, ACLs, credentials or quotas that reaches the active controller has exactly \
-         the response and the effect that a sequential model gives, and a new partition has as many replicas as partition 0.",
-        "KIP-339; KIP-455; KIP-546; KIP-554; KIP-631; KIP-858; KIP-966",
-    ),
-    input: "a modelled request to an idle controller",
-    kind: CheckKind::Conformance,
-};

@@ -1,5 +1,16 @@
-use super::{Invariants, Observed};
-use crate::testing::{data, no_op, observe};
+mod admin_responses;
+mod replays;
+
+use records::NodeId;
+
+use super::{Invariants, Observation, Observed};
+use crate::testing::{data, no_op};
+
+/// Returns the number of new violations.
+fn observe(run: &mut Invariants, node: i32, what: Observed<'_>) -> usize {
+    let node = NodeId(node);
+    run.observe(determinism::Time::ZERO, &Observation { node, what })
+}
 
 fn commit_one_batch(invariants: &mut Invariants) {
     let batch = data(0, 1, &[no_op()]);

@@ -5,13 +5,11 @@
 //! | [`ImageReplay`], for each release | a `MetadataImage`, as that release builds it | in full, by its hash |
 //! | [`ReferenceReplay`] | the reference model's `Metadata` | by [entries](crate::entries) at each change, and in full in an audit |
 //!
-//! The promises about metadata, LIN-1 and LIN-2 read the second one, each through a [`Follower`].
+//! The promises about metadata, LIN-1 and LIN-2 read the second one, each through a [`Follower`](crate::follower::Follower).
 
 mod digests;
 mod image_replay;
 mod reference_replay;
-#[cfg(test)]
-mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,9 +21,8 @@ use records::{NodeId, Uuid};
 
 use self::digests::{Digests, Entries};
 pub(crate) use self::image_replay::ImageReplay;
-pub(crate) use self::reference_replay::Follower;
 use self::reference_replay::ReferenceReplay;
-use crate::Unhashed;
+pub(crate) use self::reference_replay::Replay;
 use crate::breach::Breach;
 use crate::content::CommittedBatch;
 use crate::entries::Key;
@@ -34,6 +31,7 @@ use crate::observation::{Observed, ObservedImage};
 use crate::record_difference::{DifferingRecord, describe, differing_records};
 use crate::shared_batches::SharedBatches;
 use crate::skip::{Skip, Subject};
+use crate::unhashed::Unhashed;
 use crate::unknown_keys::{Reader, UnknownKeys};
 
 /// Only the first violation of an invariant is reported, so later differences of modelled nodes need no description.

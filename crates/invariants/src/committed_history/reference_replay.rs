@@ -5,7 +5,6 @@ use std::sync::Arc;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 use crate::content::{CommittedBatch, batches_from};
-use crate::logs::Logs;
 use crate::metadata::Metadata;
 use crate::transactional::Transactional;
 
@@ -35,8 +34,8 @@ pub(crate) struct ReferenceReplay {
     changes: Vec<i64>,
     /// Some of the states, each with the number of `changes` in it.
     kept: Vec<(usize, Replay)>,
-    /// For the [`Follower`]s: the offset of each change in the last commit, the state after it, and whether it could be applied.
-    last_commit: Vec<(i64, Replay, bool)>,
+    /// For the [followers](crate::follower): the offset of each change in the last commit, the state after it, and whether it could be applied.
+    pub(crate) last_commit: Vec<(i64, Replay, bool)>,
 }
 
 impl ReferenceReplay {
@@ -100,52 +99,6 @@ impl ReferenceReplay {
             replay.apply(&batch.metadata()[(offset - batch.base_offset()) as usize].record);
         }
         replay
-    }
-}
-
-/// The metadata of a check that goes through the committed records one by one.
-///
-/// It shares the states of the [`ReferenceReplay`] as long as that has them. Where the log does not determine the metadata, the check
-/// can continue with other ones, such as a node's. It must then apply the records by itself, because SNAP-3 may trust no node.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Follower {
-    replay: Replay,
-    is_forked: bool,
-}
-
-impl Follower {
-    pub(crate) fn forked(metadata: Metadata) -> Self {
-        Follower {
-            replay: Replay::new(Arc::new(metadata)),
-            is_forked: true,
-        }
-    }
-
-    /// Applies a record of the last commit that is not a no-op record, and returns whether that was possible.
-    pub(crate) fn advance(&mut self, logs: &Logs, offset: i64, record: &MetadataRecord) -> bool {
-        let shared = &logs.replays.reference.last_commit;
-        if !self.is_forked
-            && let Ok(index) = shared.binary_search_by_key(&offset, |(offset, ..)| *offset)
-        {
-            let (_, replay, is_applied) = &shared[index];
-            self.replay = replay.clone();
-            return *is_applied;
-        }
-        self.fork().apply(record)
-    }
-
-    /// Stops sharing, so that the metadata can be changed.
-    pub(crate) fn fork(&mut self) -> &mut Replay {
-        self.is_forked = true;
-        &mut self.replay
-    }
-}
-
-impl std::ops::Deref for Follower {
-    type Target = Replay;
-
-    fn deref(&self) -> &Replay {
-        &self.replay
     }
 }
 

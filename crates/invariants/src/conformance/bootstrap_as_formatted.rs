@@ -242,7 +242,8 @@ fn is_transaction_marker(record: &VersionedRecord) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
+    use crate::test_harness::Harness;
+    use crate::testing::{abort, begin, data, end, metadata_version, no_op};
 
     fn activation(
         formatted: &[VersionedRecord],

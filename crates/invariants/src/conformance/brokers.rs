@@ -107,7 +107,8 @@ impl Checker for BrokerFeatures {
 mod tests {
     use super::{BrokerImage, Observed, Release};
     use crate::observation::Voters;
-    use crate::testing::{Harness, view};
+    use crate::test_harness::Harness;
+    use crate::testing::view;
 
     #[test]
     fn a_broker_must_not_act_on_uncommitted_records() {

@@ -60,7 +60,8 @@ mod tests {
     use records::NodeId;
 
     use super::{FormattedAsRequested, FormattedDisk, Observed};
-    use crate::testing::{Harness, metadata_version, voters_record};
+    use crate::test_harness::Harness;
+    use crate::testing::{metadata_version, voters_record};
 
     #[test]
     fn a_missing_voter_or_wrong_feature_level_is_a_violation() {

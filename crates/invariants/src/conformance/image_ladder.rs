@@ -113,7 +113,8 @@ mod tests {
 
     use super::{BOOT_2, ImageChecker, Observed, SNAP_3, TXN_1};
     use crate::observation::ObservedImage;
-    use crate::testing::{Harness, abort, begin, end, metadata_version, no_op, replay, view};
+    use crate::test_harness::Harness;
+    use crate::testing::{abort, begin, end, metadata_version, no_op, replay, view};
 
     fn harness<const K: u8>() -> Harness<ImageChecker<K>> {
         let log = [

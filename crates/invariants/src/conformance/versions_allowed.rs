@@ -175,7 +175,8 @@ impl VersionsAllowed {
 #[cfg(test)]
 mod tests {
     use super::{Coverage, Observed, VersionsAllowed};
-    use crate::testing::{Harness, abort, begin, data, metadata_version, no_op, voters};
+    use crate::test_harness::Harness;
+    use crate::testing::{abort, begin, data, metadata_version, no_op, voters};
 
     #[test]
     fn a_record_that_needs_a_newer_metadata_version_is_rejected() {

@@ -17,10 +17,10 @@ use records::feature::{
 use releases::SupportedConfigs;
 use releases::controller::{FeatureUpdates, KRaftVersionFeatureRecord};
 
-use super::plain_image::{Broker, names_collide};
+use super::plain_image::{Broker, SupportedFeatures, names_collide};
 use super::response::ModelError::{Refused, Unknown};
 use super::response::{Outcome, require, single_item};
-use super::state::{State, SupportedFeatures, supported_features};
+use super::state::{State, supported_features};
 use super::topic_configs::{self, Configs};
 use crate::Skip;
 use crate::admin_model::{Request, Server};
@@ -339,6 +339,22 @@ impl State {
         Some(codes.to_vec())
     }
 
+    /// The features that each registered broker supports, and each other controller if the metadata.version `has_registrations` for them.
+    fn features_of_other_nodes(
+        &self,
+        server: &Server,
+        has_registrations: bool,
+    ) -> Vec<SupportedFeatures> {
+        let other_controllers = (self.metadata.controllers())
+            .filter(|other| has_registrations && other.controller_id != server.id.0)
+            .map(supported_features);
+        let brokers = self
+            .metadata
+            .brokers()
+            .map(|broker| Arc::unwrap_or_clone(Broker::from_record(broker).features));
+        other_controllers.chain(brokers).collect()
+    }
+
     fn feature_update_codes(
         &self,
         levels: &BTreeMap<String, i16>,
@@ -354,17 +370,8 @@ impl State {
             .map(|(name, range): (&str, VersionRange)| (name.to_owned(), range))
             .collect();
         let has_registrations = table.supports(version, Capability::ControllerRegistration);
-        let other_controllers = (self.metadata.controllers())
-            .filter(|other| has_registrations && other.controller_id != server.id.0)
-            .map(supported_features);
-        let brokers = self
-            .metadata
-            .brokers()
-            .map(|broker| Arc::unwrap_or_clone(Broker::from_record(broker).features));
-        let nodes: Vec<SupportedFeatures> = other_controllers
-            .chain(brokers)
-            .chain([local.clone()])
-            .collect();
+        let mut nodes = self.features_of_other_nodes(server, has_registrations);
+        nodes.push(local.clone());
         let is_unregistered = |id: &records::NodeId| {
             has_registrations && id != &server.id && !self.metadata.controllers.contains_key(&id.0)
         };

@@ -14,9 +14,10 @@ use records::feature::VersionRange;
 use records::metadata::{PartitionRecord, RegisterBrokerRecord, UserScramCredentialRecord};
 use records::{Float64, NodeId, Uuid};
 
-use super::state::SupportedFeatures;
 use crate::metadata::{Acl, Metadata, acl};
 use crate::one_line::joined;
+
+pub(super) type SupportedFeatures = BTreeMap<String, VersionRange>;
 
 /// The metadata as plain values, without what no request determines. Clones share their structure, so comparing one with its origin takes
 /// time only for what has changed.

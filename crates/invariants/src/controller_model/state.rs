@@ -1,6 +1,6 @@
 //! [`State`]: what a controller knows after some committed records, and the comparison of the metadata with a whole image.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use image::MetadataImage;
@@ -10,10 +10,8 @@ use records::feature::{KRAFT_VERSION, VersionRange};
 use records::metadata::RegisterControllerRecord;
 use releases::SupportedConfigs;
 
-use super::plain_image::{PlainImage, first_differing_key};
+use super::plain_image::{PlainImage, SupportedFeatures, first_differing_key};
 use crate::metadata::{Metadata, levels_of};
-
-pub(super) type SupportedFeatures = BTreeMap<String, VersionRange>;
 
 /// The metadata, and what the control records add to them.
 #[derive(Clone, Debug, Default)]

@@ -6,43 +6,26 @@
 //! | LIN-3 | `effects` | the sessions of brokers | a request has the exact response and effect |
 
 mod effects;
+mod model;
 mod responses;
-#[cfg(test)]
-mod tests;
 
 use effects::Effects;
+use model::Model;
 use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::MetadataRecord;
 use responses::{Origin, Responses};
 
 use crate::checker_groups::Report;
-use crate::committed_history::{Follower, ReplayResult};
+use crate::committed_history::ReplayResult;
 use crate::content::{CommittedBatch, voter_keys};
-use crate::controller_model::State;
+use crate::follower::Follower;
+use crate::history_checks::{EFFECTS_MATCH, RESPONSES_MATCH};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::metadata::Metadata;
 use crate::observation::{AdminChange, ObservedImage};
-use crate::strict_property::{EFFECTS_MATCH, RESPONSES_MATCH};
 use crate::{Breach, Coverage, Observation, Observed, Skip};
-
-#[derive(Clone, Debug, Default)]
-struct Model {
-    follower: Follower,
-    /// The metadata of `follower`, with the voters.
-    state: State,
-}
-
-impl Model {
-    /// The state without the records of the open transaction.
-    fn stable(&self) -> State {
-        State {
-            metadata: self.follower.stable().clone(),
-            ..self.state.clone()
-        }
-    }
-}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {

@@ -15,7 +15,7 @@ use records::metadata::MetadataRecord;
 
 use self::elr_configs::{ANY_KEY, BrokerConfigs, broker_configs};
 use self::pending::PendingRequest;
-use super::Model;
+use super::model::Model;
 use crate::admin_model::{Request, Response, Server};
 use crate::content::{CommittedBatch, level_in};
 use crate::controller_model::State;

@@ -10,7 +10,7 @@ use records::NodeId;
 use records::metadata::{MetadataRecord, RemoveUserScramCredentialRecord, VersionedRecord};
 use releases::{KnownBug, Release, Rules, SupportedConfigs};
 
-use super::Checked;
+use super::checked::Checked;
 use crate::committed_history::ImageReplay;
 use crate::content::{CommittedBatch, batches_from};
 use crate::entries::Key;

@@ -4,28 +4,27 @@
 //! [`Mechanisms`] notes the callbacks and file changes that can trigger a bug. When a check fails, it works out what each bug would have
 //! done with them. A bug is a cause only if that is what the check has found.
 
+mod checked;
 mod metadata;
 mod raft_state;
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use node::{Callback, ExitReason, Listener};
 use raft::message::Errors;
 use records::NodeId;
-use records::build::Schemas;
-use records::metadata::{MetadataRecord, VersionedRecord};
+use records::metadata::MetadataRecord;
 use releases::{KnownBug, Release};
 
+pub(crate) use self::checked::Checked;
 use self::metadata::Deliveries;
 pub(crate) use self::metadata::Replay;
 use self::raft_state::RaftHistory;
 use crate::breach::{Breach, Symptom};
 use crate::content::{CommittedBatch, sets_metadata_version};
 use crate::explanation::Explanation;
-use crate::inspection::{Fact, Inspection, Process};
 use crate::logs::Logs;
-use crate::observation::{Observation, Observed, ObservedImage};
+use crate::observation::{Observation, Observed};
 
 /// A bug that only real nodes have: a controller that is not active calls an existing topic unknown.
 pub(crate) const STANDBY_REFUSES_DELETION: &str = "standby-refuses-deletion";
@@ -49,53 +48,6 @@ const SELF_EVIDENT: [(Symptom, &KnownBug); 4] = [
         KnownBug::REMOVED_REPLICA_IN_ELR,
     ),
 ];
-
-/// What the failed check was given.
-pub(crate) enum Checked<'a> {
-    /// The image of a loader or a broker.
-    Image(ObservedImage<'a>),
-    /// The stable state of a controller.
-    Stable(ObservedImage<'a>),
-    /// The records of the snapshot with this end offset.
-    Snapshot(i64, Cow<'a, [VersionedRecord]>),
-    /// The leader epochs that a process has cached.
-    Epochs(Process<'a>),
-    /// The response to the request with this number.
-    Response(u32),
-    Other,
-}
-
-impl<'a> Checked<'a> {
-    pub(crate) fn of_observed(event: Observed<'a>) -> Self {
-        match event {
-            Observed::Image(view) | Observed::BrokerImage(view) => Checked::Image(view),
-            Observed::Stable(view) => Checked::Stable(view),
-            Observed::CheckpointContent { id, records, .. } => {
-                Checked::Snapshot(id.offset, records.into())
-            }
-            Observed::Responded { number, .. } => Checked::Response(number),
-            _ => Checked::Other,
-        }
-    }
-
-    pub(crate) fn of_inspection(event: &Inspection<'a>) -> Self {
-        match *event {
-            Inspection::AuditedImage(view) => Checked::Image(view),
-            Inspection::AuditedSnapshot { end, values, .. } => Checked::of_encoded(end, values),
-            Inspection::Fact(Fact::Periodic { process, .. }) => Checked::Epochs(process),
-            _ => Checked::Other,
-        }
-    }
-
-    /// The snapshot with these encoded records.
-    pub(crate) fn of_encoded(end: i64, values: &[impl AsRef<[u8]>]) -> Self {
-        let records = values
-            .iter()
-            .map(|value| Schemas::Declared.decode(value.as_ref()));
-        let records: Result<_, _> = records.collect();
-        records.map_or(Checked::Other, |records| Checked::Snapshot(end, records))
-    }
-}
 
 #[derive(Clone, Default)]
 pub(crate) struct Mechanisms {

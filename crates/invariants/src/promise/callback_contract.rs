@@ -57,7 +57,7 @@ mod tests {
 
     use super::CallbackContract;
     use crate::Observed;
-    use crate::testing::Harness;
+    use crate::test_harness::Harness;
 
     #[test]
     fn each_contract_violation_is_reported_under_its_invariant_id() {

@@ -93,7 +93,7 @@ mod tests {
 
     use super::*;
     use crate::Observed;
-    use crate::testing::Harness;
+    use crate::test_harness::Harness;
 
     #[test]
     fn a_leader_without_fetches_from_a_majority_must_resign() {

@@ -99,7 +99,8 @@ mod tests {
 
     use super::CheckpointVoters;
     use crate::Observed;
-    use crate::testing::{Harness, voters, voters_record};
+    use crate::test_harness::Harness;
+    use crate::testing::{voters, voters_record};
 
     #[test]
     fn only_the_voters_at_the_end_offset_are_accepted() {

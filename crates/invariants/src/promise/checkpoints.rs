@@ -60,7 +60,8 @@ mod tests {
     use super::*;
     use crate::Observed;
     use crate::observation::LogStartState;
-    use crate::testing::{Harness, data, no_op};
+    use crate::test_harness::Harness;
+    use crate::testing::{data, no_op};
 
     fn snapshot(offset: i64, epoch: i32, alignment: SnapshotAlignment) -> Observed<'static> {
         let id = OffsetAndEpoch { offset, epoch };

@@ -175,7 +175,8 @@ fn check_leader_completeness(cx: &mut Context<'_>, epoch: i32) -> Result<(), Bre
 mod tests {
     use super::CommittedIsKept;
     use crate::Observed;
-    use crate::testing::{Harness, data, metadata_version, no_op};
+    use crate::test_harness::Harness;
+    use crate::testing::{data, metadata_version, no_op};
 
     fn two_replicas() -> Harness<CommittedIsKept> {
         let mut harness = Harness::default();

@@ -236,7 +236,8 @@ impl Promise for LogMatching {
 mod tests {
     use super::LogMatching;
     use crate::Observed;
-    use crate::testing::{Harness, data, metadata_version, no_op};
+    use crate::test_harness::Harness;
+    use crate::testing::{data, metadata_version, no_op};
 
     #[test]
     fn equal_batches_with_different_prefixes_are_a_violation() {

@@ -34,7 +34,7 @@ mod tests {
 
     use super::*;
     use crate::Observed;
-    use crate::testing::Harness;
+    use crate::test_harness::Harness;
 
     #[test]
     fn a_snapshot_must_cover_the_log_start() {

@@ -143,7 +143,8 @@ mod tests {
     use super::{Breach, MajorityHolds, check_epoch};
     use crate::Observed;
     use crate::observation::Voters;
-    use crate::testing::{Harness, data, no_op};
+    use crate::test_harness::Harness;
+    use crate::testing::{data, no_op};
 
     #[test]
     fn a_leader_commits_no_earlier_epoch_before_its_own() {

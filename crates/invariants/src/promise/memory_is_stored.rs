@@ -64,7 +64,7 @@ mod tests {
 
     use super::{ElectionState, MemoryIsStored};
     use crate::Observed;
-    use crate::testing::Harness;
+    use crate::test_harness::Harness;
 
     #[test]
     fn each_difference_between_memory_and_disk_is_a_violation() {

@@ -193,7 +193,8 @@ mod tests {
 
     use super::{MetadataVersionFirst, SnapshotContent};
     use crate::SourceKind;
-    use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
+    use crate::test_harness::Harness;
+    use crate::testing::{abort, begin, data, end, metadata_version, no_op};
     use crate::{Observed, ObservedActivation};
 
     fn activation(end_offset: i64) -> ObservedActivation {

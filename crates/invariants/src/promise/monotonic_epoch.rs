@@ -64,7 +64,7 @@ impl Promise for MonotonicEpoch {
 mod tests {
     use super::MonotonicEpoch;
     use crate::Observed;
-    use crate::testing::Harness;
+    use crate::test_harness::Harness;
 
     #[test]
     fn the_epoch_must_not_decrease_in_memory_or_on_disk() {

@@ -157,7 +157,8 @@ mod tests {
 
     use super::OneVoterChange;
     use crate::Observed;
-    use crate::testing::{Harness, voters, voters_record};
+    use crate::test_harness::Harness;
+    use crate::testing::{voters, voters_record};
 
     /// Node 1 appends the voters 1, 2 and 3, and gets snapshots. Returns whether it may then change to `after`, with a log from `start`.
     fn allows(snapshots: &[(i64, &[i32])], start: i64, after: &[i32]) -> bool {

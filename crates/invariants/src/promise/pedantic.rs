@@ -11,10 +11,11 @@ use records::{NodeId, OffsetAndEpoch};
 
 use super::process::NoBusyLoop;
 use super::{Fact, Process};
+use crate::history_checks::EFFECTS_MATCH;
 use crate::inspection::PERIOD;
 use crate::liveness_property::PROMPTNESS;
 use crate::violation::Definition;
-use crate::{Breach, Checker, StrictProperty};
+use crate::{Breach, Checker};
 
 /// In any interval, a raft thread may spend at most this much more time busy-polling than waiting.
 const MAX_SPIN: Time = Time::from_millis(500);
@@ -63,7 +64,7 @@ impl PedanticChecks {
                     report(PROMPTNESS.definition(), Err(Breach::FetchWaits { epoch }));
                 }
                 if let Some(breach) = state.find_replication_factor_mismatch(process.image()) {
-                    report(StrictProperty::EffectsMatch.definition(), Err(breach));
+                    report(EFFECTS_MATCH.definition, Err(breach));
                 }
             }
             Fact::RaftRequest {

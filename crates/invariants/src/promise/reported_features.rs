@@ -143,7 +143,8 @@ mod tests {
 
     use super::ReportedFeatures;
     use crate::Observed;
-    use crate::testing::{Harness, begin, data, end, metadata_version};
+    use crate::test_harness::Harness;
+    use crate::testing::{begin, data, end, metadata_version};
 
     fn check_report(epoch: Option<i64>, level: Option<i16>) -> Result<(), String> {
         let mut harness = Harness::<ReportedFeatures>::default();

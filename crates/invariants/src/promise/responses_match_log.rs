@@ -11,8 +11,8 @@ use records::metadata::{MetadataRecord, TopicRecord};
 use records::{NodeId, ReplicaKey};
 
 use super::{Fact, Promise};
-use crate::committed_history::Follower;
 use crate::content::{CommittedBatch, voter_keys};
+use crate::follower::Follower;
 use crate::metadata::Metadata;
 use crate::observation::{AdminChange, AdminOutcome};
 use crate::{Breach, Context, Skip};
@@ -288,7 +288,8 @@ mod tests {
 
     use super::ResponsesMatchLog;
     use crate::observation::{AdminChange, AdminOutcome, Observed};
-    use crate::testing::{Harness, data, voters};
+    use crate::test_harness::Harness;
+    use crate::testing::{data, voters};
 
     fn key(id: i32) -> ReplicaKey {
         ReplicaKey::new(NodeId(id), Uuid::ZERO)

@@ -147,7 +147,7 @@ fn check_grant(
 mod tests {
     use super::{Breach, HandledRequest, NodeId, SingleLeader, check_grant};
     use crate::Observed;
-    use crate::testing::Harness;
+    use crate::test_harness::Harness;
 
     #[test]
     fn a_vote_may_be_dropped_by_a_running_process_but_not_by_a_restart() {

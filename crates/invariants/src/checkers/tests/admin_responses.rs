@@ -8,8 +8,9 @@ use records::feature::METADATA_VERSION;
 use records::metadata::VersionedRecord;
 use releases::Release;
 
+use super::observe;
 use crate::admin_model::{Request, Response, Server};
-use crate::testing::{config, data, metadata_version, no_op, observe, replay, view, voters};
+use crate::testing::{config, data, metadata_version, no_op, replay, view, voters};
 use crate::{Invariants, Observed, Skip, Symptom};
 
 /// Feeds observations to all invariants, including the strict ones. Its methods return the symptom of the first LIN-2 violation.

@@ -7,8 +7,9 @@ use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 use releases::Release;
 
+use super::observe;
 use crate::observation::LogStartState;
-use crate::testing::{self, data, metadata_version, no_op, observe, replay, view};
+use crate::testing::{self, data, metadata_version, no_op, replay, view};
 use crate::{Invariants, Observed, Skip, Subject, signature, signature_covers};
 
 const KEEPS: Release = Release::V4_1_2;
