@@ -14,22 +14,24 @@ use super::furthest_failure::FurthestFailure;
 use super::grammar::{end_of_line, nesting_error};
 use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
 use super::parameters::Parameters;
-use super::token::{lines, tokenize};
+use super::token::{Token, lines, tokenize};
 use super::verbs::time::{Timing, end};
 use crate::{Problem, Span, Spanned};
 
-/// Parses a scenario without converting it. It stops at the first error.
-pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
+/// Adapts the tokens of a line before they are parsed.
+type Adapt = fn(&mut [Token]);
+
+/// Parses the lines of a scenario. It stops at the first error.
+pub(crate) fn parse_lines(text: &str, adapt: Adapt) -> Result<Scenario, Problem> {
     // Such a file would be one line, in which the first comment hides all later commands.
     if let Some(at) = text.trim_end().find('\r').filter(|_| !text.contains('\n')) {
         let problem = Problem::new(at..at + 1, "the lines of this file end with CR alone");
         return Err(problem.with_suggestion("save it with LF or CRLF line endings"));
     }
-    let version = check_version(text)?;
     let mut reader = Reader {
         lines: lines(text).collect_vec().into_iter().peekable(),
         parameters: Parameters::of(text)?,
-        version,
+        adapt,
         end: text.len(),
     };
     let lines = reader.body(&[])?;
@@ -38,7 +40,7 @@ pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
 
 /// Parses one command, as written on a line of a scenario.
 pub fn parse_command(text: &str) -> Result<Command, Problem> {
-    match parse_line(text, 0, &Parameters::default(), Some(VERSION))? {
+    match parse_line(text, 0, &Parameters::default(), |_| ())? {
         // Reject a `try` or `refused` prefix: it sets the statement's expected outcome (`demand`), which a `Command` cannot hold.
         ParsedLine::Statement(statement)
             if statement.expected_outcome() == ExpectedOutcome::Effect =>
@@ -66,7 +68,7 @@ enum ParsedLine {
 struct Reader<'a> {
     lines: Peekable<vec::IntoIter<(&'a str, usize)>>,
     parameters: Parameters,
-    version: Option<u32>,
+    adapt: Adapt,
     /// The length of the text.
     end: usize,
 }
@@ -82,7 +84,7 @@ impl Reader<'_> {
         while let Some((line, start)) = self.lines.next() {
             let error = |message| Problem::new(start..start + line.len(), message);
             body.push(
-                match parse_line(line, start, &self.parameters, self.version)? {
+                match parse_line(line, start, &self.parameters, self.adapt)? {
                     ParsedLine::Other(line) => line,
                     ParsedLine::Output => {
                         return Err(error("there is no command above this output"));
@@ -128,7 +130,7 @@ fn parse_line(
     line: &str,
     start: usize,
     parameters: &Parameters,
-    version: Option<u32>,
+    adapt: Adapt,
 ) -> Result<ParsedLine, Problem> {
     let text = line.trim_start();
     if output_of(line).is_some() {
@@ -147,7 +149,7 @@ fn parse_line(
     }
     let mut lexed = tokenize(line, start)?;
     lexed.tokens = parameters.substitute(lexed.tokens);
-    crate::old::tokens::convert(&mut lexed.tokens, version);
+    adapt(&mut lexed.tokens);
     let (Some(first), Some(last)) = (lexed.tokens.first(), lexed.tokens.last()) else {
         let comment = lexed.comment.map(ScenarioLine::Comment);
         return Ok(ParsedLine::Other(comment.unwrap_or(ScenarioLine::Blank)));
@@ -180,7 +182,7 @@ fn parse_line(
 }
 
 /// Returns the declared format version, and rejects a newer one. The check precedes parsing, because a newer file can have unknown commands anywhere.
-fn check_version(text: &str) -> Result<Option<u32>, Problem> {
+pub(crate) fn check_version(text: &str) -> Result<Option<u32>, Problem> {
     let mut declared = None;
     for (text, start) in lines(text) {
         let command = text.split('#').next().unwrap_or_default();

@@ -1,7 +1,7 @@
 //! Reads the text of a scenario.
 
-use crate::lines::parse_as_written;
 pub use crate::lines::parse_command;
+use crate::old::parse_as_written;
 use crate::parameters::Parameters;
 use crate::{Problem, Scenario, without_secrets};
 

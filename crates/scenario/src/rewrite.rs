@@ -6,7 +6,7 @@ use crate::action::Declaration;
 use crate::action::{Action, DiskAction};
 use crate::condition_table::standard_name;
 use crate::document::output_line;
-use crate::lines::parse_as_written;
+use crate::old::parse_as_written;
 use crate::token::{stray_quote, word_or_quoted};
 use crate::{Command, Scenario, Span, Statement};
 

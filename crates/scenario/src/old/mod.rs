@@ -5,16 +5,16 @@
 //! ones: [`comparable_output`] reduces both to what they have in common.
 
 mod commands;
-pub(crate) mod tokens;
+mod tokens;
 mod transcript;
 
 use commands::version_of;
+pub(crate) use tokens::parse_as_written;
 pub use tokens::with_quoted_names;
 pub use transcript::{comparable_line, comparable_output};
 
 use crate::action::{Declaration, EnvironmentKind};
 use crate::limits::VERSION;
-use crate::lines::parse_as_written;
 use crate::{ExpectedOutcome, Problem, Scenario, ScenarioLine, Statement};
 
 /// Marks the line that [`as_version_1`] appends.

@@ -1,13 +1,20 @@
 //! Up to version 4, a quote at the end of a word was a part of it, as it is today in double quotes.
 
+use crate::lines::{check_version, parse_lines};
 use crate::token::{Token, TokenKind, quoted, tokenize};
+use crate::{Problem, Scenario};
 
-/// Converts the tokens of a line. A file without a version can be of the earliest one.
-pub(crate) fn convert(tokens: &mut [Token], version: Option<u32>) {
-    for token in tokens {
-        if version <= Some(4) && token.has_stray_quote() {
-            token.kind = TokenKind::Text(token.kind.as_written().to_owned());
-        }
+/// Parses a scenario of any version without converting its commands. A file without a version can be of the earliest one.
+pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
+    match check_version(text)? {
+        Some(5..) => parse_lines(text, |_| ()),
+        _ => parse_lines(text, keep_stray_quotes),
+    }
+}
+
+fn keep_stray_quotes(tokens: &mut [Token]) {
+    for token in tokens.iter_mut().filter(|token| token.has_stray_quote()) {
+        token.kind = TokenKind::Text(token.kind.as_written().to_owned());
     }
 }
 
