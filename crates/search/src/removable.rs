@@ -91,7 +91,7 @@ pub(super) fn is_fault(action: &Action) -> bool {
         ),
         Action::Network(network) => !matches!(
             network,
-            NetworkAction::Heal | NetworkAction::Mend(..) | NetworkAction::MendOneWay(_)
+            NetworkAction::Heal | NetworkAction::HealLink(..) | NetworkAction::HealOneWay(_)
         ),
         Action::Machine(machine) => !matches!(
             machine,

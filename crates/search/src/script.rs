@@ -205,11 +205,11 @@ impl Script {
 
     /// If the command at `index` is a `mend` (restores one link), replaces it with `heal` (restores all) and drops every other `mend`.
     fn with_heal_at(&self, index: usize) -> Option<Self> {
-        use NetworkAction::{Mend, MendOneWay};
+        use NetworkAction::{HealLink, HealOneWay};
         let is_mend = |command: &Command| {
             matches!(
                 command.action(),
-                Some(Action::Network(Mend(..) | MendOneWay(_)))
+                Some(Action::Network(HealLink(..) | HealOneWay(_)))
             )
         };
         let mut commands = self.commands.clone();

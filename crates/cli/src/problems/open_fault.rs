@@ -73,11 +73,11 @@ fn effect(command: &Command, all: &BTreeSet<NodeId>) -> Option<(&'static str, bo
 }
 
 fn network_effect(action: &NetworkAction, all: &BTreeSet<NodeId>) -> Option<(bool, Targets)> {
-    use NetworkAction::{Cut, CutOneWay, Heal, Isolate, Mend, MendOneWay, Split};
+    use NetworkAction::{Cut, CutOneWay, Heal, HealLink, HealOneWay, Isolate, Split};
     let one = |node| ids(std::slice::from_ref(node), all);
     let sides: Option<Vec<BTreeSet<NodeId>>> = match action {
-        Cut(a, b) | Mend(a, b) => [a, b].into_iter().map(one).collect(),
-        CutOneWay(link) | MendOneWay(link) => [&link.from, &link.to].into_iter().map(one).collect(),
+        Cut(a, b) | HealLink(a, b) => [a, b].into_iter().map(one).collect(),
+        CutOneWay(link) | HealOneWay(link) => [&link.from, &link.to].into_iter().map(one).collect(),
         Isolate(nodes) => ids(&nodes.0, all).map(|inside| vec![all - &inside, inside]),
         Split(sides) => sides.iter().map(|side| ids(&side.0, all)).collect(),
         Heal
@@ -87,7 +87,7 @@ fn network_effect(action: &NetworkAction, all: &BTreeSet<NodeId>) -> Option<(boo
         } => None,
         _ => return None,
     };
-    let is_one_way = matches!(action, CutOneWay(_) | MendOneWay(_));
+    let is_one_way = matches!(action, CutOneWay(_) | HealOneWay(_));
     let links = sides.map(|sides| {
         let mut links = BTreeSet::new();
         for (at, side) in sides.iter().enumerate() {
@@ -100,7 +100,10 @@ fn network_effect(action: &NetworkAction, all: &BTreeSet<NodeId>) -> Option<(boo
         }
         links
     });
-    Some((!matches!(action, Heal | Mend(..) | MendOneWay(_)), links))
+    Some((
+        !matches!(action, Heal | HealLink(..) | HealOneWay(_)),
+        links,
+    ))
 }
 
 fn ids(side: Side<'_>, all: &BTreeSet<NodeId>) -> Option<BTreeSet<NodeId>> {

@@ -132,10 +132,10 @@ impl Agent for ScenarioAgent {
 }
 
 fn kind_of(action: &Action) -> CommandKind {
-    use NetworkAction::{Cut, CutOneWay, Heal, Isolate, Mend, MendOneWay, Split};
+    use NetworkAction::{Cut, CutOneWay, Heal, HealLink, HealOneWay, Isolate, Split};
     match action {
         Action::Network(
-            Cut(..) | CutOneWay(_) | Heal | Isolate(_) | Mend(..) | MendOneWay(_) | Split(..),
+            Cut(..) | CutOneWay(_) | Heal | Isolate(_) | HealLink(..) | HealOneWay(_) | Split(..),
         ) => CommandKind::Connectivity,
         Action::Disk(DiskAction::Wipe(_)) => CommandKind::Wipe,
         _ => CommandKind::Other,

@@ -158,7 +158,7 @@ pub enum MetadataRequest {
     Heartbeat {
         broker: NodeId,
         /// The requested state: Kafka's `WantFence` and `WantShutDown` flags.
-        wish: RequestedBrokerState,
+        requested_state: RequestedBrokerState,
         /// Whether the broker reports that it has not replayed any metadata yet.
         is_behind: bool,
         /// Whether the heartbeat has a stale broker epoch.

@@ -19,9 +19,9 @@ pub enum NetworkAction {
     /// `split 1 2 | 3 4 5`: cuts all links between the sides.
     Split(Vec<Nodes>),
     /// `repair 1 2` (alias `mend`): removes cuts, delays and bandwidth limits between two nodes, in both directions.
-    Mend(Spanned<NodeSelector>, Spanned<NodeSelector>),
+    HealLink(Spanned<NodeSelector>, Spanned<NodeSelector>),
     /// `repair 1 to 2`: removes cuts, delays and bandwidth limits in one direction.
-    MendOneWay(LinkEnds),
+    HealOneWay(LinkEnds),
     /// `heal`: removes every cut, split, delay, limit and drop.
     Heal,
     /// `delay 1 to 3 by 300ms`: adds a delay to the normal delay of the link.
@@ -71,9 +71,9 @@ impl NetworkAction {
     /// The two nodes of an action on one link; `None` for any other action.
     pub fn link_ends(&self) -> Option<[&Spanned<NodeSelector>; 2]> {
         let link = match self {
-            Self::Cut(a, b) | Self::Break(a, b) | Self::Mend(a, b) => return Some([a, b]),
+            Self::Cut(a, b) | Self::Break(a, b) | Self::HealLink(a, b) => return Some([a, b]),
             Self::CutOneWay(link)
-            | Self::MendOneWay(link)
+            | Self::HealOneWay(link)
             | Self::Delay(link, _)
             | Self::Limit(link, _) => link,
             Self::Loss { link, .. } | Self::Single { link, .. } => link.as_ref()?,

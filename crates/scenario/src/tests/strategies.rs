@@ -172,8 +172,8 @@ fn network() -> Gen<NetworkAction> {
         nodes().prop_map(NetworkAction::Isolate),
         vec(nodes(), 2..4).prop_map(NetworkAction::Split),
         (node(), node()).prop_map(|(a, b)| NetworkAction::Break(a, b)),
-        (node(), node()).prop_map(|(a, b)| NetworkAction::Mend(a, b)), // repairs a link
-        link().prop_map(NetworkAction::MendOneWay),
+        (node(), node()).prop_map(|(a, b)| NetworkAction::HealLink(a, b)), // repairs a link
+        link().prop_map(NetworkAction::HealOneWay),
         Just(NetworkAction::Heal),
         (link(), time()).prop_map(|(link, by)| NetworkAction::Delay(link, by)),
         (link(), any::<u64>()).prop_map(|(link, bytes)| NetworkAction::Limit(link, bytes)),

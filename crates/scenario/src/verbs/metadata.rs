@@ -93,7 +93,7 @@ fn heartbeat(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     };
     Ok(ClientAction::Metadata(MetadataRequest::Heartbeat {
         broker,
-        wish: requested_state,
+        requested_state,
         is_behind,
         is_stale,
         offline,

@@ -227,15 +227,18 @@ fn replication_line(request: &MetadataRequest) -> LineBuilder {
         MetadataRequest::AllocateProducerIds(broker) => line("allocate-producer-ids").word(broker),
         MetadataRequest::Heartbeat {
             broker,
-            wish,
+            requested_state,
             is_behind,
             is_stale,
             offline,
             cordoned,
         } => line("broker-heartbeat")
             .word(broker)
-            .flag("fence", matches!(wish, Fence | FenceAndShutDown))
-            .flag("shutdown", matches!(wish, ShutDown | FenceAndShutDown))
+            .flag("fence", matches!(requested_state, Fence | FenceAndShutDown))
+            .flag(
+                "shutdown",
+                matches!(requested_state, ShutDown | FenceAndShutDown),
+            )
             .flag("behind", *is_behind)
             .flag("stale", *is_stale)
             .option("offline", *offline)

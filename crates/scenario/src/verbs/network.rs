@@ -18,13 +18,13 @@ use crate::token::{optional, optional_time};
 use crate::{Spanned, duration};
 
 pub(crate) fn network(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
-    use NetworkAction::{Cut, CutOneWay, Mend, MendOneWay};
+    use NetworkAction::{Cut, CutOneWay, HealLink, HealOneWay};
     alt((
         after("cut", on_link(CutOneWay, Cut)),
         after("break", (node, node)).map(|(a, b)| NetworkAction::Break(a, b)),
         after("isolate", nodes).map(NetworkAction::Isolate),
         after_either(["split", "partition"], separated(2.., nodes, bar)).map(NetworkAction::Split),
-        after_either(["repair", "mend"], on_link(MendOneWay, Mend)),
+        after_either(["repair", "mend"], on_link(HealOneWay, HealLink)),
         keyword("heal").value(NetworkAction::Heal),
         after("limit", (link, after("to", bytes_per_second)))
             .map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
@@ -135,8 +135,8 @@ impl fmt::Display for NetworkAction {
             NetworkAction::Break(a, b) => write!(f, "break {a} {b}"),
             NetworkAction::Isolate(nodes) => write!(f, "isolate {nodes}"),
             NetworkAction::Split(sides) => write!(f, "split {}", sides.iter().format(" | ")),
-            NetworkAction::Mend(a, b) => write!(f, "mend {a} {b}"),
-            NetworkAction::MendOneWay(link) => write!(f, "mend {link}"),
+            NetworkAction::HealLink(a, b) => write!(f, "mend {a} {b}"),
+            NetworkAction::HealOneWay(link) => write!(f, "mend {link}"),
             NetworkAction::Heal => f.write_str("heal"),
             NetworkAction::Delay(link, delay) => {
                 write!(f, "delay {link} by {}", duration::print(*delay))

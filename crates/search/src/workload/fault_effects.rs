@@ -43,7 +43,7 @@ impl FaultEffects {
                 }
                 false
             }
-            Action::Network(NetworkAction::Mend(..)) => {
+            Action::Network(NetworkAction::HealLink(..)) => {
                 let mut links = self.slowed_links.drain(..);
                 links.any(|(link, before)| passed(link) > before)
             }

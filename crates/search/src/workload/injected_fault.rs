@@ -246,13 +246,13 @@ impl FaultParams {
         Some((vec![clock(change)], end_drift.into_iter().collect()))
     }
 
-    /// `Cut` partitions a link, `Mend` restores it, and `Break` closes its connections.
+    /// `Cut` partitions a link, `HealLink` restores it, and `Break` closes its connections.
     fn network_fault(&self, kind: Fault, rng: &mut Rng) -> Option<FaultActions> {
         let (id, other) = (self.id, self.other?);
         let (target, peer) = (|| selector(id), || selector(other));
         let both_directions = |action: &dyn Fn(LinkEnds) -> NetworkAction| {
             let directions = [link(id, other), link(other, id)];
-            let restore = NetworkAction::Mend(target(), peer());
+            let restore = NetworkAction::HealLink(target(), peer());
             let start_actions = directions.map(|direction| Action::from(action(direction)));
             (start_actions.to_vec(), vec![restore.into()])
         };
@@ -260,14 +260,14 @@ impl FaultParams {
             Fault::BrokenConnections => one_shot(NetworkAction::Break(target(), peer())),
             Fault::Cut if self.coin_flip => (
                 vec![NetworkAction::CutOneWay(link(id, other)).into()],
-                vec![NetworkAction::MendOneWay(link(id, other)).into()],
+                vec![NetworkAction::HealOneWay(link(id, other)).into()],
             ),
             Fault::Cut => (
                 vec![NetworkAction::Cut(target(), peer()).into()],
-                vec![NetworkAction::Mend(target(), peer()).into()],
+                vec![NetworkAction::HealLink(target(), peer()).into()],
             ),
             Fault::Partition => {
-                let restore = |other: &NodeId| NetworkAction::Mend(target(), selector(*other));
+                let restore = |other: &NodeId| NetworkAction::HealLink(target(), selector(*other));
                 let restores = self.others.iter().map(restore).map(Action::from);
                 let isolate = NetworkAction::Isolate(Nodes::single(id));
                 (vec![isolate.into()], restores.collect())

@@ -201,7 +201,7 @@ impl<'a> MetadataRequests<'a> {
         let is_fenced = registration.is_some_and(|broker| broker.fenced);
         ClientAction::Metadata(MetadataRequest::Heartbeat {
             broker,
-            wish: requested_state,
+            requested_state,
             is_behind: choice == 9 || choice == 10 || (choice == 11 && is_fenced),
             is_stale: choice == 12,
             offline: (choice == 11 && !is_fenced).then(|| self.pick(&[1, 2])),

@@ -117,7 +117,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
 
 /// Whether the effect of the command is the state that it leaves, even if no process reads that state.
 fn changes_state(command: &Command) -> bool {
-    use NetworkAction::{Heal, Mend, Resolve};
+    use NetworkAction::{Heal, HealLink, Resolve};
     match command {
         Command::Action(Action::Network(Resolve {
             name, to: Some(to), ..
@@ -125,7 +125,7 @@ fn changes_state(command: &Command) -> bool {
         Command::Action(action) => matches!(
             action,
             Action::Disk(_)
-                | Action::Network(Heal | Mend(..))
+                | Action::Network(Heal | HealLink(..))
                 | Action::Process(
                     ProcessAction::Disarm(_)
                         | ProcessAction::LoseUnsynced(_, PowerLoss { at: None, .. })

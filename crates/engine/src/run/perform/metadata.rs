@@ -83,7 +83,7 @@ impl Run {
             }
             MetadataRequest::Heartbeat {
                 broker,
-                wish: requested_state,
+                requested_state,
                 is_behind,
                 is_stale,
                 offline,

@@ -29,8 +29,8 @@ fn reversed(Direction { from, to }: Direction) -> Direction {
 impl Run {
     pub(in crate::run) fn perform_network(&mut self, action: &NetworkAction) {
         let repaired = match action {
-            NetworkAction::Mend(a, b) => vec![(a, b), (b, a)],
-            NetworkAction::MendOneWay(link) => vec![(&link.from, &link.to)],
+            NetworkAction::HealLink(a, b) => vec![(a, b), (b, a)],
+            NetworkAction::HealOneWay(link) => vec![(&link.from, &link.to)],
             _ => Vec::new(),
         };
         let is_impaired = |(from, to): &(&Spanned<NodeSelector>, &Spanned<NodeSelector>)| {
@@ -130,7 +130,7 @@ impl Run {
             NetworkAction::Break(a, b) => self.break_connections(a, b),
             NetworkAction::Isolate(nodes) => self.isolate_nodes(nodes),
             NetworkAction::Split(sides) => self.split(sides),
-            NetworkAction::Mend(a, b) => {
+            NetworkAction::HealLink(a, b) => {
                 let link = |from: &Spanned<NodeSelector>, to: &Spanned<NodeSelector>| LinkEnds {
                     from: from.clone(),
                     to: to.clone(),
@@ -138,7 +138,7 @@ impl Run {
                 self.repair(&link(a, b));
                 self.repair(&link(b, a));
             }
-            NetworkAction::MendOneWay(link) => self.repair(link),
+            NetworkAction::HealOneWay(link) => self.repair(link),
             NetworkAction::Heal => {
                 // A connection to a wrong machine would outlast the name that has led there.
                 for direction in self.world.network().misresolved() {
