@@ -4,7 +4,7 @@ use engine::playback::History;
 use kraftsim::{Cluster, EventData, QuorumKind, Release, ScenarioOutcome};
 use scenario::{check, parse};
 
-use crate::workdir::STABLE_QUORUM;
+use crate::workdir::{STABLE_QUORUM, assert_contains, no_files};
 
 const STATIC: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart all\nrun until stable\n";
 const DYNAMIC: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nobservers 4\nformat 1 2 3 initial-controllers\n\
@@ -40,8 +40,10 @@ fn codes(outcome: &ScenarioOutcome) -> Vec<&'static str> {
 #[track_caller]
 fn assert_retried(text: &str, error: &str) {
     let codes = responses(text);
-    let is_retried = codes.ends_with(&["NETWORK_EXCEPTION", error]);
-    assert!(is_retried, "{text}: {codes:?}");
+    assert!(
+        codes.ends_with(&["NETWORK_EXCEPTION", error]),
+        "{text}: {codes:?}"
+    );
 }
 
 #[test]
@@ -228,7 +230,7 @@ fn the_debugger_replays_a_request_that_timed_out() {
     let text = &format!(
         "{STABLE_QUORUM}pause leader\nadmin set-credential alice SCRAM-SHA-256\nexpect response NONE\n"
     );
-    let history = History::of(&parse(text).unwrap(), &mut |_| Err(String::new())).unwrap();
+    let history = History::of(&parse(text).unwrap(), &mut no_files).unwrap();
     let outcome = history.outcome();
     let stops = history.stops().iter().enumerate();
     let mut responses = stops.filter(|(_, stop)| {
@@ -382,11 +384,7 @@ fn an_own_change_does_not_excuse_the_refusal_of_another_item() {
     }
     // The message must name the topic that is to blame.
     let outcome = play(&format!("{start}admin create-topic c and create-topic a"));
-    assert!(
-        outcome.failures[0].message.contains("there is a topic a"),
-        "{:?}",
-        outcome.failures
-    );
+    assert_contains(&outcome.failures[0].message, "there is a topic a");
 }
 
 #[test]

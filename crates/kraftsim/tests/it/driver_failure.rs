@@ -11,6 +11,8 @@ use kraftsim::judge::{Judgement, Policy};
 use node::external::{Driver, DriverError, FormatCommand, Handle, Output, Runner, StartCommand};
 use scenario::{Command, parse};
 
+use crate::workdir::no_files;
+
 #[derive(Default)]
 struct FailingDriver(OnceLock<DriverError>);
 
@@ -59,7 +61,7 @@ fn a_driver_failure_is_not_mistaken_for_an_expected_refusal() {
         ))
         .unwrap()
         .with_jars(&[release_with_failing_driver()]);
-        let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
+        let outcome = run(&scenario, &Options::default(), &mut no_files);
         assert_eq!(outcome.is_err(), is_error, "{command}");
     }
 }

@@ -73,7 +73,7 @@ fn each_command_has_its_flags() {
     let folder = Workdir::new();
     for line in read("flags.txt").lines() {
         let (command, flags) = line.split_once(' ').unwrap_or((line, ""));
-        let help = String::from_utf8(folder.run_ok(&format!("{command} --help")).stdout).unwrap();
+        let help = folder.stdout_ok(&format!("{command} --help"));
         let lines = help
             .lines()
             .filter(|line| line.trim_start().starts_with('-'));

@@ -5,9 +5,7 @@
 use engine::playback::{Mismatch, Options, run};
 use scenario::{Scenario, parse};
 
-fn no_files(_: &str) -> Result<engine::playback::Files, String> {
-    Err(String::new())
-}
+use crate::workdir::no_files;
 
 fn load_scenario(name: &str) -> Scenario {
     let text = crate::workdir::repo_file(&format!("simulations/{name}.scenario"));

@@ -13,16 +13,18 @@ const BOTH_FILES: &str = "version 2\ncontrollers 1\nformat 1 with 4.3.1 metadata
                        format 1 with 4.4.0 scram alice again\nput old at 1:bootstrap.checkpoint\n";
 const START: &str = "start 1\nrun 3s\n";
 
-/// A working directory with the rule set `my.toml`, two scenarios that a test may replace, and a link to the repository's `simulations`.
-fn folder(files: &[(&str, &str)]) -> Workdir {
+/// A working directory with the rule set `my.toml`, two scenarios, and a link to the repository's `simulations`.
+fn folder() -> Workdir {
+    folder_with(&format!("{BOTH_FILES}{START}"))
+}
+
+/// Like [`folder`], with this text in `a.scenario`.
+fn folder_with(scenario: &str) -> Workdir {
     let folder = Workdir::with_examples();
     fs::create_dir(folder.join("sub")).unwrap();
     folder.write("my.toml", MY_RULE_SET);
     folder.write("state.scenario", BOTH_FILES);
-    folder.write("a.scenario", format!("{BOTH_FILES}{START}"));
-    for (name, text) in files {
-        folder.write(name, text);
-    }
+    folder.write("a.scenario", scenario);
     folder
 }
 
@@ -51,7 +53,8 @@ fn loses_alice(outcome: &Value) -> bool {
 #[test]
 fn every_way_to_select_a_rule_set_gives_the_same_outcome() {
     let scenario = format!("{BOTH_FILES}start 1 on ../my.toml\nrun 3s\nexpect violation BOOT-4\n");
-    let folder = folder(&[("sub/b.scenario", &scenario)]);
+    let folder = folder();
+    folder.write("sub/b.scenario", scenario);
     assert!(!loses_alice(&folder.outcome("run a.scenario")));
     let expected = folder.outcome("run sub/b.scenario");
     assert!(loses_alice(&expected) && expected["bootstrap_source"] == "legacy-file");
@@ -75,7 +78,7 @@ fn a_stale_credential_is_reported_as_replacing_the_formatted_one() {
     let formats = BOTH_FILES
         .replace("4.0-IV3", "4.0-IV3 scram alice")
         .replace("4.4.0 scram", "4.4.0 metadata-version 4.0-IV3 scram");
-    let folder = folder(&[("a.scenario", &format!("{formats}{START}"))]);
+    let folder = folder_with(&format!("{formats}{START}"));
     assert_eq!(folder.outcome("run a.scenario")["replaced"], json!([]));
     let outcome = folder.outcome("run a.scenario --kafka my.toml");
     assert_eq!(outcome["replaced"][0]["formatted"], "SCRAM user alice");
@@ -84,17 +87,18 @@ fn a_stale_credential_is_reported_as_replacing_the_formatted_one() {
 #[test]
 fn each_outcome_has_a_command_that_reproduces_it() {
     let three_nodes = "version 2\ncontrollers 1 2 3\nformat 1 2 scram alice\nformat 3 scram bob\nstart all\nrun 5s\n";
-    let folder = folder(&[("three.scenario", three_nodes)]);
+    let folder = folder();
+    folder.write("three.scenario", three_nodes);
     let schedules = folder.run_result("three.scenario --seeds 12")["seeds"].take();
     let commands = [
         "sweep a.scenario --only crashes --kafka my.toml",
         "exhaust state.scenario --drops 0 --rule both_files=LegacyFile",
         "exhaust state.scenario --rule both_files=Refused",
     ];
-    assert_eq!(schedules["outcomes"].as_array().unwrap().len(), 2);
+    assert_eq!(list(&schedules["outcomes"]).len(), 2);
     let documents = commands.map(|line| folder.json(line));
     for document in documents.into_iter().chain([schedules]) {
-        let rows = document["outcomes"].as_array().unwrap();
+        let rows = list(&document["outcomes"]);
         assert!(!rows.is_empty());
         for row in rows {
             let rerun_command = row["again"].as_str().unwrap();
@@ -133,10 +137,10 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
     ];
     let mut lossy_count = 0;
     for (state, commands) in states {
-        let folder = folder(&[("a.scenario", &format!("{commands}try {START}"))]);
+        let folder = folder_with(&format!("{commands}try {START}"));
         for release in releases {
             let matrix = folder.json(&format!("matrix --kafka {release}"));
-            let mut cells = matrix["states"].as_array().unwrap().iter();
+            let mut cells = list(&matrix["states"]).iter();
             let cell = cells
                 .find(|cell| cell["state"] == state && cell["quorum"] == "static")
                 .unwrap();
@@ -154,7 +158,7 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
 
 #[test]
 fn a_redundant_rule_changes_nothing_and_is_reported() {
-    let folder = folder(&[]);
+    let folder = folder();
     let redundant_rule = "bootstrap.both_files=ZeroCheckpoint";
     for base in ["3.9.2", "4.3.1"] {
         let line = format!("explore --seeds 1..13 --new-only --no-failures --kafka {base}");
@@ -181,7 +185,7 @@ fn a_redundant_rule_changes_nothing_and_is_reported() {
 
 #[test]
 fn explore_counts_a_rule_as_consulted_even_if_the_hash_is_unchanged() {
-    let folder = folder(&[]);
+    let folder = folder();
     let line =
         "explore --profile directories --seeds 17..25 --new-only --no-failures --kafka 4.4.0";
     let plain = folder.json(line);
@@ -202,7 +206,7 @@ fn exhaust_checks_the_last_expectations_at_the_end_of_every_path() {
     let status = |version: u32, expectation: &str, options: &str| {
         let text = BOTH_FILES.replace("version 2", &format!("version {version}")) + expectation;
         let line = format!("exhaust a.scenario --drops 0 {options} --json");
-        folder(&[("a.scenario", &text)]).status(&line)
+        folder_with(&text).status(&line)
     };
     let expect_alice = "expect records UserScramCredentialRecord 1\n";
     for version in [1, 2] {
@@ -221,7 +225,7 @@ fn the_legacy_file_is_deleted_at_the_configured_stage() {
         let text = format!(
             "version 2\ncontrollers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 200\nformat all with 4.3.1\n{commands}\nexpect file 1:bootstrap.checkpoint\n"
         );
-        let folder = folder(&[("a.scenario", &text)]);
+        let folder = folder_with(&text);
         let line = format!("run a.scenario --with simulations/deletion/{deletion}.toml");
         // If the file stays, the rule has changed nothing, and there is no verdict.
         let (status, report) = folder.status_and_json(&line);
@@ -244,10 +248,8 @@ fn a_written_scenario_needs_no_rule_set_file() {
         format!("{BOTH_FILES}start 1 on my.toml\nrun 3s\nexpect source zero-checkpoint\n");
     let path =
         "version 1\nconfig ../simulations/upgrades/three-controllers/node-1/server.properties\n";
-    let folder = folder(&[
-        ("a.scenario", &scenario),
-        ("sub/p.path", &format!("{path}new-cluster\non ../my.toml\n")),
-    ]);
+    let folder = folder_with(&scenario);
+    folder.write("sub/p.path", format!("{path}new-cluster\non ../my.toml\n"));
     let rehearse = "rehearse --path sub/p.path --seeds 1 --json";
     assert_ne!(folder.status(rehearse), 2);
     folder.run("shrink a.scenario --write small.scenario --json");
@@ -259,7 +261,8 @@ fn a_written_scenario_needs_no_rule_set_file() {
 
 #[test]
 fn every_command_rejects_invalid_rules() {
-    let folder = folder(&[("bad.toml", &MY_RULE_SET.replace("4.4.0", "4.0.0"))]);
+    let folder = folder();
+    folder.write("bad.toml", MY_RULE_SET.replace("4.4.0", "4.0.0"));
     let rehearse = "rehearse --path simulations/upgrades/to-4.4.path";
     for command in [
         "run a.scenario",
@@ -282,7 +285,7 @@ fn every_command_rejects_invalid_rules() {
 
 #[test]
 fn explain_lists_only_the_rules_that_differ() {
-    let folder = folder(&[]);
+    let folder = folder();
     let rules = |line| list(&column(&folder.json(line)["rules"], "/rule")).to_vec();
     assert_eq!(rules("explain 4.4.0 my.toml"), ["bootstrap.both_files"]);
     assert_eq!(rules("explain 4.4.0 4.4.0"), [""; 0]);
@@ -293,7 +296,7 @@ fn explain_lists_only_the_rules_that_differ() {
 /// Checks the table on legacy file deletion in docs/findings/README.md, except for its crash cases.
 #[test]
 fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
-    let folder = folder(&[]);
+    let folder = folder();
     let affected_scenarios = |options: &str| -> Vec<(String, bool)> {
         let (status, document) =
             folder.status_and_json(&format!("run simulations/deletion {options}"));
@@ -323,15 +326,16 @@ fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
 fn the_outcome_refers_to_the_latest_format() {
     let first = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nformat 1 metadata-version 4.0-IV3 scram alice again\n";
     let older = format!("{first}start 1 on 4.2.0\nrun 1s\n");
-    let folder = folder(&[("never.scenario", first), ("older.scenario", &older)]);
-    assert!(folder.outcome("run never.scenario")["bootstrap_source"].is_null());
+    let folder = folder_with(first);
+    folder.write("older.scenario", older);
+    assert!(folder.outcome("run a.scenario")["bootstrap_source"].is_null());
     assert!(loses_alice(&folder.outcome("run older.scenario")));
 }
 
 #[test]
 fn a_scenario_written_by_exhaust_reproduces_the_failure_without_the_rule_option() {
     let text = format!("{BOTH_FILES}expect source zero-checkpoint\nfiles 1\n");
-    let folder = folder(&[("a.scenario", &text)]);
+    let folder = folder_with(&text);
     for behaviour in ["Refused", "LegacyFile"] {
         let line = format!(
             "exhaust a.scenario --crashes 0 --drops 0 --rule both_files={behaviour} --write {behaviour}.scenario"
@@ -359,7 +363,7 @@ fn there_is_no_bootstrap_source_after_all_logs_are_lost() {
 
 #[test]
 fn a_sweep_without_runs_does_not_pass() {
-    let folder = folder(&[("a.scenario", &format!("{BOTH_FILES}try start 1\nrun 1s\n"))]);
+    let folder = folder_with(&format!("{BOTH_FILES}try start 1\nrun 1s\n"));
     let (status, document) = folder.status_and_json("sweep a.scenario --rule both_files=Refused");
     assert_eq!((status, &document["rules_not_consulted"]), (1, &json!([])));
 }

@@ -123,8 +123,7 @@ fn the_note_of_a_seed_says_how_to_keep_its_run() {
     let start = "version 4\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
     let fault = "crash leader\nrun until stable\n";
     let dir = Workdir::with_scenario(&format!("{start}{fault}"));
-    let output =
-        String::from_utf8(dir.run_ok("run a.scenario --seed 7 --transcript").stdout).unwrap();
+    let output = dir.stdout_ok("run a.scenario --seed 7 --transcript");
     let note = output.split_once("a.scenario:6: note:").unwrap().1;
     let note = unwrapped(note);
     let lines: Vec<&str> = note.split('`').collect();

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::tier::{by_tier, sample};
+use crate::workdir::no_files;
 use determinism::{Rng, Time};
 use engine::playback::Session;
 use engine::run::Run;
@@ -52,7 +53,7 @@ fn run_until(script: &[Command], end: Time) -> Result<Run, Problem> {
     let is_declaration = |command: &&Command| matches!(command, Command::Declaration(_));
     let header: Vec<_> = script.iter().take_while(is_declaration).collect();
     let text: Vec<_> = header.iter().map(ToString::to_string).collect();
-    let mut load = |_: &str| Err(String::new());
+    let mut load = no_files;
     let mut session = Session::begin(&(text.join("\n") + "\n"), &mut load)?;
     let never = Condition::all([Fact::Writable, Fact::Down(Nodes::all())]);
     for command in &script[header.len()..] {

@@ -3,23 +3,47 @@
 
 #[cfg(target_os = "linux")]
 use std::io::{Read as _, Write as _};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::workdir::{PROGRAM, Workdir, assert_contains};
 
-const SCENARIO: &str = "../../simulations/tours/01-first-activation.scenario";
+const SCENARIO: &str = "simulations/tours/01-first-activation.scenario";
 
 /// Without a terminal, the interactive `kraftsim step` must neither print control codes nor wait for key presses.
 #[test]
 fn step_without_a_terminal_suggests_run() {
-    let output = Command::new(PROGRAM).args(["step", SCENARIO]).output();
-    let output = output.expect("the program runs");
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{stderr}");
-    assert!(output.stdout.is_empty());
-    assert_contains(&stderr, "error: `kraftsim step` needs a terminal");
-    assert_contains(&stderr, "kraftsim run");
+    let (dir, line) = (Workdir::with_examples(), format!("step {SCENARIO}"));
+    let parts = ["error: `kraftsim step` needs a terminal", "kraftsim run"];
+    dir.expect_error(&line, &parts);
+    assert_eq!(dir.stdout(&line), "");
+}
+
+/// Runs a shell command in a terminal of `script`, from the repository root, to which the sample cluster's paths are relative.
+#[cfg(target_os = "linux")]
+fn open_terminal(script: &mut Command, line: &str) -> Child {
+    let line = format!("stty rows 24 cols 80; {line}");
+    script
+        .args(["--quiet", "--return", "--command", &line, "/dev/null"])
+        .env("TERM", "xterm")
+        .current_dir("../..")
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("`script` of util-linux is installed")
+}
+
+/// Reads from a terminal until `is_ready` accepts the output so far, or the terminal closes.
+#[cfg(target_os = "linux")]
+fn read_until(script: &mut Child, is_ready: fn(&str) -> bool) -> String {
+    let (mut output, mut buffer) = (String::new(), [0; 4096]);
+    let stdout = script.stdout.as_mut().unwrap();
+    while !is_ready(&output)
+        && let Ok(length @ 1..) = stdout.read(&mut buffer)
+    {
+        output.push_str(&String::from_utf8_lossy(&buffer[..length]));
+    }
+    output
 }
 
 /// Runs the program in a terminal, sends `key` once `is_ready` accepts the output so far, and returns the exit code and the output.
@@ -29,31 +53,15 @@ fn run_in_terminal(
     is_ready: fn(&str) -> bool,
     key: &[u8],
 ) -> (Option<i32>, String) {
-    let line = format!("stty rows 24 cols 80; exec {PROGRAM} {arguments}");
     // A deadlock must fail the test, and not block all others.
-    let mut script = Command::new("timeout")
-        .args(["--signal=KILL", "300", "script"])
-        .args(["--quiet", "--return", "--command", &line, "/dev/null"])
-        .env("TERM", "xterm")
-        // The sample cluster's paths are relative to the repository root.
-        .current_dir("../..")
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("`script` of util-linux is installed");
-    let mut stdin = script.stdin.take().unwrap();
-    let mut stdout = script.stdout.take().unwrap();
-    let (mut output, mut buffer) = (String::new(), [0; 4096]);
-    let mut is_sent = false;
-    while let Ok(length @ 1..) = stdout.read(&mut buffer) {
-        output.push_str(&String::from_utf8_lossy(&buffer[..length]));
-        if !is_sent && is_ready(&output) {
-            stdin.write_all(key).unwrap();
-            is_sent = true;
-        }
-    }
-    let status = script.wait().unwrap();
-    (status.code(), output)
+    let mut timeout = Command::new("timeout");
+    timeout.args(["--signal=KILL", "300", "script"]);
+    let mut script = open_terminal(&mut timeout, &format!("exec {PROGRAM} {arguments}"));
+    let mut output = read_until(&mut script, is_ready);
+    assert!(is_ready(&output), "{output}");
+    script.stdin.as_mut().unwrap().write_all(key).unwrap();
+    output += &read_until(&mut script, |_| false);
+    (script.wait().unwrap().code(), output)
 }
 
 #[test]
@@ -78,21 +86,10 @@ fn the_terminal_is_restored_on_exit() {
 #[cfg(feature = "full-tests")]
 #[cfg(target_os = "linux")]
 fn step_exits_when_its_terminal_closes() {
-    let line = format!("stty rows 24 cols 80; echo \"[$$]\"; exec {PROGRAM} step {SCENARIO}");
-    let mut script = Command::new("script")
-        .args(["--quiet", "--command", &line, "/dev/null"])
-        .env("TERM", "xterm")
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("`script` of util-linux is installed");
-    let mut stdout = script.stdout.take().unwrap();
-    let (mut output, mut buffer) = (String::new(), [0; 4096]);
-    while !output.contains("? keys") {
-        let length = stdout.read(&mut buffer).unwrap();
-        assert!(length > 0, "{output}");
-        output.push_str(&String::from_utf8_lossy(&buffer[..length]));
-    }
+    let line = format!("echo \"[$$]\"; exec {PROGRAM} step {SCENARIO}");
+    let mut script = open_terminal(&mut Command::new("script"), &line);
+    let output = read_until(&mut script, |output| output.contains("? keys"));
+    assert!(output.contains("? keys"), "{output}");
     let process = output.split(['[', ']']).nth(1).unwrap();
     let process = std::path::Path::new("/proc").join(process);
     assert!(process.exists(), "{}", process.display());
@@ -110,9 +107,11 @@ fn step_exits_when_its_terminal_closes() {
 #[cfg(feature = "full-tests")]
 fn a_killed_explore_resumes_from_its_last_saved_counts() {
     let dir = Workdir::new();
-    let options = "--profile tiny --kafka 4.4.0 --resume --coverage reached.tsv";
-    let explore = |seeds: &str| dir.command(&format!("explore {options} --seeds {seeds}"));
-    let mut child = explore("1..1000000000000").spawn().unwrap();
+    let explore = "explore --profile tiny --kafka 4.4.0 --resume --coverage reached.tsv --seeds";
+    let mut child = dir
+        .command(&format!("{explore} 1..1000000000000"))
+        .spawn()
+        .unwrap();
     // Every seed heals the network once, so the count of that action is the number of finished seeds.
     let finished_seeds = || {
         let text = std::fs::read_to_string(dir.join("reached.tsv")).unwrap_or_default();
@@ -129,8 +128,7 @@ fn a_killed_explore_resumes_from_its_last_saved_counts() {
     child.kill().unwrap();
     child.wait().unwrap();
     let seed_count = finished_seeds();
-    let seeds = format!("1..{}", seed_count + 3);
-    let stdout = String::from_utf8(explore(&seeds).output().unwrap().stdout).unwrap();
+    let stdout = dir.stdout(&format!("{explore} 1..{}", seed_count + 3));
     assert_contains(&stdout, &format!("no failure in {} seeds", seed_count + 2));
     assert_eq!(finished_seeds(), seed_count + 2);
 }
@@ -166,7 +164,7 @@ fn explore_prints_its_summary_under_timeout() {
         dir.shell(&format!(
             "timeout 2 '{PROGRAM}' explore {options} >out || :"
         ));
-        let summary: serde_json::Value = serde_json::from_str(&dir.read("out")).expect(profile);
+        let summary = dir.read_json("out");
         assert_eq!(summary["interrupted"], true, "{summary}");
     }
 }

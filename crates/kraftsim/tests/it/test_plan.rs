@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 
-use crate::workdir::{Workdir, assert_contains};
+use crate::workdir::{Workdir, assert_contains, list};
 
 #[test]
 fn one_failover_undoes_three_changes_only_under_the_literal_reading() {
@@ -78,11 +78,11 @@ fn a_wrong_rule_set_fails_with_commands_that_repeat_the_failure() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_control_that_does_not_fail_gives_no_verdict() {
-    let (status, text) = Workdir::new().output("test-plan --kafka 4.3.1 --only controls --json");
+    let text = Workdir::new().expect("test-plan --kafka 4.3.1 --only controls --json", 2, &[]);
     let document: Value = serde_json::from_str(&text).unwrap();
-    assert_eq!((status, &document["passed"]), (2, &Value::Bool(false)));
-    let mut tests = document["tests"].as_array().unwrap().iter();
-    assert!(tests.any(|test| test["violated"] == serde_json::json!([])));
+    assert_eq!(document["passed"], false);
+    let mut tests = list(&document["tests"]).iter();
+    assert!(tests.any(|test| list(&test["violated"]).is_empty()));
 }
 
 #[test]

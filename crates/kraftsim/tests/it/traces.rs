@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::workdir::{STABLE_QUORUM, Workdir};
+use crate::workdir::{STABLE_QUORUM, Workdir, has_row, list, rows_with, strings_at};
 
 const FOREIGN_NODE: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat 1 2\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart all\n";
 
@@ -26,11 +26,9 @@ fn a_message_has_its_content_beside_its_recorded_text() {
         assert!(trace.contains(line), "{line}");
     }
     let result = result(&dir, "--trace=messages");
-    let mut events = result["trace"].as_array().unwrap().iter();
-    assert!(
-        events.any(|event| event["error"] == "INCONSISTENT_CLUSTER_ID"
-            && event["what"] == "node 3 receives fetch-response from 1")
-    );
+    let what = "node 3 receives fetch-response from 1";
+    let fields = [("error", "INCONSISTENT_CLUSTER_ID"), ("what", what)];
+    assert!(has_row(&result["trace"], &fields));
 }
 
 #[test]
@@ -39,7 +37,7 @@ fn a_failed_wait_names_the_last_error_but_its_transcript_does_not() {
         let dir = Workdir::with_scenario(&format!("{FOREIGN_NODE}run until {wait}\n"));
         let result = result(&dir, "--transcript");
         let error = &result["last_errors"][0];
-        assert_eq!((&error["line"], &error["node"]), (&7.into(), &3.into()));
+        assert_eq!([&error["line"], &error["node"]], [7, 3]);
         assert_eq!(error["error"], "INCONSISTENT_CLUSTER_ID");
         let names_it = |text: &Value| text.as_str().unwrap().contains("INCONSISTENT_CLUSTER_ID");
         assert!(names_it(&result["failures"][0]["message"]));
@@ -56,7 +54,7 @@ fn an_error_that_is_obsolete_or_unrelated_is_not_named() {
     ] {
         let result = result(&Workdir::with_scenario(&text), "--trace");
         assert_eq!(result["passed"], false);
-        assert_eq!(result["last_errors"], Value::Array(Vec::new()), "{text}");
+        assert!(list(&result["last_errors"]).is_empty(), "{text}");
     }
 }
 
@@ -87,10 +85,11 @@ fn a_trace_shows_the_kraft_version_of_describe_features() {
          admin upgrade-feature kraft.version 1\nrun until stable\nadmin describe-features 1\n",
     );
     let result = result(&dir, "--trace");
-    let events = result["trace"].as_array().unwrap().iter();
-    let responses = events.filter(|event| event["kind"] == "response");
-    let details: Vec<&Value> = responses.filter_map(|event| event.get("detail")).collect();
-    assert_eq!(details, ["kraft.version 0", "kraft.version 1"]);
+    let responses = rows_with(&result["trace"], "kind", "response");
+    assert_eq!(
+        strings_at(&responses, "detail"),
+        ["kraft.version 0", "kraft.version 1"]
+    );
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use engine::playback::Files;
 use flate2::read::GzDecoder;
 use itertools::Itertools as _;
 use serde_json::Value;
@@ -55,6 +56,22 @@ pub(crate) fn rows_with(rows: &Value, key: &str, value: impl Into<Value>) -> Val
 pub(crate) fn column(rows: &Value, pointer: &str) -> Value {
     let rows = list(rows).iter();
     rows.map(|row| row.pointer(pointer).cloned()).collect()
+}
+
+/// Whether a JSON array has an object in which each of these keys has its value.
+pub(crate) fn has_row(rows: &Value, fields: &[(&str, &str)]) -> bool {
+    let matches = |row: &Value| fields.iter().all(|(key, value)| row[key] == *value);
+    list(rows).iter().any(matches)
+}
+
+/// Whether a JSON array, such as the `problems` of a verdict, has an entry of this kind.
+pub(crate) fn has_kind(entries: &Value, kind: &str) -> bool {
+    strings_at(entries, "kind").contains(&kind)
+}
+
+/// The loader for a scenario that loads no files.
+pub(crate) fn no_files(_: &str) -> Result<Files, String> {
+    Err(String::new())
 }
 
 pub(crate) fn causes(diagnosis: &Value) -> Vec<&str> {
@@ -114,6 +131,14 @@ impl Workdir {
         }
     }
 
+    pub(crate) fn read_bytes(&self, name: &str) -> Vec<u8> {
+        fs::read(self.join(name)).expect(name)
+    }
+
+    pub(crate) fn read_json(&self, name: &str) -> Value {
+        serde_json::from_str(&self.read(name)).expect(name)
+    }
+
     /// Builds a `kraftsim` command from arguments that are quoted as in a shell.
     pub(crate) fn command(&self, arguments: &str) -> Command {
         let mut command = Command::new(PROGRAM);
@@ -156,6 +181,16 @@ impl Workdir {
         text
     }
 
+    /// Asserts that a command exits with 2, and that its standard error contains all `parts`.
+    #[track_caller]
+    pub(crate) fn expect_error(&self, arguments: &str, parts: &[&str]) {
+        let output = self.run(arguments);
+        assert_eq!(output.status.code(), Some(2), "{arguments}: {output:?}");
+        for part in parts {
+            assert_contains(&String::from_utf8_lossy(&output.stderr), part);
+        }
+    }
+
     pub(crate) fn json(&self, arguments: &str) -> Value {
         let output = self.run(&format!("{arguments} --json"));
         serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{arguments}: {output:?}"))
@@ -169,6 +204,12 @@ impl Workdir {
     /// The result of the first scenario of `run`.
     pub(crate) fn run_result(&self, arguments: &str) -> Value {
         self.json(&format!("run {arguments}"))["scenarios"][0].take()
+    }
+
+    /// The standard output of a command that must succeed.
+    #[track_caller]
+    pub(crate) fn stdout_ok(&self, arguments: &str) -> String {
+        String::from_utf8(self.run_ok(arguments).stdout).unwrap()
     }
 
     pub(crate) fn shell(&self, script: &str) {

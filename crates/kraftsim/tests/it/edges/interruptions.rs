@@ -213,7 +213,7 @@ mod signals {
             }
         }
         assert!(dir.read("reached.tsv").contains("\taction\t"));
-        assert!(serde_json::from_str::<Value>(&dir.read("shard.json")).is_ok());
+        assert!(dir.read_json("shard.json").is_object());
         assert!(!dir.run("merge shard.json").status.success());
     }
 

@@ -29,12 +29,7 @@ fn an_exported_scenario_escapes_a_line_break_in_a_config_value() {
         "",
     );
     dir.run_ok("rehearse --on 4.4.0 --seeds 1 -c server.properties --write out");
-    let files = std::fs::read_dir(dir.join("out")).unwrap();
-    let mut files = files.map(|file| file.unwrap().path());
-    let scenario = files
-        .find(|file| file.extension() == Some("scenario".as_ref()))
-        .unwrap();
-    let text = std::fs::read_to_string(scenario).unwrap();
+    let text = dir.read("out/ending-1.scenario");
     assert_contains(&text, r#"$"RULE:^CN=(.*?)$/$1/,\nDEFAULT""#);
     dir.run_ok("run out");
 }

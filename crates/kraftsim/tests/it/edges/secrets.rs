@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use itertools::Itertools as _;
 
 use super::{CONTROLLER, Workdir};
-use crate::workdir::gunzip;
+use crate::workdir::{CLUSTER_ID, gunzip};
 
 const MARKER_PARTS: [&str; 3] = ["ZQXJ", "WVKY", "JXQZ"];
 const ALL_LOGS: &str = "raft=trace,quorum_controller=trace,image=trace,node=trace";
@@ -65,25 +65,23 @@ fn find_marker(bytes: &[u8], depth: u8) -> Option<String> {
         .find_map(|word| find_marker(&decode_base64(word), depth))
 }
 
+/// Asserts that neither output of a command has the marker, and returns its exit status.
 #[track_caller]
-fn assert_no_marker(output: std::process::Output) {
-    let bytes = [output.stdout, output.stderr].concat();
-    assert_eq!(find_marker(&bytes, 3), None);
+fn status_without_marker(dir: &Workdir, arguments: &str) -> i32 {
+    let (status, text) = dir.output(arguments);
+    assert_eq!(find_marker(text.as_bytes(), 3), None, "{arguments}");
+    status
 }
 
 /// Runs a command, and returns the first marker in its stdout, stderr or HTML report. `ALL` in `arguments` expands to `ALL_LOGS`.
 fn find_leak(dir: &Workdir, arguments: &str) -> Option<String> {
-    let output = dir.run(&arguments.replace("ALL", ALL_LOGS));
-    assert!(
-        matches!(output.status.code(), Some(0 | 1)),
-        "{arguments}: {output:?}"
-    );
-    let mut bytes = [output.stdout, output.stderr].concat();
+    let (status, mut text) = dir.output(&arguments.replace("ALL", ALL_LOGS));
+    assert!(matches!(status, 0 | 1), "{arguments}: {text}");
     if arguments.contains("--report page.html") {
-        bytes.extend(dir.read("page.html").into_bytes());
+        text += &dir.read("page.html");
         std::fs::remove_file(dir.join("page.html")).unwrap();
     }
-    find_marker(&bytes, 3)
+    find_marker(text.as_bytes(), 3)
 }
 
 fn assert_no_leak(dir: &Workdir, command: &str, flag_sets: &[&str]) {
@@ -182,7 +180,10 @@ fn properties_and_scram_credentials_are_redacted() {
         &lines,
         " --add-scram SCRAM-SHA-256=[name=a,password=ZQXJ,salt=WlFYSi1XVktZLUpYUVo=]",
     );
-    assert_no_marker(output);
+    assert_eq!(
+        find_marker(&[output.stdout, output.stderr].concat(), 3),
+        None
+    );
     assert_needs_show_secrets(&dir, "inspect server.properties");
     assert_needs_show_secrets(&dir, "inspect data --json");
     let input = "-c server.properties --on 4.4.0 --seeds 1";
@@ -274,9 +275,7 @@ fn mistyped_lines_are_redacted() {
         // The other commands do not read Compose files.
         .filter(|command| file != "a.yml" || command.starts_with(rehearse))
         {
-            let output = dir.run(&format!("{command} {file}"));
-            let bytes = [output.stdout, output.stderr].concat();
-            assert_eq!(find_marker(&bytes, 3), None, "{command}: {line}");
+            status_without_marker(&dir, &format!("{command} {file}"));
         }
     }
 }
@@ -286,12 +285,10 @@ fn a_credential_passed_to_the_wrong_option_is_redacted() {
     let dir = Workdir::new();
     dir.write("server.properties", CONTROLLER);
     for option in ["-f", "-r", "-I", "-t", "-c"] {
-        let output = dir.run(&format!(
-            "format -c server.properties -t {} {option} SCRAM-SHA-256=[name=a,password=ZQXJ]",
-            super::CLUSTER_ID
-        ));
-        assert!(!output.status.success(), "{option}");
-        assert_no_marker(output);
+        let line = format!(
+            "format -c server.properties -t {CLUSTER_ID} {option} SCRAM-SHA-256=[name=a,password=ZQXJ]"
+        );
+        assert_ne!(status_without_marker(&dir, &line), 0, "{option}");
     }
 }
 
@@ -299,7 +296,5 @@ fn a_credential_passed_to_the_wrong_option_is_redacted() {
 fn a_password_inside_another_scenario_setting_is_redacted() {
     let set = "set num.io.threads \"8 ssl.key.password=ZQXJ\"";
     let dir = Workdir::with_scenario(&format!("controllers 1\n{set}\nformat 1\nstart 1\n"));
-    let output = dir.run("run a.scenario");
-    assert_eq!(output.status.code(), Some(2));
-    assert_no_marker(output);
+    assert_eq!(status_without_marker(&dir, "run a.scenario"), 2);
 }

@@ -151,7 +151,9 @@ impl History {
         };
         self.add(format!("{request}\nrun 1s\nexpect response NONE"));
         for (node, changes) in &mut self.disks {
-            changes.extend((Some(*node) != self.stopped).then_some(Change { line, kind, value }));
+            if Some(*node) != self.stopped {
+                changes.push(Change { line, kind, value });
+            }
         }
     }
 

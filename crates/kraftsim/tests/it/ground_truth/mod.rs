@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use self::history::{FREQUENT_SNAPSHOTS, History, KINDS, Kind, SHORT_RETENTION};
 use crate::tier;
-use crate::workdir::{Workdir, assert_contains, kept_nodes};
+use crate::workdir::{Workdir, assert_contains, kept_nodes, list};
 
 const OPTIONS: &str = "--on 4.4.0 --now 2025-01-02 --seeds 1";
 
@@ -44,7 +44,7 @@ impl<'a> Archives<'a> {
         let (verdict, leader) = (&document["verdict"], &document["phases"][0]["leader"]);
         let context = format!("{}\n{nodes:?} {verdict}", self.history.lines.join("\n"));
         // `obligations` lists the metadata logs that must be preserved, each with its state.
-        for log in verdict["metadata"]["obligations"].as_array().unwrap() {
+        for log in list(&verdict["metadata"]["obligations"]) {
             if log["state"] == "kept"
                 && let Some(node) = log["node"].as_i64()
             {

@@ -10,40 +10,36 @@ use super::{Incident, incidents_with, read_recording, strings};
 /// The broken clusters in `tests/kafka-recordings/incidents` that are skipped: they have only a Compose file, and `collect` needs a properties file.
 const WITHOUT_PROPERTIES: [&str; 2] = ["invented-cluster-id", "log-dir-on-no-volume"];
 
-/// Returns the properties files of an incident, and the other `diagnose` options as pairs of name and value.
-fn arguments(name: &str, incident: &Incident) -> (Vec<String>, Vec<(String, String)>) {
+/// Returns the properties files of an incident, and the other `diagnose` options with their values.
+fn arguments(name: &str, incident: &Incident) -> (Vec<String>, Vec<String>) {
     let Some(recording) = read_recording(name) else {
         let names = incident
             .config_files()
             .chain(["server.properties".to_owned()]);
-        let options = [("--on", "4.3.1"), ("--now", "2026-12-29")]
-            .map(|(option, value)| (option.to_owned(), value.to_owned()));
+        let options = ["--on 4.3.1", "--now 2026-12-29"].map(str::to_owned);
         let configs = names.filter(|name| incident.0.join(name).exists());
         return (configs.collect(), options.into());
     };
     let args: Vec<&str> = strings(&recording["arguments"]).collect();
-    let pairs = args
-        .windows(2)
-        .filter(|pair| ["-c", "--on", "--now", "--unformatted"].contains(&pair[0]));
-    let (configs, options): (Vec<_>, _) = pairs
-        .map(|pair| (pair[0].to_owned(), pair[1].to_owned()))
-        .partition(|(option, _)| option == "-c");
-    (configs.into_iter().map(|(_, file)| file).collect(), options)
+    let (mut configs, mut options) = (Vec::new(), Vec::new());
+    for pair in args.windows(2) {
+        match pair[0] {
+            "-c" => configs.push(pair[1].to_owned()),
+            "--on" | "--now" | "--unformatted" => options.push(pair.join(" ")),
+            _ => {}
+        }
+    }
+    (configs, options)
 }
 
 /// Returns the diagnoses of the directories and of their archives, in that order. `script` edits the directories after collection.
 fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
     let incident = Incident::new(name);
-    let (folder, (configs, options)) = (incident.0.path(), arguments(name, &incident));
+    let (configs, mut options) = arguments(name, &incident);
     assert!(!configs.is_empty(), "{name}");
-    let [mut from_dirs, mut from_archives] =
-        ["diagnose --json --seeds 2 --jobs 1"; 2].map(str::to_owned);
-    for (option, value) in options {
-        write!(from_dirs, " {option} {value}").unwrap();
-        if option != "--unformatted" {
-            write!(from_archives, " {option} {value}").unwrap();
-        }
-    }
+    let mut from_dirs = format!("diagnose --json --seeds 2 --jobs 1 {}", options.join(" "));
+    options.retain(|option| !option.starts_with("--unformatted"));
+    let mut from_archives = format!("diagnose --json --seeds 2 --jobs 1 {}", options.join(" "));
     // In a plain directory without segments, a missing clean-shutdown marker may just not have been copied, while an archive
     // proves a crash. Add the lock file that a killed server leaves, so that both inputs show the crash.
     incident.shell("for dir in data*; do ls $dir/[a-z]*/*.log || [ -e $dir/.kafka_cleanshutdown ] || [ ! -e $dir/replication-offset-checkpoint ] || touch $dir/.lock; done");
@@ -53,9 +49,9 @@ fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
         incident.shell(&format!(
             r"mkdir host; for dir in $(sed -nE 's/^(metadata\.)?log\.dirs?=//p' {config} | tr , ' '); do [ ! -e ${{dir%%/*}} ] || cp -al ${{dir%%/*}} host; done"
         ));
-        let file = folder.join(&config).display().to_string();
+        let file = incident.0.arg(&config);
         let line = format!("collect -c {file} -o ../{config}.tar.gz");
-        let host = folder.join("host");
+        let host = incident.0.join("host");
         let output = incident.0.command(&line).current_dir(host).output();
         collect_failed |= output.unwrap().status.code() == Some(2);
         incident.shell("rm -r host");

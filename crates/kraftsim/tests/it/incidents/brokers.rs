@@ -4,7 +4,8 @@
 
 use serde_json::{Value, json};
 
-use super::{Incident, causes, list, strings_at};
+use super::{Incident, causes, list, message_state, strings_at};
+use crate::workdir::has_kind;
 
 const OPTIONS: &str = "--on 4.4.0 --seeds 2";
 const DIAGNOSE: &str = "diagnose --on 4.4.0 --seeds 2";
@@ -19,6 +20,13 @@ fn diagnose_after(script: &str) -> Value {
     cluster_after(script).json(DIAGNOSE)
 }
 
+#[track_caller]
+fn assert_cause(incident: &Incident, cause: &str) -> Value {
+    let document = incident.json(DIAGNOSE);
+    assert!(causes(&document).contains(&cause), "{document}");
+    document
+}
+
 #[test]
 fn a_folder_with_the_id_of_another_topic_does_not_stop_the_broker() {
     let verdict = &diagnose_after("cd data-1; cp orders-0/partition.metadata logs-0")["verdict"];
@@ -28,7 +36,7 @@ fn a_folder_with_the_id_of_another_topic_does_not_stop_the_broker() {
 
 /// Whether a rehearsal succeeds, and shows that all messages on the disks of these killed brokers are kept.
 fn keeps_messages(incident: &Incident) -> bool {
-    let verdict = &incident.json(&format!("rehearse {OPTIONS}"))["verdict"];
+    let verdict = &incident.verdict(&format!("rehearse {OPTIONS}"));
     verdict["exit_status"] == 0 && super::keeps_given_messages(&verdict["messages"])
 }
 
@@ -116,7 +124,7 @@ fn a_longer_copy_of_a_partition_is_never_reported_as_kept() {
         [incident.json(DIAGNOSE), collected].map(|document| {
             let verdict = &document["verdict"];
             super::keeps_given_messages(&verdict["messages"])
-                && !strings_at(&verdict["not_checked"], "kind").contains(&"unloaded-copy")
+                && !has_kind(&verdict["not_checked"], "unloaded-copy")
         })
     };
     assert_eq!(is_kept(":"), [true; 2]);
@@ -150,8 +158,7 @@ fn brokers_that_cannot_replicate_are_unhealthy() {
         "sed -i s/29621/29622/ 1.properties",
     ] {
         let incident = cluster_after(script);
-        let document = incident.json(DIAGNOSE);
-        assert!(causes(&document).contains(&"configuration"), "{script}");
+        assert_cause(&incident, "configuration");
         let accepts = |options| satisfies(&incident, &format!("{options} --accept configuration"));
         assert!(
             !satisfies(&incident, "active") && !accepts("available") && accepts("active"),
@@ -173,8 +180,7 @@ fn a_file_or_a_setting_that_stops_a_node_gets_the_smallest_repair() {
         "for id in 1 2 3; do touch data-$id/__cluster_metadata-0/dump.log; done",
     ] {
         let incident = cluster_after(script);
-        let document = incident.json(DIAGNOSE);
-        assert!(causes(&document).contains(&"damaged-file"), "{script}");
+        let document = assert_cause(&incident, "damaged-file");
         assert_eq!(document["procedures"][0]["kind"], "move-aside", "{script}");
         incident.repair(DIAGNOSE);
         assert!(keeps_messages(&incident), "{script}");
@@ -183,8 +189,7 @@ fn a_file_or_a_setting_that_stops_a_node_gets_the_smallest_repair() {
         "echo authorizer.class.name=StandardAuthorizer >> 1.properties",
         "sed -i s/29621/29602/ 1.properties",
     ] {
-        let document = diagnose_after(script);
-        assert!(causes(&document).contains(&"configuration"), "{script}");
+        assert_cause(&cluster_after(script), "configuration");
     }
 }
 
@@ -195,9 +200,9 @@ fn messages_are_not_reported_as_kept_after_a_retention_change_or_segment_loss() 
     let document = incident.json(&format!(
         "rehearse {OPTIONS} --then 4.4.0 --then-config 1=short.conf"
     ));
-    assert_eq!(document["verdict"]["messages"]["state"], "unchecked");
+    assert_eq!(message_state(&document), "unchecked");
     let document = diagnose_after("rm data-1/logs-0/*10.log data-1/replication-offset-checkpoint");
-    assert_eq!(document["verdict"]["messages"]["state"], "possibly-lost");
+    assert_eq!(message_state(&document), "possibly-lost");
 }
 
 #[test]
@@ -206,10 +211,9 @@ fn a_localhost_address_is_reported_in_a_multi_host_cluster() {
         echo controller.quorum.voters=1@10.0.0.1:9093,2@10.0.0.2:9093,3@10.0.0.3:9093 >> $id.properties; done";
     let document = diagnose_after(separate_hosts);
     assert_eq!(document["verdict"]["status"], "passed");
-    let document = diagnose_after(&format!(
-        "{separate_hosts}; sed -i s,//10.0.0.2:9092,//localhost:9092, 2.properties"
-    ));
-    assert!(causes(&document).contains(&"configuration"));
+    let script =
+        format!("{separate_hosts}; sed -i s,//10.0.0.2:9092,//localhost:9092, 2.properties");
+    assert_cause(&cluster_after(&script), "configuration");
 }
 
 #[test]
@@ -245,16 +249,16 @@ fn an_unusable_address_principal_or_setting_is_reported() {
             "other-address",
         ),
     ] {
-        let document = diagnose_after(script);
-        assert!(causes(&document).contains(&cause), "{script}");
-        assert!(!satisfies(&cluster_after(script), "available"), "{script}");
+        let incident = cluster_after(script);
+        assert_cause(&incident, cause);
+        assert!(!satisfies(&incident, "available"), "{script}");
     }
 }
 
 #[test]
 fn messages_are_unchecked_without_any_high_watermark() {
     let document = diagnose_after("rm data-1/logs-0/*10.* data-1/replication-offset-checkpoint");
-    assert_eq!(document["verdict"]["messages"]["state"], "unchecked");
+    assert_eq!(message_state(&document), "unchecked");
 }
 
 #[test]
@@ -304,7 +308,7 @@ fn dangling_links_and_swap_files_are_reported_and_backups_follow_links() {
     let incident = cluster_after(&format!("ln -sf nowhere {segment}.index"));
     assert_eq!(causes(&incident.json(DIAGNOSE)), ["damaged-file"]);
     let document = diagnose_after(&format!("touch {segment}.log.swap"));
-    assert_eq!(document["verdict"]["messages"]["state"], "unchecked");
+    assert_eq!(message_state(&document), "unchecked");
     let incident =
         cluster_after("mv data-2/orders-0 far; ln -s ../far data-2/orders-0; rm far/*00.log");
     let procedure = incident.text(&format!("diagnose {OPTIONS} --procedure 1"));
@@ -331,11 +335,14 @@ fn trailing_zeros_are_harmless_only_if_log_recovery_removes_them() {
 fn a_rolling_restart_without_the_brokers_lists_them_as_not_checked() {
     let incident = Incident::new("tiered-storage-without-plugin");
     for (steps, is_listed) in [("", true), (" --roll-brokers 4.3.1", false)] {
-        let document = incident.json(&format!(
+        let verdict = incident.verdict(&format!(
             "rehearse --on 4.3.1 --seeds 1 --roll 4.3.1{steps}"
         ));
-        let kinds = strings_at(&document["verdict"]["not_checked"], "kind");
-        assert_eq!(kinds.contains(&"broker-roll"), is_listed, "{steps}");
+        assert_eq!(
+            has_kind(&verdict["not_checked"], "broker-roll"),
+            is_listed,
+            "{steps}"
+        );
     }
 }
 

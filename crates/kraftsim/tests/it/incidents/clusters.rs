@@ -5,7 +5,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use super::commands;
+use super::{assert_no_procedure, causes, commands, message_state};
 use crate::workdir::{Workdir, assert_contains, column, kept_nodes, list, rows_with, strings_at};
 
 const ALL: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz --on 3.9.2 --jobs 1";
@@ -21,7 +21,7 @@ fn cluster(name: &str) -> Workdir {
 /// Writes the configuration in the archive of a node to `new.properties`, followed by `more`.
 fn write_properties(dir: &Workdir, id: i32, more: &str) {
     dir.shell(&format!("tar -xzf host-{id}.tar.gz manifest.json"));
-    let manifest: Value = serde_json::from_str(&dir.read("manifest.json")).unwrap();
+    let manifest = dir.read_json("manifest.json");
     let properties = list(&manifest["configuration"]["properties"]).iter();
     let lines = properties.filter_map(|property| {
         let (key, value) = (property["key"].as_str()?, property["value"].as_str()?);
@@ -97,7 +97,7 @@ fn a_node_without_segments_fetches_them_while_the_others_run() {
     let diagnosis = diagnose("deleted-segments");
     let compared = &diagnosis["verdict"]["answers"]["compared"];
     assert_eq!(list(&compared["differing_partitions"]).len(), 64);
-    assert_eq!(diagnosis["verdict"]["messages"]["state"], "kept");
+    assert_eq!(message_state(&diagnosis), "kept");
     assert_eq!(nodes_with("stop", &diagnosis), json!([2]));
 }
 
@@ -131,8 +131,8 @@ fn a_replaced_disk_needs_neither_an_outage_nor_an_election() {
     let diagnosis = dir.json(&format!("diagnose {ALL} --seeds 2 --now 2027-01-04"));
     assert_eq!(nodes_with("stop", &diagnosis), json!([2]));
     assert_eq!(nodes_with("start", &diagnosis), json!([2]));
-    let mut commands = list(&diagnosis["procedures"][0]["commands"]).iter();
-    assert!(commands.all(|command| command["until"] != "partition-leaders"));
+    let waits = strings_at(&diagnosis["procedures"][0]["commands"], "until");
+    assert!(!waits.contains(&"partition-leaders"));
 }
 
 /// Node 1 is outside the ISRs. Its log may be stale, so the age of its records shows nothing.
@@ -233,7 +233,7 @@ fn a_removed_voter_in_the_static_list_is_a_warning_and_no_missing_voter() {
     let now = &diagnosis["verdict"]["answers"]["now"];
     assert_eq!(now["missing_voters"], json!([]));
     assert_eq!(kinds(&diagnosis), ["irregularity"]);
-    assert_eq!(super::causes(&diagnosis), ["configuration"]);
+    assert_eq!(causes(&diagnosis), ["configuration"]);
 }
 
 #[test]
@@ -274,7 +274,7 @@ fn a_running_voter_without_its_metadata_log_fails() {
     assert_eq!(diagnosis["verdict"]["status"], "passed");
     let diagnosis = diagnose_running_after("rm -r __cluster_metadata-0");
     assert_eq!(diagnosis["verdict"]["status"], "unhealthy");
-    assert_eq!(super::causes(&diagnosis), ["empty-log"]);
+    assert_eq!(causes(&diagnosis), ["empty-log"]);
 }
 
 /// The wording is the subject: the node has not exited yet.
@@ -304,6 +304,6 @@ fn a_broker_exits_on_a_truncated_topic_id_even_if_its_folder_has_no_other_file()
 #[test]
 fn a_damaged_partition_gets_no_copy_of_the_metadata_log() {
     let diagnosis = diagnose("zeroed-tail");
-    assert_eq!(super::causes(&diagnosis), ["damaged-file"]);
-    assert_eq!(diagnosis["procedures"], json!([]));
+    assert_eq!(causes(&diagnosis), ["damaged-file"]);
+    assert_no_procedure(&diagnosis);
 }

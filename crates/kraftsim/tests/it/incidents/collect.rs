@@ -9,7 +9,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::{Incident, list};
-use crate::workdir::{PROGRAM, Workdir, assert_contains, gunzip};
+use crate::workdir::{PROGRAM, Workdir, gunzip};
 
 const REHEARSE: &str = "rehearse --on 4.3.1 --seeds 1 --json";
 const ARCHIVES: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz host-11.tar.gz";
@@ -27,7 +27,7 @@ fn collect_after(script: &str) -> Incident {
 }
 
 fn archive_contains(incident: &Incident, id: i32, text: &str) -> bool {
-    let archive = fs::read(incident.0.join(&format!("host-{id}.tar.gz"))).unwrap();
+    let archive = incident.0.read_bytes(&format!("host-{id}.tar.gz"));
     String::from_utf8_lossy(&gunzip(&archive).unwrap()).contains(text)
 }
 
@@ -52,13 +52,16 @@ fn version_1_archives_are_read_with_their_collection_time() {
 #[test]
 fn an_archive_has_mode_0600_and_overwrites_no_file() {
     let incident = collect_after("");
-    let (folder, archive) = (&incident.0, incident.0.join("host-1.tar.gz"));
-    let before = fs::read(&archive).unwrap();
-    assert_eq!(archive.metadata().unwrap().mode() & 0o777, 0o600);
+    let (folder, archive) = (&incident.0, "host-1.tar.gz");
+    let before = folder.read_bytes(archive);
+    assert_eq!(
+        folder.join(archive).metadata().unwrap().mode() & 0o777,
+        0o600
+    );
     for target in ["host-1.tar.gz", "data-2/new.tar.gz", "nowhere/new.tar.gz"] {
         folder.expect(&format!("collect -c 2.properties -o {target}"), 2, &[]);
     }
-    assert_eq!(fs::read(&archive).unwrap(), before);
+    assert_eq!(folder.read_bytes(archive), before);
     assert!(!folder.join("data-2/new.tar.gz").exists());
 }
 
@@ -153,7 +156,7 @@ fn unreadable_files_leave_messages_unchecked() {
         let output = command.current_dir(folder.path()).output().unwrap();
         incident.shell("chmod -R a+rX .");
         assert!(output.status.success(), "{files}: {output:?}");
-        fs::write(folder.join("host-11.tar.gz"), output.stdout).unwrap();
+        folder.write("host-11.tar.gz", output.stdout);
         // The archives have today's date, by which the recorded messages have expired.
         let options = format!("{ARCHIVES} --accept retention-deletes-messages");
         let verdict = rehearsal_verdict(folder, &options);
@@ -168,13 +171,10 @@ fn a_damaged_truncated_or_newer_archive_is_refused() {
     let incident = collect_after("");
     let folder = &incident.0;
     let assert_refused = |expected: &str| {
-        let output = folder.run("diagnose --on 4.3.1 host-1.tar.gz bad.tar.gz");
-        let error = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(2), "{expected}: {error}");
-        assert_contains(&error, expected);
-        assert_contains(&error, "bad.tar.gz");
+        let line = "diagnose --on 4.3.1 host-1.tar.gz bad.tar.gz";
+        folder.expect_error(line, &[expected, "bad.tar.gz"]);
     };
-    let bytes = fs::read(folder.join("host-11.tar.gz")).unwrap();
+    let bytes = folder.read_bytes("host-11.tar.gz");
     let length = bytes.len();
     for position in (0..length).step_by(499).chain([length - 6, length - 1]) {
         let mut flipped = bytes.clone();

@@ -4,7 +4,7 @@ use determinism::Rng;
 use serde_json::Value;
 
 use crate::tier;
-use crate::workdir::{CLUSTER_ID, Workdir, gunzip, strings_at};
+use crate::workdir::{CLUSTER_ID, Workdir, gunzip, has_kind};
 
 const SECRET: &str = "ZQXJ4711";
 const JAAS_KEY: &str = "listener.name.controller.plain.sasl.jaas.config";
@@ -256,8 +256,10 @@ fn an_archive_shows_that_no_super_user_is_a_controller() {
         let [file, archive] = verdicts(&format!("{settings}{name}"), "");
         assert_eq!(file["exit_status"], 1, "{name}");
         assert_eq!(archive["exit_status"], 1, "{name}");
-        let unchecked = strings_at(&archive["not_checked"], "kind");
-        assert!(!unchecked.contains(&"withheld-values"), "{name}");
+        assert!(
+            !has_kind(&archive["not_checked"], "withheld-values"),
+            "{name}"
+        );
     }
 }
 
@@ -286,8 +288,7 @@ fn what_an_archive_leaves_out_is_not_checked() {
         let [file, archive] = verdicts(line, options);
         assert_eq!(file["exit_status"], 1, "{line}");
         assert_eq!(archive["exit_status"], 0, "{line}");
-        let unchecked = strings_at(&archive["not_checked"], "kind");
-        assert!(unchecked.contains(&kind), "{line}: {archive}");
+        assert!(has_kind(&archive["not_checked"], kind), "{line}: {archive}");
     }
     for (options, has_checksums) in [("", true), ("--no-checksums", false)] {
         let (archive, note) = collect(&Workdir::new(), &format!("{BASE}{wrong_password}"), options);

@@ -5,7 +5,7 @@
 use serde_json::{Value, json};
 
 use super::evidence::strip_segments;
-use super::{Incident, causes, list};
+use super::{Incident, assert_no_procedure, causes, list};
 use crate::workdir::assert_contains;
 
 const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-30 --seeds 2";
@@ -63,13 +63,11 @@ const COMPACT: &str = "for file in ?.properties; do echo log.cleanup.policy=comp
 /// Adds `amount` to the big-endian field that ends at the byte `end` of `orders-0` on each of `nodes`.
 fn raise(incident: &Incident, nodes: &[i32], end: usize, amount: u64) {
     for node in nodes {
-        let file = incident
-            .0
-            .join(&format!("n{node}/data/orders-0/{:020}.log", 0));
-        let mut bytes = std::fs::read(&file).unwrap();
+        let file = format!("n{node}/data/orders-0/{:020}.log", 0);
+        let mut bytes = incident.0.read_bytes(&file);
         let field = bytes[..end].last_chunk_mut().unwrap();
         *field = (u64::from_be_bytes(*field) + amount).to_be_bytes();
-        std::fs::write(file, bytes).unwrap();
+        incident.0.write(&file, bytes);
     }
 }
 
@@ -116,7 +114,7 @@ fn a_header_that_is_damaged_on_every_replica_is_named_in_collected_archives() {
         raise(&incident, &[1, 2, 3], end, amount);
         let archives = incident.collect(&[1, 2, 3]);
         let document = incident.0.json(&format!("{DIAGNOSE} {archives}"));
-        assert_eq!(document["procedures"], json!([]));
+        assert_no_procedure(&document);
         let place = "at byte 622 of n1/data/orders-0/00000000000000000000.log";
         assert_contains(&document["findings"].to_string(), place);
         let gate = "rehearse --on 4.3.1 --now 2026-12-30 --seeds 1 --require healthy";
@@ -154,7 +152,7 @@ fn inspect_checks_the_batches_of_a_topic_but_not_its_messages() {
 fn without_an_intact_replica_there_is_no_procedure() {
     let incident = cluster_with(ZERO_THE_TAIL, &[1, 2, 3]);
     let document = incident.json(DIAGNOSE);
-    assert_eq!(document["procedures"], json!([]));
+    assert_no_procedure(&document);
     let partitions = json!(["orders-0"]);
     assert_eq!(
         document["damaged_replicas"],
@@ -171,7 +169,7 @@ fn no_order_helps_if_each_broker_has_a_damaged_replica() {
         "log=$(ls n1/data/orders-1/*.log); {ZERO_THE_TAIL}"
     ));
     let document = incident.json(DIAGNOSE);
-    assert_eq!(document["procedures"], json!([]));
+    assert_no_procedure(&document);
     assert_ne!(document["damaged_replicas"], json!({}));
 }
 
@@ -190,16 +188,18 @@ fn a_copy_without_segments_cannot_hide_the_damage() {
     let incident = cluster_with(ZERO_THE_TAIL, &[2]);
     strip_segments(&incident, "n2");
     let document = incident.json(DIAGNOSE);
-    assert_eq!(document["procedures"], json!([]));
+    assert_no_procedure(&document);
     assert!(list(&document["unread_replicas"]["2"]).contains(&json!("orders-0")));
 }
 
 /// A power loss can add zeros to a file. They do not show whether they stand for records.
 #[test]
 fn zeros_after_the_longest_metadata_log_are_unknown() {
-    let incident = Incident::new("empty-partitions");
-    incident.shell("truncate -s +512 n?/data/__cluster_metadata-0/*.log");
-    let verdict = &incident.json(DIAGNOSE)["verdict"];
+    let incident = Incident::after(
+        "empty-partitions",
+        "truncate -s +512 n?/data/__cluster_metadata-0/*.log",
+    );
+    let verdict = &incident.verdict(DIAGNOSE);
     assert_eq!(verdict["metadata"]["state"], "unknown");
     assert_eq!(verdict["lossless"], false);
     assert_eq!(verdict["status"], "failed");

@@ -5,7 +5,8 @@
 use serde_json::{Value, json};
 
 use super::brokers::cluster_after;
-use super::{Incident, keeps_given_messages, list, strings_at};
+use super::{Incident, assert_no_procedure, keeps_given_messages, list, strings_at};
+use crate::workdir::has_kind;
 
 const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-29 --seeds 2";
 
@@ -18,7 +19,7 @@ pub(super) fn strip_segments(incident: &Incident, directories: &str) {
 
 /// Asserts that a diagnosis has findings and backup commands, but no procedure. Returns the nodes whose segments it asks for.
 fn requested_nodes(document: &Value) -> Vec<&str> {
-    assert_eq!(strings_at(&document["procedures"], "do"), [""; 0]);
+    assert_no_procedure(document);
     assert!(!list(&document["findings"]).is_empty() && !list(&document["backup"]).is_empty());
     let replicas = document["unread_replicas"].as_object().unwrap();
     replicas.keys().map(String::as_str).collect()
@@ -50,7 +51,7 @@ fn elections_need_the_segments_of_every_replica() {
 fn empty_partitions_get_no_election() {
     let incident = Incident::new("empty-partitions");
     strip_segments(&incident, ".");
-    assert_eq!(incident.json(DIAGNOSE)["procedures"], json!([]));
+    assert_no_procedure(&incident.json(DIAGNOSE));
 }
 
 #[test]
@@ -100,8 +101,12 @@ fn a_lagging_live_copy_or_a_metadata_only_copy_gets_no_procedure() {
 #[test]
 fn a_corrupt_batch_on_any_replica_is_unhealthy() {
     for (nodes, position) in [("1", 30), ("2", 400), ("3", 700), ("?", 1150)] {
-        let incident = Incident::new("empty-partitions");
-        incident.shell(&format!(r"for log in n{nodes}/data/orders-0/*.log; do printf '\245' | dd of=$log bs=1 seek={position} conv=notrunc; done"));
+        let incident = Incident::after(
+            "empty-partitions",
+            &format!(
+                r"for log in n{nodes}/data/orders-0/*.log; do printf '\245' | dd of=$log bs=1 seek={position} conv=notrunc; done"
+            ),
+        );
         incident.shell("rm -f n?/data/.kafka_cleanshutdown");
         for option in ["", " --live-copies"] {
             let document = incident.json(&format!("diagnose --on 4.3.1 --seeds 1{option}"));
@@ -112,8 +117,10 @@ fn a_corrupt_batch_on_any_replica_is_unhealthy() {
 
 #[test]
 fn a_corrupt_batch_does_not_block_the_repair_of_another_fault() {
-    let incident = Incident::new("empty-partitions");
-    incident.shell(r"printf '\245' | dd of=$(ls n1/data/orders-0/*.log) bs=1 seek=30 conv=notrunc");
+    let incident = Incident::after(
+        "empty-partitions",
+        r"printf '\245' | dd of=$(ls n1/data/orders-0/*.log) bs=1 seek=30 conv=notrunc",
+    );
     let diagnose = || incident.json("diagnose --on 4.3.1 --seeds 1");
     assert_eq!(diagnose()["procedures"][0]["kind"], "elect-leaders");
     incident.shell("mkdir n2/data/lost+found");
@@ -145,8 +152,12 @@ fn messages_are_not_reported_as_kept_if_all_replicas_have_the_same_damaged_tail(
 #[test]
 fn a_log_with_a_missing_batch_or_from_another_partition_is_never_reported_as_kept() {
     let is_kept = |nodes: &str, damage: &str| {
-        let incident = Incident::new("empty-partitions");
-        incident.shell(&format!("for folder in n{nodes}/data/orders-0; do (cd $folder; log=$(echo *.log); {damage}); done"));
+        let incident = Incident::after(
+            "empty-partitions",
+            &format!(
+                "for folder in n{nodes}/data/orders-0; do (cd $folder; log=$(echo *.log); {damage}); done"
+            ),
+        );
         keeps_given_messages(&incident.verdict("diagnose --on 4.3.1 --seeds 1")["messages"])
     };
     assert!(is_kept("?", "true"));
@@ -190,12 +201,17 @@ fn a_wrong_node_id_is_not_reported_as_data_loss() {
 #[test]
 fn formatting_is_recommended_only_for_brokers_if_the_input_lacks_a_voter() {
     for (node, has_procedure) in [(11, true), (2, false)] {
-        let incident = Incident::new("tiered-storage-without-plugin");
-        incident.shell(&format!(
-            "rm 3.properties; mkdir extra; echo log.dirs=data-{node},extra >> {node}.properties"
-        ));
+        let incident = Incident::after(
+            "tiered-storage-without-plugin",
+            &format!(
+                "rm 3.properties; mkdir extra; echo log.dirs=data-{node},extra >> {node}.properties"
+            ),
+        );
         let document = incident.json("diagnose --on 4.3.1 --seeds 1");
-        let kinds = strings_at(&document["procedures"], "kind");
-        assert_eq!(kinds.contains(&"format-missing"), has_procedure, "{node}");
+        assert_eq!(
+            has_kind(&document["procedures"], "format-missing"),
+            has_procedure,
+            "{node}"
+        );
     }
 }

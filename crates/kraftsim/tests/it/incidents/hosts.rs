@@ -33,8 +33,13 @@ fn read_tree(path: &Path, tree: &mut BTreeMap<PathBuf, Option<Vec<u8>>>) {
 }
 
 impl Hosts {
+    /// For a recording of Kafka 3.9.2.
+    fn new(recovery: &str) -> Self {
+        Hosts::on(recovery, "3.9.2")
+    }
+
     /// Moves each node of a cluster in `tests/kafka-recordings/recoveries` to `host-ID`, with the log directory `data`.
-    fn new(recovery: &str, release: &str) -> Self {
+    fn on(recovery: &str, release: &str) -> Self {
         let dir = Workdir::recorded(&format!("recoveries/{recovery}"));
         dir.shell(
             r"for file in ?.properties; do
@@ -176,7 +181,7 @@ impl Hosts {
 
 #[test]
 fn a_log_is_copied_between_hosts_with_equal_paths() {
-    let hosts = Hosts::new("corrupt-segment", "3.9.2");
+    let hosts = Hosts::new("corrupt-segment");
     let blocks = hosts.blocks(PROPERTIES, "copy-log");
     assert!(blocks.iter().any(|block| block.node != blocks[0].node));
     hosts.carry_out(&blocks);
@@ -190,7 +195,7 @@ fn the_configuration_identifies_a_host_whose_disk_is_empty_or_missing() {
         ("rmdir host-3/data", PROPERTIES),
         (TO_VARIABLES, "kafka.env"),
     ] {
-        let hosts = Hosts::new("lost-disk-static", "3.9.2");
+        let hosts = Hosts::new("lost-disk-static");
         hosts.dir.shell(mistake);
         hosts.dir.shell(&format!(
             "mkdir -p host-4/data; sed -E 's/^(node.id|KAFKA_NODE_ID)=3/\\1=33/' host-3/{config} >other"
@@ -208,7 +213,7 @@ fn a_node_with_the_same_id_in_another_cluster_is_refused() {
         ("corrupt-segment", "copy-log"),
         ("lost-disk-static", "format-missing"),
     ] {
-        let hosts = Hosts::new(recovery, "3.9.2");
+        let hosts = Hosts::new(recovery);
         let blocks = hosts.blocks(PROPERTIES, kind);
         hosts.dir.shell(
             r"for id in 1 2 3; do printf 'version=1\nnode.id=%s\ncluster.id=other\n' $id >host-$id/data/meta.properties; done",
@@ -221,7 +226,7 @@ fn a_node_with_the_same_id_in_another_cluster_is_refused() {
 
 #[test]
 fn a_block_accepts_the_cluster_id_that_an_earlier_command_wrote() {
-    let hosts = Hosts::new("corrupt-segment", "3.9.2");
+    let hosts = Hosts::new("corrupt-segment");
     hosts.dir.shell(
         "cp host-1/data/__cluster_metadata-0/*.log host-3/data/__cluster_metadata-0/
         sed -i s/^cluster.id=.*/cluster.id=c2NlbmFyaW8tY2x1c3Rlcg/ host-2/data/meta.properties",
@@ -241,7 +246,7 @@ fn a_block_accepts_the_cluster_id_that_an_earlier_command_wrote() {
 
 #[test]
 fn a_block_for_a_relative_directory_stops_in_another_folder() {
-    let hosts = Hosts::new("lost-disk-static", "3.9.2");
+    let hosts = Hosts::new("lost-disk-static");
     let config = hosts.dir.arg("host-3/server.properties");
     let others = "-c host-1/server.properties --data 1=host-1/data -c host-2/server.properties --data 2=host-2/data";
     let document = hosts.dir.json(&format!(
@@ -266,7 +271,7 @@ fn a_block_says_if_it_cannot_check_the_cluster_id() {
         ("true", false),
         ("sed -i /^cluster.id/d host-*/data/meta.properties", true),
     ] {
-        let hosts = Hosts::new("corrupt-segment", "3.9.2");
+        let hosts = Hosts::new("corrupt-segment");
         hosts.dir.shell(mistake);
         let script = hosts.diagnose(PROPERTIES, "--procedure 0");
         let notes = script.matches("# The cluster id is unknown").count();
@@ -278,7 +283,7 @@ fn a_block_says_if_it_cannot_check_the_cluster_id() {
 
 #[test]
 fn a_block_changes_nothing_if_a_tool_is_missing() {
-    let hosts = Hosts::new("lost-disk-static", "3.9.2");
+    let hosts = Hosts::new("lost-disk-static");
     let blocks = hosts.blocks(PROPERTIES, "format-missing");
     hosts.dir.shell("rm bin/kafka-storage.sh");
     let block = blocks.iter().find(|block| block.node == 3).unwrap();
@@ -287,7 +292,7 @@ fn a_block_changes_nothing_if_a_tool_is_missing() {
 
 #[test]
 fn hosts_stay_distinct_while_their_node_ids_are_exchanged() {
-    let hosts = Hosts::new("corrupt-segment", "3.9.2");
+    let hosts = Hosts::new("corrupt-segment");
     hosts.dir.shell(
         "cp host-1/data/__cluster_metadata-0/*.log host-3/data/__cluster_metadata-0/
         for id in 1 2; do sed -i s/^node.id=.*/node.id=$((3 - id))/ host-$id/server.properties; done",
@@ -298,7 +303,7 @@ fn hosts_stay_distinct_while_their_node_ids_are_exchanged() {
 
 #[test]
 fn a_new_host_is_identified_by_its_new_configuration() {
-    let hosts = Hosts::new("dynamic-majority-lost", "4.4.0");
+    let hosts = Hosts::on("dynamic-majority-lost", "4.4.0");
     let blocks = hosts.blocks(PROPERTIES, "recreate-voters");
     hosts.dir.shell(
         "for id in 2 3; do mkdir host-$id; sed s/^node.id=1/node.id=$id/ host-1/server.properties >host-$id/server.properties; done",
@@ -311,7 +316,7 @@ fn a_new_host_is_identified_by_its_new_configuration() {
 
 #[test]
 fn the_disk_identifies_a_host_that_has_the_configurations_of_all_nodes() {
-    let hosts = Hosts::new("corrupt-segment", "3.9.2");
+    let hosts = Hosts::new("corrupt-segment");
     hosts.dir.shell(
         "for id in 1 2 3; do for host in host-*; do cp host-$id/server.properties $host/$id.properties; done; done",
     );
@@ -325,7 +330,7 @@ fn the_operator_names_the_node_only_if_no_file_does() {
         ("corrupt-segment", "copy-log", 3, true),
         ("lost-disk-static", "format-missing", 3, false),
     ] {
-        let hosts = Hosts::new(recovery, "3.9.2");
+        let hosts = Hosts::new(recovery);
         hosts.dir.shell(TO_VARIABLES);
         let blocks = hosts.blocks("kafka.env", kind);
         let block = blocks.iter().find(|block| block.node == node).unwrap();
@@ -386,7 +391,7 @@ fn the_check_reads_the_node_id_as_kafka_does() {
         ("true", PROPERTIES, PROPERTIES_OF_3, OTHER_PROPERTIES),
         (TO_VARIABLES, "kafka.env", VARIABLES_OF_3, OTHER_VARIABLES),
     ] {
-        let hosts = Hosts::new("lost-disk-static", "3.9.2");
+        let hosts = Hosts::new("lost-disk-static");
         hosts.dir.shell(conversion);
         let document = hosts.json(config);
         let mut commands = list(&document["backup"]).iter();

@@ -4,6 +4,7 @@
 use serde_json::Value;
 
 use super::{Incident, keeps_given_messages};
+use crate::workdir::has_kind;
 
 const DAMAGE_COMMANDS: [&str; 4] = [
     "rm $log",
@@ -74,9 +75,8 @@ fn any_leftover_file_reveals_a_deleted_last_metadata_segment() {
     ] {
         let damage = format!("{remove_evidence}; {add_evidence}; rm -f $dir/*.deleted");
         let verdict = verdict_after(&on_all_replicas("__cluster_metadata-0", "tail", &damage));
-        let kinds = super::strings_at(&verdict["problems"], "kind");
         assert_eq!(
-            kinds.contains(&"missing-log-end"),
+            has_kind(&verdict["problems"], "missing-log-end"),
             is_detected,
             "{add_evidence}"
         );

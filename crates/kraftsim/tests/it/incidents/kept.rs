@@ -1,16 +1,15 @@
 //! What it takes for the messages of a simulated cluster, to which real segments are added, to count as kept.
 #![cfg(feature = "full-tests")]
 
-use std::fs;
-
 use raft_log::batch::BatchBuilder;
 use serde_json::{Value, json};
 
-use crate::workdir::{Workdir, kept_nodes, list, rows_with, strings_at};
+use crate::workdir::{Workdir, has_kind, has_row, kept_nodes, list, rows_with, strings_at};
 
 /// The time at which a scenario begins.
 const START_MS: i64 = 1_735_689_600_000;
 const HOUR_MS: i64 = 3_600_000;
+const KEPT: &str = "kept";
 
 /// One controller, and two brokers with the partition `orders-0`.
 fn cluster_after(last_lines: &str) -> Workdir {
@@ -52,48 +51,48 @@ fn rehearse(cluster: &Workdir, options: &str) -> Value {
     cluster.verdict(&format!("rehearse --on 4.4.0 --seeds 1 {nodes} {options}"))
 }
 
-/// The state of the messages, and the first reason why they are unknown.
-fn messages(cluster: &Workdir, options: &str) -> Value {
+/// The first reason why the messages are unchecked, or `KEPT`.
+fn messages(cluster: &Workdir, options: &str) -> String {
     let messages = &rehearse(cluster, options)["messages"];
     if super::keeps_given_messages(messages) {
-        return kept();
+        return KEPT.to_owned();
     }
-    json!([messages["state"], messages["unknown"][0]["reason"]])
-}
-
-fn kept() -> Value {
-    json!(["kept", null])
+    assert_eq!(messages["state"], "unchecked");
+    strings_at(&messages["unknown"], "reason")[0].to_owned()
 }
 
 #[test]
 fn retention_must_spare_the_newest_records_and_have_been_in_force() {
-    let deleted = json!(["unchecked", "retention-changes"]);
+    let deleted = "retention-changes";
     let timestamps = [START_MS - 48 * HOUR_MS, START_MS];
     let cluster = with_segments(cluster_after("stop all"), &timestamps);
     cluster.shell("cp kept/a/node-12/server.properties original");
     for (settings, options, expected) in [
-        ("", "", &kept()),
-        ("", "--now 2025-01-07", &kept()),
-        ("", "--now 2025-01-09", &deleted),
-        ("log.retention.ms=168", "", &deleted),
+        ("", "", KEPT),
+        ("", "--now 2025-01-07", KEPT),
+        ("", "--now 2025-01-09", deleted),
+        ("log.retention.ms=168", "", deleted),
         (
             "log.retention.ms=-1 log.retention.hours=1",
             "--now 2025-01-07",
-            &kept(),
+            KEPT,
         ),
-        ("log.cleanup.policy=compact", "", &deleted),
-        ("log.retention.hours=24", "", &deleted),
-        ("log.retention.hours=72", "", &kept()),
-        ("log.retention.bytes=100", "", &deleted),
-        ("log.retention.bytes=1000", "", &kept()),
+        ("log.cleanup.policy=compact", "", deleted),
+        ("log.retention.hours=24", "", deleted),
+        ("log.retention.hours=72", "", KEPT),
+        ("log.retention.bytes=100", "", deleted),
+        ("log.retention.bytes=1000", "", KEPT),
     ] {
         cluster.shell(&format!(
             "(cat original; printf '%s\\n' {settings}) >kept/a/node-12/server.properties"
         ));
         let actual = messages(&cluster, options);
-        assert_eq!(actual, *expected, "{settings} {options}");
+        assert_eq!(actual, expected, "{settings} {options}");
     }
-    assert!(strings_at(&rehearse(&cluster, "")["not_checked"], "kind").contains(&"retention"));
+    assert!(has_kind(
+        &rehearse(&cluster, "")["not_checked"],
+        "retention"
+    ));
 }
 
 #[test]
@@ -102,23 +101,23 @@ fn a_topic_config_overrides_the_retention_of_the_broker() {
     let cluster = with_segments(cluster_after(lines), &[START_MS]);
     configure(&cluster, 11, "log.retention.ms=168");
     configure(&cluster, 11, "log.cleanup.policy=delete,compact");
-    assert_eq!(messages(&cluster, ""), kept());
+    assert_eq!(messages(&cluster, ""), KEPT);
 }
 
 #[test]
 fn after_a_crash_every_batch_from_the_recovery_point_on_is_verified() {
-    for (recovery_point, expected) in [(3, kept()), (2, json!(["unchecked", "wrong-checksum"]))] {
+    for (recovery_point, expected) in [(3, KEPT), (2, "wrong-checksum")] {
         let cluster = with_segments(cluster_after("kill all"), &[START_MS; 2]);
         let checkpoint = format!("0\n1\norders 0 {recovery_point}\n");
         let file = "kept/a/node-11/data/recovery-point-offset-checkpoint";
         cluster.write(file, &checkpoint);
-        let segment = cluster.join("kept/a/node-11/data/orders-0/00000000000000000000.log");
-        let mut bytes = fs::read(&segment).unwrap();
+        let segment = "kept/a/node-11/data/orders-0/00000000000000000000.log";
+        let mut bytes = cluster.read_bytes(segment);
         bytes[190] ^= 1;
-        fs::write(segment, bytes).unwrap();
+        cluster.write(segment, bytes);
         assert_eq!(messages(&cluster, ""), expected);
         let uncertain = &rehearse(&cluster, "")["answers"]["after_start"]["uncertain_brokers"];
-        assert_eq!(*uncertain == json!([11]), expected != kept());
+        assert_eq!(*uncertain == json!([11]), expected != KEPT);
         cluster.collect_kept(&[11]);
         let archive = "--data 11=11.tar.gz --now 2025-01-02";
         assert_eq!(messages(&cluster, archive), expected);
@@ -127,15 +126,15 @@ fn after_a_crash_every_batch_from_the_recovery_point_on_is_verified() {
 
 #[test]
 fn disks_that_end_before_the_last_heartbeats_are_unknown() {
-    let restored = json!(["unchecked", "restored-disks"]);
+    let restored = "restored-disks";
     for (ending, expected) in [
-        ("kill 11 12\nrun 60s\nstop 1", kept()),
+        ("kill 11 12\nrun 60s\nstop 1", KEPT),
         (
             "kill 1\nrun 60s\nkill 11 12\nstart 1\nrun 30s\nstop 1",
-            kept(),
+            KEPT,
         ),
-        ("run 30s\nkill all", restored.clone()),
-        ("run 30s\nkill 11 12\nrun 60s\nstop 1", restored.clone()),
+        ("run 30s\nkill all", restored),
+        ("run 30s\nkill 11 12\nrun 60s\nstop 1", restored),
         ("run 30s\nkill all\nstart 1\nrun 30s\nstop 1", restored),
     ] {
         // The backup is the same run, killed before its ending.
@@ -152,17 +151,17 @@ fn disks_that_end_before_the_last_heartbeats_are_unknown() {
 #[test]
 fn a_shutdown_marker_dates_only_the_files_that_the_shutdown_has_left() {
     let cluster = with_segments(cluster_after("stop 11 12\nrun 5s\nstop 1"), &[START_MS]);
-    let restored = json!(["unchecked", "restored-disks"]);
+    let restored = "restored-disks";
     for (entry, expected) in [
-        ("1\norders 0 3", &kept()),
-        ("1\norders 0 0", &restored),
-        ("0", &restored),
+        ("1\norders 0 3", KEPT),
+        ("1\norders 0 0", restored),
+        ("0", restored),
     ] {
         for id in [11, 12] {
             let file = format!("kept/a/node-{id}/data/recovery-point-offset-checkpoint");
             cluster.write(&file, format!("0\n{entry}\n"));
         }
-        assert_eq!(messages(&cluster, ""), *expected, "{entry}");
+        assert_eq!(messages(&cluster, ""), expected, "{entry}");
     }
 }
 
@@ -196,11 +195,8 @@ fn a_killed_broker_is_doubted_if_the_disk_of_another_is_too_old() {
     let cluster =
         cluster_after("create-topic alone on 12\nrun 3s\nkill 12\nstop 11\nrun 30s\nstop 1");
     let is_doubted = || {
-        let verdict = rehearse(&cluster, "");
-        let mut unknown = list(&verdict["messages"]["unknown"]).iter();
-        unknown.any(|replica| {
-            replica["partition"] == "alone-0" && replica["reason"] == "restored-disks"
-        })
+        let fields = [("partition", "alone-0"), ("reason", "restored-disks")];
+        has_row(&rehearse(&cluster, "")["messages"]["unknown"], &fields)
     };
     assert!(!is_doubted());
     cluster.shell("rm kept/a/node-11/data/.kafka_cleanshutdown");
@@ -258,7 +254,7 @@ fn wiping_every_replica_is_a_loss_in_any_order() {
 fn a_log_start_beyond_the_end_fails_and_a_recovered_partition_does_not() {
     let cluster = with_segments(cluster_after("stop all"), &[START_MS]);
     let restart = "--stop 11 --stop 12 --start 12 --start 11";
-    assert_eq!(messages(&cluster, restart), kept());
+    assert_eq!(messages(&cluster, restart), KEPT);
     let file = "kept/a/node-11/data/log-start-offset-checkpoint";
     cluster.write(file, "0\n1\norders 0 5000\n");
     for requirement in ["healthy", "no-loss"] {

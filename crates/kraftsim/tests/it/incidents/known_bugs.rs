@@ -1,9 +1,10 @@
 //! Tests what `rehearse` and `diagnose` say about runs that hit a known bug.
 
-use kraftsim::rehearsal::{Request, rehearse};
-use kraftsim::{NodeId, Release};
+use kraftsim::Release;
+use kraftsim::rehearsal::rehearse;
 use serde_json::{Value, json};
 
+use super::library::kept_request;
 use crate::workdir::{Workdir, assert_contains, kept_nodes, list};
 
 const BUG: &str = "KAFKA-19522";
@@ -88,12 +89,7 @@ fn a_known_bug_fails_unless_it_is_accepted_by_name() {
 #[test]
 fn the_library_accepts_a_known_bug_by_name() {
     let dir = cluster_after(KILLED_REPLICA);
-    let mut request = Request::new(Release::V4_0_2).seeds(1);
-    for id in [1, 11] {
-        request = request
-            .config(dir.join(&format!("kept/a/node-{id}/server.properties")))
-            .data(NodeId(id), dir.join(&format!("kept/a/node-{id}/data")));
-    }
+    let request = kept_request(&dir, Release::V4_0_2, &[1, 11]);
     let status = |names: &[&str]| {
         let request = names
             .iter()

@@ -7,6 +7,19 @@ use kraftsim::rehearsal::{Request, rehearse};
 use kraftsim::{NodeId, Release};
 
 use super::{Incident, Workdir, strings_at};
+use crate::workdir::kept_nodes;
+
+/// A request for one seed on these nodes after [`Workdir::after`].
+pub(super) fn kept_request(dir: &Workdir, release: Release, ids: &[i32]) -> Request {
+    let mut request = Request::new(release).seeds(1);
+    for id in ids {
+        let folder = dir.join(&format!("kept/a/node-{id}"));
+        request = request
+            .config(folder.join("server.properties"))
+            .data(NodeId(*id), folder.join("data"));
+    }
+    request
+}
 
 #[test]
 fn a_step_without_an_active_controller_fails_without_a_requirement() {
@@ -18,15 +31,8 @@ fn a_step_without_an_active_controller_fails_without_a_requirement() {
         (&[1, 2], &["stop 2"], 1),
         (&[1, 2], &["stop 2", "start 2"], 1),
     ] {
-        let mut line = "rehearse --on 4.3.1 --seeds 1".to_owned();
-        let mut request = Request::new(Release::V4_3_1).seeds(1);
-        for id in nodes {
-            let folder = format!("kept/a/node-{id}");
-            line = format!("{line} -c {folder}/server.properties");
-            request = request
-                .config(dir.join(&format!("{folder}/server.properties")))
-                .data(NodeId(*id), dir.join(&format!("{folder}/data")));
-        }
+        let mut line = format!("rehearse --on 4.3.1 --seeds 1 {}", kept_nodes(nodes));
+        let mut request = kept_request(&dir, Release::V4_3_1, nodes);
         for step in steps {
             (line, request) = (format!("{line} --{step}"), request.step(step));
         }

@@ -2,7 +2,7 @@
 
 use std::os::unix::fs::MetadataExt as _;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{causes, list};
 use crate::workdir::{PROGRAM, Workdir, gunzip, kept_nodes};
@@ -34,7 +34,7 @@ fn collect(dir: &Workdir, id: i32, name: &str, options: &str) -> String {
 }
 
 fn has_secret(dir: &Workdir, name: &str) -> bool {
-    let tar = gunzip(&std::fs::read(dir.join(name)).unwrap()).unwrap();
+    let tar = gunzip(&dir.read_bytes(name)).unwrap();
     tar.windows(4).any(|word| word == b"FAKE")
 }
 
@@ -43,7 +43,7 @@ fn diagnosis(dir: &Workdir, data: &[&str]) -> Value {
     let document = dir.json(&format!("{DIAGNOSE} {nodes} {data}"));
     let (verdict, procedures) = (&document["verdict"], list(&document["procedures"]));
     assert!(verdict["headline"].is_string(), "{document}");
-    serde_json::json!([
+    json!([
         verdict["headline"],
         verdict["problems"],
         causes(&document),
@@ -67,15 +67,14 @@ fn secrets_are_masked_and_the_diagnosis_stays_beside_unmasked_nodes() {
         [false, false, true]
     );
     let expected = diagnosis(&dir, &[]);
-    assert_eq!(expected[2], serde_json::json!([]));
+    assert_eq!(expected[2], json!([]));
     assert_eq!(diagnosis(&dir, &[&masked]), expected);
     assert_eq!(diagnosis(&dir, &[&masked, &blank, &shown]), expected);
     dir.shell("mkdir unpacked; tar xzf masked.tar.gz -C unpacked");
     for part in ["unpacked", "masked.tar.gz"] {
         let node = kept_nodes(&[1]);
-        let output = dir.run(&format!("{DIAGNOSE} {node} --data 1={part}/directories/0"));
-        assert_eq!(output.status.code(), Some(2));
-        assert!(String::from_utf8_lossy(&output.stderr).contains("name the archive itself"));
+        let line = format!("{DIAGNOSE} {node} --data 1={part}/directories/0");
+        dir.expect_error(&line, &["name the archive itself"]);
     }
 }
 
@@ -116,7 +115,7 @@ fn a_lost_change_of_a_password_is_reported_although_the_length_is_the_same() {
     );
     dir.collect_kept(&[1, 2, 3]);
     let line = "rehearse 1.tar.gz 2.tar.gz 3.tar.gz --seeds 1 --on 4.4.0 --start-order 2,3,+10s,1";
-    let missing = dir.json(line)["verdict"]["missing"].take();
+    let missing = dir.verdict(line)["missing"].take();
     assert_eq!(missing[0]["name"], "key.of.a.plugin of all brokers");
 }
 

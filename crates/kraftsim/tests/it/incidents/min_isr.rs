@@ -5,7 +5,7 @@
 
 use serde_json::{Value, json};
 
-use crate::workdir::{CLUSTER_ID, Workdir, assert_contains, kept_nodes, list, rows_with};
+use crate::workdir::{CLUSTER_ID, Workdir, assert_contains, has_kind, kept_nodes, list, rows_with};
 
 const KIND: &str = "min-isr-overridden";
 const NEW: &str = "--new-cluster --on 4.4.0";
@@ -93,21 +93,21 @@ impl Cluster {
     fn changes(&self, options: &str) -> Value {
         let (verdict, mut changes) = (self.verdict(options), Vec::new());
         for problem in list(&verdict["problems"]) {
-            let is_allowed = problem["status"] == "warning" || problem["kind"] == KIND;
-            assert!(is_allowed, "{verdict}");
-        }
-        for problem in of_kind(&verdict["problems"]) {
-            let mut overrides = list(&problem["overrides"]).iter();
-            let lowers =
-                overrides.any(|config| config["in_force"].as_i64() < config["replaced"].as_i64());
-            let status = if lowers { "unhealthy" } else { "warning" };
-            assert_eq!(problem["status"], status);
+            if problem["kind"] != KIND {
+                assert_eq!(problem["status"], "warning", "{verdict}");
+                continue;
+            }
+            let mut status = "warning";
             for change in list(&problem["overrides"]) {
                 assert_eq!(change["key"], "min.insync.replicas");
+                if change["in_force"].as_i64() < change["replaced"].as_i64() {
+                    status = "unhealthy";
+                }
                 let values = ["nodes", "in_file", "replaced", "in_force", "if_active"]
                     .map(|key| &change[key]);
                 changes.push(json!([&[&problem["step"]][..], &values].concat()));
             }
+            assert_eq!(problem["status"], status);
         }
         json!(changes)
     }
@@ -336,8 +336,11 @@ fn removing_the_value_of_a_broker_is_harmless_if_the_cluster_has_the_same() {
             format!("admin alter-config broker 11 set min.insync.replicas {value}\n{other}");
         let verdict = Cluster::collected("3.9.2", &commands).verdict(&format!("{ROLL} {FINALIZE}"));
         for kind in [KIND, "removed-configs"] {
-            let kinds = super::strings_at(&verdict["problems"], "kind");
-            assert_eq!(kinds.contains(&kind), is_warning, "{verdict}");
+            assert_eq!(
+                has_kind(&verdict["problems"], kind),
+                is_warning,
+                "{verdict}"
+            );
         }
         let text = verdict.to_string();
         assert_eq!(text.contains("from the dynamic value 3 to 2"), is_warning);
@@ -373,7 +376,7 @@ fn explore_and_explain_list_it_for_every_release_with_elr() {
             is_listed
         );
         for line in [line, format!("explain {from} {to}")] {
-            let text = String::from_utf8(dir.run_ok(&line).stdout).unwrap();
+            let text = dir.stdout_ok(&line);
             assert_eq!(text.contains(KIND), is_listed, "{line}");
         }
     }

@@ -7,6 +7,7 @@ mod brokers;
 mod clusters;
 mod collect;
 mod collected_configurations;
+mod copies;
 mod damaged_replicas;
 mod evidence;
 mod hosts;
@@ -32,7 +33,7 @@ use std::fs;
 use std::process::Output;
 
 use itertools::Itertools as _;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::workdir::{Workdir, causes, list, repo_root, strings_at};
 
@@ -45,6 +46,11 @@ fn read_recording(name: &str) -> Option<Value> {
     Some(serde_json::from_slice(&bytes).unwrap())
 }
 
+/// The arguments of `diagnose` with which an incident was recorded.
+fn recorded_arguments(name: &str) -> String {
+    strings(&read_recording(name).unwrap()["arguments"]).join(" ")
+}
+
 fn strings(array: &Value) -> impl Iterator<Item = &str> {
     list(array).iter().map(|item| item.as_str().unwrap())
 }
@@ -52,6 +58,21 @@ fn strings(array: &Value) -> impl Iterator<Item = &str> {
 /// The commands of a procedure that have this action.
 fn commands(procedure: &Value, action: &str) -> Value {
     crate::workdir::rows_with(&procedure["commands"], "action", action)
+}
+
+/// The state of the topic messages in the verdict of a report.
+fn message_state(report: &Value) -> &Value {
+    &report["verdict"]["messages"]["state"]
+}
+
+/// The replicas whose messages the verdict of a report can call neither kept nor lost.
+fn unknown_replicas(report: &Value) -> &Value {
+    &report["verdict"]["messages"]["unknown"]
+}
+
+#[track_caller]
+fn assert_no_procedure(diagnosis: &Value) {
+    assert_eq!(diagnosis["procedures"], json!([]));
 }
 
 /// Whether every given message is shown to be kept. For killed brokers, the state is `unchecked` even then.

@@ -115,8 +115,10 @@ fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn an_emptied_elr_is_named_as_the_cause_of_a_loss() {
-    let incident = Incident::new("seed-1059");
-    incident.shell("for file in *.properties; do echo min.insync.replicas=2 >> $file; done");
+    let incident = Incident::after(
+        "seed-1059",
+        "for file in *.properties; do echo min.insync.replicas=2 >> $file; done",
+    );
     let plan = "--release-version 4.2 --stop 13 --stop 11 --stop 12 --reformat 12 --start 11";
     for (release, has_bug) in [("4.2.1", true), ("4.3.1", false)] {
         let verdict = rehearse(&incident, release, plan);

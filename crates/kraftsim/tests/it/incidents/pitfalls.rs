@@ -5,7 +5,7 @@
 use itertools::Itertools as _;
 use serde_json::{Value, json};
 
-use super::{Incident, causes, commands, list, strings_at};
+use super::{Incident, assert_no_procedure, causes, commands, list, strings_at};
 use crate::workdir::{assert_contains, column};
 
 /// The options for killed brokers, whose restart hits a known bug of 3.9.
@@ -167,7 +167,7 @@ fn no_procedure_uses_a_cluster_id_generated_by_the_docker_image() {
     let incident = Incident::new("invented-cluster-id");
     let options = "-c compose.yml --on 4.0.0 --unformatted 1,2,3";
     let document = assert_diagnosis(&incident, options, "other-cluster-id");
-    assert_eq!(document["procedures"], json!([]));
+    assert_no_procedure(&document);
     let line = format!("diagnose {options}");
     assert_contains(&incident.text(&line), "set one KAFKA_KRAFT_CLUSTER_ID");
     assert_eq!(incident.exit_code(&(line + " --procedure 1")), Some(2));
@@ -179,7 +179,7 @@ fn a_start_script_with_another_cluster_id_exits() {
     let id = incident.0.read("cluster.id");
     let options = format!("-c server.properties --on 3.9.2 --cluster-id={}", id.trim());
     let document = assert_diagnosis(&incident, &options, "other-cluster-id");
-    assert_eq!(document["procedures"], json!([]));
+    assert_no_procedure(&document);
 }
 
 #[test]
@@ -196,7 +196,7 @@ fn an_assumption_is_a_warning_or_leaves_no_verdict_until_it_is_confirmed() {
     ] {
         let incident = Incident::new(name);
         let line = format!("rehearse --on {release} --require healthy");
-        let verdict = &incident.json(&format!("diagnose --on {release}"))["verdict"];
+        let verdict = &incident.verdict(&format!("diagnose --on {release}"));
         assert_eq!(verdict["status"], status);
         assert_eq!(strings_at(&verdict["assumptions"], "kind"), [kind]);
         let text = crate::common::unwrapped(&incident.text(&format!("diagnose --on {release}")));
@@ -215,8 +215,8 @@ fn an_assumption_is_a_warning_or_leaves_no_verdict_until_it_is_confirmed() {
 fn a_new_container_loses_data_outside_volumes() {
     let incident = Incident::new("log-dir-on-no-volume");
     let line = "rehearse -c compose.yml --data 1=data --on 3.9.2";
-    assert_eq!(incident.json(line)["verdict"]["status"], "warning");
-    let verdict = &incident.json(&format!("{line} --then 4.0.0"))["verdict"];
+    assert_eq!(incident.verdict(line)["status"], "warning");
+    let verdict = &incident.verdict(&format!("{line} --then 4.0.0"));
     assert_eq!(verdict["lossless"], false, "{verdict}");
     assert_eq!(verdict["exit_status"], 1, "{verdict}");
 }
@@ -234,8 +234,10 @@ fn tiered_storage_needs_its_plug_in() {
 
 #[test]
 fn a_procedure_stops_only_the_node_that_it_repairs() {
-    let incident = Incident::new("tiered-storage-without-plugin");
-    incident.shell("echo garbage > data-2/__cluster_metadata-0/quorum-state");
+    let incident = Incident::after(
+        "tiered-storage-without-plugin",
+        "echo garbage > data-2/__cluster_metadata-0/quorum-state",
+    );
     let document = assert_diagnosis(&incident, "--on 4.3.1", "damaged-file");
     let stops = commands(&document["procedures"][0], "stop");
     assert_eq!(column(&stops, "/node"), json!([2]));
@@ -253,14 +255,14 @@ fn a_legacy_archive_can_prove_a_loss_but_not_its_absence() {
     reduce_to_legacy_archive(&broken);
     let document = assert_diagnosis(&broken, "--on 3.9.2", "replica-behind");
     assert_eq!(lost_partitions(&document["verdict"]).len(), 6);
-    assert!(list(&document["procedures"]).is_empty());
+    assert_no_procedure(&document);
 
     let healthy = Incident::new("tiered-storage-without-plugin");
     let line = "rehearse --on 4.3.1 --require no-loss --require healthy";
     let strict_line = format!("{line} --require messages");
-    assert_eq!(healthy.json(&strict_line)["verdict"]["status"], "passed");
+    assert_eq!(healthy.verdict(&strict_line)["status"], "passed");
     reduce_to_legacy_archive(&healthy);
-    let verdict = &healthy.json(line)["verdict"];
+    let verdict = &healthy.verdict(line);
     assert_eq!(verdict["status"], "passed", "{verdict}");
     assert_eq!(verdict["lossless"], true, "{verdict}");
     assert_eq!(verdict["messages"]["state"], "unchecked", "{verdict}");

@@ -2,12 +2,12 @@
 //! In a diagnosis, `now` predicts a start without repair, `procedures` lists the recovery procedures, and `then` predicts their result.
 
 use std::collections::BTreeSet;
-use std::fs;
 
 use crate::tier;
 use serde_json::{Value, json};
 
-use super::{Incident, causes, list, read_recording, repo_root, strings};
+use super::{Incident, causes, list, read_recording, strings, strings_at, unknown_replicas};
+use crate::workdir::rows_with;
 
 /// Returns the losses of a real run that `prediction` omits. `prior_losses` lists the partitions that had lost all messages before the run.
 fn unreported_losses(run: &Value, prior_losses: &Value, prediction: &Value) -> Vec<String> {
@@ -163,8 +163,7 @@ fn check_incident(name: &str) -> Option<bool> {
 
 #[test]
 fn no_incident_passes_wrongly_or_loses_more_than_reported() {
-    let folders = fs::read_dir(repo_root().join("tests/kafka-recordings/incidents")).unwrap();
-    let names = folders.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let names = super::incidents_with("result.json").into_iter();
     // Outside the long tier, only the three-digit seeds and these regression cases run.
     let regressions =
         [1023, 1045, 1117, 4013, 4018, 10005, 60025].map(|seed| format!("seed-{seed}"));
@@ -183,20 +182,22 @@ fn no_incident_passes_wrongly_or_loses_more_than_reported() {
     );
 }
 
+/// The partitions that are offline after a start: those that `diagnose` predicts, and those of the real cluster.
+fn offline_partitions(name: &str, options: &str) -> (Vec<Value>, Vec<Value>) {
+    let verdict = Incident::new(name).verdict(&format!("diagnose {options}"));
+    let predicted = &verdict["answers"]["after_start"]["offline_partitions"];
+    let real = &read_recording(name).unwrap()["plain"]["offline"];
+    (list(predicted).to_vec(), list(real).to_vec())
+}
+
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_partition_can_stay_offline_if_a_killed_broker_has_lost_its_directory() {
-    let name = "seed-150016";
-    let document =
-        Incident::new(name).json("diagnose --on 4.4.0 --now 2027-01-02T12:37:40Z --seeds 2");
-    let file = repo_root().join(format!(
-        "tests/kafka-recordings/incidents/{name}/result.json"
-    ));
-    let recording: Value = serde_json::from_slice(&fs::read(file).unwrap()).unwrap();
-    assert_eq!(
-        document["verdict"]["answers"]["after_start"]["offline_partitions"],
-        recording["plain"]["offline"]
+    let (predicted, real) = offline_partitions(
+        "seed-150016",
+        "--on 4.4.0 --now 2027-01-02T12:37:40Z --seeds 2",
     );
+    assert_eq!(predicted, real);
 }
 
 #[test]
@@ -225,11 +226,8 @@ fn one_record_after_a_snapshot_is_a_warning_also_if_a_run_would_forget_it() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn the_partitions_behind_a_damaged_checkpoint_stay_offline() {
-    let document =
-        Incident::new("seed-40013").json("diagnose --on 3.9.2 --now 2027-01-02T00:42:00Z");
-    let predicted = list(&document["verdict"]["answers"]["after_start"]["offline_partitions"]);
-    let recording = read_recording("seed-40013").unwrap();
-    let real = list(&recording["plain"]["offline"]);
+    let (predicted, real) =
+        offline_partitions("seed-40013", "--on 3.9.2 --now 2027-01-02T00:42:00Z");
     assert!(predicted.iter().all(|name| real.contains(name)));
     let omitted: Vec<_> = real
         .iter()
@@ -244,12 +242,7 @@ fn the_partitions_behind_a_damaged_checkpoint_stay_offline() {
 fn a_disk_without_the_shutdown_of_its_broker_is_too_old() {
     let document = Incident::new("seed-70017")
         .json("diagnose --on 4.3.1 --now 2027-01-02T03:00:00Z --seeds 1");
-    let unknown = list(&document["verdict"]["messages"]["unknown"]);
-    assert!(
-        unknown
-            .iter()
-            .any(|replica| replica["partition"] == "logs-0")
-    );
+    assert!(strings_at(unknown_replicas(&document), "partition").contains(&"logs-0"));
 }
 
 /// Both brokers got `log.cleanup.policy=compact`, and real Kafka removed the first five messages of these partitions.
@@ -259,23 +252,23 @@ fn messages_that_a_setting_can_clean_away_are_unknown() {
     let incident = Incident::new("compaction-enabled");
     let unknown = || {
         let document = incident.json("diagnose --on 4.3.1 --now 2027-01-02T05:30:00Z --seeds 1");
-        let replicas = list(&document["verdict"]["messages"]["unknown"]).iter();
-        let replicas = replicas.filter(|replica| replica["reason"] == "retention-changes");
-        replicas
-            .map(|replica| replica["partition"].as_str().unwrap().to_owned())
-            .collect::<Vec<_>>()
+        rows_with(unknown_replicas(&document), "reason", "retention-changes")
     };
     let gate = "rehearse --on 4.3.1 --now 2027-01-02T05:30:00Z --seeds 1 --require no-loss";
     assert_eq!(incident.exit_code(gate), Some(1));
     let compacted = unknown();
     for name in ["orders-0", "orders-1", "logs-0", "logs-1"] {
-        assert!(compacted.contains(&name.to_owned()), "{name}");
+        assert!(
+            strings_at(&compacted, "partition").contains(&name),
+            "{name}"
+        );
     }
     for (minutes, expires) in [(600, false), (1, true)] {
         incident.shell(&format!(
             "sed -i '$c offsets.retention.minutes={minutes}' 1?.properties"
         ));
-        let names = unknown();
+        let replicas = unknown();
+        let names = strings_at(&replicas, "partition");
         assert_eq!(!names.is_empty(), expires, "{names:?}");
         assert!(
             names
@@ -292,12 +285,9 @@ fn messages_that_a_setting_can_clean_away_are_unknown() {
 fn the_disk_of_a_leader_without_its_epoch_is_too_old() {
     let document = Incident::new("seed-70027")
         .json("diagnose --on 4.4.0 --now 2027-01-02T03:00:00Z --seeds 1");
-    let unknown = list(&document["verdict"]["messages"]["unknown"]);
+    let unknown = strings_at(unknown_replicas(&document), "partition");
     for name in ["orders-0", "logs-0", "logs-1", "logs-2"] {
-        assert!(
-            unknown.iter().any(|replica| replica["partition"] == name),
-            "{name}"
-        );
+        assert!(unknown.contains(&name), "{name}");
     }
 }
 
@@ -305,15 +295,11 @@ fn the_disk_of_a_leader_without_its_epoch_is_too_old() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn partitions_that_a_race_can_leave_offline_are_listed() {
-    let document = Incident::new("seed-60016")
-        .json("diagnose --on 4.4.0 --now 2027-01-02T03:00:00Z --seeds 1");
-    let predicted = list(&document["verdict"]["answers"]["after_start"]["offline_partitions"]);
-    let recording = read_recording("seed-60016").unwrap();
-    assert!(
-        list(&recording["plain"]["offline"])
-            .iter()
-            .all(|name| predicted.contains(name))
+    let (predicted, real) = offline_partitions(
+        "seed-60016",
+        "--on 4.4.0 --now 2027-01-02T03:00:00Z --seeds 1",
     );
+    assert!(real.iter().all(|name| predicted.contains(name)));
     assert!(!predicted.contains(&json!("logs-1")));
 }
 

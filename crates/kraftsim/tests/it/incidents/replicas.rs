@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::brokers::cluster_after;
 use super::evidence::strip_segments;
-use super::{Incident, causes, strings_at};
+use super::{Incident, assert_no_procedure, causes, strings_at};
 use crate::workdir::{assert_contains, rows_with};
 
 const OPTIONS_4_3: &str = "--on 4.3.1 --now 2026-12-29 --seeds 4";
@@ -23,7 +23,7 @@ fn single_node(script: &str) -> Incident {
 }
 
 fn message_verdict(incident: &Incident, options: &str) -> Value {
-    incident.json(&format!("rehearse {OPTIONS_4_4}{options}"))["verdict"]["messages"].take()
+    incident.verdict(&format!("rehearse {OPTIONS_4_4}{options}"))["messages"].take()
 }
 
 fn unknown_reasons(messages: &Value) -> BTreeSet<&str> {
@@ -232,7 +232,7 @@ fn records_in_flight_are_no_loss_unless_the_replica_that_lacks_them_is_damaged()
     let line = "diagnose --on 4.4.0 --now 2026-12-30 --seeds 8";
     let document = incident.json(line);
     assert_eq!(document["verdict"]["exit_status"], 0);
-    assert_eq!(document["procedures"], json!([]));
+    assert_no_procedure(&document);
     assert!(unknown_reasons(&document["verdict"]["messages"]).contains("uncommitted-records"));
     incident.shell("find . -name replication-offset-checkpoint -delete");
     assert_eq!(incident.verdict(line)["messages"]["state"], "possibly-lost");
@@ -245,8 +245,7 @@ fn records_that_only_a_copy_has_are_named_whether_or_not_the_brokers_were_runnin
         ("a", "backup/a"),
         ("a/orders-0", "a/orders-0.bak"),
     ] {
-        let incident = Incident::new("killed-under-load");
-        incident.shell(&format!(
+        let incident = Incident::after("killed-under-load",&format!(
             "mkdir data-1/backup; cp -a data-1/{from} data-1/{to}
              for folder in data-?/?/orders-0; do last=$(ls $folder/*.log | tail -1); rm ${{last%.log}}.*; done
              sed -i 's/^orders 0 .*/orders 0 10/' data-?/?/re*-checkpoint"
@@ -313,7 +312,7 @@ fn a_rolling_reformat_loses_only_unreplicated_partitions() {
     for (first, second) in [(11, 12), (12, 11)] {
         for stops in ["--stop 11", "--stop 12", "--stop 12 --stop 11"] {
             let plan = format!("--reformat {first} --reformat {second} {stops}");
-            let verdict = &incident.json(&format!("rehearse {OPTIONS_4_4} {plan}"))["verdict"];
+            let verdict = &incident.verdict(&format!("rehearse {OPTIONS_4_4} {plan}"));
             let folders = BTreeSet::from_iter(strings_at(&verdict["missing"], "name"));
             let expected = ["logs-0 of node 11", "logs-1 of node 12"];
             assert_eq!(folders, expected.into(), "{plan}");

@@ -151,6 +151,8 @@ fn a_trial_rollback_returns_to_the_earlier_configuration() {
     let listener = "advertised.listeners=CONTROLLER://c1:9093\n";
     dir.write("new.properties", dir.read("1.properties") + listener);
     let steps = "--on 3.8.1 --then-config 1=new.properties --roll 3.9.2 --require rollback";
-    let output = dir.run_ok(&format!("rehearse {NEW} {steps}"));
-    assert_contains(&String::from_utf8_lossy(&output.stdout), "earlier");
+    assert_contains(
+        &dir.stdout_ok(&format!("rehearse {NEW} {steps}")),
+        "earlier",
+    );
 }

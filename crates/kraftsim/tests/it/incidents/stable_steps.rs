@@ -4,7 +4,7 @@
 use itertools::Itertools as _;
 use serde_json::Value;
 
-use crate::workdir::{Workdir, assert_contains, causes, list};
+use crate::workdir::{Workdir, assert_contains, causes, list, rows_with};
 
 const SERVERS: &str = "c1:PORT,c2:PORT,c3:PORT";
 
@@ -38,10 +38,10 @@ fn with_setting(command: &str, release: &str, setting: &str) -> Value {
 fn a_leader_that_does_not_last_is_unhealthy_in_every_seed() {
     for (release, timeout) in [("3.9.2", "400"), ("3.9.2", "200"), ("4.4.0", "400")] {
         let document = with_fetch_timeout("rehearse", release, timeout);
-        let problems = list(&document["verdict"]["problems"]).iter();
-        let unstable = problems.filter(|problem| problem["kind"] == "unstable");
-        let runs: u64 = unstable
-            .map(|problem| problem["runs"].as_u64().unwrap())
+        let unstable = rows_with(&document["verdict"]["problems"], "kind", "unstable");
+        let runs: u64 = list(&unstable)
+            .iter()
+            .filter_map(|problem| problem["runs"].as_u64())
             .sum();
         assert_eq!(runs, 4, "{release} {timeout}: {}", document["verdict"]);
         assert_eq!(document["verdict"]["status"], "unhealthy");
@@ -132,7 +132,7 @@ fn a_step_waits_for_the_voters_to_report_their_endpoints() {
         let roll = |configs| format!("{configs} --roll {release}");
         let steps = rolls.iter().map(roll).join(" ");
         let line = format!("rehearse --new-cluster --on {release} --seeds 4 {nodes} {steps}");
-        let verdict = &dir.json(&line)["verdict"];
+        let verdict = &dir.verdict(&line);
         assert_eq!(verdict["status"], status, "{release}: {verdict}");
     }
 }

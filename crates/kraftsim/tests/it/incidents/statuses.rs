@@ -1,6 +1,5 @@
 //! Tests the exit status of `rehearse` and `diagnose`, what `--accept` changes, and when there is no verdict.
 
-use itertools::Itertools as _;
 use serde_json::{Value, json};
 
 use crate::workdir::{Workdir, assert_contains, list};
@@ -189,15 +188,17 @@ fn plain_copies_that_differ_need_the_state_of_their_nodes() {
     check(&dir, &format!("{line} --live-copies"), "passed");
     let (_, document) = check(&dir, &format!("{line} --assume stopped"), "failed");
     assert_eq!(document["procedures"][0]["kind"], "copy-log");
-    let error = dir.stderr(&format!("{line} --assume stopped --live-copies"));
-    assert_contains(&error, "contradict");
+    dir.expect_error(
+        &format!("{line} --assume stopped --live-copies"),
+        &["contradict"],
+    );
 }
 
 #[cfg(feature = "full-tests")]
 mod recorded {
     use std::collections::BTreeMap;
 
-    use super::super::{Incident, incidents_with, read_recording, strings};
+    use super::super::{Incident, incidents_with, read_recording, recorded_arguments};
     use super::*;
 
     #[test]
@@ -218,7 +219,7 @@ mod recorded {
         let incident = Incident::new("killed-and-restored");
         for option in ["", " --live-copies"] {
             let line = format!("rehearse --on 4.3.1 --seeds 1{option}");
-            let verdict = &incident.json(&line)["verdict"];
+            let verdict = &incident.verdict(&line);
             assert_eq!(verdict["exit_status"], 0);
             assert_eq!(verdict["messages"]["state"], "unchecked");
             let strict = format!("{line} --require messages");
@@ -251,7 +252,7 @@ mod recorded {
                 continue;
             }
             let incident = Incident::new(name);
-            let arguments = strings(&recording["arguments"]).join(" ");
+            let arguments = recorded_arguments(name);
             for command in ["rehearse", "diagnose"] {
                 let status = |seeds| {
                     incident.exit_code(&format!("{command} --jobs 1 --seeds {seeds} {arguments}"))

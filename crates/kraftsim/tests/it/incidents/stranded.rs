@@ -16,15 +16,23 @@ fn cluster(commands: &str) -> Workdir {
     Workdir::after_with(&scenario, "--accept all")
 }
 
-/// The result with `--require no-known-bug`, the exit status, and the number of warnings about stranded partitions.
-fn gate(dir: &Workdir, ids: &[i32], steps: &str) -> (String, u64, usize) {
-    let command = format!("rehearse --require no-known-bug {steps}");
-    let report = report(dir, &command, ids);
-    let result = report["result"].as_str().unwrap().to_owned();
-    let status = report["verdict"]["exit_status"].as_u64().unwrap();
-    let problems = &report["verdict"]["problems"];
-    let warnings = rows_with(problems, "kind", "stranded-partitions");
-    (result, status, list(&warnings).len())
+/// Asserts the result with `--require no-known-bug`. Unless it is `passed`, the exit status must be 1, with one warning about stranded partitions.
+#[track_caller]
+fn assert_gate(dir: &Workdir, ids: &[i32], steps: &str, result: &str) {
+    let report = report(
+        dir,
+        &format!("rehearse --require no-known-bug {steps}"),
+        ids,
+    );
+    let is_stranded = result != "passed";
+    assert_eq!(report["result"], result);
+    assert_eq!(report["verdict"]["exit_status"], u8::from(is_stranded));
+    let warnings = rows_with(
+        &report["verdict"]["problems"],
+        "kind",
+        "stranded-partitions",
+    );
+    assert_eq!(list(&warnings).len(), usize::from(is_stranded));
 }
 
 #[test]
@@ -33,20 +41,20 @@ fn a_killed_broker_must_return_before_elr_is_enabled() {
     let (all, roll) = ([1, 11, 12], "--roll-brokers 4.4.0");
     let early = format!("--start 11 {FINALIZE}");
     let late = format!("{FINALIZE} --start 11");
-    assert_eq!(gate(&dir, &all, &early), ("passed".into(), 0, 0));
-    assert_eq!(gate(&dir, &all, &late), ("known-bug".into(), 1, 1));
+    assert_gate(&dir, &all, &early, "passed");
+    assert_gate(&dir, &all, &late, "known-bug");
     // Without the broker's files, the bug can be neither shown nor ruled out.
     let (early, late) = (format!("{roll} {FINALIZE}"), format!("{FINALIZE} {roll}"));
-    assert_eq!(gate(&dir, &[1, 12], &early), ("passed".into(), 0, 0));
-    assert_eq!(gate(&dir, &[1, 12], &late), ("failed".into(), 1, 1));
+    assert_gate(&dir, &[1, 12], &early, "passed");
+    assert_gate(&dir, &[1, 12], &late, "failed");
 }
 
 #[test]
 fn the_bug_is_predicted_if_elr_was_enabled_before_the_copy() {
     let dir = cluster(&format!("crash 11\nrun 15s\n{ENABLE}"));
     let roll = "--roll-brokers 4.4.0";
-    assert_eq!(gate(&dir, &[1, 11, 12], roll), ("known-bug".into(), 1, 1));
-    assert_eq!(gate(&dir, &[1, 12], roll), ("failed".into(), 1, 1));
+    assert_gate(&dir, &[1, 11, 12], roll, "known-bug");
+    assert_gate(&dir, &[1, 12], roll, "failed");
     let diagnosis = report(&dir, "diagnose", &[1, 11, 12]);
     assert_eq!(
         strings_at(&diagnosis["known_bugs_hit"], "name"),
@@ -63,13 +71,13 @@ fn the_bug_is_predicted_if_elr_was_enabled_before_the_copy() {
 fn a_broker_that_was_stopped_cleanly_leads_again() {
     let dir = cluster("stop 11\nrun 15s");
     let steps = format!("{FINALIZE} --start 11");
-    assert_eq!(gate(&dir, &[1, 11, 12], &steps), ("passed".into(), 0, 0));
+    assert_gate(&dir, &[1, 11, 12], &steps, "passed");
     let steps = format!("--roll-brokers 4.4.0 --stop 11 {FINALIZE}");
-    assert_eq!(gate(&dir, &[1, 12], &steps), ("passed".into(), 0, 0));
+    assert_gate(&dir, &[1, 12], &steps, "passed");
 }
 
 #[test]
 fn a_partition_that_has_no_candidate_already_fails_and_is_no_prediction() {
     let dir = cluster(&format!("crash 11\nrun 15s\n{ENABLE}\nstart 11\nrun 15s"));
-    assert_eq!(gate(&dir, &[1, 11, 12], ""), ("failed".into(), 1, 1));
+    assert_gate(&dir, &[1, 11, 12], "", "failed");
 }

@@ -4,7 +4,7 @@
 use itertools::Itertools as _;
 use serde_json::{Value, json};
 
-use super::{Incident, causes, strings_at};
+use super::{Incident, causes, recorded_arguments, strings_at};
 use crate::workdir::{Workdir, assert_contains, list};
 
 const FIVE_VOTERS: &str = "version 5\nrelease 4.3.1\ncontrollers 1 2 3 4 5\nformat all initial-controllers\nstart all\n\
@@ -78,8 +78,7 @@ fn voter_sets_are_named_only_if_both_sides_can_win() {
 /// Node 7 is node 1 with another `node.id`, and lists itself as a voter.
 #[test]
 fn a_node_that_cannot_start_is_no_second_leader() {
-    let recording = super::read_recording("seed-1135").unwrap();
-    let arguments = super::strings(&recording["arguments"]).join(" ");
+    let arguments = recorded_arguments("seed-1135");
     let document = Incident::new("seed-1135").json(&format!("rehearse --seeds 1 {arguments}"));
     assert_eq!(status_of_voter_sets(&document), None);
 }
@@ -88,8 +87,7 @@ fn a_node_that_cannot_start_is_no_second_leader() {
 #[test]
 fn a_procedure_that_hits_a_known_bug_is_offered_only_if_the_bug_is_accepted() {
     let incident = Incident::new("seed-114");
-    let recording = super::read_recording("seed-114").unwrap();
-    let arguments = super::strings(&recording["arguments"]).join(" ");
+    let arguments = recorded_arguments("seed-114");
     let diagnose = |options| incident.json(&format!("diagnose --seeds 2 {arguments}{options}"));
     let accepted = diagnose(" --accept KAFKA-18106");
     assert_eq!(accepted["procedures"][0]["kind"], "move-aside");

@@ -21,9 +21,9 @@ impl Report {
         list(&self.0["phases"]).last().unwrap()["outcome"] == "active"
     }
 
-    /// Returns the entries of `kind` in the verdict's `list` (`problems` or `not_checked`) as JSON text, or an empty string.
-    pub(super) fn entries(&self, list: &str, kind: &str) -> String {
-        let entries = self.0["verdict"][list].as_array().unwrap().iter();
+    /// Returns the entries of `kind` in the verdict's list `key` (`problems` or `not_checked`) as JSON text, or an empty string.
+    pub(super) fn entries(&self, key: &str, kind: &str) -> String {
+        let entries = list(&self.0["verdict"][key]).iter();
         let entries = entries.filter(|entry| entry["kind"] == kind);
         entries.map(Value::to_string).collect()
     }
@@ -32,6 +32,14 @@ impl Report {
     pub(super) fn startup_errors(&self) -> String {
         self.entries("problems", "entry-point-exits")
     }
+}
+
+/// The properties of a controller, followed by `lines`.
+pub(super) fn controller_properties(id: i32, lines: &str) -> String {
+    format!(
+        "process.roles=controller\nnode.id={id}\nlisteners=CONTROLLER://c{id}:9093\nlog.dirs=data-{id}\n\
+         controller.listener.names=CONTROLLER\n{lines}\n"
+    )
 }
 
 impl Case {
@@ -56,10 +64,7 @@ impl Case {
     pub(super) fn with_controllers(quorum: &str) -> Self {
         let case = Case::empty();
         for id in 1..=3 {
-            let properties = format!(
-                "process.roles=controller\nnode.id={id}\nlisteners=CONTROLLER://c{id}:9093\nlog.dirs=data-{id}\n\
-                 controller.listener.names=CONTROLLER\ncontroller.quorum.{quorum}\n"
-            );
+            let properties = controller_properties(id, &format!("controller.quorum.{quorum}"));
             case.write(&format!("{id}.properties"), properties);
         }
         case
@@ -117,7 +122,7 @@ impl Case {
     pub(super) fn report(&self, options: &str, status: i32) -> Report {
         let common = "kraftsim rehearse --on 4.4.0 --seeds 1 --now 2026-12-26 --json";
         self.expect(&format!("{common} {options} > report.json"), status, &[]);
-        Report(serde_json::from_str(&self.0.read("report.json")).unwrap())
+        Report(self.0.read_json("report.json"))
     }
 
     /// Runs `diagnose`, asserts the verdict's `status` and the exit status that belongs to it, and returns the JSON.

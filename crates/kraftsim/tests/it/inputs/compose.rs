@@ -1,6 +1,7 @@
 //! Tests `kraftsim rehearse` with Docker Compose files as input.
 
 use crate::inputs::case::Case;
+use crate::workdir::assert_contains;
 
 const FILE: &str = "project/compose.yml";
 const PROJECT: &str = "-c project/compose.yml";
@@ -236,13 +237,16 @@ fn unverified_addresses_and_commands_are_reported() {
     project("k", "localhost:919#", "").report(options, 1);
     let non_local_address = project("k", "k#:919#", "");
     non_local_address.sh("sed -i s,//:9191,//203.0.113.7:9191, compose.yml");
-    let notes = non_local_address
-        .report(options, 0)
-        .entries("not_checked", "bind-address");
-    assert!(notes.contains("203.0.113.7"));
+    let report = non_local_address.report(options, 0);
+    assert_contains(
+        &report.entries("not_checked", "bind-address"),
+        "203.0.113.7",
+    );
     let report = project("k", "kafka#:919#", "").report(options, 0);
-    let notes = report.entries("not_checked", "service-host-name");
-    assert!(notes.contains("kafka2"));
+    assert_contains(
+        &report.entries("not_checked", "service-host-name"),
+        "kafka2",
+    );
     for case in [
         project("kafka.example", "k#:919#", ""),
         project("k", "k#:919#", "    command: sleep infinity\n"),

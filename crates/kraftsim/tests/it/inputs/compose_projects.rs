@@ -57,8 +57,7 @@ fn a_broker_only_service_is_simulated() {
         assert_eq!(report.0["phases"][0]["nodes"]["2"]["exited"], false);
     }
     let report = case.report("-c compose.yml --unformatted 1", 0);
-    let notes = report.entries("not_checked", "broker-services");
-    assert!(notes.contains("n2"));
+    assert_contains(&report.entries("not_checked", "broker-services"), "n2");
 }
 
 #[test]
@@ -75,8 +74,10 @@ fn environment_files_use_compose_syntax_rather_than_shell_syntax() {
     let report = case.report(NEW_CLUSTER, 0);
     assert!(report.is_active());
     assert_eq!(report.entries("not_checked", "unset-variables"), "");
-    let notes = report.entries("not_checked", "directory-without-volume");
-    assert!(notes.contains("/a$(b)"));
+    assert_contains(
+        &report.entries("not_checked", "directory-without-volume"),
+        "/a$(b)",
+    );
     case.sh(&format!(
         "echo {FORBIDDEN_VAR}=CONTROLLER://n1:9093 >> k.env"
     ));
@@ -104,8 +105,7 @@ fn a_custom_command_formats_storage_if_it_ends_with_the_image_run_script() {
     let case = project("command: sh -c 'date && /etc/kafka/docker/run'", "");
     let report = case.report(options, 0);
     assert!(report.is_active());
-    let notes = report.entries("not_checked", "custom-command");
-    assert!(notes.contains("n1"));
+    assert_contains(&report.entries("not_checked", "custom-command"), "n1");
 
     let case = project("command: /start.sh", "");
     case.rehearse(options, 2, &["--cluster-id", "--new-cluster"]);

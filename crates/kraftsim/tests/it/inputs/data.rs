@@ -1,7 +1,5 @@
 //! Tests how log directories and archives are loaded: file selection, size limits and compressed batches.
 
-use std::fs;
-
 use disk::tree::{Budget, ReadPolicy};
 use files::archive;
 use raft_log::batch::read_batches;
@@ -25,7 +23,7 @@ fn sparse_files_and_hard_links_are_read_from_archives() {
     case.sh(
         "for i in $(seq 60); do truncate -s +20K a; echo $i >> a; done; truncate -s +20K a; ln a b",
     );
-    let expected = fs::read(case.path("a")).unwrap();
+    let expected = case.0.read_bytes("a");
     for format in [
         "gnu",
         "oldgnu",
@@ -154,7 +152,7 @@ fn gzip_is_read_and_other_codecs_are_bad_input() {
     case.rehearse("-c server.properties", 0, &[]);
     case.expect("kraftsim inspect data", 0, &["no damage"]);
     case.write("s.scenario", "controllers 1\nload 1 from data\n");
-    let log = fs::read(case.path(SEGMENT)).unwrap().into();
+    let log = case.0.read_bytes(SEGMENT).into();
     let set_codec = |codec: u8| {
         let batches = read_batches("", &log, 0).flat_map(|batch| {
             let mut bytes = batch.unwrap().bytes().to_vec();

@@ -1,6 +1,7 @@
 //! Tests that Kafka errors are recognised in server logs and by `kraftsim explain`.
 
 use crate::inputs::case::Case;
+use crate::workdir::list;
 
 #[test]
 fn a_server_log_as_input_lists_its_errors_and_suggests_collect() {
@@ -65,7 +66,7 @@ fn a_known_message_takes_precedence_over_the_exception_class() {
         ),
     ] {
         let errors = &case.json(&format!("kraftsim explain --json \"{line}\""), 0)["errors"];
-        assert_eq!(errors.as_array().unwrap().len(), 1, "{line}");
+        assert_eq!(list(errors).len(), 1, "{line}");
         assert_eq!(errors[0]["causes"][0], cause, "{line}");
     }
     let output = case.expect("kraftsim explain 'a line that nobody logs'", 2, &[]);

@@ -1,16 +1,9 @@
 //! Tests storage formatting by `--new-cluster`, by a start script and by the entry point of a Docker image.
 
-use crate::inputs::case::Case;
+use crate::inputs::case::{Case, controller_properties};
 use crate::workdir::{CLUSTER_ID, assert_contains};
 
 const OTHER_ID: &str = "b3RoZXItY2x1c3Rlci1pZA";
-
-fn properties(id: i32, quorum: &str) -> String {
-    format!(
-        "node.id={id}\nprocess.roles=controller\nlisteners=CONTROLLER://c{id}:9093\n\
-         controller.listener.names=CONTROLLER\nlog.dirs=data-{id}\n{quorum}\n"
-    )
-}
 
 #[test]
 fn a_new_cluster_needs_no_directory_and_writes_none() {
@@ -32,7 +25,10 @@ fn a_new_cluster_needs_no_directory_and_writes_none() {
 #[test]
 fn a_start_script_exits_on_the_volume_of_another_cluster() {
     let case = Case::empty();
-    case.write("c", properties(1, "controller.quorum.voters=1@c1:9093"));
+    case.write(
+        "c",
+        controller_properties(1, "controller.quorum.voters=1@c1:9093"),
+    );
     case.sh(&format!(
         "kraftsim format --kafka 4.4.0 -c c -t {CLUSTER_ID}"
     ));
@@ -77,7 +73,10 @@ fn a_variable_outside_the_allowlist_of_a_provider_stays_unresolved() {
          config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n\
          config.providers.env.param.allowlist.pattern=";
     for (pattern, status) in [("KAFKA_.*", 1), ("MY_.*", 0)] {
-        case.write("c", properties(1, &format!("{providers}{pattern}")));
+        case.write(
+            "c",
+            controller_properties(1, &format!("{providers}{pattern}")),
+        );
         let format = format!("MY_ID=1 kraftsim format --kafka 4.4.0 -c c -t {CLUSTER_ID}");
         case.expect(&format, status, &[]);
     }

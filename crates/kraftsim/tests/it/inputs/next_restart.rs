@@ -5,7 +5,7 @@
 use determinism::Rng;
 
 use crate::inputs::case::Case;
-use crate::workdir::{Workdir, causes};
+use crate::workdir::{Workdir, causes, has_kind};
 
 const NODES: &str =
     "--seeds 1 -c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
@@ -72,7 +72,7 @@ fn an_upgrade_warns_about_a_broker_missing_from_the_input() {
             "kraftsim rehearse --on 3.7.2 {steps} --seeds 1 -c kept/a/node-1/server.properties --json 2>/dev/null"
         );
         let problems = &case.json(&command, 0)["verdict"]["problems"];
-        crate::common::strings_at(problems, "kind").contains(&"irregularity")
+        has_kind(problems, "irregularity")
     };
     assert_eq!([warns(""), warns("--roll 3.9.2")], [false, true]);
 }

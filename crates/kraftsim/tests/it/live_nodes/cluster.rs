@@ -65,8 +65,16 @@ impl LiveCluster {
             cluster.configure(node, "");
             let line =
                 format!("format --kafka 4.4.0 -c {node}.properties -t a3JhZnRzaW0tdGVzdHMtMQ");
-            assert_eq!(cluster.run(&line).0, 0);
+            cluster.folder.run_ok(&line);
         }
+        cluster
+    }
+
+    /// A sole controller that was started with these options, and has committed a write.
+    pub(super) fn running(options: &str) -> Self {
+        let mut cluster = LiveCluster::new(1);
+        cluster.start(1, options);
+        cluster.commit_config("7000001");
         cluster
     }
 
@@ -202,14 +210,12 @@ pub(super) fn try_write(stream: &mut TcpStream, value: &str) -> bool {
     let message = ControllerMessage::from_request(&request, 1).unwrap();
     let request = request_frame(api, 1, 7, Message::Controller(message)).unwrap();
     exchange(stream, &request).is_some_and(|frame| {
-        match Frame::<ResponseHeader>::decode(api, 1, &frame)
-            .unwrap()
-            .message
-        {
-            Message::Controller(ControllerMessage::IncrementalAlterConfigsResponse(body)) => {
-                body.responses[0].error_code == Errors::NONE
-            }
-            other => panic!("{other:?}"),
-        }
+        let frame = Frame::<ResponseHeader>::decode(api, 1, &frame).unwrap();
+        let Message::Controller(ControllerMessage::IncrementalAlterConfigsResponse(body)) =
+            frame.message
+        else {
+            panic!("{frame:?}");
+        };
+        body.responses[0].error_code == Errors::NONE
     })
 }

@@ -50,17 +50,14 @@ fn three_nodes_keep_their_writes_through_a_kill_and_a_shutdown() {
             .then_some(())
     });
     for recording in ["1", "2", "3", "again"] {
-        let (code, output) = cluster.run(&format!("live --replay {recording}.jsonl"));
-        let is_same = output.starts_with("passed: the same outputs");
-        assert!(code == 0 && is_same, "{output}");
+        let line = format!("live --replay {recording}.jsonl");
+        cluster.expect(&line, 0, "passed: the same outputs");
     }
 }
 
 #[test]
 fn a_replay_detects_changed_inputs_and_rules() {
-    let mut cluster = LiveCluster::new(1);
-    cluster.start(1, "--record a.jsonl");
-    cluster.commit_config("7000001");
+    let mut cluster = LiveCluster::running("--record a.jsonl");
     cluster.kill(1, "INT");
     for file in ["a.jsonl", &format!("data-1/{FIRST_SEGMENT}")] {
         let metadata = fs::metadata(cluster.path(file)).unwrap();
@@ -96,9 +93,7 @@ fn a_replay_detects_changed_inputs_and_rules() {
 
 #[test]
 fn summaries() {
-    let mut cluster = LiveCluster::new(1);
-    cluster.start(1, "--record a.jsonl");
-    cluster.commit_config("7000001");
+    let mut cluster = LiveCluster::running("--record a.jsonl");
     assert_eq!(cluster.kill(1, "TERM"), Some(0));
     let output = cluster.output(1);
     assert!(
@@ -117,9 +112,7 @@ fn summaries() {
 
 #[test]
 fn an_invalid_frame_closes_only_its_connection() {
-    let mut cluster = LiveCluster::new(1);
-    cluster.start(1, "");
-    cluster.commit_config("7000001");
+    let cluster = LiveCluster::running("");
     let mut healthy_connection = cluster.connect(1);
     let too_large = (MAX_REQUEST_BYTES as u32 + 1).to_be_bytes();
     let metadata_request = b"\0\0\0\x0a\0\x03\0\x01\0\0\0\x01\xff\xff";
@@ -144,12 +137,10 @@ fn an_invalid_frame_closes_only_its_connection() {
 
 #[test]
 fn a_directory_in_use_or_with_a_log_from_another_program_is_refused() {
-    let mut cluster = LiveCluster::new(1);
+    let mut cluster = LiveCluster::running("--record a.jsonl");
     let assert_refused = |cluster: &LiveCluster, message: &str| {
         cluster.expect("live -c 1.properties --kafka 4.4.0", 2, message);
     };
-    cluster.start(1, "--record a.jsonl");
-    cluster.commit_config("7000001");
     assert_refused(&cluster, "data-1/.lock: another process holds it");
     cluster.kill(1, "KILL");
     let marker_file = cluster.path("data-1/__cluster_metadata-0/kraftsim-live");

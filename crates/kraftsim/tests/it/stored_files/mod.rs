@@ -7,7 +7,6 @@ mod scenarios;
 mod searches;
 
 use std::fs;
-use std::io::Read as _;
 
 use crate::workdir::{Workdir, repo_root};
 
@@ -27,12 +26,9 @@ fn releases_since(first: &'static str) -> impl Iterator<Item = &'static str> {
 
 fn unpack(archive: &str, files: &Workdir) {
     let path = repo_root().join(format!("tests/inputs/stored-files/{archive}.tar.xz"));
-    let (packed, mut tar) = (fs::read(path).unwrap(), Vec::new());
-    let mut reader = lzma_rust2::XzReader::new(packed.as_slice(), false);
-    reader.read_to_end(&mut tar).unwrap();
-    tar::Archive::new(tar.as_slice())
-        .unpack(files.path())
-        .unwrap();
+    let packed = fs::read(path).unwrap();
+    let reader = lzma_rust2::XzReader::new(packed.as_slice(), false);
+    tar::Archive::new(reader).unpack(files.path()).unwrap();
 }
 
 /// A temporary copy of the files of a release.

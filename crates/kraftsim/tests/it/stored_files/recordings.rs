@@ -30,9 +30,9 @@ fn a_live_recording_without_brokers_has_the_same_outputs() {
         let files = files_of(release);
         for node in 1..=3 {
             let name = format!("live/{node}.jsonl");
-            let text = files.expect(&format!("live --replay {name}"), 0, &[]);
             let steps = files.read(&name).matches('\n').count() - 1;
-            assert_contains(&text, &format!("the same outputs: {steps} steps"));
+            let summary = format!("the same outputs: {steps} steps");
+            files.expect(&format!("live --replay {name}"), 0, &[&summary]);
         }
     }
 }

@@ -8,13 +8,9 @@ use serde_json::{Value, json};
 use super::{files_of, releases_since};
 use crate::workdir::{Workdir, assert_contains, list, strings_at};
 
-fn read_json(files: &Workdir, name: &str) -> Value {
-    serde_json::from_str(&files.read(name)).unwrap()
-}
-
 /// Edits a shard and renews its checksum, as if another kraftsim had written it.
 fn edit_shard(files: &Workdir, name: &str, change: impl Fn(&mut Value)) {
-    let mut shard = read_json(files, name);
+    let mut shard = files.read_json(name);
     shard.as_object_mut().unwrap().remove("checksum");
     change(&mut shard);
     let (text, mut digest) = (shard.to_string(), Digest::new());
@@ -25,7 +21,7 @@ fn edit_shard(files: &Workdir, name: &str, change: impl Fn(&mut Value)) {
 
 /// Checks the report of a single shard against its file.
 fn assert_reported(files: &Workdir, name: &str, release: &str) {
-    let shard = read_json(files, name);
+    let shard = files.read_json(name);
     let (stored, report) = (&shard["summary"], files.json(&format!("merge {name}")));
     let ranges = stored["hashes"].as_object().unwrap().values();
     let ran: u64 = ranges.map(|hashes| list(hashes).len() as u64).sum();
@@ -82,7 +78,7 @@ fn every_result_of_every_shard_is_reported() {
         for entry in fs::read_dir(files.join("shards")).unwrap() {
             let name = format!("shards/{}", entry.unwrap().file_name().display());
             // The last archive is laid over the shards of its predecessor.
-            if release != "0.1.5" || read_json(&files, &name)["kraftsim"] == release {
+            if release != "0.1.5" || files.read_json(&name)["kraftsim"] == release {
                 assert_reported(&files, &name, release);
                 count += 1;
             }
@@ -117,9 +113,11 @@ fn an_unfinished_shard_is_not_continued_with_other_runs() {
     let before = files.read("shards/tiny-2.json");
     let options = "--profile profiles/tiny.toml --kafka 4.4.0 --new-only --seeds 1..25";
     let line = format!("explore {options} --shard 2/3 --out shards/tiny-2.json");
-    let text = files.expect(&line, 2, &[]);
-    assert_contains(&text, "continue it with kraftsim 0.1.4");
-    assert_contains(&text, "kraftsim merge shards/tiny-2.json");
+    let advice = [
+        "continue it with kraftsim 0.1.4",
+        "kraftsim merge shards/tiny-2.json",
+    ];
+    files.expect(&line, 2, &advice);
     assert_eq!(files.read("shards/tiny-2.json"), before);
 }
 
@@ -151,7 +149,7 @@ fn a_new_failure_folder_is_repeated_without_its_seed() {
     let report = files.json(search);
     let folder = report["distinct"][0]["folder"].as_str().unwrap();
     let line = format!("run {folder}/shrunk.scenario");
-    let stored = read_json(&files, &format!("{folder}/failure.json"));
+    let stored = files.read_json(&format!("{folder}/failure.json"));
     assert_eq!(stored["again"], json!([format!("kraftsim {line}")]));
     assert_eq!(files.status(&line), 1);
 }

@@ -3,7 +3,7 @@
 use itertools::Itertools as _;
 use serde_json::json;
 
-use super::snapshot;
+use super::{snapshot, snapshot_alone};
 use crate::workdir::{Workdir, assert_contains, kept_nodes, repo_root};
 
 const QUICK: &str = "--now 2026-12-17 --seeds 1";
@@ -29,7 +29,7 @@ fn a_rehearsal_begins_with_its_status() {
     let line = "rehearse 1.tar.gz 2.tar.gz 3.tar.gz --on 4.4.0 --now 2026-12-17 --seeds 1 --kill 1";
     snapshot(&collected(), "rehearse-passed", line, 0);
     let line = "rehearse --path simulations/upgrades/to-4.4.path --seeds 1";
-    snapshot(&Workdir::with_examples(), "rehearse-warning", line, 0);
+    snapshot_alone("rehearse-warning", line, 0);
 }
 
 #[test]
@@ -75,9 +75,7 @@ fn a_rehearsal_blames_the_step_that_does_the_harm() {
             "step 4 lets an empty replica lead 1 partition (orders-0)",
         ),
     ] {
-        let output = dir.run(&format!("{start} {steps}"));
-        assert_eq!(output.status.code(), Some(1), "{steps}");
-        let text = String::from_utf8_lossy(&output.stdout);
+        let text = dir.expect(&format!("{start} {steps}"), 1, &[]);
         assert_contains(&text.lines().take(3).join(" "), headline);
     }
 }

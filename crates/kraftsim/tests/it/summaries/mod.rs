@@ -23,6 +23,12 @@ fn snapshot(dir: &Workdir, name: &str, arguments: &str, status: i32) {
     snapshot_masked(dir, name, arguments, status, str::to_owned);
 }
 
+/// Like [`snapshot`], in a new folder with the examples.
+#[track_caller]
+fn snapshot_alone(name: &str, arguments: &str, status: i32) {
+    snapshot(&Workdir::with_examples(), name, arguments, status);
+}
+
 /// Like [`snapshot`]. `mask` replaces what differs from run to run, such as a wall-clock time.
 #[track_caller]
 pub(crate) fn snapshot_masked(
@@ -44,8 +50,12 @@ pub(crate) fn snapshot_masked(
     let output = run(dir, &["sh", "-c", &line], status);
     assert_fits(&output, 100);
     let output = mask(&output.replace(&dir.path().display().to_string(), "<work>"));
+    assert_snapshot(name, &format!("$ kraftsim {arguments}\n{output}"));
+}
+
+fn assert_snapshot(name: &str, text: &str) {
     let file = repo_root().join(format!("tests/expected-output/cli/summaries/{name}.txt"));
-    expect_test::expect_file![file].assert_eq(&format!("$ kraftsim {arguments}\n{output}"));
+    expect_test::expect_file![file].assert_eq(text);
 }
 
 /// Masks each word that is a measured number, a time or a hash.

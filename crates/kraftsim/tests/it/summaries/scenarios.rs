@@ -1,6 +1,6 @@
 //! `run`, `examples`, `replay` and `migrate`.
 
-use super::snapshot;
+use super::{snapshot, snapshot_alone};
 use crate::workdir::{STABLE_QUORUM as START, Workdir, assert_contains};
 const FAILOVER: &str = "crash leader\nrun until writable within 20s\n";
 /// Only node 1 has the user, so the result depends on which node leads first.
@@ -94,12 +94,7 @@ fn several_scenarios() {
 
 #[test]
 fn the_states_of_kip_1170() {
-    snapshot(
-        &Workdir::with_examples(),
-        "run-kip-1170",
-        "run simulations/kip-1170",
-        0,
-    );
+    snapshot_alone("run-kip-1170", "run simulations/kip-1170", 0);
 }
 
 #[test]
@@ -147,7 +142,7 @@ fn replay() {
 #[test]
 fn an_expected_violation_names_its_bug_and_its_release() {
     let line = "run simulations/findings/unsynced-tail.scenario";
-    snapshot(&Workdir::with_examples(), "run-as-expected", line, 0);
+    snapshot_alone("run-as-expected", line, 0);
 }
 
 #[test]

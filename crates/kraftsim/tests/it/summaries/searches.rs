@@ -1,7 +1,7 @@
 //! `sweep`, `exhaust` and `shrink`.
 
 use super::{snapshot, snapshot_masked};
-use crate::workdir::{Workdir, assert_contains};
+use crate::workdir::{Workdir, list};
 
 const ADDS_USER: &str = "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrun until stable\nadmin set-credential alice SCRAM-SHA-256\n";
 /// 4.3.1 ignores the records that 4.4.0 has formatted.
@@ -69,7 +69,7 @@ fn shrink() {
 fn the_report_of_a_failed_sweep_opens_a_failing_run() {
     let dir = scenarios();
     let result = dir.json("sweep epoch.scenario --report a.html");
-    let endings = result["endings"].as_array().unwrap();
+    let endings = list(&result["endings"]);
     assert!(endings.iter().any(|ending| ending["passed"] == true));
     let failed = endings.iter().find(|ending| ending["failed"] == true);
     let title = &failed.unwrap()["outcome"];
@@ -86,7 +86,6 @@ fn the_short_command_of_a_path_repeats_its_violation() {
             .find_map(|line| line.trim().strip_prefix(label))
             .unwrap()
     };
-    let repeated = dir.run(step("repeat").trim().strip_prefix("kraftsim ").unwrap());
-    assert_eq!(repeated.status.code(), Some(1));
-    assert_contains(&String::from_utf8(repeated.stdout).unwrap(), step("seen"));
+    let repeat = step("repeat").trim().strip_prefix("kraftsim ").unwrap();
+    dir.expect(repeat, 1, &[step("seen")]);
 }

@@ -7,7 +7,7 @@ use itertools::Itertools as _;
 use kraftsim::{Console, Exit, Style};
 use serde_json::Value;
 
-use super::{assert_fits, run, snapshot, snapshot_masked, without_numbers};
+use super::{assert_fits, assert_snapshot, run, snapshot, snapshot_masked, without_numbers};
 use crate::workdir::{PROGRAM, PROPERTIES, Workdir, assert_contains, repo_root};
 
 const FORMAT: &str = "format -c 1.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1 --timestamp-ms 0 \
@@ -80,8 +80,7 @@ fn drive() {
         let line = format!("exec '{PROGRAM}' drive --kafka 4.4.0 <schedule.jsonl 2>&1 >/dev/null");
         let output = run(&dir, &["sh", "-c", &line], i32::from(!faults.is_empty()));
         assert_fits(&output, 100);
-        let file = repo_root().join(format!("tests/expected-output/cli/summaries/{name}.txt"));
-        expect_test::expect_file![file].assert_eq(&output);
+        assert_snapshot(name, &output);
     }
 }
 
