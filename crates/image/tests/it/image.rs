@@ -15,14 +15,14 @@ use records::metadata::{
 use records::{Float64, NodeId, Uuid};
 use releases::Release;
 
-const IDS: std::ops::Range<u8> = 0..3;
+const IDS: std::ops::Range<i32> = 0..3;
 
 fn v0_record(record: impl Into<MetadataRecord>) -> VersionedRecord {
     VersionedRecord::new(0, record)
 }
 
-fn uuid(n: u8) -> Uuid {
-    Uuid::from_bytes([n.wrapping_add(1); 16])
+fn uuid(n: i32) -> Uuid {
+    Uuid::from_bytes([n as u8 + 1; 16])
 }
 
 /// A random record from a small set of ids and names, so that records often refer to the same entries.
@@ -41,7 +41,7 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
         IDS.prop_map(|n| VersionedRecord::new(
             4,
             RegisterBrokerRecord {
-                broker_id: i32::from(n),
+                broker_id: n,
                 broker_epoch: 7,
                 incarnation_id: uuid(n),
                 log_dirs: vec![uuid(n)],
@@ -50,23 +50,23 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
             }
         )),
         IDS.prop_map(|n| v0_record(UnregisterBrokerRecord {
-            broker_id: i32::from(n),
+            broker_id: n,
             ..Default::default()
         })),
         IDS.prop_map(|n| v0_record(FenceBrokerRecord {
-            id: i32::from(n),
+            id: n,
             epoch: 7,
             ..Default::default()
         })),
         IDS.prop_map(|n| v0_record(UnfenceBrokerRecord {
-            id: i32::from(n),
+            id: n,
             epoch: 7,
             ..Default::default()
         })),
         (IDS, -1..2i8, 0..2i8).prop_map(|(n, fenced, shutdown)| VersionedRecord::new(
             3,
             BrokerRegistrationChangeRecord {
-                broker_id: i32::from(n),
+                broker_id: n,
                 broker_epoch: 7,
                 fenced,
                 in_controlled_shutdown: shutdown,
@@ -75,12 +75,12 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
             }
         )),
         (IDS, IDS).prop_map(|(n, i)| v0_record(RegisterControllerRecord {
-            controller_id: i32::from(n),
+            controller_id: n,
             incarnation_id: uuid(i),
             ..Default::default()
         })),
         IDS.prop_map(|n| v0_record(UnregisterControllerRecord {
-            controller_id: i32::from(n),
+            controller_id: n,
             ..Default::default()
         })),
     ]
@@ -101,7 +101,7 @@ fn topic_record() -> impl Strategy<Value = VersionedRecord> {
             2,
             PartitionRecord {
                 topic_id: uuid(id),
-                partition_id: i32::from(p),
+                partition_id: p,
                 replicas: vec![1, 2],
                 isr: vec![1],
                 leader: 1,
@@ -113,7 +113,7 @@ fn topic_record() -> impl Strategy<Value = VersionedRecord> {
             2,
             PartitionChangeRecord {
                 topic_id: uuid(id),
-                partition_id: i32::from(p),
+                partition_id: p,
                 leader,
                 isr: Some(vec![2, 1]),
                 ..Default::default()
@@ -209,6 +209,16 @@ fn feature_or_no_op_record() -> impl Strategy<Value = VersionedRecord> {
     ]
 }
 
+fn newest_dialect() -> Dialect {
+    Dialect::from_rules(&Release::V4_4_0.rules())
+}
+
+/// The records of a snapshot at the image's own metadata.version.
+fn snapshot_of(image: &MetadataImage, dialect: &Dialect) -> Vec<VersionedRecord> {
+    let version = image.features().metadata_version().unwrap();
+    image.snapshot_records(version, dialect).unwrap()
+}
+
 /// Applies `records` to an empty image, skipping those that fail.
 fn replay(dialect: &Dialect, records: &[VersionedRecord]) -> MetadataImage {
     let mut image = MetadataImage::empty();
@@ -240,8 +250,7 @@ proptest! {
             let mut log = vec![feature_record("metadata.version", level)];
             log.extend(records.iter().cloned());
             let image = replay(&dialect, &log);
-            let version = image.features().metadata_version().unwrap();
-            let snapshot = image.snapshot_records(version, &dialect).unwrap();
+            let snapshot = snapshot_of(&image, &dialect);
             let mut reloaded = MetadataImage::empty();
             for record in &snapshot {
                 let mut bytes = Vec::new();
@@ -249,7 +258,7 @@ proptest! {
                 let record = VersionedRecord::decode(&bytes).unwrap();
                 reloaded.apply(&record, &dialect, &mut Delta::default()).unwrap();
             }
-            let second_snapshot = reloaded.snapshot_records(version, &dialect).unwrap();
+            let second_snapshot = snapshot_of(&reloaded, &dialect);
             prop_assert_eq!(&snapshot, &second_snapshot, "{}", release);
             if release == Release::V4_4_0 && image.features().is_elr_enabled() {
                 // At the newest version with all features enabled, no data is left out.
@@ -263,11 +272,10 @@ proptest! {
     fn the_incremental_hash_matches_the_content(
         records in proptest::collection::vec(any_record(), 0..60),
     ) {
-        let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
+        let dialect = newest_dialect();
         let feature_records = [feature_record("metadata.version", 33), feature_record("eligible.leader.replicas.version", 1)];
         let image = replay(&dialect, &[&records[..], &feature_records].concat());
-        let version = image.features().metadata_version().unwrap();
-        let mut snapshot = image.snapshot_records(version, &dialect).unwrap();
+        let mut snapshot = snapshot_of(&image, &dialect);
         let replayed_hash = replay(&dialect, &snapshot).hash();
         prop_assert_eq!(image.hash(), replayed_hash);
         // Entries of one kind can be in any order, but topics must come before their partitions.
@@ -278,7 +286,7 @@ proptest! {
 
 #[test]
 fn different_entries_have_different_hashes() {
-    let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
+    let dialect = newest_dialect();
     let hash = |features: &[(&str, i16)]| replay_features(&dialect, features).hash();
     let a = ("transaction.version", 1);
     let b = ("transaction.version", 2);
@@ -292,7 +300,7 @@ fn different_entries_have_different_hashes() {
 
 #[test]
 fn invalid_records_are_rejected_as_in_kafka() {
-    let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
+    let dialect = newest_dialect();
     let apply_error = |record: VersionedRecord| {
         MetadataImage::empty()
             .apply(&record, &dialect, &mut Delta::default())
@@ -386,7 +394,7 @@ fn snapshots_of_3_9_include_the_migration_state_if_supported() {
 
 #[test]
 fn snapshot_feature_order_matches_kafka() {
-    let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
+    let dialect = newest_dialect();
     let features = [
         ("metadata.version", 33),
         ("eligible.leader.replicas.version", 1),
@@ -409,10 +417,5 @@ fn snapshot_feature_order_matches_kafka() {
         .iter()
         .map(|name| feature_record(name, level(*name)))
         .collect();
-    assert_eq!(
-        image
-            .snapshot_records(MetadataVersion(33), &dialect)
-            .unwrap(),
-        expected
-    );
+    assert_eq!(snapshot_of(&image, &dialect), expected);
 }

@@ -1,5 +1,7 @@
 //! Tests the metadata loader: catching up, transactions, snapshots and faults.
 
+use std::assert_matches;
+
 use determinism::Time;
 use image::{
     Alignment, FaultPolicy, Loader, LoaderConfig, LoadingFault, Manifest, Part, Publication,
@@ -7,10 +9,13 @@ use image::{
 };
 use listener::{Event, ListenerId};
 use records::OffsetAndEpoch;
-use records::metadata::{NoOpRecord, VersionedRecord};
-use releases::Release;
+use records::metadata::VersionedRecord;
+use releases::{Release, Rules};
+use serde_json::Value;
 
-use crate::support::{FakeRaft, abort, batch, begin, commit, control_batch, end, snapshot};
+use crate::fake_raft::{
+    FakeRaft, abort, begin, commit, control_batch, data_batch, end, no_op, snapshot, version,
+};
 
 struct Fixture {
     loader: Loader,
@@ -19,38 +24,44 @@ struct Fixture {
 }
 
 impl Fixture {
-    fn new(release: Release, fault_policy: FaultPolicy) -> Self {
+    /// A loader without publishers.
+    fn new(rules: &Rules, fault_policy: FaultPolicy) -> Self {
         let config = LoaderConfig {
             listener: ListenerId(0),
             fault_policy,
         };
-        let mut loader = Loader::new(config, &release.rules());
-        loader.install_publishers(Time::ZERO);
         Fixture {
-            loader,
-            raft: FakeRaft::default(),
+            loader: Loader::new(config, rules),
+            raft: FakeRaft::new(),
             now: Time::ZERO,
         }
     }
 
     fn controller(release: Release) -> Self {
-        Self::new(release, FaultPolicy::Fatal)
+        let mut fixture = Self::new(&release.rules(), FaultPolicy::Fatal);
+        fixture.loader.install_publishers(Time::ZERO);
+        fixture
     }
 
     /// A 4.4 controller that has published its first image, at offset 0.
     fn caught_up() -> Self {
         let mut fixture = Self::controller(Release::V4_4_0);
         fixture.raft.high_watermark = Some(1);
-        fixture.commit(0, &[metadata_version(33)]).unwrap();
+        fixture.commit(0, &[version(33)]);
         fixture
     }
 
-    fn commit(
+    #[track_caller]
+    fn commit(&mut self, offset: i64, records: &[VersionedRecord]) -> Vec<Publication> {
+        self.try_commit(offset, records).unwrap()
+    }
+
+    fn try_commit(
         &mut self,
         offset: i64,
         records: &[VersionedRecord],
     ) -> Result<Vec<Publication>, LoadingFault> {
-        self.deliver(commit(vec![batch(offset, records)]))
+        self.deliver(commit(vec![data_batch(offset, 1, records)]))
     }
 
     /// Delivers `event`, runs the loader for 250 ms of simulated time, and returns what it published.
@@ -65,10 +76,6 @@ impl Fixture {
     }
 }
 
-fn metadata_version(level: i16) -> VersionedRecord {
-    feature_record("metadata.version", level)
-}
-
 /// A record for an arbitrary feature, whose level shows which records an image contains.
 fn feature(level: i16) -> VersionedRecord {
     feature_record("transaction.version", level)
@@ -78,17 +85,13 @@ fn feature_level(image: &image::MetadataImage) -> i16 {
     image.features().level("transaction.version")
 }
 
-fn no_op() -> VersionedRecord {
-    VersionedRecord::new(0, NoOpRecord::default())
-}
-
 #[test]
 fn nothing_is_published_before_the_high_watermark_is_reached() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
-    assert_eq!(fixture.commit(0, &[metadata_version(33)]), Ok(vec![]));
+    assert_eq!(fixture.commit(0, &[version(33)]), []);
     fixture.raft.high_watermark = Some(3);
-    assert_eq!(fixture.commit(1, &[no_op()]), Ok(vec![]));
-    let publications = fixture.commit(2, &[no_op()]).unwrap();
+    assert_eq!(fixture.commit(1, &[no_op()]), []);
+    let publications = fixture.commit(2, &[no_op()]);
     assert_eq!(
         publications.len(),
         1,
@@ -96,14 +99,14 @@ fn nothing_is_published_before_the_high_watermark_is_reached() {
     );
     assert_eq!(publications[0].manifest, Manifest::Snapshot);
     assert_eq!(publications[0].provenance.last_contained_offset, 2);
-    let publications = fixture.commit(3, &[feature(1)]).unwrap();
+    let publications = fixture.commit(3, &[feature(1)]);
     assert_eq!(publications.len(), 1);
     assert!(publications[0].delta.has(Part::Features));
-    assert!(matches!(
+    assert_matches!(
         publications[0].manifest,
         Manifest::LogDelta { batches: 1, .. }
-    ));
-    assert_eq!(fixture.raft.closed_reader_offsets, [1, 2, 3, 4]);
+    );
+    assert_eq!(fixture.raft.reader_close_offsets, [1, 2, 3, 4]);
 }
 
 #[test]
@@ -116,7 +119,7 @@ fn a_control_batch_alone_counts_as_a_record_on_3_9_only() {
         let mut fixture = Fixture::controller(release);
         fixture.raft.high_watermark = Some(1);
         // In 3.9, the flush after the commit sets `has_seen_record` without any metadata record, so an empty image is published.
-        let publications = fixture.deliver(commit(vec![control_batch(0)])).unwrap();
+        let publications = fixture.deliver(commit(vec![control_batch(0, 1)])).unwrap();
         assert_eq!(publications.len(), expected_count, "{release}");
         assert_eq!(
             fixture.loader.is_catching_up(),
@@ -129,22 +132,22 @@ fn a_control_batch_alone_counts_as_a_record_on_3_9_only() {
 #[test]
 fn a_transaction_is_published_as_a_whole() {
     let mut fixture = Fixture::caught_up();
-    assert_eq!(fixture.commit(1, &[begin(), feature(1)]).unwrap().len(), 0);
-    assert_eq!(fixture.commit(3, &[feature(2)]).unwrap().len(), 0);
-    let publications = fixture.commit(4, &[end()]).unwrap();
+    assert_eq!(fixture.commit(1, &[begin(), feature(1)]).len(), 0);
+    assert_eq!(fixture.commit(3, &[feature(2)]).len(), 0);
+    let publications = fixture.commit(4, &[end()]);
     assert_eq!(publications.len(), 1);
     assert_eq!(feature_level(&publications[0].image), 2);
-    assert!(matches!(
+    assert_matches!(
         publications[0].manifest,
         Manifest::LogDelta { batches: 3, .. }
-    ));
+    );
 }
 
 #[test]
 fn an_aborted_transaction_leaves_nothing_behind() {
     let mut fixture = Fixture::caught_up();
-    fixture.commit(1, &[begin(), feature(1)]).unwrap();
-    let publications = fixture.commit(3, &[abort()]).unwrap();
+    fixture.commit(1, &[begin(), feature(1)]);
+    let publications = fixture.commit(3, &[abort()]);
     assert_eq!(publications.len(), 1);
     assert!(publications[0].delta.is_empty());
     assert_eq!(feature_level(&publications[0].image), 0);
@@ -156,9 +159,9 @@ fn aborted_records_are_published_if_the_commit_continues_after_the_abort() {
     // Kafka's batch loader discards the collected changes only if the flush comes directly after the abort.
     let mut fixture = Fixture::caught_up();
     let batches = vec![
-        batch(1, &[begin(), feature(1)]),
-        batch(3, &[abort()]),
-        batch(4, &[no_op()]),
+        data_batch(1, 1, &[begin(), feature(1)]),
+        data_batch(3, 1, &[abort()]),
+        data_batch(4, 1, &[no_op()]),
     ];
     let publications = fixture.deliver(commit(batches)).unwrap();
     assert_eq!(feature_level(&publications.last().unwrap().image), 1);
@@ -167,14 +170,15 @@ fn aborted_records_are_published_if_the_commit_continues_after_the_abort() {
 #[test]
 fn a_transaction_that_begins_mid_batch_flushes_the_preceding_records() {
     let mut fixture = Fixture::caught_up();
-    let publications = fixture
-        .commit(1, &[feature(1), begin(), feature(2)])
-        .unwrap();
+    let publications = fixture.commit(1, &[feature(1), begin(), feature(2)]);
     assert_eq!(publications.len(), 1);
     assert_eq!(feature_level(&publications[0].image), 1);
     assert_eq!(publications[0].provenance.last_contained_offset, 1);
     assert_eq!(publications[0].provenance.alignment, Alignment::WithinBatch);
-    let batches = vec![batch(4, &[end()]), batch(5, &[begin(), feature(1), end()])];
+    let batches = vec![
+        data_batch(4, 1, &[end()]),
+        data_batch(5, 1, &[begin(), feature(1), end()]),
+    ];
     let publications = fixture.deliver(commit(batches)).unwrap();
     let positions: Vec<_> = publications
         .iter()
@@ -190,8 +194,8 @@ fn a_transaction_that_begins_mid_batch_flushes_the_preceding_records() {
 fn unbalanced_transaction_markers_are_fatal() {
     for records in [vec![begin(), begin()], vec![end()], vec![abort()]] {
         let mut fixture = Fixture::controller(Release::V4_4_0);
-        let fault = fixture.commit(0, &records).unwrap_err();
-        assert!(matches!(fault, LoadingFault::LogRecord { .. }), "{fault}");
+        let fault = fixture.try_commit(0, &records).unwrap_err();
+        assert_matches!(fault, LoadingFault::LogRecord { .. }, "{fault}");
         assert_eq!(
             fixture.loader.next_event_at(),
             None,
@@ -202,11 +206,10 @@ fn unbalanced_transaction_markers_are_fatal() {
 
 #[test]
 fn a_broker_logs_a_fault_and_continues() {
-    let mut fixture = Fixture::new(Release::V4_4_0, FaultPolicy::Logged);
+    let mut fixture = Fixture::new(&Release::V4_4_0.rules(), FaultPolicy::Logged);
+    fixture.loader.install_publishers(Time::ZERO);
     fixture.raft.high_watermark = Some(3);
-    let publications = fixture
-        .commit(0, &[metadata_version(33), end(), feature(1)])
-        .unwrap();
+    let publications = fixture.commit(0, &[version(33), end(), feature(1)]);
     assert_eq!(feature_level(&publications.last().unwrap().image), 1);
     assert_eq!(fixture.loader.faults().len(), 1);
 }
@@ -220,14 +223,15 @@ fn an_unknown_metadata_version_is_fatal() {
         (Release::V4_3_1, 33),
     ] {
         let mut fixture = Fixture::controller(release);
-        let fault = fixture.commit(0, &[metadata_version(level)]).unwrap_err();
-        assert!(
-            matches!(fault, LoadingFault::LogRecord { offset: 0, .. }),
+        let fault = fixture.try_commit(0, &[version(level)]).unwrap_err();
+        assert_matches!(
+            fault,
+            LoadingFault::LogRecord { offset: 0, .. },
             "{release}: {fault}"
         );
     }
     let mut fixture = Fixture::controller(Release::V3_9_2);
-    assert_eq!(fixture.commit(0, &[metadata_version(4)]), Ok(vec![]));
+    assert_eq!(fixture.commit(0, &[version(4)]), []);
 }
 
 #[test]
@@ -239,8 +243,7 @@ fn metadata_without_a_version_is_an_error_from_4_0_on() {
     ] {
         let mut fixture = Fixture::controller(release);
         fixture.raft.high_watermark = Some(1);
-        let result = fixture.commit(0, &[feature(1)]);
-        match result {
+        match fixture.try_commit(0, &[feature(1)]) {
             Ok(publications) => assert!(!is_fatal && publications.len() == 1, "{release}"),
             Err(fault) => {
                 assert_eq!(fault, LoadingFault::NoMetadataVersion { image_offset: 0 });
@@ -252,7 +255,7 @@ fn metadata_without_a_version_is_an_error_from_4_0_on() {
 
 #[test]
 fn the_checkpoint_at_offset_0_is_loaded_only_up_to_4_2() {
-    let zero_checkpoint = snapshot(OffsetAndEpoch::new(0, 0), &[metadata_version(25)]);
+    let zero_checkpoint = snapshot(OffsetAndEpoch::new(0, 0), &[version(25)]);
     let mut fixture = Fixture::controller(Release::V4_2_1);
     fixture
         .deliver(Event::LoadSnapshot(zero_checkpoint.clone()))
@@ -283,9 +286,7 @@ fn the_checkpoint_at_offset_0_is_loaded_only_up_to_4_2() {
 fn a_snapshot_replaces_the_image_and_discards_an_open_transaction() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
     fixture.raft.high_watermark = Some(3);
-    fixture
-        .commit(0, &[metadata_version(33), feature(1), begin()])
-        .unwrap();
+    fixture.commit(0, &[version(33), feature(1), begin()]);
     fixture.raft.high_watermark = Some(10);
     let id = OffsetAndEpoch::new(10, 2);
     let reader = snapshot(id, &[feature_record("group.version", 1)]);
@@ -299,13 +300,13 @@ fn a_snapshot_replaces_the_image_and_discards_an_open_transaction() {
     );
     assert_eq!(publications.last().unwrap().provenance.snapshot_id(), id);
     // The transaction was discarded, so a new one can begin.
-    fixture.commit(10, &[begin(), feature(2), end()]).unwrap();
+    fixture.commit(10, &[begin(), feature(2), end()]);
     assert_eq!(feature_level(fixture.loader.image()), 2);
 }
 
 #[test]
 fn a_corrupt_snapshot_is_fatal() {
-    let mut reader = snapshot(OffsetAndEpoch::new(4, 1), &[metadata_version(33)]);
+    let mut reader = snapshot(OffsetAndEpoch::new(4, 1), &[version(33)]);
     let mut bytes = reader.bytes.to_vec();
     let at = bytes.len() - 80;
     bytes[at] ^= 1;
@@ -313,19 +314,17 @@ fn a_corrupt_snapshot_is_fatal() {
     let fault = Fixture::controller(Release::V4_4_0)
         .deliver(Event::LoadSnapshot(reader))
         .unwrap_err();
-    assert!(
-        matches!(
-            fault,
-            LoadingFault::UnreadableSnapshot {
-                last_contained_offset: 3,
-                ..
-            }
-        ),
+    assert_matches!(
+        fault,
+        LoadingFault::UnreadableSnapshot {
+            last_contained_offset: 3,
+            ..
+        },
         "{fault}"
     );
 }
 
-fn decode_hex_records(records: &serde_json::Value) -> Vec<VersionedRecord> {
+fn decode_hex_records(records: &Value) -> Vec<VersionedRecord> {
     let decode = |hex: &str| {
         let bytes = (0..hex.len())
             .step_by(2)
@@ -341,15 +340,8 @@ fn decode_hex_records(records: &serde_json::Value) -> Vec<VersionedRecord> {
 }
 
 /// Whether our loader builds the same image as Kafka's loader for one case in `tests/kafka-recordings/samples/deltas`.
-fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool {
-    let config = LoaderConfig {
-        listener: ListenerId(0),
-        fault_policy: FaultPolicy::Logged,
-    };
-    let [mut actual, mut expected] = [(); 2].map(|()| Fixture {
-        loader: Loader::new(config, rules),
-        ..Fixture::controller(rules.release)
-    });
+fn agrees_with_kafka(rules: &Rules, case: &Value) -> bool {
+    let [mut actual, mut expected] = [(); 2].map(|()| Fixture::new(rules, FaultPolicy::Logged));
     let mut offset = 0;
     for batch_records in case["groups"]
         .as_array()
@@ -357,7 +349,7 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
         .iter()
         .map(decode_hex_records)
     {
-        actual.commit(offset, &batch_records).unwrap();
+        actual.commit(offset, &batch_records);
         offset += batch_records.len() as i64;
     }
     let load = |records| {

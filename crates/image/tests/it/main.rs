@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod brokers;
+mod fake_raft;
 mod image;
 mod loader;
 mod snapshot_generator;
-mod support;

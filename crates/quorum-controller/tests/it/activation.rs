@@ -2,43 +2,38 @@
 //! `version(n)` is the record that sets metadata.version to level `n`.
 
 use image::parts::configs::BROKER;
-use listener::Event;
+use listener::LeaderAndEpoch;
 use quorum_controller::{
     ActivationError, Atomicity, ControllerConfig, LogContent, ZkMigrationConfig,
 };
+use raft_log::batch::Batch;
 use records::metadata::{
-    MetadataRecord, NoOpRecord, UserScramCredentialRecord, VersionedRecord, ZkMigrationStateRecord,
+    MetadataRecord, UserScramCredentialRecord, VersionedRecord, ZkMigrationStateRecord,
 };
 use releases::{Release, Rules};
 
+use crate::fake_raft::{begin, no_op, version};
 use crate::support::{
-    BOOTSTRAP_PATH, BOOTSTRAP_TXN, FakeRaft, TestEnv, activation_error, begin_transaction, config,
-    elr_feature_record, version,
+    BOOTSTRAP_PATH, BOOTSTRAP_TXN, TestEnv, activation_error, config, elr_feature_record, standby,
 };
 
 fn rejects_migration(env: &mut TestEnv) -> bool {
     matches!(activation_error(env), ActivationError::ZkMigration(_))
 }
 
-fn activate(release: Release, records: Vec<VersionedRecord>) -> TestEnv {
-    let mut env = TestEnv::new(release, records);
-    env.become_leader(1).unwrap();
-    env
-}
-
 /// A controller with a bootstrap file at metadata.version `level` becomes active after another leader wrote `log`.
 fn take_over(release: Release, level: i16, log: &[VersionedRecord]) -> TestEnv {
-    let mut env = TestEnv::new(release, vec![version(level)]);
+    let mut env = standby(release, level);
     env.raft.replicate(1, log);
-    env.become_leader(2).unwrap();
+    env.become_leader(2);
     env
 }
 
 #[test]
 fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
-    let env = activate(Release::V4_3_1, vec![version(30)]);
+    let env = standby(Release::V4_3_1, 30).activated();
     assert_eq!(env.raft.record_names(), BOOTSTRAP_TXN);
-    let MetadataRecord::BeginTransaction(begin) = &env.raft.records()[0].1.record else {
+    let MetadataRecord::BeginTransaction(begin) = &env.raft.records()[0].record else {
         panic!("expected a BeginTransactionRecord");
     };
     assert_eq!(begin.name.as_deref(), Some("Bootstrap records"));
@@ -61,7 +56,7 @@ fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
 #[test]
 fn an_old_metadata_version_gets_one_atomic_batch() {
     for release in [Release::V3_9_2, Release::V4_0_2, Release::V4_4_0] {
-        let env = activate(release, vec![version(12)]);
+        let env = standby(release, 12).activated();
         assert_eq!(env.raft.record_names(), ["FeatureLevelRecord"], "{release}");
         assert_eq!(env.controller.activations()[0].atomicity, Atomicity::Atomic);
         assert!(env.activation_message().ends_with(", in one atomic batch"));
@@ -70,7 +65,7 @@ fn an_old_metadata_version_gets_one_atomic_batch() {
 
 #[test]
 fn release_3_9_writes_the_migration_state_into_the_transaction() {
-    let env = activate(Release::V3_9_2, vec![version(21)]);
+    let env = standby(Release::V3_9_2, 21).activated();
     assert_eq!(
         env.raft.record_names(),
         [
@@ -86,10 +81,9 @@ fn release_3_9_writes_the_migration_state_into_the_transaction() {
         "{}",
         env.activation_message()
     );
-    let mut env = activate(Release::V3_9_2, vec![version(21)]);
-    env.commit_all().unwrap();
-    env.become_follower(2).unwrap();
-    env.become_leader(3).unwrap();
+    let mut env = env.committed();
+    env.become_follower(2);
+    env.become_leader(3);
     assert_eq!(
         env.activation_message(),
         "the log is not empty: no bootstrap records are written; the ZooKeeper migration state is NONE"
@@ -98,7 +92,12 @@ fn release_3_9_writes_the_migration_state_into_the_transaction() {
 
 #[test]
 fn elr_adds_a_cluster_wide_min_isr_since_4_0() {
-    let names = |release, records| activate(release, records).raft.record_names();
+    let names = |release, records| {
+        TestEnv::new(release, records)
+            .activated()
+            .raft
+            .record_names()
+    };
     let with_config = [
         "BeginTransactionRecord",
         "FeatureLevelRecord",
@@ -119,12 +118,12 @@ fn elr_adds_a_cluster_wide_min_isr_since_4_0() {
         min_insync_replicas: 2,
         ..config()
     };
-    let mut env = TestEnv::with_config(
+    let env = TestEnv::with_config(
         &Release::V4_1_2.rules(),
         config,
         vec![version(27), elr_feature_record()],
-    );
-    env.become_leader(1).unwrap();
+    )
+    .activated();
     let configs = env.controller.image().configs();
     assert_eq!(configs.get(BROKER, "", "min.insync.replicas"), Some("2"));
 }
@@ -144,11 +143,10 @@ fn a_non_empty_log_is_not_bootstrapped() {
 
 #[test]
 fn an_open_transaction_is_aborted() {
-    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    let mut env = standby(Release::V4_4_0, 33);
     env.raft.replicate(1, &[version(33)]);
-    env.raft
-        .replicate(1, &[begin_transaction(), elr_feature_record()]);
-    env.become_leader(2).unwrap();
+    env.raft.replicate(1, &[begin(), elr_feature_record()]);
+    env.become_leader(2);
     assert_eq!(
         env.raft.record_names().last(),
         Some(&"AbortTransactionRecord")
@@ -158,13 +156,13 @@ fn an_open_transaction_is_aborted() {
         "the transaction left open at offset 1 is aborted"
     );
     assert_eq!(env.controller.activations()[0].aborted_transaction, Some(1));
-    assert!(!env.controller.image().features().is_elr_enabled());
+    assert!(!env.features().is_elr_enabled());
     assert_eq!(env.controller.offsets().transaction_start_offset(), None);
 }
 
 #[test]
 fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
-    let env = take_over(Release::V4_3_1, 30, &[begin_transaction()]);
+    let env = take_over(Release::V4_3_1, 30, &[begin()]);
     let names = [
         "BeginTransactionRecord",
         "AbortTransactionRecord",
@@ -181,14 +179,14 @@ fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
         )
     );
     // Kafka 4.0 treats the log as non-empty, and assumes its newest metadata.version.
-    let env = take_over(Release::V4_0_2, 25, &[begin_transaction()]);
+    let env = take_over(Release::V4_0_2, 25, &[begin()]);
     assert_eq!(
         env.raft.record_names(),
         ["BeginTransactionRecord", "AbortTransactionRecord"]
     );
     // 3.9 assumes its oldest version, which has no transactions.
-    let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
-    env.raft.replicate(1, &[begin_transaction()]);
+    let mut env = standby(Release::V3_9_2, 21);
+    env.raft.replicate(1, &[begin()]);
     let text = activation_error(&mut env).to_string();
     assert!(
         text.contains("began at offset 0") && text.contains("3.0-IV1"),
@@ -199,7 +197,7 @@ fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
 #[test]
 fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
     for release in [Release::V4_1_2, Release::V4_4_0] {
-        let mut env = take_over(release, 27, &[begin_transaction(), version(27)]);
+        let mut env = take_over(release, 27, &[begin(), version(27)]);
         assert_eq!(
             env.raft.record_names().last(),
             Some(&"AbortTransactionRecord"),
@@ -207,9 +205,9 @@ fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
         );
         assert_eq!(env.controller.metadata_version(), None);
         // The next activation finds no version, and writes the bootstrap records.
-        env.commit_all().unwrap();
-        env.become_follower(3).unwrap();
-        env.become_leader(4).unwrap();
+        env.commit_all();
+        env.become_follower(3);
+        env.become_leader(4);
         assert_eq!(env.raft.record_names()[3..], BOOTSTRAP_TXN);
     }
 }
@@ -218,10 +216,10 @@ fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
 /// the records are truncated, and then it leads again.
 fn interrupt_activation(rules: &Rules, level: i16) -> TestEnv {
     let mut env = TestEnv::with_config(rules, config(), vec![version(level)]);
-    env.become_leader(1).unwrap();
-    env.become_follower(2).unwrap();
+    env.become_leader(1);
+    env.become_follower(2);
     env.raft.truncate();
-    env.become_leader(3).unwrap();
+    env.become_leader(3);
     env
 }
 
@@ -232,8 +230,8 @@ fn kafka_20839_an_interrupted_first_activation_is_never_repeated() {
         (Release::V4_0_2, 25, Some(25)),
     ] {
         let env = interrupt_activation(&release.rules(), level);
-        assert_eq!(env.raft.record_names(), Vec::<&str>::new(), "{release}");
-        assert_eq!(env.controller.image().features().metadata_version(), None);
+        assert_eq!(env.raft.records(), [], "{release}");
+        assert_eq!(env.features().metadata_version(), None);
         assert_eq!(env.metadata_level(), assumed_level);
         let fixed_env =
             interrupt_activation(&release.rules().without("KAFKA-20839").unwrap(), level);
@@ -245,7 +243,7 @@ fn kafka_20839_an_interrupted_first_activation_is_never_repeated() {
     let env = interrupt_activation(&Release::V4_1_2.rules(), 27);
     assert_eq!(env.raft.record_names(), BOOTSTRAP_TXN);
     let buggy_env = interrupt_activation(&Release::V4_4_0.rules().with("KAFKA-20839").unwrap(), 33);
-    assert_eq!(buggy_env.raft.record_names(), Vec::<&str>::new());
+    assert_eq!(buggy_env.raft.records(), []);
 }
 
 #[test]
@@ -256,9 +254,8 @@ fn activation_validates_and_advances_the_zk_migration_in_3_9() {
     };
     let rules = Release::V3_9_2.rules();
     let env_at = |level: i16| TestEnv::with_config(&rules, config.clone(), vec![version(level)]);
-    let mut env = env_at(21);
-    env.become_leader(1).unwrap();
-    assert_eq!(env.controller.image().features().zk_migration_state(), 2);
+    let env = env_at(21).activated();
+    assert_eq!(env.features().zk_migration_state(), 2);
     assert!(env.activation_message().contains("pre-migration mode"));
     assert!(rejects_migration(&mut env_at(12)), "no transactions");
     let mut env = env_at(21);
@@ -277,11 +274,11 @@ fn activation_validates_and_advances_the_zk_migration_in_3_9() {
     };
     let mut env = env_at(21);
     env.raft.replicate(1, &[version(21), state_record(1)]);
-    env.become_leader(2).unwrap();
+    env.become_leader(2);
     assert_eq!(env.raft.record_names().len(), 2, "stays in migration");
     let env = take_over(Release::V3_9_2, 21, &[version(21), state_record(1)]);
     assert_eq!(
-        env.controller.image().features().zk_migration_state(),
+        env.features().zk_migration_state(),
         3,
         "the migration is completed"
     );
@@ -289,11 +286,7 @@ fn activation_validates_and_advances_the_zk_migration_in_3_9() {
 
 #[test]
 fn a_log_without_a_version_is_treated_as_the_oldest_by_3_9() {
-    let env = take_over(
-        Release::V3_9_2,
-        21,
-        &[VersionedRecord::new(0, NoOpRecord::default())],
-    );
+    let env = take_over(Release::V3_9_2, 21, &[no_op()]);
     assert_eq!(
         env.activation_message(),
         "the log is not empty: no bootstrap records are written; the log names no metadata.version and is read as 3.0-IV1"
@@ -310,53 +303,37 @@ fn an_oversized_bootstrap_is_split_only_inside_a_transaction() {
         };
         VersionedRecord::new(0, record)
     };
-    let records = |level| -> Vec<_> {
-        std::iter::once(version(level))
-            .chain((0..7).map(scram))
-            .collect()
+    let activate = |level, max_records_per_batch| {
+        let records = std::iter::once(version(level)).chain((0..7).map(scram));
+        let config = ControllerConfig {
+            max_records_per_batch,
+            ..config()
+        };
+        TestEnv::with_config(&Release::V4_4_0.rules(), config, records.collect()).activated()
     };
-    let config = ControllerConfig {
-        max_records_per_batch: 4,
-        ..config()
-    };
-    let rules = Release::V4_4_0.rules();
     // After the leader's control batch, 10 records (8 bootstrap records and 2 transaction markers) are split into 4, 4 and 2.
-    let mut env = TestEnv::with_config(&rules, config.clone(), records(33));
-    env.become_leader(1).unwrap();
-    let sizes: Vec<i32> = env
-        .raft
-        .log
-        .iter()
-        .map(raft_log::batch::Batch::count)
-        .collect();
+    let sizes: Vec<i32> = activate(33, 4).raft.log.iter().map(Batch::count).collect();
     assert_eq!(sizes, [1, 4, 4, 2]);
     // Without transactions, the records must fit into one append. Exceeding the limit is a non-fatal fault, and the
     // controller renounces leadership.
-    let mut env = TestEnv::with_config(&rules, config.clone(), records(12));
-    env.become_leader(1).unwrap();
+    let env = activate(12, 4);
     assert_eq!(env.raft.resigned_epochs, [1]);
     assert_eq!(env.controller.faults().len(), 1);
     assert!(!env.controller.is_active());
     // If the number of records is a multiple of the limit, the last append is empty. It fails, so the controller resigns.
-    let config = ControllerConfig {
-        max_records_per_batch: 5,
-        ..config
-    };
-    let mut env = TestEnv::with_config(&rules, config, records(33));
-    env.become_leader(1).unwrap();
-    assert_eq!(env.raft.resigned_epochs, [1]);
+    assert_eq!(activate(33, 5).raft.resigned_epochs, [1]);
 }
 
 #[test]
 fn losing_leadership_before_the_append_is_an_ordinary_failover() {
-    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    let mut env = standby(Release::V4_4_0, 33);
     env.raft.become_leader(1);
-    env.commit_all().unwrap();
-    env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
-    env.raft.leader_and_epoch = FakeRaft::new().leader_and_epoch;
+    env.commit_all();
+    env.announce_leader();
+    env.raft.leader_and_epoch = LeaderAndEpoch::UNKNOWN;
     env.run().unwrap();
     assert_eq!(env.raft.resigned_epochs, [1]);
     assert!(env.controller.faults().is_empty());
-    env.become_leader(3).unwrap();
+    env.become_leader(3);
     assert_eq!(env.raft.record_names(), BOOTSTRAP_TXN);
 }

@@ -10,19 +10,17 @@ use quorum_controller::{ConfigResource, ControllerRequest, ErrorCode, NewTopic};
 use records::metadata::MetadataRecord;
 use releases::Release;
 
-use crate::support::{NODE, TestEnv, active_env, config, version};
+use crate::fake_raft::{NODE, version};
+use crate::support::{TestEnv, active_env, config, standby};
 
 /// Runs a request. Returns its first error, and the number of records that it wrote.
 fn run_request(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
-    run_request_on(Release::V4_4_0, request)
+    run_request_on(active_env(Release::V4_4_0, 21), request)
 }
 
-fn run_request_on(release: Release, request: ControllerRequest) -> (Option<ErrorCode>, usize) {
-    let mut env = active_env(release, 21);
+fn run_request_on(mut env: TestEnv, request: ControllerRequest) -> (Option<ErrorCode>, usize) {
     let old_record_count = env.raft.records().len();
-    env.process(request);
-    env.commit_all().unwrap();
-    let response = env.controller.poll_reply().unwrap().outcome.unwrap();
+    let response = env.complete(request).unwrap();
     (
         response.first_error().map(|error| error.error),
         env.raft.records().len() - old_record_count,
@@ -31,16 +29,7 @@ fn run_request_on(release: Release, request: ControllerRequest) -> (Option<Error
 
 #[test]
 fn duplicate_topics_and_resources_are_rejected() {
-    let topics = |count| {
-        ControllerRequest::CreateTopics(vec![
-            NewTopic {
-                name: "a".to_owned(),
-                partitions: 1,
-                replication_factor: 1
-            };
-            count
-        ])
-    };
+    let topics = |count| ControllerRequest::CreateTopics(vec![new_topic("a", 1); count]);
     let partitions = |count| {
         ControllerRequest::CreatePartitions(CreatePartitions::new(
             vec![NewPartitions::new("a", 2, None); count],
@@ -67,19 +56,13 @@ fn duplicate_topics_and_resources_are_rejected() {
 
 #[test]
 fn the_name_of_the_metadata_log_is_reserved() {
-    let create = |name: &str, partitions| {
-        run_request(ControllerRequest::CreateTopics(vec![NewTopic {
-            name: name.to_owned(),
-            partitions,
-            replication_factor: 1,
-        }]))
-    };
     for (name, partitions, error) in [
         ("__cluster_metadata", 1, ErrorCode::InvalidRequest),
         ("__cluster_metadata", 20_000, ErrorCode::InvalidRequest),
         ("__consumer_offsets", 1, ErrorCode::InvalidReplicationFactor),
     ] {
-        assert_eq!(create(name, partitions), (Some(error), 0), "{name}");
+        let request = ControllerRequest::CreateTopics(vec![new_topic(name, partitions)]);
+        assert_eq!(run_request(request), (Some(error), 0), "{name}");
     }
 }
 
@@ -100,10 +83,7 @@ fn only_a_server_checks_the_name_of_the_cluster_in_an_acl() {
 
     let mut env = active_env(Release::V4_4_0, 21);
     env.controller = env.controller.with_any_cluster_name();
-    let old_record_count = env.raft.records().len();
-    env.process(create("*"));
-    env.commit_all().unwrap();
-    assert_eq!(env.raft.records().len(), old_record_count + 1);
+    assert_eq!(run_request_on(env, create("*")), (None, 1));
 }
 
 #[test]
@@ -116,7 +96,7 @@ fn a_message_format_version_must_name_a_release() {
         ("", ErrorCode::InvalidConfig),
     ] {
         let request = alter_configs(vec![(topic(), vec![set("message.format.version", value)])]);
-        let outcome = run_request_on(Release::V3_9_2, request);
+        let outcome = run_request_on(active_env(Release::V3_9_2, 21), request);
         assert_eq!(outcome, (Some(error), 0), "{value}");
     }
 }
@@ -140,10 +120,9 @@ fn a_request_without_a_version_fails_even_at_a_standby() {
         (unregister, Release::V4_3_1, Release::V4_4_0),
     ] {
         for release in [lacks_it, has_it] {
-            let standby = TestEnv::new(release, vec![version(21)]);
-            for mut env in [active_env(release, 21), standby] {
+            for mut env in [active_env(release, 21), standby(release, 21)] {
                 env.process(request.clone());
-                let outcome = env.controller.poll_reply().unwrap().outcome;
+                let outcome = env.outcome();
                 assert_eq!(
                     outcome.is_err_and(|error| error_code(&error) == Errors::UNSUPPORTED_VERSION),
                     release == lacks_it,
@@ -152,6 +131,14 @@ fn a_request_without_a_version_fails_even_at_a_standby() {
                 );
             }
         }
+    }
+}
+
+fn new_topic(name: &str, partitions: i32) -> NewTopic {
+    NewTopic {
+        name: name.to_owned(),
+        partitions,
+        replication_factor: 1,
     }
 }
 
@@ -188,17 +175,14 @@ fn releases_differ_in_their_rules_for_tiered_topics() {
         let mut config = config();
         let key = "remote.log.storage.system.enable".to_owned();
         config.static_config.insert(key, "true".to_owned());
-        let mut env = TestEnv::with_config(&release.rules(), config, vec![version(21)]);
-        env.become_leader(1).unwrap();
+        let env = TestEnv::with_config(&release.rules(), config, vec![version(21)]).activated();
         let pairs = configs.split(' ').filter_map(|pair| pair.split_once('='));
         let pairs = pairs.chain([("remote.storage.enable", "true")]);
         let changes = pairs.map(|(key, value)| set(key, value)).collect();
-        env.process(alter_configs(vec![(topic(), changes)]));
-        env.commit_all().unwrap();
-        let response = env.controller.poll_reply().unwrap().outcome.unwrap();
+        let (error, _) = run_request_on(env, alter_configs(vec![(topic(), changes)]));
         // The configs are validated before the topic is looked up.
         assert_eq!(
-            response.first_error().unwrap().error == ErrorCode::UnknownTopicOrPartition,
+            error.unwrap() == ErrorCode::UnknownTopicOrPartition,
             is_valid,
             "{configs} on {release}"
         );
@@ -225,9 +209,9 @@ fn a_legacy_request_deletes_in_the_order_of_kafkas_table() {
     }
     let request = AlterConfigs::legacy(vec![(cluster(), Vec::new())], Execution::Apply);
     env.process(ControllerRequest::AlterConfigs(request));
-    env.commit_all().unwrap();
+    env.commit_all();
     let records = env.raft.records().into_iter();
-    let deleted = records.filter_map(|(_, record)| match record.record {
+    let deleted = records.filter_map(|entry| match entry.record {
         MetadataRecord::Config(config) if config.value.is_none() => Some(config.name),
         _ => None,
     });

@@ -11,17 +11,23 @@ use quorum_controller::{
 use records::metadata::{UserScramCredentialRecord, VersionedRecord};
 use releases::Release;
 
+use crate::fake_raft::version;
 use crate::support::{
-    BOOTSTRAP_TXN, TestEnv, activation_error, config, elr_feature_record, legacy_file, version,
+    BOOTSTRAP_TXN, TestEnv, activation_error, config, elr_feature_record, legacy_file, standby,
     zero_checkpoint,
 };
+
+/// A controller with a legacy file at this metadata.version level, which has become active after `event`.
+fn activated_after(release: Release, level: i16, event: Event) -> TestEnv {
+    let mut env = standby(release, level);
+    env.deliver(event);
+    env.activated()
+}
 
 #[test]
 fn a_control_only_zero_checkpoint_leaves_the_log_empty() {
     for release in [Release::V3_9_2, Release::V4_2_1] {
-        let mut env = TestEnv::new(release, vec![version(21)]);
-        env.deliver(Event::LoadSnapshot(zero_checkpoint(&[])));
-        env.become_leader(1).unwrap();
+        let env = activated_after(release, 21, Event::LoadSnapshot(zero_checkpoint(&[])));
         assert_eq!(
             env.raft.record_names()[0],
             "BeginTransactionRecord",
@@ -34,16 +40,18 @@ fn a_control_only_zero_checkpoint_leaves_the_log_empty() {
 fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
     let records = [version(21), feature_record("transaction.version", 0)];
     // Kafka 4.2 and earlier load these records as committed metadata, so the controller writes no bootstrap records.
-    let mut env = TestEnv::new(Release::V4_2_1, vec![version(25)]);
-    env.deliver(Event::LoadSnapshot(zero_checkpoint(&records)));
-    env.become_leader(1).unwrap();
-    assert_eq!(env.raft.record_names(), Vec::<&str>::new());
+    let env = activated_after(
+        Release::V4_2_1,
+        25,
+        Event::LoadSnapshot(zero_checkpoint(&records)),
+    );
+    assert_eq!(env.raft.records(), []);
     assert_eq!(env.metadata_level(), Some(21));
     // 4.3 ignores them.
-    let mut env = TestEnv::new(Release::V4_3_1, vec![version(25)]);
+    let mut env = standby(Release::V4_3_1, 25);
     env.deliver(Event::LoadBootstrap(zero_checkpoint(&records)));
     assert_eq!(env.controller.next_event_at(), None, "no event is queued");
-    env.become_leader(1).unwrap();
+    env.become_leader(1);
     assert!(env.activation_message().contains("4.0-IV3"));
     // In 4.4 they replace the records of the legacy file. The draft implementation of KIP-1170 does the same, with a warning.
     let checkpoint = zero_checkpoint(&records);
@@ -51,9 +59,7 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
         (Release::V4_4_0, Event::LoadBootstrap(checkpoint.clone()), 0),
         (Release::Kip1170, Event::LoadSnapshot(checkpoint), 1),
     ] {
-        let mut env = TestEnv::new(release, vec![version(25)]);
-        env.deliver(event);
-        env.become_leader(1).unwrap();
+        let env = activated_after(release, 25, event);
         assert!(env.activation_message().ends_with(
             "2 bootstrap record(s) at metadata.version 3.9-IV0 from the zero checkpoint, in a metadata transaction"
         ));
@@ -65,9 +71,11 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
 
 #[test]
 fn kip_1170_falls_back_to_the_legacy_file() {
-    let mut env = TestEnv::new(Release::Kip1170, vec![version(25)]);
-    env.deliver(Event::LoadSnapshot(zero_checkpoint(&[])));
-    env.become_leader(1).unwrap();
+    let env = activated_after(
+        Release::Kip1170,
+        25,
+        Event::LoadSnapshot(zero_checkpoint(&[])),
+    );
     let source = env.controller.activations()[0].source.as_ref().unwrap();
     assert_eq!(source.kind(), "legacy-file");
     assert_eq!(env.controller.warnings(), [] as [&str; 0]);
@@ -82,7 +90,7 @@ fn a_zero_checkpoint_without_a_version_is_fatal_in_4_4() {
             ..Default::default()
         },
     );
-    let mut env = TestEnv::new(Release::V4_4_0, vec![version(25)]);
+    let mut env = standby(Release::V4_4_0, 25);
     env.deliver(Event::LoadBootstrap(zero_checkpoint(&[scram])));
     assert_matches!(env.run().unwrap_err(), FatalFault::Checkpoint { .. });
     assert_eq!(
@@ -127,22 +135,22 @@ fn levels_are_refused_at_start_or_at_activation() {
         (Release::V4_1_2, 30),
         (Release::V4_4_0, 200),
     ] {
-        let mut env = TestEnv::new(release, vec![version(level)]);
+        let mut env = standby(release, level);
         assert_matches!(
             activation_error(&mut env),
             ActivationError::Bootstrap(_),
             "{release}"
         );
-        let mut env = TestEnv::new(release, vec![version(level)]);
+        let mut env = standby(release, level);
         env.raft.replicate(1, &[version(21)]);
-        env.become_leader(2).unwrap();
+        env.become_leader(2);
     }
 }
 
 #[test]
 fn an_unstable_level_is_fatal_on_replay() {
-    let mut env = TestEnv::new(Release::V4_4_0, vec![version(34)]);
-    let fault = env.become_leader(1).unwrap_err();
+    let mut env = standby(Release::V4_4_0, 34);
+    let fault = env.try_become_leader(1).unwrap_err();
     assert_matches!(
         fault,
         FatalFault::OwnRecord {
@@ -197,11 +205,11 @@ fn a_missing_bootstrap_file_falls_back_to_default_records() {
     assert_eq!(source, ("the release's default".to_owned(), "default"));
     let rules = Release::V4_4_0.rules();
     let bootstrap = BootstrapMetadata::at_start(&rules, None, None).unwrap();
-    let mut env = TestEnv {
+    let env = TestEnv {
         controller: Controller::new(config(), rules, bootstrap),
-        ..TestEnv::new(Release::V4_4_0, vec![version(33)])
-    };
-    env.become_leader(1).unwrap();
-    assert_eq!(env.raft.records()[1].1, version(33));
+        ..standby(Release::V4_4_0, 33)
+    }
+    .activated();
+    assert_eq!(env.raft.records()[1], version(33));
     assert_eq!(env.raft.record_names(), BOOTSTRAP_TXN);
 }

@@ -4,7 +4,7 @@ use std::assert_matches;
 
 use determinism::Time;
 use image::feature_record;
-use listener::{AppendError, CommittedBatches, Event, LeaderAndEpoch};
+use listener::{AppendError, Event, LeaderAndEpoch};
 use quorum_controller::{
     ControllerConfig, ControllerRegistration, ControllerRequest, ControllerResponse, Endpoint,
     EventKind, FatalFault, PeriodicTask, RequestError,
@@ -12,13 +12,13 @@ use quorum_controller::{
 use raft_log::batch::BatchBuilder;
 use records::feature::VersionRange;
 use records::metadata::{
-    AbortTransactionRecord, EndTransactionRecord, MetadataRecord, RegisterBrokerRecord,
-    VersionedRecord,
+    MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, VersionedRecord,
 };
 use records::{NodeId, OffsetAndEpoch, Uuid};
 use releases::Release;
 
-use crate::support::{NODE, TestEnv, active_env, begin_transaction, checkpoint, config, version};
+use crate::fake_raft::{NODE, abort, begin, commit, end, snapshot, version};
+use crate::support::{TestEnv, active_env, config, standby};
 
 fn registration() -> ControllerRequest {
     ControllerRequest::RegisterController(ControllerRegistration {
@@ -38,12 +38,19 @@ fn registration() -> ControllerRequest {
     })
 }
 
+fn last_registration(env: &TestEnv) -> RegisterControllerRecord {
+    match env.raft.records().pop().unwrap().record {
+        MetadataRecord::RegisterController(record) => record,
+        other => panic!("{other:?}"),
+    }
+}
+
 #[test]
 fn activation_runs_before_queued_requests() {
-    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    let mut env = standby(Release::V4_4_0, 33);
     env.raft.become_leader(1);
-    env.commit_all().unwrap();
-    env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
+    env.commit_all();
+    env.announce_leader();
     let id = env.submit(registration());
     let events = env.run().unwrap();
     assert_eq!(
@@ -65,16 +72,13 @@ fn a_response_waits_for_the_commit() {
     let mut env = active_env(Release::V4_4_0, 33);
     let id = env.process(registration());
     assert_eq!(env.controller.poll_reply(), None);
-    env.commit_all().unwrap();
+    env.commit_all();
     let reply = env.controller.poll_reply().unwrap();
     assert_eq!(
         (reply.id, reply.outcome),
         (id, Ok(ControllerResponse::Done))
     );
-    let (_, record) = env.raft.records().pop().unwrap();
-    let MetadataRecord::RegisterController(record) = record.record else {
-        panic!("{record:?}")
-    };
+    let record = last_registration(&env);
     assert!(!record.zk_migration_ready, "4.0 and later clear the flag");
     assert_eq!(record.end_points[0].port, 9093);
     assert_eq!(record.features[0].max_supported_version, 33);
@@ -84,26 +88,21 @@ fn a_response_waits_for_the_commit() {
 fn registration_requires_a_supporting_metadata_version() {
     let mut env = active_env(Release::V4_4_0, 14);
     env.process(registration());
-    let outcome = env.controller.poll_reply().unwrap().outcome;
-    assert_matches!(outcome, Err(RequestError::UnsupportedVersion { .. }));
+    assert_matches!(env.outcome(), Err(RequestError::UnsupportedVersion { .. }));
     assert!(env.controller.is_active() && env.controller.faults().is_empty());
     let mut env = active_env(Release::V3_9_2, 21);
     env.process(registration());
-    let (_, record) = env.raft.records().pop().unwrap();
-    let MetadataRecord::RegisterController(record) = record.record else {
-        panic!("{record:?}")
-    };
+    let record = last_registration(&env);
     assert!(record.zk_migration_ready, "3.9 keeps the flag");
 }
 
 #[test]
 fn a_standby_redirects_to_the_active_controller() {
-    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
-    env.become_follower(2).unwrap();
+    let mut env = standby(Release::V4_4_0, 33);
+    env.become_follower(2);
     env.process(registration());
-    let outcome = env.controller.poll_reply().unwrap().outcome;
     assert_eq!(
-        outcome,
+        env.outcome(),
         Err(RequestError::NotController {
             active: Some(NodeId(2))
         })
@@ -116,12 +115,14 @@ fn renouncing_fails_pending_requests_and_reverts_the_state() {
     let committed = env.controller.image().clone();
     env.process(registration());
     assert_ne!(*env.controller.image(), committed);
-    env.become_follower(2).unwrap();
+    env.become_follower(2);
     assert_eq!(env.raft.resigned_epochs, [1]);
     assert_eq!(*env.controller.image(), committed);
     assert!(!env.controller.is_active());
-    let outcome = env.controller.poll_reply().unwrap().outcome;
-    assert_eq!(outcome, Err(RequestError::NotController { active: None }));
+    assert_eq!(
+        env.outcome(),
+        Err(RequestError::NotController { active: None })
+    );
     assert_eq!(env.controller.offsets().next_write_offset(), None);
 }
 
@@ -129,7 +130,7 @@ fn renouncing_fails_pending_requests_and_reverts_the_state() {
 fn reelection_only_updates_the_claimed_epoch() {
     let mut env = active_env(Release::V4_4_0, 33);
     env.raft.leader_and_epoch = LeaderAndEpoch::new(Some(NODE), 2);
-    env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
+    env.announce_leader();
     assert_eq!(env.run().unwrap(), [EventKind::HandleLeaderChange]);
     assert_eq!(env.controller.claim_epoch(), Some(2));
     assert_eq!(env.controller.activations().len(), 1);
@@ -140,32 +141,29 @@ fn control_batches_do_not_advance_the_committed_offset() {
     let mut env = active_env(Release::V4_4_0, 33);
     let before = env.controller.offsets().last_committed_offset();
     env.raft.become_leader(1);
-    env.commit_all().unwrap();
+    env.commit_all();
     assert_eq!(env.controller.offsets().last_committed_offset(), before);
     assert_eq!(
         env.raft.reader_close_offsets.last(),
         Some(&(before + 2)),
         "the reader is still closed"
     );
-    env.become_follower(2).unwrap();
+    env.become_follower(2);
 }
 
 #[test]
 fn the_stable_offset_stays_before_an_open_transaction() {
-    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    let mut env = standby(Release::V4_4_0, 33);
     env.raft.replicate(1, &[version(33)]);
-    env.raft.replicate(1, &[begin_transaction()]);
+    env.raft.replicate(1, &[begin()]);
     env.raft.replicate(1, &[feature_record("group.version", 1)]);
-    env.commit_all().unwrap();
+    env.commit_all();
     let offsets = env.controller.offsets();
     assert_eq!(offsets.last_committed_offset(), 2);
     assert_eq!(offsets.last_stable_offset(), 0);
     assert_eq!(offsets.transaction_start_offset(), Some(1));
-    env.raft.replicate(
-        1,
-        &[VersionedRecord::new(0, EndTransactionRecord::default())],
-    );
-    env.commit_all().unwrap();
+    env.raft.replicate(1, &[end()]);
+    env.commit_all();
     let offsets = env.controller.offsets();
     assert_eq!(offsets.last_stable_offset(), 3);
     assert_eq!(offsets.transaction_start_offset(), None);
@@ -182,36 +180,32 @@ fn the_active_controller_treats_a_partly_committed_transaction_as_stable() {
         ..config()
     };
     let records = vec![version(33), feature_record("group.version", 1)];
-    let mut env = TestEnv::with_config(&Release::V4_4_0.rules(), config, records);
-    env.become_leader(1).unwrap();
+    let mut env = TestEnv::with_config(&Release::V4_4_0.rules(), config, records).activated();
     env.commit(1).unwrap();
     assert_eq!(env.controller.offsets().last_stable_offset(), 3);
-    env.become_follower(2).unwrap();
-    assert_eq!(env.controller.image().features().level("group.version"), 1);
+    env.become_follower(2);
+    assert_eq!(env.features().level("group.version"), 1);
     env.raft.truncate();
-    env.raft.replicate(
-        2,
-        &[VersionedRecord::new(0, AbortTransactionRecord::default())],
-    );
-    let fault = env.commit_all().unwrap_err();
+    env.raft.replicate(2, &[abort()]);
+    let fault = env.commit(usize::MAX).unwrap_err();
     assert_matches!(fault, FatalFault::CommittedRecord { offset: 4, .. });
 }
 
 #[test]
 fn renouncing_inside_an_open_transaction_undoes_its_replayed_part() {
-    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    let mut env = standby(Release::V4_4_0, 33);
     env.raft.replicate(1, &[version(33)]);
-    env.raft.replicate(1, &[begin_transaction()]);
-    env.commit_all().unwrap();
+    env.raft.replicate(1, &[begin()]);
+    env.commit_all();
     let stable = env.controller.image().clone();
     env.raft.replicate(1, &[feature_record("group.version", 1)]);
-    env.commit_all().unwrap();
+    env.commit_all();
     assert_ne!(*env.controller.image(), stable);
     // The controller becomes active, but loses the leadership before it can append the `AbortTransactionRecord`.
     env.raft.become_leader(2);
-    env.commit_all().unwrap();
+    env.commit_all();
     env.raft.next_append_error = Some(AppendError::NotLeader { epoch: 2 });
-    env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
+    env.announce_leader();
     env.run().unwrap();
     assert_eq!(*env.controller.image(), stable);
     assert_eq!(
@@ -223,24 +217,24 @@ fn renouncing_inside_an_open_transaction_undoes_its_replayed_part() {
 
 #[test]
 fn a_snapshot_replaces_everything_and_its_exclusive_end_counts_as_committed() {
-    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    let mut env = standby(Release::V4_4_0, 33);
     env.raft
         .replicate(1, &[version(33), feature_record("group.version", 1)]);
-    env.commit_all().unwrap();
+    env.commit_all();
     let id = OffsetAndEpoch::new(9, 4);
-    env.deliver(Event::LoadSnapshot(checkpoint(id, &[version(30)])));
+    env.deliver(Event::LoadSnapshot(snapshot(id, &[version(30)])));
     env.run().unwrap();
     let offsets = env.controller.offsets();
     assert_eq!(offsets.last_committed_offset(), 9);
     assert_eq!(offsets.last_committed_epoch(), 4);
     assert_eq!(offsets.last_stable_offset(), 9);
-    assert_eq!(env.controller.image().features().level("group.version"), 0);
+    assert_eq!(env.features().level("group.version"), 0);
     assert_eq!(env.metadata_level(), Some(30));
 }
 
 #[test]
 fn loading_a_checkpoint_while_active_is_fatal() {
-    let reader = checkpoint(OffsetAndEpoch::new(9, 4), &[version(30)]);
+    let reader = snapshot(OffsetAndEpoch::new(9, 4), &[version(30)]);
     for load in [Event::LoadSnapshot, Event::LoadBootstrap] {
         let mut env = active_env(Release::V4_4_0, 33);
         env.deliver(load(reader.clone()));
@@ -253,9 +247,9 @@ fn loading_a_checkpoint_while_active_is_fatal() {
 
 #[test]
 fn a_replay_error_is_fatal_on_a_standby() {
-    let mut env = TestEnv::new(Release::V4_2_1, vec![version(25)]);
+    let mut env = standby(Release::V4_2_1, 25);
     env.raft.replicate(1, &[version(25), version(33)]);
-    let fault = env.commit_all().unwrap_err();
+    let fault = env.commit(usize::MAX).unwrap_err();
     assert_matches!(
         fault,
         FatalFault::CommittedRecord {
@@ -264,9 +258,9 @@ fn a_replay_error_is_fatal_on_a_standby() {
             ..
         }
     );
-    let mut env = TestEnv::new(Release::V4_0_2, vec![version(25)]);
+    let mut env = standby(Release::V4_0_2, 25);
     let id = OffsetAndEpoch::new(3, 1);
-    env.deliver(Event::LoadSnapshot(checkpoint(
+    env.deliver(Event::LoadSnapshot(snapshot(
         id,
         &[version(25), version(33)],
     )));
@@ -289,8 +283,7 @@ fn no_op_records_are_written_once_per_idle_interval() {
             max_idle_interval: Some(interval),
             ..config()
         };
-        let mut env = TestEnv::with_config(&release.rules(), config, vec![version(21)]);
-        env.become_leader(1).unwrap();
+        let mut env = TestEnv::with_config(&release.rules(), config, vec![version(21)]).activated();
         let initial_count = env.raft.record_names().len();
         for round in 1..4 {
             let due = Time::from_millis(500 * round);
@@ -302,7 +295,7 @@ fn no_op_records_are_written_once_per_idle_interval() {
             );
         }
         assert_eq!(env.raft.record_names()[initial_count..], ["NoOpRecord"; 3]);
-        env.become_follower(2).unwrap();
+        env.become_follower(2);
         assert_eq!(
             env.controller.next_event_at(),
             None,
@@ -318,9 +311,8 @@ fn release_3_9_writes_no_op_records_only_if_supported() {
         ..config()
     };
     for (level, due) in [(4, None), (5, Some(Time::from_millis(500)))] {
-        let mut env =
-            TestEnv::with_config(&Release::V3_9_2.rules(), config(), vec![version(level)]);
-        env.become_leader(1).unwrap();
+        let env = TestEnv::with_config(&Release::V3_9_2.rules(), config(), vec![version(level)])
+            .activated();
         assert_eq!(env.controller.next_event_at(), due, "level {level}");
     }
 }
@@ -330,10 +322,7 @@ fn a_failed_append_is_a_fault_and_a_failover() {
     let mut env = active_env(Release::V4_4_0, 33);
     env.raft.next_append_error = Some(AppendError::TooManyBatches { waiting: 10 });
     env.process(registration());
-    assert_matches!(
-        env.controller.poll_reply().unwrap().outcome,
-        Err(RequestError::Unknown(_))
-    );
+    assert_matches!(env.outcome(), Err(RequestError::Unknown(_)));
     assert_eq!(env.controller.faults().len(), 1);
     assert_eq!(env.raft.resigned_epochs, [1]);
     assert!(!env.controller.is_active());
@@ -351,13 +340,8 @@ fn a_failed_append_is_a_fault_and_a_failover() {
 fn an_unreadable_batch_is_a_fault_and_an_active_controller_renounces() {
     let mut builder = BatchBuilder::data(9, 1, 0);
     builder.append_value(&[9, 9, 9]);
-    let batches = vec![builder.finish()];
     let mut env = active_env(Release::V4_4_0, 33);
-    env.deliver(Event::Commit(CommittedBatches {
-        base_offset: 9,
-        batches,
-        source: listener::CommitSource::Log,
-    }));
+    env.deliver(commit(vec![builder.finish()]));
     env.run().unwrap();
     assert_eq!(env.controller.faults().len(), 1);
     assert_eq!(env.raft.reader_close_offsets.last(), Some(&10));
@@ -369,10 +353,7 @@ fn requests_time_out_during_shutdown() {
     let mut env = active_env(Release::V4_4_0, 33);
     env.deliver(Event::BeginShutdown);
     env.submit(registration());
-    assert_eq!(
-        env.controller.poll_reply().unwrap().outcome,
-        Err(RequestError::TimedOut)
-    );
+    assert_eq!(env.outcome(), Err(RequestError::TimedOut));
     env.deliver(Event::LeaderChange(LeaderAndEpoch::UNKNOWN));
     assert_eq!(env.controller.next_event_at(), None);
 }
@@ -383,7 +364,7 @@ fn a_replay_error_is_fatal_on_the_active_controller() {
         Release::V4_4_0,
         vec![version(33), feature_record("group.version", 7)],
     );
-    let fault = env.become_leader(1).unwrap_err();
+    let fault = env.try_become_leader(1).unwrap_err();
     assert_matches!(
         fault,
         FatalFault::OwnRecord {
@@ -396,10 +377,10 @@ fn a_replay_error_is_fatal_on_the_active_controller() {
         broker_id: 5,
         ..Default::default()
     };
-    let mut env = TestEnv::new(
+    let env = TestEnv::new(
         Release::V4_4_0,
         vec![version(33), VersionedRecord::new(3, broker)],
-    );
-    env.become_leader(1).unwrap();
+    )
+    .activated();
     assert!(env.controller.image().cluster().broker(NodeId(5)).is_some());
 }

@@ -2,7 +2,7 @@
 
 use std::assert_matches;
 
-use image::feature_record;
+use quorum_controller::request::UpgradeType::{SafeDowngrade, UnsafeDowngrade, Upgrade};
 use quorum_controller::request::{Execution, FeatureUpdate, UpgradeType};
 use quorum_controller::{
     ControllerConfig, ControllerRequest, ControllerResponse, RequestError, UpdateFeatures,
@@ -11,9 +11,8 @@ use records::NodeId;
 use records::metadata::{BrokerFeature, RegisterBrokerRecord, VersionedRecord};
 use releases::Release;
 
-use crate::support::{NODE, TestEnv, active_env, config};
-
-type Outcome = Result<ControllerResponse, RequestError>;
+use crate::fake_raft::{NODE, version};
+use crate::support::{Outcome, TestEnv, active_env, config};
 
 const UPDATED: Outcome = Ok(ControllerResponse::FeaturesUpdated);
 
@@ -30,10 +29,10 @@ fn update(
             upgrade_type: *kind,
         })
         .collect();
-    let request = ControllerRequest::UpdateFeatures(UpdateFeatures { updates, execution });
-    env.process(request);
-    env.commit_all().unwrap();
-    env.controller.poll_reply().expect("a reply").outcome
+    env.complete(ControllerRequest::UpdateFeatures(UpdateFeatures {
+        updates,
+        execution,
+    }))
 }
 
 fn apply(env: &mut TestEnv, name: &str, level: i16, kind: UpgradeType) -> Outcome {
@@ -41,7 +40,7 @@ fn apply(env: &mut TestEnv, name: &str, level: i16, kind: UpgradeType) -> Outcom
 }
 
 fn upgrade(env: &mut TestEnv, name: &str, level: i16) -> Outcome {
-    apply(env, name, level, UpgradeType::Upgrade)
+    apply(env, name, level, Upgrade)
 }
 
 #[track_caller]
@@ -55,17 +54,17 @@ fn an_upgrade_is_written_and_takes_effect() {
     assert_eq!(upgrade(&mut env, "metadata.version", 33), UPDATED);
     assert_eq!(env.metadata_level(), Some(33));
     assert_eq!(upgrade(&mut env, "group.version", 1), UPDATED);
-    assert_eq!(env.controller.image().features().level("group.version"), 1);
-    let outcome = apply(&mut env, "group.version", 0, UpgradeType::SafeDowngrade);
+    assert_eq!(env.features().level("group.version"), 1);
+    let outcome = apply(&mut env, "group.version", 0, SafeDowngrade);
     assert_eq!(outcome, UPDATED);
-    assert_eq!(env.controller.image().features().level("group.version"), 0);
+    assert_eq!(env.features().level("group.version"), 0);
 }
 
 #[test]
 fn a_dry_run_writes_nothing() {
     let mut env = active_env(Release::V4_4_0, 25);
     let record_count = env.raft.record_names().len();
-    let updates = [("metadata.version", 33, UpgradeType::Upgrade)];
+    let updates = [("metadata.version", 33, Upgrade)];
     assert_eq!(update(&mut env, &updates, Execution::ValidateOnly), UPDATED);
     assert_eq!(env.raft.record_names().len(), record_count);
 }
@@ -73,25 +72,32 @@ fn a_dry_run_writes_nothing() {
 #[test]
 fn invalid_updates_are_rejected() {
     let mut env = active_env(Release::V4_4_0, 25);
-    let outcome = upgrade(&mut env, "metadata.version", 34);
-    assert_rejected(outcome, "supports levels 7 to 33 only");
-    let outcome = upgrade(&mut env, "metadata.version", 20);
-    assert_rejected(outcome, "asked for as one");
-    let outcome = apply(&mut env, "metadata.version", 33, UpgradeType::SafeDowngrade);
-    assert_rejected(outcome, "newer level");
-    let outcome = apply(&mut env, "metadata.version", 7, UpgradeType::SafeDowngrade);
-    assert_rejected(outcome, "might delete metadata");
-    let outcome = apply(
-        &mut env,
-        "metadata.version",
-        7,
-        UpgradeType::UnsafeDowngrade,
-    );
-    assert_rejected(outcome, "not supported");
-    let outcome = upgrade(&mut env, "no.such.version", 1);
-    assert_rejected(outcome, "does not support this feature");
-    let outcome = upgrade(&mut env, "group.version", -1);
-    assert_rejected(outcome, "negative");
+    for (name, level, kind, reason) in [
+        (
+            "metadata.version",
+            34,
+            Upgrade,
+            "supports levels 7 to 33 only",
+        ),
+        ("metadata.version", 20, Upgrade, "asked for as one"),
+        ("metadata.version", 33, SafeDowngrade, "newer level"),
+        (
+            "metadata.version",
+            7,
+            SafeDowngrade,
+            "might delete metadata",
+        ),
+        ("metadata.version", 7, UnsafeDowngrade, "not supported"),
+        (
+            "no.such.version",
+            1,
+            Upgrade,
+            "does not support this feature",
+        ),
+        ("group.version", -1, Upgrade, "negative"),
+    ] {
+        assert_rejected(apply(&mut env, name, level, kind), reason);
+    }
     assert!(env.controller.is_active() && env.controller.faults().is_empty());
 }
 
@@ -108,13 +114,10 @@ fn an_incompatible_broker_blocks_an_upgrade() {
         features,
         ..Default::default()
     };
-    let records = vec![
-        feature_record("metadata.version", 20),
-        VersionedRecord::new(3, broker),
-    ];
-    let mut env = TestEnv::new(Release::V4_4_0, records);
-    env.become_leader(1).unwrap();
-    env.commit_all().unwrap();
+    let records = vec![version(20), VersionedRecord::new(3, broker)];
+    let mut env = TestEnv::new(Release::V4_4_0, records)
+        .activated()
+        .committed();
     let outcome = upgrade(&mut env, "metadata.version", 33);
     assert_rejected(outcome, "broker 5 supports levels 7 to 25 only");
     assert_eq!(upgrade(&mut env, "metadata.version", 25), UPDATED);
@@ -126,10 +129,10 @@ fn every_controller_of_the_quorum_has_to_be_registered() {
         quorum_node_ids: vec![NODE, NodeId(2)],
         ..config()
     };
-    let records = vec![feature_record("metadata.version", 25)];
-    let mut env = TestEnv::with_config(&Release::V4_4_0.rules(), config, records);
-    env.become_leader(1).unwrap();
-    env.commit_all().unwrap();
+    let records = vec![version(25)];
+    let mut env = TestEnv::with_config(&Release::V4_4_0.rules(), config, records)
+        .activated()
+        .committed();
     let outcome = upgrade(&mut env, "metadata.version", 33);
     assert_rejected(outcome, "controller 2 has not registered");
 }
@@ -137,8 +140,8 @@ fn every_controller_of_the_quorum_has_to_be_registered() {
 #[test]
 fn one_invalid_update_fails_the_request_since_4_0() {
     let updates = [
-        ("metadata.version", 99, UpgradeType::Upgrade),
-        ("kraft.version", 1, UpgradeType::Upgrade),
+        ("metadata.version", 99, Upgrade),
+        ("kraft.version", 1, Upgrade),
     ];
     let mut env = active_env(Release::V3_9_2, 21);
     let Ok(ControllerResponse::Features(results)) = update(&mut env, &updates, Execution::Apply)
@@ -147,7 +150,7 @@ fn one_invalid_update_fails_the_request_since_4_0() {
     };
     assert!(results["metadata.version"].is_err() && results["kraft.version"].is_ok());
     assert_eq!(
-        env.controller.image().features().level("kraft.version"),
+        env.features().level("kraft.version"),
         1,
         "3.9 only writes a feature record"
     );
@@ -165,7 +168,7 @@ fn kraft_version_goes_through_raft_from_4_1_on() {
     assert_eq!(upgrade(&mut env, "kraft.version", 1), UPDATED);
     assert_eq!(env.raft.kraft_version, 1);
     assert_eq!(env.raft.record_names().last(), Some(&"NoOpRecord"));
-    let outcome = apply(&mut env, "kraft.version", 0, UpgradeType::SafeDowngrade);
+    let outcome = apply(&mut env, "kraft.version", 0, SafeDowngrade);
     assert_rejected(outcome, "cannot go down");
     let mut env = active_env(Release::V4_0_2, 25);
     assert_eq!(upgrade(&mut env, "kraft.version", 1), UPDATED);
@@ -173,7 +176,7 @@ fn kraft_version_goes_through_raft_from_4_1_on() {
         env.raft.kraft_version, 0,
         "4.0 writes a record that changes nothing"
     );
-    assert_eq!(env.controller.image().features().level("kraft.version"), 0);
+    assert_eq!(env.features().level("kraft.version"), 0);
 }
 
 #[test]
@@ -182,8 +185,8 @@ fn dependencies_are_checked_since_4_0() {
     let outcome = upgrade(&mut env, "eligible.leader.replicas.version", 1);
     assert_rejected(outcome, "depends on metadata.version level 23");
     let updates = [
-        ("metadata.version", 33, UpgradeType::Upgrade),
-        ("eligible.leader.replicas.version", 1, UpgradeType::Upgrade),
+        ("metadata.version", 33, Upgrade),
+        ("eligible.leader.replicas.version", 1, Upgrade),
     ];
     assert_eq!(update(&mut env, &updates, Execution::Apply), UPDATED);
 }

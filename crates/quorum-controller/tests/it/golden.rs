@@ -3,7 +3,6 @@
 #![allow(clippy::disallowed_methods, reason = "the tests use real files")]
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use image::feature_record;
 use quorum_controller::{
@@ -24,44 +23,23 @@ const ADDED_BY_ACTIVATION: [&str; 4] = [
 ];
 
 /// The path and content of each `result.json` in `tests/kafka-recordings/restarts`.
-fn recordings() -> Vec<(String, Value)> {
-    let folder =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/kafka-recordings/restarts");
-    let mut paths: Vec<_> = std::fs::read_dir(folder)
-        .unwrap()
-        .map(|entry| entry.unwrap().path().join("result.json"))
-        .filter(|path| path.exists())
-        .collect();
-    paths.sort();
-    let read = |path: &Path| -> Value {
-        serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
-    };
-    paths
-        .iter()
-        .map(|path| (path.display().to_string(), read(path)))
-        .collect()
+fn recordings() -> impl Iterator<Item = (String, Value)> {
+    let folder = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../tests/kafka-recordings/restarts"
+    );
+    std::fs::read_dir(folder).unwrap().filter_map(|entry| {
+        let path = entry.unwrap().path().join("result.json");
+        let text = std::fs::read_to_string(&path).ok()?;
+        Some((path.display().to_string(), text.parse().unwrap()))
+    })
 }
 
-/// The type and JSON of each record in the first node's first data batch.
-fn first_data_batch(recording: &Value) -> Option<Vec<(String, Value)>> {
-    let batches = recording["log"]
-        .as_object()?
-        .values()
-        .next()?
-        .as_array()?
-        .first()?["batches"]
-        .as_array()?;
-    let batch = batches
-        .iter()
-        .find(|batch| batch["control"] == Value::Bool(false))?;
-    let records = batch["records"].as_array()?;
-    let type_and_data = |record: &Value| {
-        (
-            record["type"].as_str().unwrap().to_owned(),
-            record["data"].clone(),
-        )
-    };
-    Some(records.iter().map(type_and_data).collect())
+/// The records of the first node's first data batch, each with its `type` and `data`.
+fn first_data_batch(recording: &Value) -> Option<&Vec<Value>> {
+    let log = recording["log"].as_object()?.values().next()?;
+    let mut batches = log[0]["batches"].as_array()?.iter();
+    batches.find(|batch| batch["control"] == false)?["records"].as_array()
 }
 
 fn parse_source(text: &str) -> BootstrapSource {
@@ -74,15 +52,15 @@ fn parse_source(text: &str) -> BootstrapSource {
 }
 
 /// Rebuilds a `FeatureLevelRecord` from its JSON; `None` for other record types.
-fn parse_feature_record(kind: &str, data: &Value) -> Option<VersionedRecord> {
+fn parse_feature_record(record: &Value) -> Option<VersionedRecord> {
+    let data = &record["data"];
     let level = i16::try_from(data["featureLevel"].as_i64()?).ok()?;
-    (kind == "FEATURE_LEVEL_RECORD").then_some(feature_record(data["name"].as_str()?, level))
+    (record["type"] == "FEATURE_LEVEL_RECORD")
+        .then_some(feature_record(data["name"].as_str()?, level))
 }
 
 fn text_between<'a>(text: &'a str, before: &str, after: &str) -> Option<&'a str> {
-    let start = text.find(before)? + before.len();
-    let end = text[start..].find(after)? + start;
-    Some(&text[start..end])
+    Some(text.split_once(before)?.1.split_once(after)?.0)
 }
 
 #[test]
@@ -110,8 +88,12 @@ fn activations_match_recordings_of_real_kafka() {
             };
             let bootstrap_records: Option<Vec<VersionedRecord>> = committed
                 .iter()
-                .filter(|(kind, _)| !ADDED_BY_ACTIVATION.contains(&kind.as_str()))
-                .map(|(kind, data)| parse_feature_record(kind, data))
+                .filter(|record| {
+                    ADDED_BY_ACTIVATION
+                        .iter()
+                        .all(|kind| record["type"] != *kind)
+                })
+                .map(parse_feature_record)
                 .collect();
             let Some(bootstrap_records) = bootstrap_records.filter(|all| all.len() == count) else {
                 continue;
@@ -125,19 +107,19 @@ fn activations_match_recordings_of_real_kafka() {
             // The recording contains the server's `min.insync.replicas` only in the `ConfigRecord`.
             let min_insync_replicas = committed
                 .iter()
-                .find(|(kind, _)| kind == "CONFIG_RECORD")
-                .map_or(1, |(_, data)| {
-                    data["value"].as_str().unwrap().parse().unwrap()
+                .find(|record| record["type"] == "CONFIG_RECORD")
+                .map_or(1, |record| {
+                    record["data"]["value"].as_str().unwrap().parse().unwrap()
                 });
             let config = ControllerConfig {
                 min_insync_replicas,
                 ..config()
             };
-            let mut env = TestEnv {
+            let env = TestEnv {
                 controller: Controller::new(config, rules, bootstrap),
                 ..TestEnv::new(release, bootstrap_records)
-            };
-            env.become_leader(1).unwrap();
+            }
+            .activated();
             let activation = &env.controller.activations()[0];
             let is_transactional = log_message.contains("in metadata transaction");
             assert_eq!(activation.log, LogContent::Empty, "{name}");
@@ -154,16 +136,13 @@ fn activations_match_recordings_of_real_kafka() {
                 activation.message.contains("ZooKeeper migration state"),
                 "{name}"
             );
-            let written_records: Vec<_> = env.raft.records();
-            let types: Vec<_> = written_records
-                .iter()
-                .map(|(_, record)| record.record.type_name())
-                .collect();
-            let expected: Vec<_> = committed.iter().map(|(kind, _)| kind.as_str()).collect();
-            assert_eq!(types, expected, "{name}");
-            for ((_, record), (_, data)) in written_records.iter().zip(&committed) {
-                if let MetadataRecord::Config(config) = &record.record {
-                    assert_eq!(Some(config.name.as_str()), data["name"].as_str(), "{name}");
+            let written = env.raft.records();
+            assert_eq!(written.len(), committed.len(), "{name}");
+            for (entry, recorded) in written.iter().zip(committed) {
+                assert_eq!(recorded["type"], entry.record.type_name(), "{name}");
+                if let MetadataRecord::Config(config) = &entry.record {
+                    let data = &recorded["data"];
+                    assert_eq!(data["name"], config.name, "{name}");
                     assert_eq!(config.value.as_deref(), data["value"].as_str(), "{name}");
                 }
             }

@@ -5,6 +5,8 @@ mod activation;
 mod admin;
 mod bootstrap_source;
 mod events;
+#[path = "../../../image/tests/it/fake_raft.rs"]
+mod fake_raft;
 mod features;
 mod golden;
 mod registration;

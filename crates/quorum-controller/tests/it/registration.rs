@@ -10,7 +10,7 @@ use records::metadata::{RegisterControllerRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 use releases::Release;
 
-use crate::support::version;
+use crate::fake_raft::version;
 
 const INCARNATION: [u8; 16] = [9; 16];
 

@@ -9,7 +9,8 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, OffsetAndEpoch, Uuid};
 use releases::{Release, Rules};
 
-use crate::support::{NODE, TestEnv, checkpoint, config, records_of, version};
+use crate::fake_raft::{NODE, records_of, snapshot, version};
+use crate::support::{TestEnv, config, standby};
 
 #[derive(Clone, Copy, Debug)]
 enum Step {
@@ -43,16 +44,14 @@ fn naive_replay(rules: &Rules, batches: &[Batch]) -> MetadataImage {
     let dialect = Dialect::from_rules(rules);
     let mut image = MetadataImage::empty();
     let mut before_transaction = None;
-    for batch in batches.iter().filter(|batch| !batch.is_control()) {
-        for (_, record) in records_of(batch) {
-            match &record.record {
-                MetadataRecord::BeginTransaction(_) => before_transaction = Some(image.clone()),
-                MetadataRecord::EndTransaction(_) => before_transaction = None,
-                MetadataRecord::AbortTransaction(_) => image = before_transaction.take().unwrap(),
-                _ => image
-                    .apply(&record, &dialect, &mut Delta::default())
-                    .unwrap(),
-            }
+    for record in records_of(batches) {
+        match &record.record {
+            MetadataRecord::BeginTransaction(_) => before_transaction = Some(image.clone()),
+            MetadataRecord::EndTransaction(_) => before_transaction = None,
+            MetadataRecord::AbortTransaction(_) => image = before_transaction.take().unwrap(),
+            _ => image
+                .apply(&record, &dialect, &mut Delta::default())
+                .unwrap(),
         }
     }
     image
@@ -79,40 +78,31 @@ proptest! {
     fn the_state_equals_a_replay_of_the_log(steps in steps()) {
         for (release, level) in [(Release::V4_2_1, 25), (Release::V4_4_0, 33)] {
             let rules = release.rules();
-            let mut env = TestEnv::new(release, vec![feature_record("metadata.version", level)]);
+            let mut env = standby(release, level);
             let mut epoch = 0;
-            let mut committed_batches = 0;
             for step in &steps {
                 match *step {
                     Step::Write(n) => {
                         env.process(registration(n));
                     }
-                    Step::Commit => {
-                        env.commit(1).unwrap();
-                        committed_batches = env.raft.log.len().min(committed_batches + 1);
-                    }
-                    Step::CommitAll => {
-                        env.commit_all().unwrap();
-                        committed_batches = env.raft.log.len();
-                    }
+                    Step::Commit => env.commit(1).unwrap(),
+                    Step::CommitAll => env.commit_all(),
                     Step::LoseLeadership if env.controller.is_active() => {
                         epoch += 1;
                         env.raft.truncate();
-                        env.become_follower(epoch).unwrap();
+                        env.become_follower(epoch);
                     }
                     Step::Lead if !env.controller.is_active() => {
                         epoch += 1;
-                        env.become_leader(epoch).unwrap();
-                        committed_batches = env.raft.log.iter().rposition(Batch::is_control).unwrap() + 1;
+                        env.become_leader(epoch);
                     }
                     Step::Replicate(n) if !env.controller.is_active() => {
                         env.raft.replicate(epoch, &[group_version_record(n)]);
-                        env.commit_all().unwrap();
-                        committed_batches = env.raft.log.len();
+                        env.commit_all();
                     }
                     Step::LoseLeadership | Step::Lead | Step::Replicate(_) => {}
                 }
-                let replayed_batches = if env.controller.is_active() { env.raft.log.len() } else { committed_batches };
+                let replayed_batches = if env.controller.is_active() { env.raft.log.len() } else { env.raft.delivered_count };
                 let expected = naive_replay(&rules, &env.raft.log[..replayed_batches]);
                 prop_assert_eq!(env.controller.image(), &expected, "{} after {:?}", release, step);
                 prop_assert_eq!(env.controller.image().hash(), expected.hash());
@@ -133,13 +123,13 @@ fn a_revert_keeps_the_first_record_after_a_checkpoint_only_with_the_fix() {
         env.raft.replicate(1, &[version(33)]);
         env.raft.commit(1);
         let id = OffsetAndEpoch::new(1, 1);
-        env.deliver(Event::LoadSnapshot(checkpoint(id, &[version(33)])));
+        env.deliver(Event::LoadSnapshot(snapshot(id, &[version(33)])));
         env.run().unwrap();
         env.raft.replicate(1, &[feature_record("group.version", 1)]);
-        env.commit_all().unwrap();
-        env.become_leader(2).unwrap();
-        env.become_follower(3).unwrap();
-        let features = env.controller.image().features();
+        env.commit_all();
+        env.become_leader(2);
+        env.become_follower(3);
+        let features = env.features();
         assert_eq!(features.level("group.version"), expected_level);
     }
 }
