@@ -209,19 +209,20 @@ fn requests_round_trip_and_match_kafka_protocol() {
                 .flatten()
         };
         let newest = versions(ReleaseLine::V4_4).max().unwrap();
+        let kind = Api::from(api).request();
         for version in 0..=newest {
             let Some(message) = ControllerMessage::from_request(&request, version) else {
                 assert!(version < newest, "{api:?}");
                 continue;
             };
             let bytes = wire::encode(&Message::Controller(message.clone()), version).unwrap();
-            let decoded = wire::decode(Api::from(api).request(), version, &bytes);
+            let decoded = wire::decode(kind, version, &bytes);
             assert_eq!(decoded, Ok(Message::Controller(message.clone())));
             if version == newest {
                 let general_variant = request.to_general_variant().unwrap_or(request.clone());
                 assert_eq!(message.into_request(), Ok(general_variant));
             }
-            if let Some(reencode) = reference_codec(Api::from(api).request())
+            if let Some(reencode) = reference_codec(kind)
                 .filter(|_| versions(ReleaseLine::V4_1).any(|supported| supported == version))
             {
                 assert_eq!(

@@ -3,11 +3,11 @@
 
 use bytes::Bytes;
 use protocol::message::*;
-use protocol::wire::{self, Message};
+use protocol::wire::Message;
 use protocol::{Address, Endpoints, ListenerName, SupportedVersionRange};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
-use crate::recorded;
+use crate::recorded::newest_message;
 
 const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
@@ -37,26 +37,16 @@ fn node_3() -> NodeEndpoint {
     }
 }
 
-/// Decodes the newest recorded version of the sample `name`.
-fn decode_sample(kind: &str, name: &str) -> Message {
-    let all = recorded::all().into_iter();
-    let samples = all.filter(|s| s.kind.to_string() == kind && s.name == name && s.encoded.is_ok());
-    let newest = samples.max_by_key(|sample| sample.version);
-    let newest = newest.unwrap_or_else(|| panic!("{kind} \"{name}\" is not recorded"));
-    let (_, bytes, _) = newest.encoded.expect("filtered");
-    wire::decode(newest.kind, newest.version, &bytes).unwrap()
-}
-
 #[track_caller]
 fn assert_request(name: &str, expected: Request) {
     let expected = Message::Request(expected);
-    assert_eq!(decode_sample(expected.kind().name(), name), expected);
+    assert_eq!(newest_message(expected.kind().name(), name), expected);
 }
 
 #[track_caller]
 fn assert_response(name: &str, expected: Response) {
     let expected = Message::Response(expected);
-    assert_eq!(decode_sample(expected.kind().name(), name), expected);
+    assert_eq!(newest_message(expected.kind().name(), name), expected);
 }
 
 #[test]
@@ -145,7 +135,7 @@ fn decodes_fetch_samples() {
     };
     assert_request("follower", Request::Fetch(fetch));
     let Message::Response(Response::Fetch(two_batches)) =
-        decode_sample("FetchResponse", "two batches, leader known")
+        newest_message("FetchResponse", "two batches, leader known")
     else {
         panic!("a fetch response");
     };
@@ -200,7 +190,6 @@ fn decodes_fetch_snapshot_samples() {
         position: 4096,
     };
     assert_request("follower", Request::FetchSnapshot(fetch));
-    let chunk: Vec<u8> = (0..200).collect();
     let partition = FetchSnapshotPartitionResponse {
         error_code: Errors::NONE,
         snapshot_id,
@@ -208,7 +197,7 @@ fn decodes_fetch_snapshot_samples() {
         leader_epoch: 5,
         size: 10_000,
         position: 4096,
-        unaligned_records: Bytes::from(chunk),
+        unaligned_records: (0..200u8).collect(),
     };
     let response = FetchSnapshotResponse {
         error_code: Errors::NONE,
@@ -336,7 +325,7 @@ fn decodes_api_versions_and_registration_samples() {
         ..ControllerRegistrationRequest::default()
     };
     assert_eq!(
-        decode_sample("ControllerRegistrationRequest", "a controller"),
+        newest_message("ControllerRegistrationRequest", "a controller"),
         Message::ControllerRegistrationRequest(registration)
     );
     let response = ControllerRegistrationResponse {
@@ -345,7 +334,7 @@ fn decodes_api_versions_and_registration_samples() {
         ..ControllerRegistrationResponse::default()
     };
     assert_eq!(
-        decode_sample("ControllerRegistrationResponse", "not the controller"),
+        newest_message("ControllerRegistrationResponse", "not the controller"),
         Message::ControllerRegistrationResponse(response)
     );
 }

@@ -1,5 +1,7 @@
 //! Tests frame headers and size prefixes.
 
+use std::assert_matches;
+
 use bytes::{Bytes, BytesMut};
 use protocol::message::{ApiKey, ApiVersionsResponse, Errors, Request, Response};
 use protocol::wire::frame::{Frame, FrameLimit, RequestHeader, ResponseHeader};
@@ -50,7 +52,7 @@ fn an_oversized_frame_is_rejected_by_its_size_prefix() {
     let heap = allocation_counter::measure(|| {
         let mut received = BytesMut::from(&[0x7f, 0xff, 0xff, 0xff][..]);
         let result = FrameLimit::default().next_frame(&mut received);
-        assert!(matches!(result, Err(DecodeError::FrameSize { .. })));
+        assert_matches!(result, Err(DecodeError::FrameSize { .. }));
     });
     assert!(heap.bytes_max < 200, "{} bytes", heap.bytes_max);
     assert!(matches!(
@@ -110,35 +112,35 @@ fn a_header_for_another_api_is_rejected() {
         error.to_string(),
         "the header announces VoteRequest, the message is DescribeQuorumRequest"
     );
-    assert!(matches!(error, EncodeError::OtherMessage { .. }));
+    assert_matches!(error, EncodeError::OtherMessage { .. });
 }
 
 #[test]
 fn header_errors_include_the_position() {
-    let error_text = |bytes: &'static [u8]| {
+    let assert_error = |bytes, expected: &str| {
         let error = Frame::<RequestHeader>::decode(&Bytes::from_static(bytes));
-        error.unwrap_err().to_string()
+        assert_eq!(error.unwrap_err().to_string(), expected);
     };
-    assert_eq!(
-        error_text(&[0, 3, 0, 12]),
-        "byte 0: expected the number of an API, found 3"
+    assert_error(
+        &[0, 3, 0, 12],
+        "byte 0: expected the number of an API, found 3",
     );
-    assert_eq!(error_text(&[0, 52, 0, 9]), "Vote has no version 9");
-    assert_eq!(
-        error_text(&[0, 52, 0, 1, 0, 0]),
-        "byte 4: header.correlationId: expected 4 more bytes, found 2"
+    assert_error(&[0, 52, 0, 9], "Vote has no version 9");
+    assert_error(
+        &[0, 52, 0, 1, 0, 0],
+        "byte 4: header.correlationId: expected 4 more bytes, found 2",
     );
-    assert_eq!(
-        error_text(&[0, 52, 0, 1, 0, 0, 0, 1, 0, 9, b'x']),
-        "byte 10: header.clientId: expected 9 more bytes, found 1"
+    assert_error(
+        &[0, 52, 0, 1, 0, 0, 0, 1, 0, 9, b'x'],
+        "byte 10: header.clientId: expected 9 more bytes, found 1",
     );
-    assert_eq!(
-        error_text(&[0, 52, 0, 1, 0, 0, 0, 1, 0xff, 0xfe]),
-        "byte 8: header.clientId: expected a length of −1 or more, found -2"
+    assert_error(
+        &[0, 52, 0, 1, 0, 0, 0, 1, 0xff, 0xfe],
+        "byte 8: header.clientId: expected a length of −1 or more, found -2",
     );
     // Positions in the message count from the start of the frame.
-    assert_eq!(
-        error_text(&[0, 52, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0]),
-        "byte 12: VoteRequest.voterId: expected 4 more bytes, found 2"
+    assert_error(
+        &[0, 52, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0],
+        "byte 12: VoteRequest.voterId: expected 4 more bytes, found 2",
     );
 }

@@ -1,14 +1,18 @@
 //! Decodes invalid bytes. Decoding must not panic, memory use must stay in proportion to the input, and an error's
 //! position must be within the input.
 
+use std::assert_matches;
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
+use protocol::message::ApiKey;
 use protocol::wire::frame::{Frame, RequestHeader, ResponseHeader};
-use protocol::wire::{self, DecodeError, Kind, Message};
+use protocol::wire::{self, Api, DecodeError, Kind, Message};
 
-use crate::{recorded, strategies, versions};
+use crate::{recorded, strategies};
 
 /// Maximum number of bytes that may be allocated for each input byte. Structs are larger than their encoding; the
 /// smallest element, a listener of 5 bytes, has the highest ratio.
@@ -35,17 +39,19 @@ fn decode_checking_memory(kind: Kind, version: i16, bytes: &Bytes) -> Result<Mes
 }
 
 /// The longest message recorded from Kafka for each kind and version.
-fn longest_samples() -> Vec<(Kind, i16, Bytes)> {
-    let mut samples: Vec<(Kind, i16, Bytes)> = Vec::new();
-    for (sample, bytes) in recorded::encoded_samples() {
-        let (kind, version) = (sample.kind, sample.version);
-        match samples.iter_mut().find(|s| (s.0, s.1) == (kind, version)) {
-            Some(sample) if sample.2.len() < bytes.len() => sample.2 = bytes,
-            Some(_) => {}
-            None => samples.push((kind, version, bytes)),
+fn longest_samples() -> impl Iterator<Item = (Kind, i16, Bytes)> {
+    let mut longest = BTreeMap::new();
+    for sample in recorded::encoded() {
+        let bytes = longest
+            .entry((sample.kind, sample.version))
+            .or_insert(&sample.bytes);
+        if bytes.len() < sample.bytes.len() {
+            *bytes = &sample.bytes;
         }
     }
-    samples
+    longest
+        .into_iter()
+        .map(|((kind, version), bytes)| (kind, version, bytes.clone()))
 }
 
 #[test]
@@ -61,12 +67,10 @@ fn truncated_messages_are_rejected() {
         for len in 0..bytes.len() {
             let error = decode_checking_memory(kind, version, &bytes.slice(..len)).unwrap_err();
             // Either the input ends inside a field, or an array length exceeds the remaining bytes. Both are `UnexpectedEnd`.
-            assert!(
-                matches!(
-                    error,
-                    DecodeError::Malformed(records::DecodeError::UnexpectedEnd { .. })
-                ),
-                "{kind} {version} cut to {len}: {error}"
+            assert_matches!(
+                error,
+                DecodeError::Malformed(records::DecodeError::UnexpectedEnd { .. }),
+                "{kind} {version} cut to {len}"
             );
         }
     }
@@ -123,17 +127,15 @@ fn huge_lengths_do_not_allocate() {
 
 #[test]
 fn random_bytes_do_not_panic() {
-    for kind in strategies::kinds() {
-        for version in versions::supported(kind.api) {
-            let mut runner = TestRunner::new(ProptestConfig::with_cases(64));
-            // Small values often make plausible lengths.
-            let byte = prop_oneof![3 => 0..6_u8, 1 => any::<u8>()];
-            let result = runner.run(&vec(byte, 0..200), |bytes| {
-                let _ = decode_checking_memory(kind, version, &bytes.into());
-                Ok(())
-            });
-            result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
-        }
+    for (kind, version) in strategies::kinds_and_versions() {
+        let mut runner = TestRunner::new(ProptestConfig::with_cases(64));
+        // Small values often make plausible lengths.
+        let byte = prop_oneof![3 => 0..6_u8, 1 => any::<u8>()];
+        let result = runner.run(&vec(byte, 0..200), |bytes| {
+            let _ = decode_checking_memory(kind, version, &bytes.into());
+            Ok(())
+        });
+        result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
     }
 }
 
@@ -145,7 +147,7 @@ fn many_small_elements_stay_within_the_memory_limit() {
     bytes.extend([0xa1, 0x9c, 0x01]);
     bytes.extend([1, 1, 0, 0, 0].repeat(20_000));
     bytes.push(0);
-    let api = protocol::wire::Api::from(protocol::message::ApiKey::EndQuorumEpoch);
+    let api = Api::from(ApiKey::EndQuorumEpoch);
     let error = decode_checking_memory(api.request(), 1, &bytes.into()).unwrap_err();
     assert_eq!(
         error.to_string(),
@@ -171,33 +173,33 @@ fn random_frames_do_not_panic() {
 
 #[test]
 fn errors_include_the_position() {
-    let api = protocol::wire::Api::from(protocol::message::ApiKey::Vote);
-    let error_text = |bytes: &'static [u8]| {
+    let api = Api::from(ApiKey::Vote);
+    let assert_error = |bytes, expected: &str| {
         let error = decode_checking_memory(api.request(), 0, &Bytes::from_static(bytes));
-        error.unwrap_err().to_string()
+        assert_eq!(error.unwrap_err().to_string(), expected);
     };
-    assert_eq!(
-        error_text(&[0, 2, 9, b'a', b'b', b'c']),
-        "byte 3: VoteRequest.topics[0].topicName: expected 8 more bytes, found 3"
+    assert_error(
+        &[0, 2, 9, b'a', b'b', b'c'],
+        "byte 3: VoteRequest.topics[0].topicName: expected 8 more bytes, found 3",
     );
-    assert_eq!(
-        error_text(&[0, 0xff, 0xff, 0xff, 0xff, 0x0f]),
-        "byte 6: VoteRequest.topics: expected 12884901882 more bytes, found 0"
+    assert_error(
+        &[0, 0xff, 0xff, 0xff, 0xff, 0x0f],
+        "byte 6: VoteRequest.topics: expected 12884901882 more bytes, found 0",
     );
-    assert_eq!(
-        error_text(&[0, 0, 0]),
-        "byte 1: VoteRequest.topics: expected a value, found null"
+    assert_error(
+        &[0, 0, 0],
+        "byte 1: VoteRequest.topics: expected a value, found null",
     );
-    assert_eq!(
-        error_text(&[2, 0xff, 1, 0]),
-        "byte 1: VoteRequest.clusterId: expected UTF-8, found byte 0xff"
+    assert_error(
+        &[2, 0xff, 1, 0],
+        "byte 1: VoteRequest.clusterId: expected UTF-8, found byte 0xff",
     );
-    assert_eq!(
-        error_text(&[0, 0x80, 0x80, 0x80, 0x80, 0x80, 1]),
-        "byte 1: VoteRequest.topics: expected a varint of at most 5 bytes, found a longer one"
+    assert_error(
+        &[0, 0x80, 0x80, 0x80, 0x80, 0x80, 1],
+        "byte 1: VoteRequest.topics: expected a varint of at most 5 bytes, found a longer one",
     );
-    assert_eq!(
-        error_text(&[0, 1, 1, 9, 3, 0]),
-        "byte 5: VoteRequest.tagged fields: expected 3 more bytes, found 1"
+    assert_error(
+        &[0, 1, 1, 9, 3, 0],
+        "byte 5: VoteRequest.tagged fields: expected 3 more bytes, found 1",
     );
 }

@@ -1,16 +1,10 @@
-//! Compares the encoding with the kafka-protocol crate, which was generated from Kafka's message definitions. That
-//! crate must read all bytes, and must write the same bytes again. Decoding them must give the original message,
-//! except for fields that the version lacks.
+//! The kafka-protocol crate, which was generated from Kafka's message definitions, as a reference for the encoding.
 
 use bytes::Bytes;
 use kafka_protocol::messages as reference;
 use kafka_protocol::protocol::{Decodable, Encodable};
-use proptest::prelude::*;
 use protocol::message::ApiKey;
-use protocol::wire::{self, Api, EncodeError, Kind};
-
-use crate::round_trips::{downgraded, is_unrepresentable};
-use crate::{strategies, versions};
+use protocol::wire::{Api, Kind};
 
 fn reencode<T: Decodable + Encodable>(mut bytes: Bytes, version: i16) -> Result<Bytes, String> {
     let decoded = T::decode(&mut bytes, version).map_err(|error| error.to_string())?;
@@ -71,37 +65,11 @@ pub(crate) fn reference_codec(kind: Kind) -> Option<Reencode> {
 
 /// kafka-protocol has no versions before Fetch 4, and ends at `AddRaftVoter` 0 and `ApiVersions` 4. The module `recorded`
 /// compares the missing versions with Kafka's own bytes.
-fn is_supported_by_reference(api: Api, version: i16) -> bool {
+pub(crate) fn is_supported_by_reference(api: Api, version: i16) -> bool {
     match api {
         Api::Raft(ApiKey::Fetch) => version >= 4,
         Api::Raft(ApiKey::AddRaftVoter) => version == 0,
         Api::Raft(ApiKey::ApiVersions) => version <= 4,
         _ => true,
     }
-}
-
-#[test]
-fn kafka_protocol_reencodes_to_the_same_bytes() {
-    let mut comparison_count = 0;
-    for kind in strategies::kinds() {
-        for version in versions::supported(kind.api)
-            .filter(|version| is_supported_by_reference(kind.api, *version))
-        {
-            strategies::check(kind, version, 64, |message| {
-                let bytes = match wire::encode(&message, version) {
-                    Err(EncodeError::Unsupported(_)) if is_unrepresentable(&message, version) => {
-                        return Ok(());
-                    }
-                    bytes => bytes.map_err(|error| TestCaseError::fail(error.to_string()))?,
-                };
-                let reencoded = reference_codec(kind).unwrap()(bytes.clone(), version);
-                prop_assert_eq!(reencoded.as_ref(), Ok(&bytes));
-                let decoded = wire::decode(kind, version, &bytes);
-                prop_assert_eq!(decoded, Ok(downgraded(&message, version)));
-                Ok(())
-            });
-            comparison_count += 1;
-        }
-    }
-    assert_eq!(comparison_count, 72, "36 API versions, in both directions");
 }

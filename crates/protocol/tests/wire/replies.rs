@@ -12,7 +12,7 @@ use protocol::payload::{FinalizedFeatures, Payload};
 use protocol::transit::{WireFault, decode_reply, response_frame, to_wire_message};
 use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
 use protocol::wire::frame::SIZE_BYTES;
-use protocol::wire::{self, Api, Message, Side};
+use protocol::wire::{Api, Message, Side};
 use records::feature::ReleaseLine;
 use records::wire::{Described as _, Layout};
 use records::{NodeId, Uuid};
@@ -46,15 +46,26 @@ pub(crate) fn round_trip(
     }
 }
 
+/// Asserts that the response `sent` arrives as `expected`.
+#[track_caller]
+fn assert_decoded(
+    request: &ControllerRequest,
+    version: i16,
+    sent: &ControllerResponse,
+    expected: ControllerResponse,
+) {
+    let message = ControllerMessage::from_request(request, version).unwrap();
+    let decoded = round_trip(request, version, message.response(sent).unwrap());
+    assert_eq!(decoded, Ok(Ok(expected)), "{} {version}", request.name());
+}
+
 #[track_caller]
 pub(crate) fn assert_round_trip(
     request: &ControllerRequest,
     version: i16,
     response: ControllerResponse,
 ) {
-    let message = ControllerMessage::from_request(request, version).unwrap();
-    let decoded = round_trip(request, version, message.response(&response).unwrap());
-    assert_eq!(decoded, Ok(Ok(response)));
+    assert_decoded(request, version, &response.clone(), response);
 }
 
 /// Uses the name of the code as the reason, so that the error round-trips in versions without an error message.
@@ -143,11 +154,11 @@ pub(crate) fn sample_response(
         items.map(outcome_of).to_vec()
     };
     let topic = |partitions| {
-        let (name, outcome) = (
-            name(),
-            item_result().map(|()| topic_properties(version, partitions)),
-        );
-        Resp::TopicsCreated(vec![CreatedTopic { name, outcome }])
+        let outcome = item_result().map(|()| topic_properties(version, partitions));
+        Resp::TopicsCreated(vec![CreatedTopic {
+            name: name(),
+            outcome,
+        }])
     };
     match request {
         Req::CreateTopics(_) => topic(3),
@@ -223,11 +234,10 @@ fn response_without_items(request: &ControllerRequest) -> ControllerResponse {
 
 #[test]
 fn results_round_trip() {
-    for (request, version, message) in request_cases() {
+    for (request, version, _) in request_cases() {
         for item_result in [Ok(()), api_error(ErrorCode::InvalidConfig)] {
             let result = sample_response(&request, version, &item_result);
-            let decoded = round_trip(&request, version, message.response(&result).unwrap());
-            assert_eq!(decoded, Ok(Ok(result)), "{} {version}", request.name());
+            assert_round_trip(&request, version, result);
         }
     }
 }
@@ -277,13 +287,7 @@ fn topics_are_in_the_order_of_the_request() {
         });
         ControllerResponse::TopicsCreated(items.to_vec())
     };
-    let check = |request: ControllerRequest, sent, expected| {
-        let message = ControllerMessage::from_request(&request, 6).unwrap();
-        assert_eq!(
-            round_trip(&request, 6, message.response(&sent).unwrap()),
-            Ok(Ok(expected))
-        );
-    };
+    let check = |request, sent, expected| assert_decoded(&request, 6, &sent, expected);
     let delete = |order: &[usize]| {
         ControllerRequest::DeleteTopics(order.iter().map(|index| names[*index].clone()).collect())
     };
@@ -403,35 +407,32 @@ fn finalized_features_omit_kraft_version() {
 #[test]
 fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
     let (mut runner, mut apis) = (TestRunner::deterministic(), Vec::new());
-    for sample in recorded::all() {
-        let (kind, version) = (sample.kind, sample.version);
-        let (Api::Raft(api), Side::Response, Ok((header, bytes, _))) =
-            (kind.api, kind.side, &sample.encoded)
-        else {
+    for sample in recorded::encoded() {
+        let kind = sample.kind;
+        let (Api::Raft(api), Side::Response) = (kind.api, kind.side) else {
             continue;
         };
         let request_tree = strategies::message(kind.api.request()).new_tree(&mut runner);
-        let (decoded, unknown) = wire::decode_with_unknown_tags(kind, version, bytes).unwrap();
+        let (decoded, unknown) = sample.decode();
         let (Message::Request(request), Message::Response(response)) =
             (request_tree.unwrap().current(), decoded)
         else {
-            panic!("{}", sample.label());
+            panic!("{}", sample.label);
         };
         let correlation_id = 1234;
         let request = Payload::RaftRequest {
             correlation_id,
             request,
         };
-        let frame = [&header[..], &bytes[..]].concat().into();
         let expected = Payload::RaftResponse {
             correlation_id,
             response,
         };
         assert_eq!(
-            decode_reply(&request, kind.api, version, &frame).ok(),
+            decode_reply(&request, kind.api, sample.version, &sample.frame()).ok(),
             unknown.is_empty().then_some(expected),
             "{}",
-            sample.label()
+            sample.label
         );
         apis.push(api);
     }
@@ -450,9 +451,11 @@ fn config_results_list_duplicates_first_and_then_follow_the_request() {
     let resources = ["c", "b", "a", "b"].map(|name| (resource(name), Vec::new()));
     for build in [AlterConfigs::new, AlterConfigs::legacy] {
         let request = ControllerRequest::AlterConfigs(build(resources.to_vec(), Execution::Apply));
-        let message = ControllerMessage::from_request(&request, 1).unwrap();
-        let response = message.response(&results(["a", "c", "b"])).unwrap();
-        let decoded = round_trip(&request, 1, response);
-        assert_eq!(decoded, Ok(Ok(results(["b", "c", "a"]))));
+        assert_decoded(
+            &request,
+            1,
+            &results(["a", "c", "b"]),
+            results(["b", "c", "a"]),
+        );
     }
 }

@@ -1,5 +1,6 @@
 //! Responses with errors, and responses that `ControllerResponse` cannot represent.
 
+use std::assert_matches;
 use std::fmt::Debug;
 
 use protocol::api_error::{ApiError, ErrorCode};
@@ -74,10 +75,10 @@ fn any_request_can_fail_as_a_whole() {
             RequestError::NotController { active: None }
         );
         assert_eq!(error(Errors::REQUEST_TIMED_OUT), RequestError::TimedOut);
-        assert!(matches!(
+        assert_matches!(
             error(Errors::UNKNOWN_SERVER_ERROR),
             RequestError::Unknown(_)
-        ));
+        );
     }
 }
 

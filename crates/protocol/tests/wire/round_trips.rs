@@ -1,6 +1,9 @@
 //! Encodes and decodes random messages in every version. The result must be equal to the original, except for fields
 //! that the version does not have.
 
+use std::assert_matches;
+use std::collections::BTreeSet;
+
 use proptest::prelude::*;
 use protocol::message::{ApiVersionsResponse, Errors, Request, Response};
 use protocol::wire::{self, EncodeError, Message};
@@ -8,6 +11,7 @@ use protocol::{Endpoints, SupportedVersionRange};
 use records::{ReplicaKey, Uuid};
 use releases::Release;
 
+use crate::reference_codec::{is_supported_by_reference, reference_codec};
 use crate::{strategies, versions};
 
 /// Resets the fields that `version` lacks, according to `tests/kafka-recordings/tables/kraft_rpcs.tsv`.
@@ -107,7 +111,7 @@ fn downgraded_range(body: &ApiVersionsResponse, version: i16) -> Option<Supporte
 }
 
 /// The message that a receiver should decode after `message` was sent in `version`.
-pub(crate) fn downgraded(message: &Message, version: i16) -> Message {
+fn downgraded(message: &Message, version: i16) -> Message {
     let mut message = message.clone();
     match &mut message {
         Message::Request(request) => downgrade_request(request, version),
@@ -118,7 +122,7 @@ pub(crate) fn downgraded(message: &Message, version: i16) -> Message {
 }
 
 /// Whether the message sets a non-ignorable field that `version` lacks.
-pub(crate) fn is_unrepresentable(message: &Message, version: i16) -> bool {
+fn is_unrepresentable(message: &Message, version: i16) -> bool {
     match message {
         Message::Request(Request::Vote(vote)) => version < 2 && vote.pre_vote,
         Message::Request(Request::AddRaftVoter(add)) => version < 1 && !add.ack_when_committed,
@@ -126,45 +130,46 @@ pub(crate) fn is_unrepresentable(message: &Message, version: i16) -> bool {
     }
 }
 
+/// The kafka-protocol crate must read all bytes of the versions that it knows, and write the same bytes again.
 #[test]
 fn messages_round_trip() {
-    for kind in strategies::kinds() {
-        for version in versions::supported(kind.api) {
-            strategies::check(kind, version, 48, |message| {
-                let bytes = match wire::encode(&message, version) {
-                    Ok(bytes) => bytes,
-                    Err(EncodeError::Unsupported(_)) => {
-                        prop_assert!(is_unrepresentable(&message, version));
-                        return Ok(());
-                    }
-                    Err(error) => return Err(TestCaseError::fail(error.to_string())),
-                };
-                prop_assert!(!is_unrepresentable(&message, version));
-                let decoded = wire::decode(kind, version, &bytes);
-                prop_assert_eq!(decoded.as_ref(), Ok(&downgraded(&message, version)));
-                // Encoding the decoded message again must give the same bytes.
-                let reencoded = wire::encode(&decoded.unwrap(), version);
-                prop_assert_eq!(reencoded.as_ref(), Ok(&bytes));
-                Ok(())
-            });
-        }
+    let mut comparison_count = 0;
+    for (kind, version) in strategies::kinds_and_versions() {
+        let has_reference = is_supported_by_reference(kind.api, version);
+        comparison_count += i32::from(has_reference);
+        strategies::check(kind, version, 64, |message| {
+            let encoded = wire::encode(&message, version);
+            if is_unrepresentable(&message, version) {
+                prop_assert!(matches!(encoded, Err(EncodeError::Unsupported(_))));
+                return Ok(());
+            }
+            let bytes = encoded?;
+            let decoded = wire::decode(kind, version, &bytes)?;
+            prop_assert_eq!(&decoded, &downgraded(&message, version));
+            // Encoding the decoded message again must give the same bytes.
+            prop_assert_eq!(&wire::encode(&decoded, version)?, &bytes);
+            if has_reference {
+                let reencode = reference_codec(kind).unwrap();
+                prop_assert_eq!(reencode(bytes.clone(), version), Ok(bytes));
+            }
+            Ok(())
+        });
     }
+    assert_eq!(comparison_count, 72, "36 API versions, in both directions");
 }
 
 /// A simulation that skips wire encoding converts each request with [`Request::at_version`] instead. The receiver must get the
 /// same request either way.
 #[test]
 fn at_version_matches_encoding_and_decoding() {
-    let releases: Vec<_> = Release::ALL.into_iter().map(Release::rules).collect();
+    let releases = Release::ALL.map(Release::rules);
     for kind in strategies::kinds() {
-        let mut negotiated: Vec<i16> = Vec::new();
+        let mut negotiated = BTreeSet::new();
         for sender in &releases {
             for receiver in &releases {
                 negotiated.extend(wire::version_for(kind.api, &sender.raft, &receiver.raft));
             }
         }
-        negotiated.sort_unstable();
-        negotiated.dedup();
         for version in negotiated {
             strategies::check(kind, version, 48, |message| {
                 let Message::Request(request) = &message else {
@@ -186,16 +191,11 @@ fn unsupported_versions_are_rejected() {
     for kind in strategies::kinds() {
         let range = versions::supported(kind.api);
         for version in [range.start() - 1, range.end() + 1, i16::MIN, i16::MAX] {
-            let empty_input = bytes::Bytes::new();
-            let decoded = wire::decode(kind, version, &empty_input);
-            assert!(matches!(
-                decoded,
-                Err(wire::DecodeError::NoSuchVersion { .. })
-            ));
+            let decoded = wire::decode(kind, version, &bytes::Bytes::new());
+            assert_matches!(decoded, Err(wire::DecodeError::NoSuchVersion { .. }));
             strategies::check(kind, version, 1, |message| {
                 let encoded = wire::encode(&message, version);
-                let is_rejected = matches!(encoded, Err(EncodeError::NoSuchVersion { .. }));
-                prop_assert!(is_rejected);
+                assert_matches!(encoded, Err(EncodeError::NoSuchVersion { .. }));
                 Ok(())
             });
         }

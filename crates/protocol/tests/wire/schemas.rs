@@ -1,7 +1,6 @@
 //! Compares our schemas with `JAR_SCHEMAS`, a table extracted from the released Kafka jars.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
 use protocol::wire::{Api, Kind, Side, schema};
 use records::{FieldKind, StructSchema};
@@ -22,18 +21,17 @@ fn fields_from_jars() -> FieldRows {
     let mut fields = FieldRows::new();
     let mut versions: BTreeMap<(Kind, String), (i16, i16)> = BTreeMap::new();
     for row in jar_rows() {
-        let value = |column: &str| row[column];
-        let api = Api::all().find(|api| api.name() == value("api"));
+        let api = Api::all().find(|api| api.name() == row["api"]);
         // Skip fields that 4.4 lacks: the old names of three `Vote` fields, and the topic names of `AlterPartition`.
-        let absent_in_4_4 = value("differs") == "field not in 4.4";
-        let (Some(api), "field", false) = (api, value("row"), absent_in_4_4) else {
+        let absent_in_4_4 = row["differs"] == "field not in 4.4";
+        let (Some(api), "field", false) = (api, row["row"], absent_in_4_4) else {
             continue;
         };
-        let kind = match value("side") {
+        let kind = match row["side"] {
             "request" => api.request(),
             _ => api.response(),
         };
-        let element_type = match value("type").trim_start_matches("[]") {
+        let element_type = match row["type"].trim_start_matches("[]") {
             "bool" => "Bool",
             "int8" => "Int8",
             "int16" => "Int16",
@@ -45,32 +43,32 @@ fn fields_from_jars() -> FieldRows {
             "records" => "Bytes",
             _ => "Struct",
         };
-        let array = if value("type").starts_with("[]") {
+        let array = if row["type"].starts_with("[]") {
             "[]"
         } else {
             ""
         };
-        let nullable = if value("nullable") == "-" {
+        let nullable = if row["nullable"] == "-" {
             "-"
         } else {
             "nullable"
         };
         // A field of a struct exists only in the versions of the struct.
-        let path = value("field").to_lowercase();
+        let path = row["field"].to_lowercase();
         let parent = path
             .rsplit_once('.')
             .map(|(parent, _)| parent.trim_end_matches("[]").to_owned());
         let parent_range = parent.and_then(|parent| versions.get(&(kind, parent)));
         let range = intersect(
-            parse_range(value("versions")),
+            parse_range(row["versions"]),
             *parent_range.unwrap_or(&ALL_VERSIONS),
         );
         versions.insert((kind, path.clone()), range);
         fields.entry(kind).or_default().push(format!(
             "{path}: {array}{element_type} {} {nullable} {} {}",
             format_range(range),
-            value("tag"),
-            value("ignorable")
+            row["tag"],
+            row["ignorable"]
         ));
     }
     fields
@@ -136,7 +134,6 @@ fn push_rows(
 #[test]
 fn schemas_match_the_released_jars() {
     let mut jar_fields = fields_from_jars();
-    let mut differences = String::new();
     for api in Api::all() {
         for side in [Side::Request, Side::Response] {
             let kind = Kind { api, side };
@@ -149,12 +146,9 @@ fn schemas_match_the_released_jars() {
             push_rows(schema(kind), "", ALL_VERSIONS, &mut rows);
             // Skip the topic names of `AlterPartition` versions 0 and 1, as `fields_from_jars()` does.
             rows.retain(|row| !row.ends_with(".topicname: String 0-1 - - yes"));
-            if rows != expected {
-                let _ = writeln!(differences, "{kind}:\n{rows:#?}\n{expected:#?}");
-            }
+            assert_eq!(rows, expected, "{kind}");
         }
     }
-    assert!(differences.is_empty(), "{differences}");
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use proptest::collection::vec;
+use proptest::num::{i16, i32, i64, u8, u16, u32};
 use proptest::option;
 use proptest::prelude::*;
 use proptest::test_runner::{TestCaseResult, TestRunner};
@@ -14,6 +15,8 @@ use protocol::{Address, Endpoints, ListenerName, SupportedVersionRange};
 use raft_log::batch::{Batch, BatchBuilder};
 use records::wire::TaggedFields;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
+
+use crate::versions::supported;
 
 /// Builds the strategy for a struct from a strategy for each field.
 macro_rules! strategy {
@@ -45,7 +48,7 @@ fn cluster_id() -> impl Strategy<Value = Option<Arc<str>>> {
 }
 
 fn error() -> impl Strategy<Value = Errors> {
-    any::<i16>().prop_map(Errors)
+    i16::ANY.prop_map(Errors)
 }
 
 fn error_message() -> impl Strategy<Value = Option<String>> {
@@ -53,28 +56,23 @@ fn error_message() -> impl Strategy<Value = Option<String>> {
 }
 
 fn address() -> impl Strategy<Value = Address> {
-    ("[a-z0-9.-]{1,30}", any::<u16>()).prop_map(|(host, port)| Address::new(&host, port))
+    ("[a-z0-9.-]{1,30}", u16::ANY).prop_map(|(host, port)| Address::new(&host, port))
 }
 
 fn node_endpoint() -> impl Strategy<Value = Option<NodeEndpoint>> {
-    option::of(
-        (any::<i32>(), address()).prop_map(|(node_id, address)| NodeEndpoint { node_id, address }),
-    )
+    option::of(strategy!(NodeEndpoint {
+        node_id: i32::ANY,
+        address: address(),
+    }))
 }
 
 fn endpoints() -> impl Strategy<Value = Endpoints> {
-    let listener = ("[A-Z_]{0,12}", address());
-    vec(listener, 0..4).prop_map(|listeners| {
-        Endpoints::new(
-            listeners
-                .into_iter()
-                .map(|(name, address)| (ListenerName::normalised(&name), address)),
-        )
-    })
+    let name = "[A-Z_]{0,12}".prop_map(|name| ListenerName::normalised(&name));
+    vec((name, address()), 0..4).prop_map(Endpoints::new)
 }
 
 fn replica_key() -> impl Strategy<Value = ReplicaKey> {
-    (any::<i32>(), uuid()).prop_map(|(id, directory)| ReplicaKey::new(NodeId(id), directory))
+    (i32::ANY, uuid()).prop_map(|(id, directory)| ReplicaKey::new(NodeId(id), directory))
 }
 
 /// Generates snapshot ids other than (-1, -1), which means "no snapshot" on the wire.
@@ -83,11 +81,7 @@ fn snapshot_id() -> impl Strategy<Value = OffsetAndEpoch> {
 }
 
 fn batches() -> impl Strategy<Value = Vec<Batch>> {
-    let batch = (
-        any::<u32>(),
-        any::<u16>(),
-        vec(vec(any::<u8>(), 0..20), 1..4),
-    );
+    let batch = (u32::ANY, u16::ANY, vec(vec(u8::ANY, 0..20), 1..4));
     let batch = batch.prop_map(|(offset, epoch, values)| {
         let mut builder = BatchBuilder::data(offset.into(), epoch.into(), 1_700_000_000_000);
         for value in values {
@@ -101,13 +95,13 @@ fn batches() -> impl Strategy<Value = Vec<Batch>> {
 fn vote_request() -> impl Strategy<Value = VoteRequest> {
     strategy!(VoteRequest {
         cluster_id: cluster_id(),
-        voter_id: any::<i32>(),
-        replica_epoch: any::<i32>(),
-        replica_id: any::<i32>(),
+        voter_id: i32::ANY,
+        replica_epoch: i32::ANY,
+        replica_id: i32::ANY,
         replica_directory_id: uuid(),
         voter_directory_id: uuid(),
-        last_offset_epoch: any::<i32>(),
-        last_offset: any::<i64>(),
+        last_offset_epoch: i32::ANY,
+        last_offset: i64::ANY,
         pre_vote: any::<bool>(),
     })
 }
@@ -115,8 +109,8 @@ fn vote_request() -> impl Strategy<Value = VoteRequest> {
 fn vote_response() -> impl Strategy<Value = VoteResponse> {
     let partition = strategy!(VotePartitionResponse {
         error_code: error(),
-        leader_id: any::<i32>(),
-        leader_epoch: any::<i32>(),
+        leader_id: i32::ANY,
+        leader_epoch: i32::ANY,
         vote_granted: any::<bool>(),
     });
     partition_response!(VoteResponse, partition)
@@ -125,10 +119,10 @@ fn vote_response() -> impl Strategy<Value = VoteResponse> {
 fn begin_request() -> impl Strategy<Value = BeginQuorumEpochRequest> {
     strategy!(BeginQuorumEpochRequest {
         cluster_id: cluster_id(),
-        voter_id: any::<i32>(),
+        voter_id: i32::ANY,
         voter_directory_id: uuid(),
-        leader_id: any::<i32>(),
-        leader_epoch: any::<i32>(),
+        leader_id: i32::ANY,
+        leader_epoch: i32::ANY,
         leader_endpoints: endpoints(),
     })
 }
@@ -136,8 +130,8 @@ fn begin_request() -> impl Strategy<Value = BeginQuorumEpochRequest> {
 fn end_request() -> impl Strategy<Value = EndQuorumEpochRequest> {
     strategy!(EndQuorumEpochRequest {
         cluster_id: cluster_id(),
-        leader_id: any::<i32>(),
-        leader_epoch: any::<i32>(),
+        leader_id: i32::ANY,
+        leader_epoch: i32::ANY,
         preferred_candidates: vec(replica_key(), 0..4),
         leader_endpoints: endpoints(),
     })
@@ -146,8 +140,8 @@ fn end_request() -> impl Strategy<Value = EndQuorumEpochRequest> {
 fn epoch_response() -> impl Strategy<Value = QuorumEpochResponse> {
     let partition = strategy!(QuorumEpochPartitionResponse {
         error_code: error(),
-        leader_id: any::<i32>(),
-        leader_epoch: any::<i32>(),
+        leader_id: i32::ANY,
+        leader_epoch: i32::ANY,
     });
     partition_response!(QuorumEpochResponse, partition)
 }
@@ -155,14 +149,14 @@ fn epoch_response() -> impl Strategy<Value = QuorumEpochResponse> {
 fn fetch_request() -> impl Strategy<Value = FetchRequest> {
     strategy!(FetchRequest {
         cluster_id: cluster_id(),
-        replica_id: any::<i32>(),
+        replica_id: i32::ANY,
         replica_directory_id: uuid(),
-        max_wait_ms: any::<i32>(),
-        max_bytes: any::<i32>(),
-        current_leader_epoch: any::<i32>(),
-        fetch_offset: any::<i64>(),
-        last_fetched_epoch: any::<i32>(),
-        high_watermark: any::<i64>(),
+        max_wait_ms: i32::ANY,
+        max_bytes: i32::ANY,
+        current_leader_epoch: i32::ANY,
+        fetch_offset: i64::ANY,
+        last_fetched_epoch: i32::ANY,
+        high_watermark: i64::ANY,
     })
 }
 
@@ -173,10 +167,10 @@ fn fetch_response() -> impl Strategy<Value = FetchResponse> {
     });
     let partition = strategy!(FetchPartitionResponse {
         error_code: error(),
-        leader_id: any::<i32>(),
-        leader_epoch: any::<i32>(),
-        high_watermark: any::<i64>(),
-        log_start_offset: any::<i64>(),
+        leader_id: i32::ANY,
+        leader_epoch: i32::ANY,
+        high_watermark: i64::ANY,
+        log_start_offset: i64::ANY,
         diverging_epoch: option::of(diverging),
         snapshot_id: option::of(snapshot_id()),
         records: batches(),
@@ -188,24 +182,24 @@ fn fetch_response() -> impl Strategy<Value = FetchResponse> {
 fn fetch_snapshot_request() -> impl Strategy<Value = FetchSnapshotRequest> {
     strategy!(FetchSnapshotRequest {
         cluster_id: cluster_id(),
-        replica_id: any::<i32>(),
+        replica_id: i32::ANY,
         replica_directory_id: uuid(),
-        max_bytes: any::<i32>(),
-        current_leader_epoch: any::<i32>(),
+        max_bytes: i32::ANY,
+        current_leader_epoch: i32::ANY,
         snapshot_id: snapshot_id(),
-        position: any::<i64>(),
+        position: i64::ANY,
     })
 }
 
 fn fetch_snapshot_response() -> impl Strategy<Value = FetchSnapshotResponse> {
     let partition = strategy!(FetchSnapshotPartitionResponse {
         error_code: error(),
-        leader_id: any::<i32>(),
-        leader_epoch: any::<i32>(),
+        leader_id: i32::ANY,
+        leader_epoch: i32::ANY,
         snapshot_id: snapshot_id(),
-        size: any::<i64>(),
-        position: any::<i64>(),
-        unaligned_records: vec(any::<u8>(), 0..100).prop_map(Bytes::from),
+        size: i64::ANY,
+        position: i64::ANY,
+        unaligned_records: vec(u8::ANY, 0..100).prop_map(Bytes::from),
     });
     partition_response!(FetchSnapshotResponse, partition)
 }
@@ -213,9 +207,9 @@ fn fetch_snapshot_response() -> impl Strategy<Value = FetchSnapshotResponse> {
 fn replica_states() -> impl Strategy<Value = Vec<ReplicaStateInfo>> {
     let state = strategy!(ReplicaStateInfo {
         replica: replica_key(),
-        log_end_offset: any::<i64>(),
-        last_fetch_timestamp: any::<i64>(),
-        last_caught_up_timestamp: any::<i64>(),
+        log_end_offset: i64::ANY,
+        last_fetch_timestamp: i64::ANY,
+        last_caught_up_timestamp: i64::ANY,
     });
     vec(state, 0..4)
 }
@@ -223,14 +217,14 @@ fn replica_states() -> impl Strategy<Value = Vec<ReplicaStateInfo>> {
 fn describe_response() -> impl Strategy<Value = DescribeQuorumResponse> {
     let partition = strategy!(DescribeQuorumPartitionResponse {
         error_code: error(),
-        leader_id: any::<i32>(),
-        leader_epoch: any::<i32>(),
-        high_watermark: any::<i64>(),
+        leader_id: i32::ANY,
+        leader_epoch: i32::ANY,
+        high_watermark: i64::ANY,
         current_voters: replica_states(),
         observers: replica_states(),
     });
     let node = strategy!(VoterListeners {
-        node_id: any::<i32>().prop_map(NodeId),
+        node_id: i32::ANY.prop_map(NodeId),
         listeners: endpoints(),
     });
     strategy!(DescribeQuorumResponse {
@@ -241,21 +235,24 @@ fn describe_response() -> impl Strategy<Value = DescribeQuorumResponse> {
 }
 
 fn range() -> impl Strategy<Value = SupportedVersionRange> {
-    (any::<i16>(), any::<i16>()).prop_map(|(min, max)| SupportedVersionRange { min, max })
+    strategy!(SupportedVersionRange {
+        min: i16::ANY,
+        max: i16::ANY,
+    })
 }
 
 fn api_versions_response() -> impl Strategy<Value = ApiVersionsResponse> {
-    (error(), option::of(range())).prop_map(|(error_code, kraft_version)| ApiVersionsResponse {
-        error_code,
-        kraft_version,
+    strategy!(ApiVersionsResponse {
+        error_code: error(),
+        kraft_version: option::of(range()),
     })
 }
 
 fn add_request() -> impl Strategy<Value = AddRaftVoterRequest> {
     strategy!(AddRaftVoterRequest {
         cluster_id: cluster_id(),
-        timeout_ms: any::<i32>(),
-        voter_id: any::<i32>(),
+        timeout_ms: i32::ANY,
+        voter_id: i32::ANY,
         voter_directory_id: uuid(),
         listeners: endpoints(),
         ack_when_committed: any::<bool>(),
@@ -265,7 +262,7 @@ fn add_request() -> impl Strategy<Value = AddRaftVoterRequest> {
 fn remove_request() -> impl Strategy<Value = RemoveRaftVoterRequest> {
     strategy!(RemoveRaftVoterRequest {
         cluster_id: cluster_id(),
-        voter_id: any::<i32>(),
+        voter_id: i32::ANY,
         voter_directory_id: uuid(),
     })
 }
@@ -273,8 +270,8 @@ fn remove_request() -> impl Strategy<Value = RemoveRaftVoterRequest> {
 fn update_request() -> impl Strategy<Value = UpdateRaftVoterRequest> {
     strategy!(UpdateRaftVoterRequest {
         cluster_id: cluster_id(),
-        current_leader_epoch: any::<i32>(),
-        voter_id: any::<i32>(),
+        current_leader_epoch: i32::ANY,
+        voter_id: i32::ANY,
         voter_directory_id: uuid(),
         listeners: endpoints(),
         kraft_version_feature: range(),
@@ -282,17 +279,17 @@ fn update_request() -> impl Strategy<Value = UpdateRaftVoterRequest> {
 }
 
 fn voter_response() -> impl Strategy<Value = VoterChangeResponse> {
-    (error(), error_message()).prop_map(|(error_code, error_message)| VoterChangeResponse {
-        error_code,
-        error_message,
+    strategy!(VoterChangeResponse {
+        error_code: error(),
+        error_message: error_message(),
     })
 }
 
 fn update_response() -> impl Strategy<Value = UpdateRaftVoterResponse> {
     strategy!(UpdateRaftVoterResponse {
         error_code: error(),
-        leader_id: any::<i32>(),
-        leader_epoch: any::<i32>(),
+        leader_id: i32::ANY,
+        leader_epoch: i32::ANY,
         leader_address: option::of(address()),
     })
 }
@@ -301,18 +298,18 @@ fn registration() -> impl Strategy<Value = ControllerRegistrationRequest> {
     let listener = strategy!(RegisteredListener {
         name: ".{0,12}",
         host: "[a-z.]{0,20}",
-        port: any::<u16>(),
-        security_protocol: any::<i16>(),
+        port: u16::ANY,
+        security_protocol: i16::ANY,
         unknown_tagged_fields: Just(TaggedFields::new()),
     });
     let feature = strategy!(RegisteredFeature {
         name: "[a-z.]{0,20}",
-        min_supported_version: any::<i16>(),
-        max_supported_version: any::<i16>(),
+        min_supported_version: i16::ANY,
+        max_supported_version: i16::ANY,
         unknown_tagged_fields: Just(TaggedFields::new()),
     });
     strategy!(ControllerRegistrationRequest {
-        controller_id: any::<i32>(),
+        controller_id: i32::ANY,
         incarnation_id: uuid(),
         zk_migration_ready: any::<bool>(),
         listeners: vec(listener, 0..4),
@@ -395,10 +392,15 @@ pub(crate) fn check(
     result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
 }
 
+/// Each of [`kinds`] in each version that a release supports.
+pub(crate) fn kinds_and_versions() -> impl Iterator<Item = (Kind, i16)> {
+    let in_all_versions = |kind: Kind| supported(kind.api).map(move |version| (kind, version));
+    kinds().flat_map(in_all_versions)
+}
+
 /// The request and response kinds of the Raft and controller registration APIs.
-pub(crate) fn kinds() -> Vec<Kind> {
+pub(crate) fn kinds() -> impl Iterator<Item = Kind> {
     Api::all()
         .filter(|api| !matches!(api, Api::Controller(_)))
         .flat_map(|api| [api.request(), api.response()])
-        .collect()
 }

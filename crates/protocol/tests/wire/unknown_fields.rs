@@ -7,27 +7,20 @@ use protocol::wire::{self, Api, EncodeError, Message, UnknownTaggedFields};
 use crate::recorded;
 
 fn follower_fetch(version: i16) -> Bytes {
-    let key = ("FetchRequest", version, "follower");
-    let mut samples = recorded::all().into_iter();
-    let fetch = samples.find(|sample| (sample.kind.name(), sample.version, &*sample.name) == key);
-    fetch.unwrap().encoded.unwrap().1
+    let label = format!("FetchRequest {version} \"follower\"");
+    let fetch = recorded::encoded().find(|sample| sample.label == label);
+    fetch.unwrap().bytes.clone()
 }
 
 fn recorded_vote_request() -> (Message, i16) {
-    let mut all = recorded::all().into_iter();
-    let vote = all
-        .find(|sample| sample.kind.to_string() == "VoteRequest" && sample.version == 2)
-        .unwrap();
-    let (_, bytes, _) = vote.encoded.unwrap();
-    (wire::decode(vote.kind, 2, &bytes).unwrap(), 2)
+    (recorded::newest_message("VoteRequest", "candidate"), 2)
 }
 
 #[test]
 fn unknown_fields_keep_their_paths() {
     let mut struct_count = 0;
-    for (sample, bytes) in recorded::encoded_samples() {
-        let (_, unknown) =
-            wire::decode_with_unknown_tags(sample.kind, sample.version, &bytes).unwrap();
+    for sample in recorded::encoded() {
+        let (_, unknown) = sample.decode();
         // The recording gave the n-th struct of a sample the unknown tags 100 + n and 16384 + n.
         let mut tags = Vec::new();
         for (_, fields) in unknown.iter() {
@@ -39,7 +32,7 @@ fn unknown_fields_keep_their_paths() {
         }
         tags.sort_unstable();
         let expected: Vec<u32> = (100..).take(tags.len()).collect();
-        assert_eq!(tags, expected, "{}", sample.label());
+        assert_eq!(tags, expected, "{}", sample.label);
     }
     assert!(struct_count > 60, "only {struct_count} structs");
 }
