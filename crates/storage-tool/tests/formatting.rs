@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+use std::assert_matches;
+
 use bytes::Bytes;
 use config::ServerConfig;
 use determinism::Rng;
@@ -259,12 +261,9 @@ fn an_unreadable_directory_is_left_alone_unless_it_is_the_only_one() {
     assert_eq!(plan.unreadable[0].0, "/k/b");
     corrupt(&mut disk, "/k/a");
     let error = format(&rules, &mut disk, &standalone()).unwrap_err();
-    assert!(
-        matches!(
-            error,
-            FormatError::Refused(ValidationError::NoUsableDirectory { .. })
-        ),
-        "{error}"
+    assert_matches!(
+        error,
+        FormatError::Refused(ValidationError::NoUsableDirectory { .. })
     );
 }
 

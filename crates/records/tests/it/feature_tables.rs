@@ -4,22 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::feature::{
     Capability, FeatureTable, METADATA_VERSION, MetadataChange, MetadataVersion,
-    MetadataVersionInfo, UnstableFeatureVersions,
+    MetadataVersionInfo, ReleaseLine, UnstableFeatureVersions,
 };
 use records::metadata::{RecordKind, record_version_for};
 
-use crate::common::{Row, fact_table, or_dash, parse_branch};
-
-fn number(row: &Row, column: &str) -> i16 {
-    row[column]
-        .parse()
-        .unwrap_or_else(|_| panic!("{column}: {} is not a number", row[column]))
-}
-
-#[track_caller]
-fn assert_column(row: &Row, column: &str, actual: impl std::fmt::Display) {
-    assert_eq!(actual.to_string(), row[column], "{column} in {row:?}");
-}
+use crate::common::{Row, assert_column, fact_table, number, or_dash, parse_branch};
 
 fn version_name(table: &FeatureTable, version: MetadataVersion) -> &'static str {
     table.metadata_version(version).expect("a level").name
@@ -36,17 +25,13 @@ fn table_and_level(
 ) -> (&'static FeatureTable, &'static MetadataVersionInfo) {
     let table = FeatureTable::for_line(parse_branch(&row["branch"]));
     let version = MetadataVersion(number(row, level_column));
-    let info = table.metadata_version(version);
-    (
-        table,
-        info.unwrap_or_else(|| panic!("{} does not know level {version}", table.line)),
-    )
+    (table, table.metadata_version(version).expect("a level"))
 }
 
 #[test]
 fn metadata_versions_match_every_row() {
     let rows = fact_table("metadata_versions.tsv");
-    let level_count: usize = records::feature::ReleaseLine::ALL
+    let level_count: usize = ReleaseLine::ALL
         .map(|line| FeatureTable::for_line(line).metadata_versions.len())
         .iter()
         .sum();
@@ -87,28 +72,25 @@ fn metadata_versions_match_every_row() {
 
 fn check_capabilities(table: &FeatureTable, info: &MetadataVersionInfo, row: &Row) {
     for capability in Capability::ALL {
-        let supported = table.supports(info.version, capability);
-        let (column, expected) = match capability {
-            Capability::NoOpRecord => ("noop_record", supported),
-            Capability::BrokerRegistrationChangeRecord => {
-                ("broker_registration_change_record", supported)
-            }
-            Capability::InControlledShutdown => ("in_controlled_shutdown", supported),
-            Capability::ZkMigration => ("zk_migration_mv", supported),
-            Capability::Scram => ("scram", supported),
-            Capability::LeaderEpochKeptOnIsrShrink => {
-                ("leader_epoch_bump_on_isr_shrink", !supported)
-            }
-            Capability::MetadataTransactions => ("metadata_transactions", supported),
-            Capability::DelegationTokens => ("delegation_tokens", supported),
-            Capability::ControllerRegistration => ("controller_registration", supported),
-            Capability::DirectoryAssignment => ("directory_assignment", supported),
-            Capability::ElrRecords => ("elr_records", supported),
-            Capability::CordonedLogDirs => ("cordoned_log_dirs", supported),
-            Capability::CidrAcl => ("cidr_acl", supported),
-            Capability::ControllerUnregistration => ("controller_unregistration", supported),
+        let column = match capability {
+            Capability::NoOpRecord => "noop_record",
+            Capability::BrokerRegistrationChangeRecord => "broker_registration_change_record",
+            Capability::InControlledShutdown => "in_controlled_shutdown",
+            Capability::ZkMigration => "zk_migration_mv",
+            Capability::Scram => "scram",
+            Capability::LeaderEpochKeptOnIsrShrink => "leader_epoch_bump_on_isr_shrink",
+            Capability::MetadataTransactions => "metadata_transactions",
+            Capability::DelegationTokens => "delegation_tokens",
+            Capability::ControllerRegistration => "controller_registration",
+            Capability::DirectoryAssignment => "directory_assignment",
+            Capability::ElrRecords => "elr_records",
+            Capability::CordonedLogDirs => "cordoned_log_dirs",
+            Capability::CidrAcl => "cidr_acl",
+            Capability::ControllerUnregistration => "controller_unregistration",
         };
-        assert_column(row, column, yes_no(expected));
+        let is_negated = capability == Capability::LeaderEpochKeptOnIsrShrink;
+        let supported = table.supports(info.version, capability);
+        assert_column(row, column, yes_no(supported != is_negated));
     }
 }
 
@@ -143,7 +125,7 @@ fn check_activation(table: &FeatureTable, version: MetadataVersion, row: &Row) {
         _ => "no",
     };
     assert_eq!(writes_min_isr, row["min_isr_config_written_at_activation"]);
-    let writes_zk_state = has_transactions && table.line <= records::feature::ReleaseLine::V3_9;
+    let writes_zk_state = has_transactions && table.line <= ReleaseLine::V3_9;
     assert_eq!(
         row["zk_state_record_at_activation"].starts_with("yes"),
         writes_zk_state
@@ -153,7 +135,7 @@ fn check_activation(table: &FeatureTable, version: MetadataVersion, row: &Row) {
 #[test]
 fn version_limits_match_every_row() {
     let rows = fact_table("metadata_version_limits.tsv");
-    assert_eq!(rows.len(), records::feature::ReleaseLine::ALL.len());
+    assert_eq!(rows.len(), ReleaseLine::ALL.len());
     for row in &rows {
         let table = FeatureTable::for_line(parse_branch(&row["branch"]));
         for (column, version) in [
@@ -163,8 +145,7 @@ fn version_limits_match_every_row() {
             ("minimum_bootstrap", table.minimum_bootstrap),
         ] {
             assert_column(row, &format!("{column}_level"), version);
-            let info = table.metadata_version(version).expect("a limit is a level");
-            assert_column(row, column, info.name);
+            assert_column(row, column, version_name(table, version));
         }
         assert_eq!(table.metadata_versions[0].version, table.minimum_supported);
         assert_eq!(
@@ -177,7 +158,7 @@ fn version_limits_match_every_row() {
 #[test]
 fn features_match_every_row() {
     let rows = fact_table("features.tsv");
-    let mut levels_by_branch: BTreeMap<String, Vec<(String, i16)>> = BTreeMap::new();
+    let mut levels_by_branch: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for row in &rows {
         let table = FeatureTable::for_line(parse_branch(&row["branch"]));
         let feature = table
@@ -219,21 +200,21 @@ fn features_match_every_row() {
         assert_column(row, "latest_testing", feature.latest_testing());
         assert_column(row, "minimum", feature.minimum());
         check_dependency_text(table, level.dependencies, row);
-        let levels = levels_by_branch.entry(row["branch"].clone()).or_default();
-        levels.push((row["feature"].clone(), level_id));
+        let levels = levels_by_branch.entry(table.line).or_default();
+        levels.push((&*row["feature"], level_id));
     }
-    for (branch, expected) in levels_by_branch {
-        let features = FeatureTable::for_line(parse_branch(&branch)).features;
-        let actual: Vec<(String, i16)> = features
+    for (line, expected) in levels_by_branch {
+        let features = FeatureTable::for_line(line).features;
+        let actual: Vec<_> = features
             .iter()
             .flat_map(|feature| {
                 feature
                     .levels
                     .iter()
-                    .map(|level| (feature.name.to_owned(), level.level))
+                    .map(|level| (feature.name, level.level))
             })
             .collect();
-        assert_eq!(actual, expected, "features of {branch}, in order");
+        assert_eq!(actual, expected, "features of {line}, in order");
     }
 }
 
@@ -279,28 +260,24 @@ fn defaults_match_every_row() {
 
 #[test]
 fn version_names_resolve_as_in_kafka() {
-    use records::feature::ReleaseLine::{V3_9, V4_0, V4_1, V4_4};
-    let level = |line, text| {
-        FeatureTable::for_line(line)
-            .metadata_version_named(text)
-            .map(|info| info.version.0)
-    };
-    assert_eq!(level(V4_4, "3.9-IV0"), Some(21));
-    assert_eq!(level(V4_4, "3.9"), Some(21));
-    assert_eq!(level(V4_4, "4.0.2"), Some(25));
-    assert_eq!(level(V4_4, "3.9-IV0.7"), Some(21));
-    assert_eq!(level(V4_4, "3.9."), None);
-    assert_eq!(level(V4_4, "3"), None);
-    assert_eq!(level(V4_4, ""), None);
-    assert_eq!(level(V3_9, "3.3"), Some(7));
-    assert_eq!(
-        level(V3_9, "4.0"),
-        None,
-        "no level of 4.0 is fit for production on 3.9"
-    );
-    assert_eq!(level(V3_9, "4.0-IV0"), Some(22));
-    assert_eq!(level(V4_0, "3.3-IV2"), None, "below what 4.0 runs with");
-    assert_eq!(level(V4_1, "4.1"), Some(27));
+    use ReleaseLine::{V3_9, V4_0, V4_1, V4_4};
+    for (line, text, level) in [
+        (V4_4, "3.9-IV0", Some(21)),
+        (V4_4, "3.9", Some(21)),
+        (V4_4, "4.0.2", Some(25)),
+        (V4_4, "3.9-IV0.7", Some(21)),
+        (V4_4, "3.9.", None),
+        (V4_4, "3", None),
+        (V4_4, "", None),
+        (V3_9, "3.3", Some(7)),
+        (V3_9, "4.0", None), // no level of 4.0 is fit for production on 3.9
+        (V3_9, "4.0-IV0", Some(22)),
+        (V4_0, "3.3-IV2", None), // below what 4.0 runs with
+        (V4_1, "4.1", Some(27)),
+    ] {
+        let info = FeatureTable::for_line(line).metadata_version_named(text);
+        assert_eq!(info.map(|info| info.version.0), level, "{text} on {line}");
+    }
 }
 
 /// The expected ranges are those that real controllers registered in their metadata logs, except for 4.0, of which no log was captured.

@@ -3,36 +3,45 @@
 use std::collections::BTreeMap;
 
 use records::control::ControlKind;
-use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
+use records::feature::{FeatureTable, ReleaseLine};
 use records::metadata::{RecordKind, record_version_for, valid_versions};
 use records::{FieldKind, StructSchema};
 
 use crate::common::{
-    FlatField, Row, fact_table, field_type_name, flatten, json_path, or_dash, parse_branch,
-    schema_default_json, table_default_json,
+    FlatField, Row, assert_column, fact_table, field_type_name, flatten, json_path, number,
+    or_dash, parse_branch, schema_default_json, table_default_json,
 };
 
 fn kind_named(name: &str) -> RecordKind {
     let mut all = RecordKind::ALL.iter().copied();
-    all.find(|kind| kind.name() == name)
-        .unwrap_or_else(|| panic!("{name} is not described"))
+    all.find(|kind| kind.name() == name).expect(name)
 }
 
-fn check_field(record: &str, field: &FlatField, row: &Row, type_column: &str) {
-    let label = format!("{record}.{}", field.path);
+fn check_field(field: &FlatField, row: &Row, type_column: &str) {
     let schema = field.schema;
-    assert_eq!(field.path, json_path(&row["field"]), "{record}");
-    assert_eq!(field_type_name(&schema.kind), row[type_column], "{label}");
-    assert_eq!(format!("{}+", schema.since), row["versions"], "{label}");
+    assert_eq!(field.path, json_path(&row["field"]), "{row:?}");
+    assert_column(row, type_column, field_type_name(&schema.kind));
+    assert_column(row, "versions", format!("{}+", schema.since));
     let is_nullable = matches!(schema.kind, FieldKind::Nullable(_));
-    let nullable = or_dash(is_nullable.then_some(&row["versions"]));
-    assert_eq!(nullable, row["nullable"], "{label}");
+    assert_column(
+        row,
+        "nullable",
+        or_dash(is_nullable.then_some(&row["versions"])),
+    );
     if row["default"] != "struct" {
         assert_eq!(
             schema_default_json(schema),
             table_default_json(&row["default"]),
-            "{label}"
+            "{row:?}"
         );
+    }
+}
+
+fn version_range((low, high): (i16, i16)) -> String {
+    if low == high {
+        low.to_string()
+    } else {
+        format!("{low}-{high}")
     }
 }
 
@@ -48,27 +57,18 @@ fn metadata_record_schemas_match_every_row() {
         }
         record_count += 1;
         let kind = kind_named(&row["record"]);
-        assert_eq!(kind.api_key().to_string(), row["api_key"]);
-        assert_eq!(row["flexible"], "0+", "{}", kind.name());
+        assert_column(row, "api_key", kind.api_key());
+        assert_column(row, "flexible", "0+");
         assert_eq!(RecordKind::from_api_key(kind.api_key()), Some(kind));
         for line in ReleaseLine::ALL {
-            let valid = match valid_versions(line, kind) {
-                None => "-".to_owned(),
-                Some((low, high)) if low == high => low.to_string(),
-                Some((low, high)) => format!("{low}-{high}"),
-            };
-            assert_eq!(
-                valid,
-                row[&format!("valid_{line}")],
-                "{} on {line}",
-                kind.name()
-            );
+            let valid = valid_versions(line, kind).map(version_range);
+            assert_column(row, &format!("valid_{line}"), or_dash(valid));
         }
     }
     assert_eq!(record_count, RecordKind::ALL.len());
     for kind in RecordKind::ALL {
         let rows = fields.get(kind.name()).map_or(&[][..], Vec::as_slice);
-        let schema_fields = flatten(kind.schema());
+        let schema_fields = flatten(kind.schema(), "");
         assert_eq!(
             schema_fields.len(),
             rows.len(),
@@ -76,28 +76,18 @@ fn metadata_record_schemas_match_every_row() {
             kind.name()
         );
         for (index, (field, row)) in schema_fields.iter().zip(rows).enumerate() {
-            check_field(kind.name(), field, row, "type");
-            assert_eq!(row["order"], index.to_string());
-            assert_eq!(
-                row["ignorable"], "-",
-                "no metadata record field is declared ignorable"
-            );
-            assert_eq!(row["api_key"], kind.api_key().to_string());
-            let tag = or_dash(field.schema.tag);
-            assert_eq!(tag, row["tag"], "{}.{}", kind.name(), field.path);
-            let tagged = or_dash(field.schema.tag.map(|_| &row["versions"]));
-            assert_eq!(tagged, row["tagged"], "{}.{}", kind.name(), field.path);
+            check_field(field, row, "type");
+            assert_column(row, "order", index);
+            assert_column(row, "ignorable", "-");
+            assert_column(row, "api_key", kind.api_key());
+            let tag = field.schema.tag;
+            assert_column(row, "tag", or_dash(tag));
+            assert_column(row, "tagged", or_dash(tag.map(|_| &row["versions"])));
             for line in ReleaseLine::ALL {
                 let is_present =
                     valid_versions(line, *kind).is_some_and(|(_, high)| field.schema.since <= high);
                 let valid = or_dash(is_present.then_some(&row["versions"]));
-                assert_eq!(
-                    valid,
-                    row[&format!("valid_{line}")],
-                    "{}.{} on {line}",
-                    kind.name(),
-                    field.path
-                );
+                assert_column(row, &format!("valid_{line}"), valid);
             }
         }
     }
@@ -127,37 +117,26 @@ fn control_record_schemas_match_every_row() {
             fields.entry(&row["name"]).or_default().push(row);
             continue;
         }
-        let type_id: i16 = row["type"].parse().expect("a number");
-        let Some(kind) = ControlKind::from_type_id(type_id) else {
-            assert!(
-                row["value_schema"] == "-",
-                "{} is not described",
-                row["name"]
-            );
+        let Some(kind) = ControlKind::from_type_id(number(row, "type")) else {
+            assert_column(row, "value_schema", "-");
             continue;
         };
-        assert_eq!(kind.schema().name, row["value_schema"]);
-        assert_eq!(row["key_hex"], format!("{:08x}", kind.type_id()));
-        let newest = kind.newest_version();
-        let versions = if newest == 0 {
-            "0".to_owned()
-        } else {
-            format!("0-{newest}")
-        };
-        assert_eq!(row["versions"], versions, "{}", row["name"]);
-        assert_eq!(row["flexible"], "0+", "{}", row["name"]);
+        assert_column(row, "value_schema", kind.schema().name);
+        assert_column(row, "key_hex", format!("{:08x}", kind.type_id()));
+        assert_column(row, "versions", version_range((0, kind.newest_version())));
+        assert_column(row, "flexible", "0+");
         schemas.insert(&row["name"], kind.schema());
     }
     assert_eq!(schemas.len(), ControlKind::ALL.len());
     for (name, schema) in schemas {
-        let schema_fields = flatten(schema);
+        let schema_fields = flatten(schema, "");
         assert_eq!(
             schema_fields.len(),
             fields[name].len(),
             "number of fields of {name}"
         );
         for (field, row) in schema_fields.iter().zip(&fields[name]) {
-            check_field(name, field, row, "field_type");
+            check_field(field, row, "field_type");
         }
     }
 }
@@ -167,11 +146,7 @@ fn level_named(line: ReleaseLine, name: &str) -> i16 {
     let lines = std::iter::once(line).chain(ReleaseLine::ALL.into_iter().rev());
     let mut levels =
         lines.filter_map(|line| FeatureTable::for_line(line).metadata_version_named(name));
-    levels
-        .next()
-        .unwrap_or_else(|| panic!("no line knows {name}"))
-        .version
-        .0
+    levels.next().expect(name).version.0
 }
 
 /// Expands a row of `metadata_record_versions.tsv` into one expected version per release line and level.
@@ -181,7 +156,7 @@ fn add_expected_versions(row: &Row, expected: &mut BTreeMap<(ReleaseLine, i16, R
         "all" => ReleaseLine::ALL.to_vec(),
         list => list.split(',').map(parse_branch).collect(),
     };
-    let version: i16 = row["version_written"].parse().expect("a number");
+    let version = number(row, "version_written");
     for line in lines {
         let from = level_named(line, &row["from_mv"]);
         let to = if row["to_mv"] == "-" {
@@ -220,8 +195,8 @@ fn written_versions_match_every_row() {
     }
     // The rows above omit `RegisterBrokerRecord` on Kafka 4.2 at its unstable level 4.3-IV0, so fill the gap from a second table.
     for row in fact_table("metadata_versions.tsv") {
-        let version = row["register_broker_rec_ver"].parse().expect("a number");
-        let level = row["level"].parse().expect("a number");
+        let version = number(&row, "register_broker_rec_ver");
+        let level = number(&row, "level");
         let key = (
             parse_branch(&row["branch"]),
             level,
@@ -233,7 +208,7 @@ fn written_versions_match_every_row() {
         for info in FeatureTable::for_line(line).metadata_versions {
             for &kind in RecordKind::ALL {
                 assert_eq!(
-                    record_version_for(line, kind, MetadataVersion(info.version.0)),
+                    record_version_for(line, kind, info.version),
                     expected.get(&(line, info.version.0, kind)).copied(),
                     "{} at {} on {line}",
                     kind.name(),

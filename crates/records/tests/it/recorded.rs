@@ -8,78 +8,40 @@ use records::metadata::VersionedRecord;
 
 use crate::common::{JsonWriter, hex};
 
-const FIXTURE: &str = include_str!("../fixtures/recorded.tsv");
-
-struct FixtureRow<'a> {
-    key: Option<Vec<u8>>,
-    value: Vec<u8>,
-    type_name: &'a str,
-    version: i16,
-    json: &'a str,
-}
-
-fn fixture_rows() -> Vec<FixtureRow<'static>> {
-    let parse = |line: &'static str| {
+#[test]
+fn recorded_records_read_as_kafka_printed_them() {
+    let (mut metadata_count, mut control_count) = (0, 0);
+    for line in include_str!("../fixtures/recorded.tsv").lines().skip(1) {
         let cells: Vec<&str> = line.split('\t').collect();
-        let [_, key, value, type_name, version, json] = cells[..] else {
+        let [_, key, value, type_name, version, expected_json] = cells[..] else {
             panic!("ragged row {line}");
         };
-        let key = (key != "-").then(|| hex(key));
-        let version = version.parse().expect("a version is a number");
-        FixtureRow {
-            key,
-            value: hex(value),
-            type_name,
-            version,
-            json,
+        let (value, version) = (hex(value), version.parse().expect(line));
+        let (mut json, mut encoded) = (JsonWriter::default(), Vec::new());
+        if key == "-" {
+            let record = VersionedRecord::decode(&value).expect(line);
+            assert_eq!(
+                (record.record.type_name(), record.version),
+                (type_name, version)
+            );
+            record.accept(&mut json);
+            record.encode(&mut encoded).expect(line);
+            metadata_count += 1;
+        } else {
+            let record = ControlRecord::decode(&hex(key), &value).expect(line);
+            assert_eq!(
+                (record.type_name(), record.version()),
+                (type_name, Some(version))
+            );
+            record.accept(&mut json);
+            let mut encoded_key = Vec::new();
+            record.encode_key(&mut encoded_key);
+            assert_eq!(encoded_key, hex(key), "{line}");
+            record.encode_value(&mut encoded).expect(line);
+            control_count += 1;
         }
-    };
-    FIXTURE.lines().skip(1).map(parse).collect()
-}
-
-#[test]
-fn recorded_metadata_records_read_as_kafka_printed_them() {
-    let mut count = 0;
-    for row in fixture_rows().iter().filter(|row| row.key.is_none()) {
-        let record = VersionedRecord::decode(&row.value).expect(row.json);
-        assert_eq!(
-            (record.record.type_name(), record.version),
-            (row.type_name, row.version)
-        );
-        let mut json = JsonWriter::default();
-        record.accept(&mut json);
-        assert_eq!(json.text, row.json, "{}", row.type_name);
-        let mut encoded = Vec::new();
-        record.encode(&mut encoded).expect(row.json);
-        assert_eq!(encoded, row.value, "{}", row.json);
-        count += 1;
+        assert_eq!(json.text, expected_json, "{type_name}");
+        assert_eq!(encoded, value, "{line}");
     }
-    assert_eq!(count, 71);
-}
-
-#[test]
-fn recorded_control_records_read_as_kafka_printed_them() {
-    let mut count = 0;
-    for row in fixture_rows() {
-        let Some(key) = row.key else { continue };
-        let record = ControlRecord::decode(&key, &row.value).expect(row.json);
-        assert_eq!(
-            (record.type_name(), record.version()),
-            (row.type_name, Some(row.version))
-        );
-        let mut json = JsonWriter::default();
-        record.accept(&mut json);
-        assert_eq!(json.text, row.json, "{}", row.type_name);
-        let (mut encoded_key, mut encoded_value) = (Vec::new(), Vec::new());
-        record.encode_key(&mut encoded_key);
-        record.encode_value(&mut encoded_value).expect(row.json);
-        assert_eq!(
-            (encoded_key, encoded_value),
-            (key, row.value),
-            "{}",
-            row.json
-        );
-        count += 1;
-    }
-    assert_eq!(count, 3);
+    assert_eq!((metadata_count, control_count), (71, 3));
 }

@@ -1,14 +1,19 @@
 //! Encodes and decodes every record in every version. The tests generate random encodings from the schema alone,
 //! and decoding and re-encoding must reproduce them. Truncated bytes must be refused, and corrupt bytes must never cause a panic.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use proptest::collection::vec;
 use proptest::prelude::*;
+use proptest::sample::select;
+use proptest::test_runner::TestRunner;
 use records::control::{ControlKind, ControlRecord};
+use records::feature::ReleaseLine;
 use records::metadata::{MetadataRecord, RecordKind, VersionedRecord, valid_versions};
-use records::visit::{Secrecy, Visitor};
 use records::{EncodeError, Exposure, FieldKind, FieldSchema, StructSchema, Uuid};
+
+use crate::common::{schema_default_json, to_json};
 
 fn uvarint(mut value: usize) -> Vec<u8> {
     let mut out = Vec::new();
@@ -66,18 +71,13 @@ fn field_bytes(kind: FieldKind, version: i16) -> BoxedStrategy<Vec<u8>> {
 
 /// Bytes of a struct with up to two unknown tagged fields.
 fn struct_bytes(schema: &'static StructSchema, version: i16) -> BoxedStrategy<Vec<u8>> {
-    let is_in_version = |field: &&FieldSchema| field.since <= version;
-    let untagged: Vec<_> = schema
-        .fields
-        .iter()
-        .filter(is_in_version)
+    let fields = schema.fields.iter().filter(|field| field.since <= version);
+    let untagged: Vec<_> = fields
+        .clone()
         .filter(|field| field.tag.is_none())
         .map(|field| field_bytes(field.kind, version))
         .collect();
-    let tagged: Vec<_> = schema
-        .fields
-        .iter()
-        .filter(is_in_version)
+    let tagged: Vec<_> = fields
         .filter_map(|field| Some((field.tag? as usize, field)))
         .map(|(tag, field)| {
             let default = default_bytes(field);
@@ -106,71 +106,32 @@ fn struct_bytes(schema: &'static StructSchema, version: i16) -> BoxedStrategy<Ve
         .boxed()
 }
 
+/// The encoded default of a tagged field.
 fn default_bytes(field: &FieldSchema) -> Vec<u8> {
-    struct Encoder {
-        kind: FieldKind,
-        bytes: Vec<u8>,
+    match (field.kind, &*schema_default_json(field)) {
+        (_, "null") => vec![0],
+        (_, "[]") => compact_array(&[]),
+        (FieldKind::Int8, number) => vec![number.parse::<i8>().unwrap() as u8],
+        (FieldKind::Int32, number) => number.parse::<i32>().unwrap().to_be_bytes().to_vec(),
+        other => panic!("no encoding for {other:?}"),
     }
-    impl Visitor for Encoder {
-        fn begin_struct(&mut self) {}
-        fn end_struct(&mut self) {}
-        fn field(&mut self, _: &'static str, _: Secrecy) {}
-        fn begin_array(&mut self, len: usize) {
-            self.bytes = uvarint(len + 1);
-        }
-        fn end_array(&mut self) {}
-        fn null(&mut self) {
-            self.bytes = vec![0];
-        }
-        fn boolean(&mut self, value: bool) {
-            self.bytes = vec![u8::from(value)];
-        }
-        fn integer(&mut self, value: i64) {
-            let width = match self.kind {
-                FieldKind::Int8 => 1,
-                FieldKind::Int16 | FieldKind::Uint16 => 2,
-                FieldKind::Int32 => 4,
-                _ => 8,
-            };
-            self.bytes = value.to_be_bytes()[8 - width..].to_vec();
-        }
-        fn float(&mut self, value: f64) {
-            self.bytes = value.to_be_bytes().to_vec();
-        }
-        fn string(&mut self, value: &str) {
-            self.bytes = length_prefixed(value.as_bytes());
-        }
-        fn bytes(&mut self, value: &[u8]) {
-            self.bytes = length_prefixed(value);
-        }
-        fn uuid(&mut self, value: Uuid) {
-            self.bytes = value.as_bytes().to_vec();
-        }
-    }
-    let mut encoder = Encoder {
-        kind: field.kind,
-        bytes: Vec::new(),
-    };
-    (field.visit_default)(&mut encoder);
-    encoder.bytes
 }
 
 /// Every kind in every version of any Kafka release, and in the next higher version.
 fn kinds_and_versions() -> Vec<(RecordKind, i16)> {
-    let newest = |kind| {
-        records::feature::ReleaseLine::ALL
+    let mut all = Vec::new();
+    for &kind in RecordKind::ALL {
+        let ranges = ReleaseLine::ALL
             .iter()
-            .filter_map(|line| valid_versions(*line, kind))
-            .map(|(_, high)| high)
-            .max()
-    };
-    RecordKind::ALL
-        .iter()
-        .flat_map(|&kind| {
-            (0..=newest(kind).expect("a release line defines the record") + 1)
-                .map(move |version| (kind, version))
-        })
-        .collect()
+            .filter_map(|line| valid_versions(*line, kind));
+        let newest = ranges.map(|(_, high)| high).max().unwrap();
+        all.extend((0..=newest + 1).map(|version| (kind, version)));
+    }
+    all
+}
+
+fn control_key(kind: ControlKind) -> Vec<u8> {
+    [[0, 0], kind.type_id().to_be_bytes()].concat()
 }
 
 fn frame(kind: RecordKind, version: i16, body: &[u8]) -> Vec<u8> {
@@ -178,7 +139,7 @@ fn frame(kind: RecordKind, version: i16, body: &[u8]) -> Vec<u8> {
 }
 
 fn any_record() -> impl Strategy<Value = Vec<u8>> {
-    proptest::sample::select(kinds_and_versions()).prop_flat_map(|(kind, version)| {
+    select(kinds_and_versions()).prop_flat_map(|(kind, version)| {
         struct_bytes(kind.schema(), version).prop_map(move |body| frame(kind, version, &body))
     })
 }
@@ -186,7 +147,7 @@ fn any_record() -> impl Strategy<Value = Vec<u8>> {
 /// Runs `check` on some values of every kind and version, because `any_record` alone might miss one.
 fn for_every_kind(check: impl Fn(&[u8]) -> Result<(), TestCaseError>) {
     for (kind, version) in kinds_and_versions() {
-        let mut runner = proptest::test_runner::TestRunner::new(ProptestConfig::with_cases(48));
+        let mut runner = TestRunner::new(ProptestConfig::with_cases(48));
         runner
             .run(&struct_bytes(kind.schema(), version), |body| {
                 check(&frame(kind, version, &body))
@@ -213,15 +174,7 @@ fn truncated_records_are_rejected() {
     for_every_kind(|bytes| {
         for len in 0..bytes.len() {
             let result = VersionedRecord::decode(&bytes[..len]);
-            prop_assert!(
-                result.is_err(),
-                "{} of {} bytes read as {:?}",
-                len,
-                bytes.len(),
-                result
-            );
-            let position = result.expect_err("just checked").position();
-            prop_assert!(position <= len, "an error at {} of {} bytes", position, len);
+            assert_matches!(result, Err(error) if error.position() <= len, "cut to {len} bytes");
         }
         Ok(())
     });
@@ -246,8 +199,8 @@ fn default_records_round_trip() {
 fn control_records_round_trip() {
     for &kind in ControlKind::ALL {
         for version in 0..=kind.newest_version() {
-            let key = [&[0, 0][..], &kind.type_id().to_be_bytes()].concat();
-            let mut runner = proptest::test_runner::TestRunner::new(ProptestConfig::with_cases(64));
+            let key = control_key(kind);
+            let mut runner = TestRunner::new(ProptestConfig::with_cases(64));
             let strategy = struct_bytes(kind.schema(), version).prop_map(move |mut value| {
                 // The first field of a control record is its version.
                 value[..2].copy_from_slice(&version.to_be_bytes());
@@ -273,13 +226,8 @@ fn control_records_round_trip() {
 
 /// The fields of `record` that `version` does not have and that do not hold their default value.
 fn lost_fields(record: &MetadataRecord, version: i16) -> Vec<&'static str> {
-    let to_json = |record: &MetadataRecord| {
-        let mut json = crate::common::JsonWriter::default();
-        record.accept(i16::MAX, &mut json);
-        json.text
-    };
-    let with_defaults = to_json(&record.kind().default_record());
-    let actual = to_json(record);
+    let with_defaults = to_json(i16::MAX, record.kind().default_record());
+    let actual = to_json(i16::MAX, record.clone());
     record
         .kind()
         .schema()
@@ -339,7 +287,7 @@ proptest! {
     /// Uses a valid frame, so that decoding reaches the body.
     #[test]
     fn arbitrary_bodies_never_panic(
-        (kind, version) in proptest::sample::select(kinds_and_versions()),
+        (kind, version) in select(kinds_and_versions()),
         body in vec(prop_oneof![any::<u8>(), 0..4_u8], 0..200),
     ) {
         let bytes = frame(kind, version, &body);
@@ -369,10 +317,10 @@ proptest! {
 
     #[test]
     fn control_values_never_panic(
-        kind in proptest::sample::select(ControlKind::ALL),
+        kind in select(ControlKind::ALL),
         value in vec(prop_oneof![any::<u8>(), 0..4_u8], 0..120),
     ) {
-        let key = [&[0, 0][..], &kind.type_id().to_be_bytes()].concat();
+        let key = control_key(kind);
         if let Ok(record) = ControlRecord::decode(&key, &value) {
             let mut out = Vec::new();
             if record.encode_value(&mut out).is_ok() {

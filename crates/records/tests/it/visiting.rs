@@ -3,17 +3,12 @@
 use bytes::Bytes;
 use records::metadata::{
     BrokerRegistrationChangeRecord, ClientQuotaRecord, ConfigRecord, EntityData, MetadataRecord,
-    PartitionChangeRecord, RecordKind, RegisterBrokerRecord, UserScramCredentialRecord,
+    NoOpRecord, PartitionChangeRecord, RecordKind, RegisterBrokerRecord, TopicRecord,
+    UserScramCredentialRecord, VersionedRecord,
 };
-use records::{EncodeError, Exposure, Float64, TagProblem, TaggedFields, Uuid, metadata};
+use records::{EncodeError, Exposure, Float64, TagProblem, TaggedFields, Uuid};
 
-use crate::common::JsonWriter;
-
-fn to_json(version: i16, record: impl Into<MetadataRecord>) -> String {
-    let mut json = JsonWriter::default();
-    record.into().accept(version, &mut json);
-    json.text
-}
+use crate::common::{JsonWriter, to_json};
 
 fn secret_fields(record: impl Into<MetadataRecord>) -> Vec<&'static str> {
     let mut json = JsonWriter::default();
@@ -118,7 +113,7 @@ fn unknown_tags_must_ascend_and_not_collide_with_schema_tags() {
             ..Default::default()
         };
         let mut out = Vec::new();
-        metadata::VersionedRecord::new(0, record)
+        VersionedRecord::new(0, record)
             .encode(&mut out)
             .map(|()| out)
     };
@@ -142,18 +137,18 @@ fn unknown_tags_must_ascend_and_not_collide_with_schema_tags() {
 #[test]
 fn encoding_errors_report_their_cause() {
     let mut out = Vec::new();
-    let topic = metadata::TopicRecord {
+    let topic = TopicRecord {
         name: "x".repeat(32_768),
         ..Default::default()
     };
     assert_eq!(
-        metadata::VersionedRecord::new(0, topic).encode(&mut out),
+        VersionedRecord::new(0, topic).encode(&mut out),
         Err(EncodeError::StringTooLong {
             field: "name",
             len: 32_768
         })
     );
-    let negative = metadata::VersionedRecord::new(-1, metadata::NoOpRecord::default());
+    let negative = VersionedRecord::new(-1, NoOpRecord::default());
     assert_eq!(
         negative.encode(&mut out),
         Err(EncodeError::NegativeVersion {
@@ -166,7 +161,7 @@ fn encoding_errors_report_their_cause() {
         log_dirs,
         ..Default::default()
     };
-    let error = metadata::VersionedRecord::new(2, broker)
+    let error = VersionedRecord::new(2, broker)
         .encode(&mut out)
         .expect_err("no log dirs in version 2");
     assert_eq!(

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use records::feature::ReleaseLine;
+use records::metadata::MetadataRecord;
 use records::visit::{Secrecy, Visitor};
 use records::{FieldKind, FieldSchema, StructSchema, Uuid};
 
@@ -16,28 +16,18 @@ pub(crate) type Row = BTreeMap<String, String>;
 
 /// Reads a TSV file from `tests/kafka-recordings/tables`, whose tables describe the Kafka releases.
 pub(crate) fn fact_table(file: &str) -> Vec<Row> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../../tests/kafka-recordings/tables")
-        .join(file);
-    let text =
-        std::fs::read_to_string(&path).expect("fact tables are in tests/kafka-recordings/tables");
-    let mut lines = text.lines();
-    let header: Vec<&str> = lines
-        .next()
-        .expect("a table has a header")
-        .split('\t')
-        .collect();
-    let rows: Vec<Row> = lines
-        .map(|line| {
-            let cells: Vec<&str> = line.split('\t').collect();
-            assert_eq!(cells.len(), header.len(), "{file}: ragged row {line}");
-            header
-                .iter()
-                .zip(cells)
-                .map(|(name, cell)| (name.to_string(), cell.into()))
-                .collect()
-        })
-        .collect();
+    let path = format!(
+        "{}/../../tests/kafka-recordings/tables/{file}",
+        env!("CARGO_MANIFEST_DIR")
+    );
+    let text = std::fs::read_to_string(&path).expect(&path);
+    let mut lines = text.lines().map(|line| line.split('\t').map(str::to_owned));
+    let header = lines.next().expect("a table has a header");
+    let parse = |cells: Vec<String>| {
+        assert_eq!(cells.len(), header.clone().count(), "{file}: {cells:?}");
+        header.clone().zip(cells).collect()
+    };
+    let rows: Vec<Row> = lines.map(|cells| parse(cells.collect())).collect();
     assert!(rows.len() > 3, "{file} is nearly empty");
     rows
 }
@@ -45,6 +35,15 @@ pub(crate) fn fact_table(file: &str) -> Vec<Row> {
 /// The text of a cell in a fact table, where `-` stands for no value.
 pub(crate) fn or_dash(value: Option<impl std::fmt::Display>) -> String {
     value.map_or("-".to_owned(), |value| value.to_string())
+}
+
+#[track_caller]
+pub(crate) fn assert_column(row: &Row, column: &str, actual: impl std::fmt::Display) {
+    assert_eq!(actual.to_string(), row[column], "{column} in {row:?}");
+}
+
+pub(crate) fn number(row: &Row, column: &str) -> i16 {
+    row[column].parse().expect(column)
 }
 
 pub(crate) fn parse_branch(branch: &str) -> ReleaseLine {
@@ -58,38 +57,27 @@ pub(crate) struct FlatField {
 }
 
 /// The fields of `schema` in order. The fields of a nested struct follow the field that holds the struct.
-pub(crate) fn flatten(schema: &'static StructSchema) -> Vec<FlatField> {
-    fn walk(schema: &'static StructSchema, prefix: &str, out: &mut Vec<FlatField>) {
-        for field in schema.fields {
-            let path = format!("{prefix}{}", field.name);
-            out.push(FlatField {
-                path: path.clone(),
-                schema: field,
-            });
-            match field.kind {
-                FieldKind::Array(FieldKind::Struct(inner)) => {
-                    walk(inner, &format!("{path}[]."), out);
-                }
-                FieldKind::Struct(inner) => {
-                    walk(inner, &format!("{path}."), out);
-                }
-                _ => {}
-            }
-        }
-    }
+pub(crate) fn flatten(schema: &StructSchema, prefix: &str) -> Vec<FlatField> {
     let mut out = Vec::new();
-    walk(schema, "", &mut out);
+    for field in schema.fields {
+        let path = format!("{prefix}{}", field.name);
+        let nested = match field.kind {
+            FieldKind::Array(FieldKind::Struct(inner)) => flatten(inner, &format!("{path}[].")),
+            FieldKind::Struct(inner) => flatten(inner, &format!("{path}.")),
+            _ => Vec::new(),
+        };
+        out.push(FlatField {
+            path,
+            schema: field,
+        });
+        out.extend(nested);
+    }
     out
 }
 
 /// Converts `EndPoints[].KRaftVersion` to `endPoints[].kRaftVersion`, which is Kafka's JSON name.
 pub(crate) fn json_path(path: &str) -> String {
-    let lower_first = |segment: &str| {
-        let mut chars = segment.chars();
-        chars.next().map_or(String::new(), |first| {
-            first.to_ascii_lowercase().to_string() + chars.as_str()
-        })
-    };
+    let lower_first = |segment: &str| segment[..1].to_lowercase() + &segment[1..];
     path.split('.')
         .map(lower_first)
         .collect::<Vec<_>>()
@@ -98,16 +86,6 @@ pub(crate) fn json_path(path: &str) -> String {
 
 pub(crate) fn field_type_name(kind: &FieldKind) -> String {
     match kind {
-        FieldKind::Bool => "bool".into(),
-        FieldKind::Int8 => "int8".into(),
-        FieldKind::Int16 => "int16".into(),
-        FieldKind::Uint16 => "uint16".into(),
-        FieldKind::Int32 => "int32".into(),
-        FieldKind::Int64 => "int64".into(),
-        FieldKind::Float64 => "float64".into(),
-        FieldKind::String => "string".into(),
-        FieldKind::Bytes => "bytes".into(),
-        FieldKind::Uuid => "uuid".into(),
         FieldKind::Array(element) => format!("[]{}", field_type_name(element)),
         FieldKind::Nullable(inner) => field_type_name(inner),
         FieldKind::Struct(schema) => match schema.name {
@@ -115,6 +93,7 @@ pub(crate) fn field_type_name(kind: &FieldKind) -> String {
             "VoterEndpoint" => "Endpoint".into(),
             name => name.into(),
         },
+        scalar => format!("{scalar:?}").to_lowercase(),
     }
 }
 
@@ -126,14 +105,10 @@ pub(crate) struct JsonWriter {
 }
 
 impl JsonWriter {
-    fn write_separator(&mut self) {
+    fn value(&mut self, text: impl std::fmt::Display) {
         if !self.text.is_empty() && !self.text.ends_with(['{', '[', ':']) {
             self.text.push(',');
         }
-    }
-
-    fn value(&mut self, text: impl std::fmt::Display) {
-        self.write_separator();
         let _ = write!(self.text, "{text}");
     }
 }
@@ -191,6 +166,12 @@ impl Visitor for JsonWriter {
     }
 }
 
+pub(crate) fn to_json(version: i16, record: impl Into<MetadataRecord>) -> String {
+    let mut json = JsonWriter::default();
+    record.into().accept(version, &mut json);
+    json.text
+}
+
 pub(crate) fn schema_default_json(field: &FieldSchema) -> String {
     let mut json = JsonWriter::default();
     (field.visit_default)(&mut json);
@@ -205,15 +186,9 @@ pub(crate) fn table_default_json(cell: &str) -> String {
     }
 }
 
-/// Converts hexadecimal digits to bytes, and ignores whitespace.
+/// Converts hexadecimal digits to bytes, and ignores spaces.
 pub(crate) fn hex(digits: &str) -> Vec<u8> {
-    let digits: Vec<u8> = digits
-        .bytes()
-        .filter(|byte| !byte.is_ascii_whitespace())
-        .collect();
-    let parse_byte = |pair: &[u8]| {
-        let text = std::str::from_utf8(pair).expect("hexadecimal digits are ASCII");
-        u8::from_str_radix(text, 16).expect("hexadecimal digits")
-    };
-    digits.chunks(2).map(parse_byte).collect()
+    let digits = digits.replace(' ', "");
+    let byte_at = |at| u8::from_str_radix(&digits[at..at + 2], 16).unwrap();
+    (0..digits.len()).step_by(2).map(byte_at).collect()
 }
