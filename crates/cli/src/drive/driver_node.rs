@@ -28,13 +28,9 @@ pub(super) struct DriverNode {
     pub preset_random_values: Vec<i32>,
     /// The client requests that await a response, by the request number that the world assigned.
     pub pending: BTreeMap<u32, PendingRequest>,
-    /// The unreported results of client requests.
-    pub outcomes: Vec<Value>,
-    random_values: Vec<String>,
-    calls: Vec<(u64, Call)>,
-    next_call_number: u64,
-    /// The listener events that the controller has not handled yet, each as its call number and its batches.
-    unhandled_events: VecDeque<(u64, Vec<ReadBatch>)>,
+    pub unreported: NodeEvents,
+    /// The batches of each listener event that the controller has not handled yet, with the index of its call until that is reported.
+    unhandled_events: VecDeque<(Option<usize>, Vec<ReadBatch>)>,
     recorded_fault_count: usize,
     recorded_fatal_count: usize,
 }
@@ -89,10 +85,7 @@ impl DriverNode {
             start_count: self.start_count + 1,
             replaced_directories: self.replaced_directories,
             preset_random_values: std::mem::take(&mut self.preset_random_values),
-            outcomes: std::mem::take(&mut self.outcomes),
-            random_values: std::mem::take(&mut self.random_values),
-            calls: std::mem::take(&mut self.calls),
-            next_call_number: self.next_call_number,
+            unreported: std::mem::take(&mut self.unreported),
             ..DriverNode::default()
         };
     }
@@ -100,7 +93,7 @@ impl DriverNode {
     /// Records that startup failed before the replica had a role. The random numbers of the process are not reported.
     pub(crate) fn fail_at_startup(&mut self) {
         self.status = ProcessStatus::FailedAtStartup;
-        self.random_values.clear();
+        self.unreported.draws.clear();
     }
 
     pub(crate) fn on_clock_advanced(&mut self) {
@@ -118,7 +111,7 @@ impl DriverNode {
 
     /// Records an exception that terminated the replica's thread.
     pub(crate) fn fail_raft_thread(&mut self, cause: &impl ToString) {
-        self.record_call(Call::Fault {
+        self.unreported.calls.push(Call::Fault {
             fatal: true,
             message: "Unexpected error in raft IO thread".to_owned(),
             cause: cause.to_string(),
@@ -126,34 +119,25 @@ impl DriverNode {
         self.status = ProcessStatus::Failed;
     }
 
-    /// Stores a call for the next response, and returns its number.
-    pub(crate) fn record_call(&mut self, call: Call) -> u64 {
-        let number = self.next_call_number;
-        self.next_call_number += 1;
-        self.calls.push((number, call));
-        number
-    }
-
     /// `purpose` is `raft` for the replica's timeouts, or `placer` for the controller's placement of partitions.
     pub(crate) fn record_random_values(&mut self, purpose: &str, rng: &mut Draws) {
         let describe = |draw: Draw| format!("{purpose} {} {}", draw.bound, draw.value);
-        self.random_values
+        self.unreported
+            .draws
             .extend(rng.take_log().into_iter().map(describe));
     }
 
     pub(crate) fn record_callbacks(&mut self, recorder: CallRecorder) {
         for (mut call, handling) in recorder.callbacks {
             match handling {
-                Handling::Handled(batches) => {
-                    call.set_batches(batches);
-                    self.record_call(call);
-                }
+                Handling::Handled(batches) => call.set_batches(batches),
                 Handling::Queued(batches) => {
-                    let number = self.record_call(call);
-                    self.unhandled_events.push_back((number, batches));
+                    let index = self.unreported.calls.len();
+                    self.unhandled_events.push_back((Some(index), batches));
                 }
-                Handling::Discarded => drop(self.record_call(call)),
+                Handling::Discarded => {}
             }
+            self.unreported.calls.push(call);
         }
     }
 
@@ -183,17 +167,17 @@ impl DriverNode {
             _ => (None, fatal_faults),
         };
         let fatal_calls = first.into_iter().flat_map(fatal_fault_calls);
-        let fault_calls: Vec<Call> = non_fatal_calls.chain(fatal_calls).collect();
-        calls.splice(resign_index..resign_index, fault_calls);
+        calls.splice(
+            resign_index..resign_index,
+            non_fatal_calls.chain(fatal_calls),
+        );
         // Kafka catches the remaining faults where they are thrown, so each is reported only once.
         calls.extend(remaining.iter().map(|fault| fault_call(fault, true)));
         if !fatal_faults.is_empty() {
             self.status = ProcessStatus::Failed;
         }
         self.record_read_batches(recorder.handled_event, fatal_faults.first());
-        for call in calls {
-            self.record_call(call);
-        }
+        self.unreported.calls.extend(calls);
     }
 
     /// Records the batches that the controller read for an event: all of them, or those up to the batch that caused a fault.
@@ -215,14 +199,9 @@ impl DriverNode {
             ) => *base_offset,
             _ => -1,
         };
-        if let Some((number, mut batches)) = self.unhandled_events.pop_front()
-            && let Some((_, call)) = self
-                .calls
-                .iter_mut()
-                .find(|(call_number, _)| *call_number == number)
-        {
+        if let Some((Some(index), mut batches)) = self.unhandled_events.pop_front() {
             batches.retain(|batch| batch.base <= max_base_offset);
-            call.set_batches(batches);
+            self.unreported.calls[index].set_batches(batches);
         }
     }
 
@@ -239,12 +218,10 @@ impl DriverNode {
             replica: process
                 .map(|process| ReplicaState::new(process, inbox, self.paused_by_command)),
         };
-        let events = NodeEvents {
-            calls: self.calls.drain(..).map(|(_, call)| call).collect(),
-            ops: std::mem::take(&mut self.outcomes),
-            draws: std::mem::take(&mut self.random_values),
-        };
-        (state, events)
+        for (index, _) in &mut self.unhandled_events {
+            *index = None;
+        }
+        (state, std::mem::take(&mut self.unreported))
     }
 }
 

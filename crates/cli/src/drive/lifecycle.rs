@@ -143,9 +143,8 @@ impl Drive {
         let process = process_of(&self.world, node);
         let controller = process.and_then(Node::controller);
         if let Some(controller) = controller.filter(|_| driver_node.is_controller_paused()) {
-            for fault in after_crash::collect_faults(&mut Controller::clone(controller), now) {
-                driver_node.record_call(fault);
-            }
+            let faults = after_crash::collect_faults(&mut Controller::clone(controller), now);
+            driver_node.unreported.calls.extend(faults);
         }
         driver_node.stop_process();
         self.world.with_node(node, |process, _, _| {

@@ -99,7 +99,7 @@ impl Drive {
                     let pending = self.driver_node_mut(node)?.pending.remove(&number);
                     if let Some(PendingRequest::Controller { operation }) = pending {
                         let result = results::of_controller(operation, &outcome, &self.setup.rules);
-                        self.driver_node_mut(node)?.outcomes.push(result);
+                        self.driver_node_mut(node)?.unreported.ops.push(result);
                     }
                 }
                 _ if raft_thread_failed => {}
@@ -158,7 +158,7 @@ impl Drive {
                 let pending = self.driver_node_mut(node)?.pending.remove(&number);
                 if let Some(PendingRequest::Replica { operation, version }) = pending {
                     let result = results::of_replica(operation, &response, version, &self.setup);
-                    self.driver_node_mut(node)?.outcomes.push(result);
+                    self.driver_node_mut(node)?.unreported.ops.push(result);
                 }
             }
             Some(to) => {
@@ -329,7 +329,7 @@ impl Drive {
         let request = request?;
         if let Some(response) = response_to_empty_request(&request) {
             let outcome = results::of_controller(operation, &Ok(response), &self.setup.rules);
-            self.driver_node_mut(node)?.outcomes.push(outcome);
+            self.driver_node_mut(node)?.unreported.ops.push(outcome);
             return Ok(json!({ "op": operation }));
         }
         let pending = PendingRequest::Controller { operation };

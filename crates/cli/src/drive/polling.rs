@@ -35,7 +35,9 @@ impl Drive {
         let driver_node = self.driver_node_mut(node)?;
         match next_item {
             Some(entry) if !was_handled => driver_node.inbox.push_front(entry),
-            Some((_, InboxItem::PrecomputedResponse(result))) => driver_node.outcomes.push(result),
+            Some((_, InboxItem::PrecomputedResponse(result))) => {
+                driver_node.unreported.ops.push(result);
+            }
             _ => {}
         }
         driver_node.record_callbacks(recorder);

@@ -19,7 +19,7 @@ pub(super) struct NodeState {
 }
 
 /// What has happened on a node since it was last reported.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct NodeEvents {
     /// The calls between the replica and its listener.
     pub calls: Vec<Call>,

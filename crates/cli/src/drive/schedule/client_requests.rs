@@ -34,80 +34,87 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exc
         version,
     };
     let request = match api {
-        ApiKey::Vote => vote(&body, rules)?,
-        ApiKey::BeginQuorumEpoch => begin_quorum_epoch(&body)?,
-        ApiKey::EndQuorumEpoch => end_quorum_epoch(&body)?,
-        ApiKey::Fetch => fetch(&body)?,
-        ApiKey::FetchSnapshot => fetch_snapshot(&body)?,
-        ApiKey::AddRaftVoter => Some(add_voter(&body)?),
-        ApiKey::RemoveRaftVoter => Some(remove_voter(&body)?),
-        ApiKey::UpdateRaftVoter => Some(update_voter(&body)?),
-        ApiKey::DescribeQuorum => describe_quorum(&body)?,
-        ApiKey::ApiVersions => None,
+        ApiKey::Vote => vote(body, rules),
+        ApiKey::BeginQuorumEpoch => begin_quorum_epoch(body),
+        ApiKey::EndQuorumEpoch => end_quorum_epoch(body),
+        ApiKey::Fetch => fetch(body),
+        ApiKey::FetchSnapshot => fetch_snapshot(body),
+        ApiKey::AddRaftVoter => add_voter(body),
+        ApiKey::RemoveRaftVoter => remove_voter(body),
+        ApiKey::UpdateRaftVoter => update_voter(body),
+        ApiKey::DescribeQuorum => body.quorum_partition().map(|_| Request::DescribeQuorum),
+        ApiKey::ApiVersions => Err(Refusal::OtherPartition),
     };
-    Ok(match (request, api) {
-        (Some(request), _) => ClientRequest::Raft(request),
-        (
-            None,
-            ApiKey::Vote | ApiKey::BeginQuorumEpoch | ApiKey::EndQuorumEpoch | ApiKey::Fetch,
-        ) => {
-            let cluster_id = body.value["clusterId"].as_str().map(Into::into);
-            ClientRequest::Misaddressed { api, cluster_id }
+    match (request, api) {
+        (Ok(request), _) => Ok(ClientRequest::Raft(request)),
+        (Err(Refusal::InvalidField(field)), _) => {
+            let class = "java.lang.reflect.InvocationTargetException; java.lang.RuntimeException";
+            Err(Exception::new(
+                class,
+                format!("no field {field}, or not of its type"),
+            ))
         }
-        (None, _) => ClientRequest::Unavailable(format!("{name} of other topics")),
-    })
+        (_, ApiKey::Vote | ApiKey::BeginQuorumEpoch | ApiKey::EndQuorumEpoch | ApiKey::Fetch) => {
+            let cluster_id = body.value["clusterId"].as_str().map(Into::into);
+            Ok(ClientRequest::Misaddressed { api, cluster_id })
+        }
+        _ => Ok(ClientRequest::Unavailable(format!(
+            "{name} of other topics"
+        ))),
+    }
 }
 
-fn invalid_field(field: &str) -> Exception {
-    let class = "java.lang.reflect.InvocationTargetException; java.lang.RuntimeException";
-    Exception::new(class, format!("no field {field}, or not of its type"))
+/// Why a body is not a Raft request.
+enum Refusal {
+    InvalidField(String),
+    /// The request addresses anything but the metadata partition alone.
+    OtherPartition,
 }
 
 /// A JSON object of a request, with the API version of that request.
+#[derive(Clone, Copy)]
 struct Fields<'a> {
     value: &'a Value,
     version: i16,
 }
 
 impl<'a> Fields<'a> {
-    fn read<T>(&self, name: &str, read: fn(&'a Value) -> Option<T>) -> Result<T, Exception> {
+    fn read<T>(&self, name: &str, read: fn(&'a Value) -> Option<T>) -> Result<T, Refusal> {
         let value = self.value.get(name).and_then(read);
-        value.ok_or_else(|| invalid_field(name))
+        value.ok_or_else(|| Refusal::InvalidField(name.into()))
     }
 
-    fn int64(&self, name: &str) -> Result<i64, Exception> {
+    fn int64(&self, name: &str) -> Result<i64, Refusal> {
         self.read(name, Value::as_i64)
     }
 
-    fn int32(&self, name: &str) -> Result<i32, Exception> {
+    fn int32(&self, name: &str) -> Result<i32, Refusal> {
         self.read(name, as_i32)
     }
 
-    fn text(&self, name: &str) -> Result<&'a str, Exception> {
+    fn text(&self, name: &str) -> Result<&'a str, Refusal> {
         self.read(name, Value::as_str)
     }
 
-    fn uuid(&self, name: &str) -> Result<Uuid, Exception> {
+    fn uuid(&self, name: &str) -> Result<Uuid, Refusal> {
         self.read(name, |value| value.as_str()?.parse().ok())
     }
 
-    fn array(&self, name: &str) -> Result<&'a [Value], Exception> {
-        self.read(name, |value| value.as_array().map(Vec::as_slice))
+    fn nested(&self, value: &'a Value) -> Self {
+        Fields { value, ..*self }
     }
 
-    fn nested(&self, value: &'a Value) -> Fields<'a> {
-        Fields {
-            value,
-            version: self.version,
-        }
+    fn array(&self, name: &str) -> Result<Vec<Self>, Refusal> {
+        let items = self.read(name, Value::as_array)?;
+        Ok(items.iter().map(|item| self.nested(item)).collect())
     }
 
     /// Reads a field that was added in `version`. Older versions get the default value.
     fn since<T: Default>(
         &self,
         version: i16,
-        read: impl FnOnce() -> Result<T, Exception>,
-    ) -> Result<T, Exception> {
+        read: impl FnOnce() -> Result<T, Refusal>,
+    ) -> Result<T, Refusal> {
         if self.version >= version {
             read()
         } else {
@@ -115,7 +122,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    fn voter_id(&self) -> Result<i32, Exception> {
+    fn voter_id(&self) -> Result<i32, Refusal> {
         match self.version {
             ..1 => Ok(-1),
             _ => self.int32("voterId"),
@@ -123,7 +130,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Reads the sender's directory id, a tagged field that was added in `version`. Returns the zero UUID if it is absent.
-    fn replica_directory_id(&self, version: i16) -> Result<Uuid, Exception> {
+    fn replica_directory_id(&self, version: i16) -> Result<Uuid, Refusal> {
         match self.value.get("replicaDirectoryId") {
             Some(_) if self.version >= version => self.uuid("replicaDirectoryId"),
             _ => Ok(Uuid::ZERO),
@@ -131,7 +138,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Reads `clusterId` as a required field; `None` if it is null.
-    fn cluster_id(&self) -> Result<Option<Arc<str>>, Exception> {
+    fn cluster_id(&self) -> Result<Option<Arc<str>>, Refusal> {
         match self.read("clusterId", Some)? {
             Value::Null => Ok(None),
             _ => Ok(Some(self.text("clusterId")?.into())),
@@ -139,57 +146,54 @@ impl<'a> Fields<'a> {
     }
 
     /// Reads `clusterId` as a tagged field; `None` if it is missing or null.
-    fn tagged_cluster_id(&self) -> Result<Option<Arc<str>>, Exception> {
+    fn tagged_cluster_id(&self) -> Result<Option<Arc<str>>, Refusal> {
         match self.value.get("clusterId") {
             Some(_) => self.cluster_id(),
             None => Ok(None),
         }
     }
 
-    /// Returns the entry of the metadata partition; `None` if the request addresses any other set of partitions.
-    fn partition(&self, topic_key: &str, index_key: &str) -> Result<Option<Fields<'a>>, Exception> {
-        let [topic] = self.array("topics")? else {
-            return Ok(None);
+    /// Returns the entry of the metadata partition.
+    fn partition(&self, topic_key: &str, index_key: &str) -> Result<Self, Refusal> {
+        let [topic] = self.array("topics")?[..] else {
+            return Err(Refusal::OtherPartition);
         };
-        let topic = self.nested(topic);
         let is_metadata = match topic_key {
             "topicId" => topic.text(topic_key)? == TOPIC_ID,
             // Old Fetch versions have only a topic name, but Raft matches a fetch by topic id.
             "topic" => false,
             _ => topic.text(topic_key)? == TOPIC,
         };
-        let [partition] = topic.array("partitions")? else {
-            return Ok(None);
-        };
-        let partition = self.nested(partition);
-        let is_partition_zero = partition.int32(index_key)? == 0;
-        Ok((is_metadata && is_partition_zero).then_some(partition))
+        match topic.array("partitions")?[..] {
+            [partition] if partition.int32(index_key)? == 0 && is_metadata => Ok(partition),
+            _ => Err(Refusal::OtherPartition),
+        }
     }
 
-    fn endpoints(&self, name: &str) -> Result<Endpoints, Exception> {
+    fn quorum_partition(&self) -> Result<Self, Refusal> {
+        self.partition("topicName", "partitionIndex")
+    }
+
+    fn endpoints(&self, name: &str) -> Result<Endpoints, Refusal> {
         let mut endpoints = Vec::new();
         for endpoint in self.array(name)? {
-            let endpoint = self.nested(endpoint);
             let listener = ListenerName::normalised(endpoint.text("name")?);
-            let port = u16::try_from(endpoint.int64("port")?).map_err(|_| invalid_field("port"))?;
+            let port = endpoint.read("port", |port| port.as_i64()?.try_into().ok())?;
             endpoints.push((listener, Address::new(endpoint.text("host")?, port)));
         }
         Ok(Endpoints::new(endpoints))
     }
 }
 
-/// Parses a `Vote` request. In all request parsers, `None` means that the request is not for the metadata partition.
-fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> {
+fn vote(body: Fields<'_>, rules: &Rules) -> Result<Request, Refusal> {
     let prefix = match rules.raft.pre_vote {
         PreVote::Absent => "candidate", // Kafka renamed these fields when it added pre-vote.
         PreVote::Asked => "replica",
     };
     let cluster_id = body.cluster_id()?;
     let voter_id = body.voter_id()?;
-    let Some(partition) = body.partition("topicName", "partitionIndex")? else {
-        return Ok(None);
-    };
-    Ok(Some(Request::Vote(VoteRequest {
+    let partition = body.quorum_partition()?;
+    Ok(Request::Vote(VoteRequest {
         cluster_id,
         voter_id,
         replica_epoch: partition.int32(&format!("{prefix}Epoch"))?,
@@ -200,58 +204,52 @@ fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> 
         last_offset_epoch: partition.int32("lastOffsetEpoch")?,
         last_offset: partition.int64("lastOffset")?,
         pre_vote: partition.since(2, || partition.read("preVote", Value::as_bool))?,
-    })))
+    }))
 }
 
-fn begin_quorum_epoch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
+fn begin_quorum_epoch(body: Fields<'_>) -> Result<Request, Refusal> {
     let cluster_id = body.cluster_id()?;
     let voter_id = body.voter_id()?;
     let leader_endpoints = body.since(1, || body.endpoints("leaderEndpoints"))?;
-    let Some(partition) = body.partition("topicName", "partitionIndex")? else {
-        return Ok(None);
-    };
-    Ok(Some(Request::BeginQuorumEpoch(BeginQuorumEpochRequest {
+    let partition = body.quorum_partition()?;
+    Ok(Request::BeginQuorumEpoch(BeginQuorumEpochRequest {
         cluster_id,
         voter_id,
         voter_directory_id: partition.since(1, || partition.uuid("voterDirectoryId"))?,
         leader_id: partition.int32("leaderId")?,
         leader_epoch: partition.int32("leaderEpoch")?,
         leader_endpoints,
-    })))
+    }))
 }
 
-fn end_quorum_epoch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
+fn end_quorum_epoch(body: Fields<'_>) -> Result<Request, Refusal> {
     let cluster_id = body.cluster_id()?;
     let leader_endpoints = body.since(1, || body.endpoints("leaderEndpoints"))?;
-    let Some(partition) = body.partition("topicName", "partitionIndex")? else {
-        return Ok(None);
-    };
+    let partition = body.quorum_partition()?;
     let mut preferred_candidates = Vec::new();
     if body.version >= 1 {
         for candidate in partition.array("preferredCandidates")? {
-            let candidate = body.nested(candidate);
             let id = NodeId(candidate.int32("candidateId")?);
             let directory = candidate.uuid("candidateDirectoryId")?;
             preferred_candidates.push(ReplicaKey::new(id, directory));
         }
     } else {
         for successor in partition.array("preferredSuccessors")? {
-            let id = successor
-                .as_i64()
-                .ok_or_else(|| invalid_field("preferredSuccessors"))?;
+            let id = successor.value.as_i64();
+            let id = id.ok_or(Refusal::InvalidField("preferredSuccessors".into()))?;
             preferred_candidates.push(ReplicaKey::new(NodeId(id as i32), Uuid::ZERO));
         }
     }
-    Ok(Some(Request::EndQuorumEpoch(EndQuorumEpochRequest {
+    Ok(Request::EndQuorumEpoch(EndQuorumEpochRequest {
         cluster_id,
         leader_id: partition.int32("leaderId")?,
         leader_epoch: partition.int32("leaderEpoch")?,
         preferred_candidates,
         leader_endpoints,
-    })))
+    }))
 }
 
-fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
+fn fetch(body: Fields<'_>) -> Result<Request, Refusal> {
     let cluster_id = body.tagged_cluster_id()?;
     let replica_id = match body.value.get("replicaState") {
         _ if body.version < 15 => body.int32("replicaId")?,
@@ -269,12 +267,10 @@ fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     } else {
         "topic"
     };
-    let Some(partition) = body.partition(topic_key, "partition")? else {
-        return Ok(None);
-    };
+    let partition = body.partition(topic_key, "partition")?;
     partition.int64("logStartOffset")?;
     partition.int32("partitionMaxBytes")?;
-    Ok(Some(Request::Fetch(FetchRequest {
+    Ok(Request::Fetch(FetchRequest {
         cluster_id,
         replica_id,
         replica_directory_id: partition.replica_directory_id(17)?,
@@ -287,17 +283,15 @@ fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
             Some(_) if body.version >= 18 => partition.int64("highWatermark")?,
             _ => i64::MAX,
         },
-    })))
+    }))
 }
 
-fn fetch_snapshot(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
+fn fetch_snapshot(body: Fields<'_>) -> Result<Request, Refusal> {
     let cluster_id = body.tagged_cluster_id()?;
     let (replica_id, max_bytes) = (body.int32("replicaId")?, body.int32("maxBytes")?);
-    let Some(partition) = body.partition("name", "partition")? else {
-        return Ok(None);
-    };
+    let partition = body.partition("name", "partition")?;
     let id = partition.nested(partition.read("snapshotId", Some)?);
-    Ok(Some(Request::FetchSnapshot(FetchSnapshotRequest {
+    Ok(Request::FetchSnapshot(FetchSnapshotRequest {
         cluster_id,
         replica_id,
         replica_directory_id: partition.replica_directory_id(1)?,
@@ -305,10 +299,10 @@ fn fetch_snapshot(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
         current_leader_epoch: partition.int32("currentLeaderEpoch")?,
         snapshot_id: OffsetAndEpoch::new(id.int64("endOffset")?, id.int32("epoch")?),
         position: partition.int64("position")?,
-    })))
+    }))
 }
 
-fn add_voter(body: &Fields<'_>) -> Result<Request, Exception> {
+fn add_voter(body: Fields<'_>) -> Result<Request, Refusal> {
     Ok(Request::AddRaftVoter(AddRaftVoterRequest {
         cluster_id: body.cluster_id()?,
         timeout_ms: body.int32("timeoutMs")?,
@@ -319,7 +313,7 @@ fn add_voter(body: &Fields<'_>) -> Result<Request, Exception> {
     }))
 }
 
-fn remove_voter(body: &Fields<'_>) -> Result<Request, Exception> {
+fn remove_voter(body: Fields<'_>) -> Result<Request, Refusal> {
     Ok(Request::RemoveRaftVoter(RemoveRaftVoterRequest {
         cluster_id: body.cluster_id()?,
         voter_id: body.int32("voterId")?,
@@ -327,7 +321,7 @@ fn remove_voter(body: &Fields<'_>) -> Result<Request, Exception> {
     }))
 }
 
-fn update_voter(body: &Fields<'_>) -> Result<Request, Exception> {
+fn update_voter(body: Fields<'_>) -> Result<Request, Refusal> {
     let range = body.nested(body.read("kRaftVersionFeature", Some)?);
     Ok(Request::UpdateRaftVoter(UpdateRaftVoterRequest {
         cluster_id: body.cluster_id()?,
@@ -340,9 +334,4 @@ fn update_voter(body: &Fields<'_>) -> Result<Request, Exception> {
             max: range.int32("maxSupportedVersion")? as i16,
         },
     }))
-}
-
-fn describe_quorum(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
-    let partition = body.partition("topicName", "partitionIndex")?;
-    Ok(partition.map(|_| Request::DescribeQuorum))
 }
