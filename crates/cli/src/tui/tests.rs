@@ -1,9 +1,8 @@
 //! Sends keys to the stepper, and checks the rendered screen.
 
-use std::path::PathBuf;
-
 use engine::playback::{Options, run};
 use expect_test::{expect, expect_file};
+use files::json::Secrets;
 use files::scenarios::ScenarioText;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -20,37 +19,42 @@ const SCENARIO: &str = "# Three controllers become a cluster.\ncontrollers 1 2 3
                     format all\n| old output\nstart all\n# Node 1 wins the first election.\nrun until active within 10s\nrun 2s\n";
 
 fn stepper(text: &str) -> Stepper {
-    stepper_for_file("three.scenario", text.to_owned())
+    stepper_for_file("three.scenario", text)
 }
 
 fn open_scenario(path: &str) -> Stepper {
     let path = format!("../../simulations/{path}");
-    stepper_for_file(&path, std::fs::read_to_string(&path).unwrap())
+    stepper_for_file(&path, &std::fs::read_to_string(&path).unwrap())
 }
 
-fn stepper_for_file(path: &str, text: String) -> Stepper {
-    let source = ScenarioText {
-        path: PathBuf::from(path),
+fn source(path: &str, text: &str) -> ScenarioText {
+    ScenarioText {
+        path: path.into(),
         name: path.to_owned(),
-        text,
-    };
-    Stepper::new(&source, files::json::Secrets::Redacted)
-        .map_err(|problem| problem.message)
-        .unwrap()
+        text: text.to_owned(),
+    }
+}
+
+fn stepper_for_file(path: &str, text: &str) -> Stepper {
+    Stepper::new(&source(path, text), Secrets::Redacted).unwrap()
 }
 
 fn press(stepper: &mut Stepper, code: KeyCode) -> Option<Exit> {
     handle_key(stepper, KeyEvent::new(code, KeyModifiers::NONE))
 }
 
+fn type_key(stepper: &mut Stepper, letter: char) -> Option<Exit> {
+    press(stepper, KeyCode::Char(letter))
+}
+
 fn type_text(stepper: &mut Stepper, letters: &str) {
     for letter in letters.chars() {
-        press(stepper, KeyCode::Char(letter));
+        type_key(stepper, letter);
     }
 }
 
 fn submit(stepper: &mut Stepper, prompt_key: char, text: &str) {
-    press(stepper, KeyCode::Char(prompt_key));
+    type_key(stepper, prompt_key);
     type_text(stepper, text);
     press(stepper, KeyCode::Enter);
 }
@@ -94,7 +98,7 @@ fn the_screenshot_in_the_documentation_is_current() {
 #[test]
 fn the_scenario_view_marks_the_current_and_the_selected_line() {
     let mut stepper = stepper(SCENARIO);
-    press(&mut stepper, KeyCode::Char('t'));
+    type_key(&mut stepper, 't');
     expect![[r"
          three.scenario:4  format all                 event 1 of 49
         ── The scenario ────────────────────────────────────────────
@@ -144,7 +148,7 @@ fn a_command_is_shown_as_written() {
 #[test]
 fn stepping_and_jumping_reach_the_same_screens() {
     let mut stepper = stepper(SCENARIO);
-    press(&mut stepper, KeyCode::Char('m'));
+    type_key(&mut stepper, 'm');
     let first = screen(&stepper, 100, 30);
     let stop_count = stepper.replay.stops().len();
     for _ in 1..stop_count {
@@ -163,19 +167,19 @@ fn stepping_and_jumping_reach_the_same_screens() {
 #[test]
 fn jump_keys_find_violations_role_changes_and_node_events() {
     let mut stepper = open_scenario("museum/KAFKA-20839.scenario");
-    press(&mut stepper, KeyCode::Char('v'));
+    type_key(&mut stepper, 'v');
     assert!(stepper.replay.has_violation(stepper.cursor));
     press(&mut stepper, KeyCode::Home);
-    press(&mut stepper, KeyCode::Char('r'));
+    type_key(&mut stepper, 'r');
     assert!(stepper.replay.lanes.any_state_changes_at(stepper.cursor));
     press(&mut stepper, KeyCode::Down);
     let node = stepper.selected_node();
-    press(&mut stepper, KeyCode::Char('n'));
+    type_key(&mut stepper, 'n');
     assert!(stepper.replay.involves_node(stepper.cursor, node));
     let first_match = stepper.cursor;
-    press(&mut stepper, KeyCode::Char('n'));
+    type_key(&mut stepper, 'n');
     assert!(stepper.cursor > first_match);
-    press(&mut stepper, KeyCode::Char('N'));
+    type_key(&mut stepper, 'N');
     assert_eq!(stepper.cursor, first_match);
 }
 
@@ -195,7 +199,7 @@ fn an_inserted_command_runs_at_the_current_event() {
         hash(&stepper.replay.text)
     );
     let edited_text = stepper.replay.text.clone();
-    press(&mut stepper, KeyCode::Char('z'));
+    type_key(&mut stepper, 'z');
     assert_eq!(
         stepper.replay.text.lines().count() + 1,
         edited_text.lines().count()
@@ -243,7 +247,7 @@ fn a_query_does_not_change_the_scenario() {
 #[test]
 fn a_count_before_a_key_goes_back_that_many_events() {
     let mut stepper = stepper(&SCENARIO.replace("run 2s", "run 3min"));
-    press(&mut stepper, KeyCode::Char('m'));
+    type_key(&mut stepper, 'm');
     press(&mut stepper, KeyCode::End);
     let start_cursor = stepper.cursor;
     type_text(&mut stepper, "1000");
@@ -255,10 +259,10 @@ fn a_count_before_a_key_goes_back_that_many_events() {
 fn control_c_and_q_quit() {
     let mut stepper = stepper(SCENARIO);
     let control_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
-    press(&mut stepper, KeyCode::Char(':'));
+    type_key(&mut stepper, ':');
     assert_eq!(handle_key(&mut stepper, control_c), Some(Exit::Interrupted));
     press(&mut stepper, KeyCode::Esc);
-    assert_eq!(press(&mut stepper, KeyCode::Char('q')), Some(Exit::Success));
+    assert_eq!(type_key(&mut stepper, 'q'), Some(Exit::Success));
 }
 
 #[test]
@@ -266,24 +270,21 @@ fn quitting_with_unsaved_changes_needs_confirmation() {
     let mut stepper = stepper(SCENARIO);
     submit(&mut stepper, ':', "crash 1");
     for confirmation in ['q', 'y'] {
-        assert_eq!(press(&mut stepper, KeyCode::Char('q')), None);
+        assert_eq!(type_key(&mut stepper, 'q'), None);
         assert!(screen(&stepper, 80, 24).contains("w writes them, q quits without them"));
         // Any other key cancels the quit.
         assert_eq!(press(&mut stepper, KeyCode::Right), None);
-        assert_eq!(press(&mut stepper, KeyCode::Char('q')), None);
-        assert_eq!(
-            press(&mut stepper, KeyCode::Char(confirmation)),
-            Some(Exit::Success)
-        );
+        assert_eq!(type_key(&mut stepper, 'q'), None);
+        assert_eq!(type_key(&mut stepper, confirmation), Some(Exit::Success));
     }
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("changed.scenario");
     submit(&mut stepper, 'w', file.to_str().unwrap());
     assert!(std::fs::read_to_string(&file).unwrap().contains("crash 1"));
-    assert_eq!(press(&mut stepper, KeyCode::Char('q')), Some(Exit::Success));
-    press(&mut stepper, KeyCode::Char('z'));
+    assert_eq!(type_key(&mut stepper, 'q'), Some(Exit::Success));
+    type_key(&mut stepper, 'z');
     assert_eq!(
-        press(&mut stepper, KeyCode::Char('q')),
+        type_key(&mut stepper, 'q'),
         None,
         "the scenario differs from the saved file"
     );
@@ -291,16 +292,14 @@ fn quitting_with_unsaved_changes_needs_confirmation() {
 
 #[test]
 fn a_password_is_edited_only_if_secrets_are_shown() {
-    use files::json::Secrets;
-    let source = ScenarioText {
-        path: PathBuf::from("a.scenario"),
-        name: "a.scenario".to_owned(),
-        text: "controllers 1\nset ssl.key.password hunter2\nformat 1\n".to_owned(),
-    };
+    let source = source(
+        "a.scenario",
+        "controllers 1\nset ssl.key.password hunter2\nformat 1\n",
+    );
     for secrets in [Secrets::Redacted, Secrets::Shown] {
         let mut stepper = Stepper::new(&source, secrets).unwrap();
         stepper.mode = Mode::Source { line: 1 };
-        press(&mut stepper, KeyCode::Char('e'));
+        type_key(&mut stepper, 'e');
         let is_shown = secrets == Secrets::Shown;
         assert_eq!(matches!(stepper.mode, Mode::Prompt(..)), is_shown);
         assert_eq!(screen(&stepper, 100, 24).contains("hunter2"), is_shown);
@@ -336,7 +335,7 @@ fn a_failed_run_shows_error_codes_and_its_result() {
     let text = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat 1 2\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart all\n\
                 run until stable within 5s\n";
     let mut stepper = stepper(text);
-    press(&mut stepper, KeyCode::Char('m'));
+    type_key(&mut stepper, 'm');
     press(&mut stepper, KeyCode::End);
     let last = screen(&stepper, 80, 24);
     assert!(last.contains("INCONSISTENT_CLUSTER_ID"), "{last}");
@@ -346,7 +345,7 @@ fn a_failed_run_shows_error_codes_and_its_result() {
 #[test]
 fn a_violation_is_the_first_line_of_its_event() {
     let mut stepper = open_scenario("museum/KAFKA-20839.scenario");
-    press(&mut stepper, KeyCode::Char('v'));
+    type_key(&mut stepper, 'v');
     let violation = &stepper.replay.history.outcome().violations[0];
     let lines = super::changes::detail_lines(&stepper.replay, stepper.cursor);
     assert_eq!(
