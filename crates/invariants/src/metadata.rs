@@ -26,6 +26,9 @@ pub(crate) const MIN_ISR: &str = "min.insync.replicas";
 const LOST_DIRECTORY: Uuid = Uuid::from_bytes(2_u128.to_be_bytes());
 
 /// The metadata after some committed records. Each entity has the form of the record that would create it. Clones share their structure.
+///
+/// The reference replay keeps a clone for each batch, and a change then copies whole nodes of a map, with all their keys and values.
+/// So these must be cheap to clone in every map that can grow large.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Metadata {
     /// A feature that was never set has no entry, and a disabled one has level 0.
@@ -40,8 +43,8 @@ pub(crate) struct Metadata {
     pub(crate) configs: OrdMap<Resource, Arc<BTreeMap<String, String>>>,
     pub(crate) acls: OrdMap<Uuid, Arc<AccessControlEntryRecord>>,
     /// The number of copies of each ACL.
-    pub(crate) acl_counts: OrdMap<Acl, usize>,
-    pub(crate) quotas: OrdMap<(QuotaEntity, String), Float64>,
+    pub(crate) acl_counts: OrdMap<Arc<Acl>, usize>,
+    pub(crate) quotas: OrdMap<Arc<(QuotaEntity, String)>, Float64>,
     /// By mechanism and user.
     pub(crate) credentials: OrdMap<(i8, Arc<str>), Arc<UserScramCredentialRecord>>,
     pub(crate) next_producer_id: Option<i64>,
@@ -130,7 +133,9 @@ impl Metadata {
         }
         for (entity, key, value) in image.client_quotas().iter() {
             let entity = entity.clone().into_iter().collect();
-            metadata.quotas.insert((entity, key.to_owned()), value);
+            metadata
+                .quotas
+                .insert(Arc::new((entity, key.to_owned())), value);
         }
         metadata.next_producer_id = image.producer_ids().next_producer_id();
         metadata

@@ -29,8 +29,8 @@ pub(super) struct PlainImage {
     /// Keyed by resource type, resource name and config name.
     pub(super) configs: OrdMap<(i8, String, String), String>,
     /// The number of copies of each ACL.
-    pub(super) acls: OrdMap<Acl, usize>,
-    pub(super) quotas: OrdMap<(QuotaEntity, String), Float64>,
+    pub(super) acls: OrdMap<Arc<Acl>, usize>,
+    pub(super) quotas: OrdMap<Arc<(QuotaEntity, String)>, Float64>,
     pub(super) credentials: OrdMap<(String, i8), Credential>,
     pub(super) next_producer_id: i64,
 }
@@ -281,7 +281,8 @@ impl PlainImage {
             );
         }
         for id in old.acls().changed_ids(new.acls()).collect::<BTreeSet<_>>() {
-            let [before, after] = [old, new].map(|image| image.acls().get(id).map(acl));
+            let [before, after] =
+                [old, new].map(|image| image.acls().get(id).map(acl).map(Arc::new));
             if let Some(acl) = before
                 && let Some(count @ 2..) = self.acls.remove(&acl)
             {
@@ -295,7 +296,7 @@ impl PlainImage {
             let value = new.client_quotas().get(entity.clone(), key);
             set(
                 &mut self.quotas,
-                (entity.clone().into_iter().collect(), key.clone()),
+                Arc::new((entity.clone().into_iter().collect(), key.clone())),
                 value,
             );
         }
@@ -336,9 +337,12 @@ impl PlainImage {
             format!("topic {name}")
         } else if let Some((_, name, key)) = first_differing_key(&self.configs, &actual.configs) {
             format!("{key} of `{name}`")
-        } else if let Some((_, [name, user, _])) = first_differing_key(&self.acls, &actual.acls) {
+        } else if let Some(acl) = first_differing_key(&self.acls, &actual.acls) {
+            let [name, user, _] = &acl.1;
             format!("an ACL of {user} for {name}")
-        } else if let Some((_, key)) = first_differing_key(&self.quotas, &actual.quotas) {
+        } else if let Some((_, key)) =
+            first_differing_key(&self.quotas, &actual.quotas).map(Arc::as_ref)
+        {
             format!("a quota {key}")
         } else if let Some((user, _)) = first_differing_key(&self.credentials, &actual.credentials)
         {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
@@ -100,7 +101,10 @@ impl RequestHandler<'_> {
                 )?;
             }
         }
-        self.after.acls.entry(acl_fields(acl)).or_insert(1);
+        self.after
+            .acls
+            .entry(Arc::new(acl_fields(acl)))
+            .or_insert(1);
         Ok(Response::Done)
     }
 
@@ -112,6 +116,7 @@ impl RequestHandler<'_> {
             .before
             .acls
             .keys()
+            .map(Arc::as_ref)
             .filter(|acl| matches_filter(filter, acl))
             .cloned()
             .collect();
@@ -219,7 +224,7 @@ impl RequestHandler<'_> {
         for (key, value) in changes {
             set(
                 &mut self.after.quotas,
-                (entity.clone(), key.clone()),
+                Arc::new((entity.clone(), key.clone())),
                 *value,
             );
         }

@@ -55,7 +55,7 @@ impl Metadata {
             Record::AccessControlEntry(new) => {
                 self.remove_acl(new.id);
                 self.acls.insert(new.id, Arc::new(new.clone()));
-                *self.acl_counts.entry(acl(new)).or_default() += 1;
+                *self.acl_counts.entry(Arc::new(acl(new))).or_default() += 1;
             }
             Record::RemoveAccessControlEntry(old) => self.remove_acl(old.id)?,
             Record::ClientQuota(quota) => {
@@ -65,7 +65,7 @@ impl Metadata {
                 if quota.remove {
                     self.quotas.remove(&key);
                 } else {
-                    self.quotas.insert(key, quota.value);
+                    self.quotas.insert(Arc::new(key), quota.value);
                 }
             }
             Record::UserScramCredential(new) => {
@@ -215,7 +215,7 @@ impl Metadata {
     fn remove_acl(&mut self, id: Uuid) -> Option<()> {
         let old = acl(&*self.acls.remove(&id)?);
         if let Some(count @ 2..) = self.acl_counts.remove(&old) {
-            self.acl_counts.insert(old, count - 1);
+            self.acl_counts.insert(Arc::new(old), count - 1);
         }
         Some(())
     }

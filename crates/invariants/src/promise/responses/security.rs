@@ -38,7 +38,7 @@ impl Exchange<'_> {
             .map(acl_fields)
             .collect();
         let (old, new) = (&self.before.acl_counts, &self.after.acl_counts);
-        let mut affected = changed(old, new).map(|(acl, _)| acl).chain(&reported);
+        let mut affected = changed(old, new).map(|(acl, _)| &**acl).chain(&reported);
         affected.try_for_each(|acl| {
             let [existed, exists] = [old, new].map(|acls| acls.contains_key(acl));
             self.judge(reported.contains(acl), existed && !exists, exists, || {
