@@ -5,30 +5,26 @@ use crate::history_checks::{EFFECTS_MATCH, RESPONSES_MATCH};
 use crate::invariant::Check;
 use crate::{CheckKind, Invariants, LIVENESS_PROPERTIES};
 
-fn strict_checks() -> impl Iterator<Item = Check> {
+fn strict_checks() -> impl Iterator<Item = (Check, CheckKind)> {
     let groups = [
         StrictCheckers::CHECKS,
         MetadataPromises::CHECKS,
         PedanticPromises::CHECKS,
-        &[RESPONSES_MATCH, EFFECTS_MATCH],
+        &[RESPONSES_MATCH, EFFECTS_MATCH].map(|check| (check, CheckKind::Conformance)),
     ];
-    groups.into_iter().flatten().copied()
+    groups.concat().into_iter()
 }
 
-fn all_checks() -> impl Iterator<Item = Check> {
-    let liveness = LIVENESS_PROPERTIES.map(|property| Check {
-        definition: property.definition(),
-        input: "a wait or an expectation that names it",
-        // The waits read the release's rules.
-        kind: CheckKind::Conformance,
-    });
+fn all_checks() -> impl Iterator<Item = (Check, CheckKind)> {
+    // The waits read the release's rules.
+    let liveness = LIVENESS_PROPERTIES.map(|property| (property.check(), CheckKind::Conformance));
     strict_checks()
         .chain(Checkers::CHECKS.iter().copied())
         .chain(liveness)
 }
 
-fn find(id: &str) -> Option<Check> {
-    all_checks().find(|check| check.definition.0 == id)
+fn find(id: &str) -> Option<(Check, CheckKind)> {
+    all_checks().find(|(check, _)| check.id == id)
 }
 
 impl Invariants {
@@ -47,24 +43,24 @@ impl Invariants {
 
     /// Id, description and source of all invariants, sorted by id.
     pub fn catalogue() -> Vec<(&'static str, &'static str, &'static str)> {
-        let mut entries: Vec<_> = all_checks().map(|check| check.definition).collect();
+        let mut entries: Vec<_> = all_checks().map(|(check, _)| check.definition()).collect();
         entries.sort_unstable();
         entries
     }
 
     /// The kind of the invariant `id`; `None` if it is not built in.
     pub fn kind(id: &str) -> Option<CheckKind> {
-        find(id).map(|check| check.kind)
+        find(id).map(|(_, kind)| kind)
     }
 
     /// Whether the invariant `id` is checked only in a strict run.
     pub fn needs_strict(id: &str) -> bool {
-        strict_checks().any(|check| check.definition.0 == id)
+        strict_checks().any(|(check, _)| check.id == id)
     }
 
     /// The input that the check `id` needs, such as "a snapshot"; `None` if the check is not built in. It may also need
     /// a strict run.
     pub fn required_input(id: &str) -> Option<&'static str> {
-        find(id).map(|check| check.input)
+        find(id).map(|(check, _)| check.input)
     }
 }

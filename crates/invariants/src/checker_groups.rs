@@ -8,7 +8,7 @@ use super::conformance::{
 };
 use super::fact::Fact;
 use super::inspection::Inspection;
-use super::invariant::Check;
+use super::invariant::{Check, CheckKind};
 use super::logs::Logs;
 use super::promise::{
     acknowledged_is_durable, bootstrap_records, callback_contract, causes, check_quorum,
@@ -19,11 +19,10 @@ use super::promise::{
     reported_features, responses, responses_match_log, sessions, single_leader, snapshots,
     valid_records,
 };
-use super::violation::Definition;
 use super::{Breach, Checker, Context, Coverage, Observed};
 
 /// Receives each violation.
-pub(crate) type Report<'a> = dyn FnMut(Definition, Breach) + 'a;
+pub(crate) type Report<'a> = dyn FnMut(Check, Breach) + 'a;
 
 /// What the checkers receive.
 #[derive(Clone, Copy)]
@@ -82,7 +81,7 @@ impl<C: Checker> TrackedChecker<C> {
         if let Err(breach) =
             result.and_then(|()| fact.map_or(Ok(()), |fact| self.checker.check_fact(cx, fact)))
         {
-            report(C::DEFINITION, breach);
+            report(C::CHECK, breach);
         }
     }
 }
@@ -96,12 +95,11 @@ macro_rules! checkers {
         }
 
         impl $group {
-            pub(crate) const CHECKS: &[Check] =
-                &[$(Check { definition: <$kind>::DEFINITION, input: <$kind>::EXERCISED_BY, kind: <$kind>::KIND },)*];
+            pub(crate) const CHECKS: &[(Check, CheckKind)] = &[$((<$kind>::CHECK, <$kind>::KIND),)*];
 
             /// The id and the coverage of each checker.
             pub(crate) fn coverages(&self) -> Vec<(&'static str, &Coverage)> {
-                vec![$((<$kind>::ID, &self.$name.coverage),)*]
+                vec![$((<$kind>::CHECK.id, &self.$name.coverage),)*]
             }
 
             /// Passes an input to every checker. Static dispatch lets the compiler omit the checkers that ignore it.

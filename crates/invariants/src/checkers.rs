@@ -101,8 +101,7 @@ impl Invariants {
         property: StrictProperty,
         breach: Breach,
     ) -> bool {
-        self.reports
-            .add(now, Some(node), property.definition(), breach)
+        self.reports.add(now, Some(node), property.check(), breach)
     }
 
     /// Like [`Self::observe`], for an inspection, which only the built-in invariants receive.
@@ -128,7 +127,7 @@ impl Invariants {
         if let Some(pedantic) = &mut self.pedantic {
             if let Some(fact) = Fact::from_inspection(event) {
                 pedantic.check(node, &fact, |invariant, result| match result {
-                    Ok(()) => _ = self.reports.summary.checked.insert(invariant.0),
+                    Ok(()) => _ = self.reports.summary.checked.insert(invariant.id),
                     Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach),
                 });
             }
@@ -300,16 +299,12 @@ impl Invariants {
                     .metadata
                     .check(now, &self.logs, node, input, &mut report);
                 if let Err(breach) = strict.history.observe(&self.logs, observation) {
-                    report(RESPONSES_MATCH.definition, breach);
+                    report(RESPONSES_MATCH, breach);
                 }
             }
             for custom in &mut self.custom {
                 if let Err(message) = custom.observe(&self.logs, observation) {
-                    let own = &custom.current;
-                    report(
-                        (own.id(), own.sentence(), own.source()),
-                        Breach::Own { what: message },
-                    );
+                    report(custom.check(), Breach::Own { what: message });
                 }
             }
         };
@@ -341,7 +336,7 @@ impl Invariants {
             |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
         let TrackedChecker { checker, coverage } = &mut self.checkers.log_matching;
         if let Err(breach) = checker.observe_shared(&self.logs, node, coverage) {
-            report(LogMatching::DEFINITION, breach);
+            report(LogMatching::CHECK, breach);
         }
         for event in batches.quorum_changes().map(Observed::Appended) {
             let checker = &mut self.checkers.one_voter_change;
@@ -436,7 +431,7 @@ impl Invariants {
             .iter()
             .find(|property| property.id == id);
         let property = property.expect("the id is that of a liveness property");
-        let is_new = self.reports.add(now, None, property.definition(), breach);
+        let is_new = self.reports.add(now, None, property.check(), breach);
         self.record_mechanisms(|| Checked::Other);
         is_new
     }

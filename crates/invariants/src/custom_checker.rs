@@ -1,7 +1,7 @@
 //! Runs an invariant that a user of the library has written.
 
 use crate::coverage::Coverage;
-use crate::invariant::CustomInvariant;
+use crate::invariant::{Check, CustomInvariant};
 use crate::logs::Logs;
 use crate::observation::{Observation, Observed};
 
@@ -15,6 +15,15 @@ pub(crate) struct CustomChecker {
 }
 
 impl CustomChecker {
+    pub(crate) fn check(&self) -> Check {
+        Check {
+            id: self.current.id(),
+            statement: self.current.sentence(),
+            source: self.current.source(),
+            input: "any observation",
+        }
+    }
+
     /// Forwards an observation. A request for several topics or configs is reduced to its first one, as custom invariants expect.
     pub(crate) fn observe(
         &mut self,

@@ -11,7 +11,6 @@ use super::inspection::Inspection;
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
 use super::skip::Skip;
-use super::violation::Definition;
 
 /// A rule that must hold in every run. It receives the observations in order.
 pub trait Invariant {
@@ -75,23 +74,26 @@ impl CheckKind {
     }
 }
 
-/// A built-in invariant in the catalogue.
+/// The entry of a built-in invariant in the catalogue.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Check {
-    pub(crate) definition: Definition,
-    /// See [`Checker::EXERCISED_BY`].
+    pub(crate) id: &'static str,
+    pub(crate) statement: &'static str,
+    /// The KIP or the document that states it.
+    pub(crate) source: &'static str,
+    /// What the check needs from a run, as a noun phrase such as "a new snapshot".
     pub(crate) input: &'static str,
-    pub(crate) kind: CheckKind,
+}
+
+impl Check {
+    pub(crate) const fn definition(self) -> (&'static str, &'static str, &'static str) {
+        (self.id, self.statement, self.source)
+    }
 }
 
 /// A built-in invariant that states a guarantee. It receives only [`Fact`]s, which do not lead to a release's rules.
 pub(crate) trait Promise {
-    const ID: &str;
-    const STATEMENT: &str;
-    /// The KIP or the document that gives the guarantee.
-    const SOURCE: &str;
-    /// See [`Checker::EXERCISED_BY`].
-    const EXERCISED_BY: &str;
+    const CHECK: Check;
 
     /// Handles a fact, and returns the violation that it reveals, if any.
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach>;
@@ -99,10 +101,7 @@ pub(crate) trait Promise {
 
 impl<P: Promise> Checker for P {
     const KIND: CheckKind = CheckKind::Promise;
-    const ID: &str = <P as Promise>::ID;
-    const STATEMENT: &str = <P as Promise>::STATEMENT;
-    const SOURCE: &str = <P as Promise>::SOURCE;
-    const EXERCISED_BY: &str = <P as Promise>::EXERCISED_BY;
+    const CHECK: Check = <P as Promise>::CHECK;
 
     #[inline]
     fn check_fact(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -115,12 +114,7 @@ impl<P: Promise> Checker for P {
 /// Unlike a custom [`Invariant`], it describes a violation as a typed [`Breach`].
 pub(crate) trait Checker {
     const KIND: CheckKind = CheckKind::Conformance;
-    const ID: &str;
-    const STATEMENT: &str;
-    const SOURCE: &str;
-    /// The input that this check needs from a run, as a noun phrase such as "a new snapshot".
-    const EXERCISED_BY: &str;
-    const DEFINITION: Definition = (Self::ID, Self::STATEMENT, Self::SOURCE);
+    const CHECK: Check;
 
     /// Handles an observed event, and returns the violation that it reveals, if any.
     fn check(&mut self, _cx: &mut Context<'_>, _event: &Observed<'_>) -> Result<(), Breach> {

@@ -99,8 +99,8 @@ pub use coverage::Comparison;
 use coverage::Coverage;
 pub use exit_justification::{ExitJustification, documented_exit, documented_exit_named};
 pub use explanation::Explanation;
+use invariant::{Check, Checker, Context};
 pub use invariant::{CheckKind, CustomInvariant, Invariant};
-use invariant::{Checker, Context};
 pub use likely_causes::{
     bugs_of_real_nodes, bugs_with_signature, has_same_subject, is_known_consequence, likely_causes,
     modelled_exit,

@@ -1,3 +1,5 @@
+use crate::invariant::Check;
+
 /// A property that requires progress within a time limit. No single event can violate it, so the code that waits for the progress
 /// checks it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +49,12 @@ pub(crate) const PROMPTNESS: LivenessProperty = LivenessProperty {
 };
 
 impl LivenessProperty {
-    pub(crate) fn definition(self) -> (&'static str, &'static str, &'static str) {
-        (self.id, self.sentence, self.source)
+    pub(crate) fn check(self) -> Check {
+        Check {
+            id: self.id,
+            statement: self.sentence,
+            source: self.source,
+            input: "a wait or an expectation that names it",
+        }
     }
 }

@@ -10,13 +10,14 @@ use crate::breach::{Breach, Symptom};
 use crate::check_summary::CheckSummary;
 use crate::exit_justification::ExitJustification;
 use crate::inspection::Exit;
+use crate::invariant::Check;
 use crate::known_failures::Precondition;
 use crate::process_exit::ProcessExit;
 use crate::promise::exits::justification;
 use crate::signature::signature;
 use crate::skip::{Skip, Subject};
 use crate::strict_property::StrictProperty;
-use crate::violation::{Definition, Violation};
+use crate::violation::Violation;
 
 #[derive(Clone, Default)]
 pub(crate) struct Reports {
@@ -44,10 +45,10 @@ impl Reports {
         &mut self,
         at: Time,
         node: Option<NodeId>,
-        definition: Definition,
+        check: Check,
         breach: Breach,
     ) -> bool {
-        let (id, symptom) = (definition.0, breach.symptom());
+        let (id, symptom) = (check.id, breach.symptom());
         let summary = &mut self.summary;
         summary.checked.insert(id);
         if matches!(
@@ -66,7 +67,7 @@ impl Reports {
             }
             return false;
         }
-        let violation = Violation::new(at, node, definition, breach);
+        let violation = Violation::new(at, node, check, breach);
         let own_signature = summary
             .skipped
             .contains(&Skip::RealNode)
@@ -116,7 +117,7 @@ impl Reports {
         }
         self.summary.circumstances.extend(&preconditions);
         self.summary.process_exits.push(ProcessExit {
-            violation: Violation::new(at, Some(node), StrictProperty::NoExit.definition(), breach),
+            violation: Violation::new(at, Some(node), StrictProperty::NoExit.check(), breach),
             is_refused_start: exit.is_refused_start,
             justification,
             preconditions,
@@ -165,6 +166,7 @@ fn without_restart(preconditions: &BTreeSet<Precondition>) -> impl Iterator<Item
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::test_harness::check;
 
     #[test]
     fn with_real_nodes_each_signature_is_reported_once() {
@@ -178,7 +180,7 @@ mod tests {
         ] {
             let request = request.to_owned();
             let breach = Breach::WrongResult { request };
-            reports.add(Time::ZERO, None, ("LIN-2", "", ""), breach);
+            reports.add(Time::ZERO, None, check("LIN-2"), breach);
         }
         assert_eq!(reports.summary.violations().len(), 2);
     }
@@ -189,7 +191,7 @@ mod tests {
         let missing = Breach::CommittedMissing { offset: 2, end: 1 };
         let decreased = Breach::HighWatermarkDecreased { from: 2, to: 1 };
         for (seconds, breach) in (1..).zip([missing.clone(), missing.clone(), decreased, missing]) {
-            reports.add(Time::from_secs(seconds), None, ("LOG-2", "", ""), breach);
+            reports.add(Time::from_secs(seconds), None, check("LOG-2"), breach);
         }
         let times: Vec<_> = reports
             .summary
@@ -203,7 +205,7 @@ mod tests {
     #[test]
     fn a_diverged_node_excuses_a_decision_but_no_invalid_partition() {
         let mut reports = Reports::default();
-        let mut add = |id, breach| reports.add(Time::ZERO, Some(NodeId(1)), (id, "", ""), breach);
+        let mut add = |id, breach| reports.add(Time::ZERO, Some(NodeId(1)), check(id), breach);
         assert!(add("SNAP-3", Breach::ImageDiffers { offset: 1 }));
         let (subject, partition, offset) = (String::new(), String::new(), 2);
         assert!(!add(

@@ -203,6 +203,7 @@ pub(crate) fn hyphenate(text: &str) -> String {
 mod tests {
     use super::*;
     use crate::record_difference::describe_pair;
+    use crate::test_harness::check;
     use crate::testing::metadata_version;
 
     #[test]
@@ -227,9 +228,13 @@ mod tests {
                 expected: 2,
             };
             let difference = describe_pair(Some(&record), actual.as_ref(), &|_| None).unwrap();
-            let (at, definition) = (determinism::Time::ZERO, ("BOOT-2", "", ""));
             let breach = breach.with_difference(difference);
-            signature(&Violation::new(at, None, definition, breach))
+            signature(&Violation::new(
+                determinism::Time::ZERO,
+                None,
+                check("BOOT-2"),
+                breach,
+            ))
         };
         for actual in [None, Some(metadata_version(21))] {
             assert_eq!(

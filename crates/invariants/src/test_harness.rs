@@ -5,7 +5,7 @@ use records::NodeId;
 use records::metadata::VersionedRecord;
 
 use super::checker_groups::{Input, TrackedChecker};
-use super::invariant::Checker;
+use super::invariant::{Check, Checker};
 use super::logs::Logs;
 use super::observation::{AdminChange, Observation, Observed};
 use super::testing::data;
@@ -60,5 +60,14 @@ impl<C: Checker> Harness<C> {
                 .check(&self.logs, node, Input::Observed(&event), report);
         }
         result
+    }
+}
+
+pub(super) fn check(id: &'static str) -> Check {
+    Check {
+        id,
+        statement: "",
+        source: "",
+        input: "",
     }
 }

@@ -4,9 +4,7 @@ use determinism::Time;
 use records::NodeId;
 
 use super::breach::Breach;
-
-/// The id of an invariant, its rule and its source.
-pub(crate) type Definition = (&'static str, &'static str, &'static str);
+use super::invariant::Check;
 
 /// The violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,24 +24,19 @@ pub struct Violation {
 }
 
 impl Violation {
-    pub(crate) fn new(
-        at: Time,
-        node: Option<NodeId>,
-        (id, statement, source): Definition,
-        breach: Breach,
-    ) -> Self {
+    pub(crate) fn new(at: Time, node: Option<NodeId>, check: Check, breach: Breach) -> Self {
         let (breach, difference) = match breach {
             Breach::Detailed { breach, difference } => (*breach, Some(difference)),
             breach => (breach, None),
         };
         Violation {
-            id,
+            id: check.id,
             at,
             node,
             breach,
             difference,
-            statement,
-            source,
+            statement: check.statement,
+            source: check.source,
         }
     }
 

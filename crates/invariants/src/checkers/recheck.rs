@@ -18,12 +18,11 @@ use crate::conformance::image_ladder::{
 use crate::coverage::Coverage;
 use crate::fact::Fact;
 use crate::inspection::LogFiles;
-use crate::invariant::Checker;
+use crate::invariant::{Check, Checker};
 use crate::mechanisms::Checked;
 use crate::metadata::Metadata;
 use crate::observation::{Observation, Observed, ObservedImage};
 use crate::skip::{Skip, Subject};
-use crate::violation::Definition;
 
 /// Every run begins with the initial snapshot, so auditing a larger one unasked would slow down rehearsals.
 const MAX_AUDITED_INITIAL_RECORDS: usize = 2_000;
@@ -186,11 +185,11 @@ impl Recheck<'_> {
         let Err(breach) = compare(replay.stable()) else {
             return;
         };
-        let (definition, symptom) = (ImagesMatchLog::DEFINITION, breach.symptom());
+        let (check, symptom) = (ImagesMatchLog::CHECK, breach.symptom());
         let reports = &self.invariants.reports;
         let has_symptom = |symptom| {
             let mut earlier = reports.summary.violations().iter();
-            earlier.any(|other| other.id == definition.0 && other.breach.symptom() == symptom)
+            earlier.any(|other| other.id == check.id && other.breach.symptom() == symptom)
         };
         // A wrong image that is reported already would only be reported again, with a second symptom.
         let is_reported = if replay.is_in_transaction() {
@@ -202,7 +201,7 @@ impl Recheck<'_> {
         if is_reported && !has_symptom(symptom) {
             self.skip(Skip::ReportedDifference);
         } else {
-            self.report(definition, breach);
+            self.report(check, breach);
         }
     }
 
@@ -222,15 +221,15 @@ impl Recheck<'_> {
         let report = &mut |_, breach| found = Some(breach);
         TrackedChecker { checker, coverage }.check(&self.invariants.logs, self.node, input, report);
         if let Some(breach) = found {
-            self.report(C::DEFINITION, breach);
+            self.report(C::CHECK, breach);
         }
     }
 
-    fn report(&mut self, definition: Definition, breach: Breach) {
+    fn report(&mut self, check: Check, breach: Breach) {
         if let Some(skip) = self.excuse {
             return self.skip(skip);
         }
         let reports = &mut self.invariants.reports;
-        reports.add(self.now, Some(self.node), definition, breach);
+        reports.add(self.now, Some(self.node), check, breach);
     }
 }

@@ -7,7 +7,9 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use crate::SourceKind;
 use crate::content::{custom_builds_for_version, sets_metadata_version};
 use crate::record_difference::describe_pair;
-use crate::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation};
+use crate::{
+    Breach, Check, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation,
+};
 
 /// Checks that the bootstrap records are committed once, atomically, and as expected from the disk and release of the leader.
 #[derive(Clone, Debug, Default)]
@@ -26,11 +28,13 @@ pub(crate) struct BootstrapAsFormatted {
 const BOOTSTRAP_TRANSACTION_NAME: &str = "Bootstrap records";
 
 impl Checker for BootstrapAsFormatted {
-    const ID: &str = "BOOT-3";
-    const STATEMENT: &str = "The committed bootstrap records are those of the source that the leader's release takes from its disk, plus \
-        those that the release adds; they are committed only once, and all of them or none.";
-    const SOURCE: &str = "KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java";
-    const EXERCISED_BY: &str = "an activation that writes bootstrap records";
+    const CHECK: Check = Check {
+        id: "BOOT-3",
+        statement: "The committed bootstrap records are those of the source that the leader's release takes from its disk, plus \
+            those that the release adds; they are committed only once, and all of them or none.",
+        source: "KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java",
+        input: "an activation that writes bootstrap records",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

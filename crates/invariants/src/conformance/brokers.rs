@@ -7,7 +7,7 @@ use records::{NodeId, Uuid};
 use releases::Release;
 
 use crate::metadata::levels_of;
-use crate::{Breach, Checker, Context, Observed, Skip};
+use crate::{Breach, Check, Checker, Context, Observed, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BrokerImage {
@@ -16,11 +16,12 @@ pub(crate) struct BrokerImage {
 }
 
 impl Checker for BrokerImage {
-    const ID: &str = "BRK-1";
-    const STATEMENT: &str =
-        "The metadata on which a broker acts are a replay of a committed prefix of the log.";
-    const SOURCE: &str = "KIP-500; KIP-631";
-    const EXERCISED_BY: &str = "a broker that has loaded metadata";
+    const CHECK: Check = Check {
+        id: "BRK-1",
+        statement: "The metadata on which a broker acts are a replay of a committed prefix of the log.",
+        source: "KIP-500; KIP-631",
+        input: "a broker that has loaded metadata",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
@@ -52,11 +53,12 @@ pub(crate) struct BrokerFeatures {
 }
 
 impl Checker for BrokerFeatures {
-    const ID: &str = "BRK-2";
-    const STATEMENT: &str =
-        "The release of every unfenced broker supports all finalized feature levels.";
-    const SOURCE: &str = "KIP-584; KIP-778";
-    const EXERCISED_BY: &str = "an unfenced broker of a known release";
+    const CHECK: Check = Check {
+        id: "BRK-2",
+        statement: "The release of every unfenced broker supports all finalized feature levels.",
+        source: "KIP-584; KIP-778",
+        input: "an unfenced broker of a known release",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 
 use crate::content::level_in;
 use crate::observation::FormattedDisk;
-use crate::{Breach, Checker, Context, Observed};
+use crate::{Breach, Check, Checker, Context, Observed};
 
 /// The storage tool must write all requested voters, and the default level of each feature for which no other level was requested.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FormattedAsRequested;
 
 impl Checker for FormattedAsRequested {
-    const ID: &str = "TOOL-1";
-    const STATEMENT: &str =
-        "A formatted disk contains the given voters and the levels of all features.";
-    const SOURCE: &str =
-        "KIP-853; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java";
-    const EXERCISED_BY: &str = "a formatted controller";
+    const CHECK: Check = Check {
+        id: "TOOL-1",
+        statement: "A formatted disk contains the given voters and the levels of all features.",
+        source: "KIP-853; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java",
+        input: "a formatted controller",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

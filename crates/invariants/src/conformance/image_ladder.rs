@@ -2,7 +2,7 @@
 
 use crate::committed_history::ReplayResult;
 use crate::inspection::Inspection;
-use crate::{Breach, Checker, Context, Observed};
+use crate::{Breach, Check, Checker, Context, Observed};
 
 // The values of the const parameter of `ImageChecker`.
 const TXN_1: u8 = 1;
@@ -19,37 +19,28 @@ pub(crate) type ImagesMatchLog = ImageChecker<SNAP_3>;
 pub(crate) struct ImageChecker<const K: u8>;
 
 impl<const K: u8> Checker for ImageChecker<K> {
-    const ID: &str = match K {
-        TXN_1 => "TXN-1",
-        BOOT_2 => "BOOT-2",
-        _ => "SNAP-3",
-    };
-    const STATEMENT: &str = match K {
-        TXN_1 => {
-            "Only the active controller sees the metadata of an open transaction; all others see it after the \
-                end of the transaction."
-        }
-        BOOT_2 => {
-            "The stable state of a controller is a replay of the committed records; it contains no \
-                uncommitted records and no records from local files."
-        }
-        _ => {
-            "A snapshot and the records after it give the same image as the whole log, on every node and at every \
-                committed offset, and in every release that supports the snapshot's feature levels."
-        }
-    };
-    const SOURCE: &str = match K {
-        TXN_1 => {
-            "KIP-866; 4.4:metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java"
-        }
-        BOOT_2 => {
-            "4.4:metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java"
-        }
-        _ => "KIP-630; Kafka's raft simulation: ConsistentCommittedData",
-    };
-    const EXERCISED_BY: &str = match K {
-        BOOT_2 => "a controller's stable state",
-        _ => "loaded metadata",
+    const CHECK: Check = match K {
+        TXN_1 => Check {
+            id: "TXN-1",
+            statement: "Only the active controller sees the metadata of an open transaction; all others see it after the \
+                end of the transaction.",
+            source: "KIP-866; 4.4:metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java",
+            input: "loaded metadata",
+        },
+        BOOT_2 => Check {
+            id: "BOOT-2",
+            statement: "The stable state of a controller is a replay of the committed records; it contains no \
+                uncommitted records and no records from local files.",
+            source: "4.4:metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java",
+            input: "a controller's stable state",
+        },
+        _ => Check {
+            id: "SNAP-3",
+            statement: "A snapshot and the records after it give the same image as the whole log, on every node and at every \
+                committed offset, and in every release that supports the snapshot's feature levels.",
+            source: "KIP-630; Kafka's raft simulation: ConsistentCommittedData",
+            input: "loaded metadata",
+        },
     };
 
     #[inline]

@@ -12,7 +12,7 @@ use releases::Rules;
 use crate::content::custom_builds_for_version;
 use crate::logs::Logs;
 use crate::transactional::Transactional;
-use crate::{Breach, Checker, Context, Coverage, Observed, Skip};
+use crate::{Breach, Check, Checker, Context, Coverage, Observed, Skip};
 
 /// Checks record versions against metadata.version, voter sets against kraft.version, and request versions against the receiver.
 #[derive(Clone, Debug, Default)]
@@ -23,11 +23,13 @@ pub(crate) struct VersionsAllowed {
 }
 
 impl Checker for VersionsAllowed {
-    const ID: &str = "FEAT-2";
-    const STATEMENT: &str = "Every written record has a version that the finalized metadata.version and kraft.version allow, and every \
-        raft request has a version that its receiver supports.";
-    const SOURCE: &str = "KIP-584; KIP-853; 4.4:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java";
-    const EXERCISED_BY: &str = "a committed record or a raft request";
+    const CHECK: Check = Check {
+        id: "FEAT-2",
+        statement: "Every written record has a version that the finalized metadata.version and kraft.version allow, and every \
+            raft request has a version that its receiver supports.",
+        source: "KIP-584; KIP-853; 4.4:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java",
+        input: "a committed record or a raft request",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

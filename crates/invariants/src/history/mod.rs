@@ -41,8 +41,8 @@ pub(crate) struct History {
 impl History {
     pub(crate) fn coverages(&self) -> [(&'static str, &Coverage); 2] {
         [
-            (RESPONSES_MATCH.definition.0, &self.responses.coverage),
-            (EFFECTS_MATCH.definition.0, &self.effects.coverage),
+            (RESPONSES_MATCH.id, &self.responses.coverage),
+            (EFFECTS_MATCH.id, &self.effects.coverage),
         ]
     }
 
@@ -69,7 +69,7 @@ impl History {
     ) {
         self.responses.inspect(event);
         if let Err(breach) = self.effects.inspect(node, event) {
-            report(EFFECTS_MATCH.definition, breach);
+            report(EFFECTS_MATCH, breach);
         }
     }
 

@@ -3,7 +3,7 @@
 use node::HandledRequest;
 use records::NodeId;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::{Breach, Context};
 
 /// Checks that the vote, the epoch and all appended batches are durable before a process sends a message.
@@ -13,12 +13,14 @@ use crate::{Breach, Context};
 pub(crate) struct AcknowledgedIsDurable;
 
 impl Promise for AcknowledgedIsDurable {
-    const ID: &str = "DUR-1";
-    const STATEMENT: &str = "A process records each vote that it grants. It continues only once its election state and its \
-        appended records are durable, except for records that it found in its log at start.";
-    const SOURCE: &str = "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/FileQuorumStateStore.java, KafkaRaftClient.java \
-        (log.flush); TLA+: CommittedIsDurable";
-    const EXERCISED_BY: &str = "a process that writes to its disk";
+    const CHECK: Check = Check {
+        id: "DUR-1",
+        statement: "A process records each vote that it grants. It continues only once its election state and its \
+            appended records are durable, except for records that it found in its log at start.",
+        source: "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/FileQuorumStateStore.java, KafkaRaftClient.java \
+            (log.flush); TLA+: CommittedIsDurable",
+        input: "a process that writes to its disk",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

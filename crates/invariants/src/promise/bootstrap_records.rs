@@ -2,7 +2,7 @@
 
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::content::{CommittedBatch, sets_metadata_version};
 use crate::inspection::Bootstrap;
 use crate::{Breach, Context};
@@ -11,11 +11,13 @@ use crate::{Breach, Context};
 pub(crate) struct FormattedRecordsAreWritten;
 
 impl Promise for FormattedRecordsAreWritten {
-    const ID: &str = "BOOT-4";
-    const STATEMENT: &str = "A controller that bootstraps the cluster writes all records of its zero checkpoint or, if that has none, of its \
-        bootstrap.checkpoint. It omits no SCRAM user with which another controller was formatted.";
-    const SOURCE: &str = "KIP-778; KIP-900; KIP-1170";
-    const EXERCISED_BY: &str = "a bootstrap by a formatted controller";
+    const CHECK: Check = Check {
+        id: "BOOT-4",
+        statement: "A controller that bootstraps the cluster writes all records of its zero checkpoint or, if that has none, of its \
+            bootstrap.checkpoint. It omits no SCRAM user with which another controller was formatted.",
+        source: "KIP-778; KIP-900; KIP-1170",
+        input: "a bootstrap by a formatted controller",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Bootstrap { offset, bootstrap } = *fact else {

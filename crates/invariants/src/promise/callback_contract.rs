@@ -1,7 +1,7 @@
 //! CB-1, CB-2 and CB-3: the contract between raft and its listeners. `listener::Contract` detects violations inside every node, and
 //! this module reports them.
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::{Breach, Context};
 
 /// Checks one invariant: `K` is 1 for CB-1, 2 for CB-2 and 3 for CB-3.
@@ -9,40 +9,35 @@ use crate::{Breach, Context};
 pub(crate) struct CallbackContract<const K: u8>;
 
 impl<const K: u8> Promise for CallbackContract<K> {
-    const ID: &str = match K {
-        1 => "CB-1",
-        2 => "CB-2",
-        _ => "CB-3",
-    };
-    const STATEMENT: &str = match K {
-        1 => {
-            "A listener skips offsets only by loading one snapshot or bootstrap file, and then receives commits without \
+    const CHECK: Check = match K {
+        1 => Check {
+            id: "CB-1",
+            statement: "A listener skips offsets only by loading one snapshot or bootstrap file, and then receives commits without \
                 gaps; it learns of each leader change once, and that it leads an epoch only after it has passed the start offset \
-                of this epoch."
-        }
-        2 => {
-            "An active controller never loads a snapshot or bootstrap file; when it stops being active, its \
-                memory returns to the last stable committed state."
-        }
-        _ => {
-            "If raft leads an epoch on a node, then within a limited time the controller of this node becomes \
-                active in this epoch, or raft resigns."
-        }
-    };
-    const SOURCE: &str = match K {
-        1 | 2 => "4.4:raft/src/main/java/org/apache/kafka/raft/RaftClient.java (Listener)",
-        _ => "KIP-631; KAFKA-14155",
-    };
-    const EXERCISED_BY: &str = match K {
-        1 => "a callback of a listener",
-        2 => "a callback of an active, modelled controller",
-        _ => "a modelled leader",
+                of this epoch.",
+            source: "4.4:raft/src/main/java/org/apache/kafka/raft/RaftClient.java (Listener)",
+            input: "a callback of a listener",
+        },
+        2 => Check {
+            id: "CB-2",
+            statement: "An active controller never loads a snapshot or bootstrap file; when it stops being active, its \
+                memory returns to the last stable committed state.",
+            source: "4.4:raft/src/main/java/org/apache/kafka/raft/RaftClient.java (Listener)",
+            input: "a callback of an active, modelled controller",
+        },
+        _ => Check {
+            id: "CB-3",
+            statement: "If raft leads an epoch on a node, then within a limited time the controller of this node becomes \
+                active in this epoch, or raft resigns.",
+            source: "KIP-631; KAFKA-14155",
+            input: "a modelled leader",
+        },
     };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
-            Fact::Contract(violation) if violation.id() == Self::ID => {
+            Fact::Contract(violation) if violation.id() == Self::CHECK.id => {
                 cx.coverage.mark();
                 Err(Breach::Contract { broken: violation })
             }

@@ -12,7 +12,7 @@ use records::metadata::{
     MetadataRecord, PartitionRecord,
 };
 
-use super::{Fact, Promise, describe, judge_change};
+use super::{Check, Fact, Promise, describe, judge_change};
 use crate::metadata_facts::{Change, MIN_ISR, first_missing};
 use crate::{Breach, Context, Skip};
 
@@ -20,11 +20,13 @@ use crate::{Breach, Context, Skip};
 pub(crate) struct ChangesHaveCauses;
 
 impl Promise for ChangesHaveCauses {
-    const ID: &str = "META-4";
-    const STATEMENT: &str = "Every committed record has a cause: a request that asks for it and has no final response yet, the bootstrap, \
-        or a duty of the controller, such as fencing a broker and moving its leaderships.";
-    const SOURCE: &str = "KIP-631; KIP-778; KIP-868; KIP-966";
-    const EXERCISED_BY: &str = "a committed metadata record";
+    const CHECK: Check = Check {
+        id: "META-4",
+        statement: "Every committed record has a cause: a request that asks for it and has no final response yet, the bootstrap, \
+            or a duty of the controller, such as fencing a broker and moving its leaderships.",
+        source: "KIP-631; KIP-778; KIP-868; KIP-966",
+        input: "a committed metadata record",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Change(change) = *fact else {

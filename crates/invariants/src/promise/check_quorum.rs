@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::observation::{AdminChange, AdminOutcome, Leadership};
 use crate::{Breach, Context, Skip};
 
@@ -26,11 +26,13 @@ const MAX_OVERDUE_OBSERVATIONS: u32 = 4;
 pub const CHECK_INTERVAL_MS: u64 = 500;
 
 impl Promise for CheckQuorum {
-    const ID: &str = "LDR-4";
-    const STATEMENT: &str = "A leader resigns if no majority of the voters has fetched from it for three fetch timeouts, and if it was \
-        removed from the voters.";
-    const SOURCE: &str = "KIP-595 (check quorum); KAFKA-15489; 4.4:raft/src/main/java/org/apache/kafka/raft/LeaderState.java";
-    const EXERCISED_BY: &str = "a leader";
+    const CHECK: Check = Check {
+        id: "LDR-4",
+        statement: "A leader resigns if no majority of the voters has fetched from it for three fetch timeouts, and if it was \
+            removed from the voters.",
+        source: "KIP-595 (check quorum); KAFKA-15489; 4.4:raft/src/main/java/org/apache/kafka/raft/LeaderState.java",
+        input: "a leader",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -4,7 +4,7 @@ use raft_log::batch::Batch;
 use records::Uuid;
 use records::control::{ControlRecord, VotersRecord};
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::{Breach, Context, Coverage, Skip};
 
 /// Compares the voter set in each new snapshot with the last voter set committed before its end offset.
@@ -17,12 +17,12 @@ pub(crate) struct CheckpointVoters {
 pub(crate) type Members = Vec<(i32, Uuid)>;
 
 impl Promise for CheckpointVoters {
-    const ID: &str = "SNAP-4";
-    const STATEMENT: &str =
-        "The voter set in a snapshot is the one that applies at the end of the snapshot.";
-    const SOURCE: &str =
-        "KIP-853; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/PartitionListener.java";
-    const EXERCISED_BY: &str = "a new snapshot of a dynamic quorum";
+    const CHECK: Check = Check {
+        id: "SNAP-4",
+        statement: "The voter set in a snapshot is the one that applies at the end of the snapshot.",
+        source: "KIP-853; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/PartitionListener.java",
+        input: "a new snapshot of a dynamic quorum",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -2,7 +2,7 @@
 
 use raft_log::batch::Batch;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::{Breach, Context, Skip};
 
 /// A snapshot must cover only committed records, and must end at a batch boundary.
@@ -10,10 +10,12 @@ use crate::{Breach, Context, Skip};
 pub(crate) struct CheckpointOfCommitted;
 
 impl Promise for CheckpointOfCommitted {
-    const ID: &str = "SNAP-1";
-    const STATEMENT: &str = "A snapshot ends at or below the high watermark, its epoch matches the log, and it ends at a batch boundary.";
-    const SOURCE: &str = "KIP-630; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java (createNewSnapshot)";
-    const EXERCISED_BY: &str = "a new snapshot";
+    const CHECK: Check = Check {
+        id: "SNAP-1",
+        statement: "A snapshot ends at or below the high watermark, its epoch matches the log, and it ends at a batch boundary.",
+        source: "KIP-630; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java (createNewSnapshot)",
+        input: "a new snapshot",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use raft_log::batch::Batch;
 use records::NodeId;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::content::is_no_op;
 use crate::logs::batch_hash;
 use crate::record_difference::batch_difference;
@@ -28,12 +28,13 @@ struct ProcessState {
 }
 
 impl Promise for CommittedIsKept {
-    const ID: &str = "LOG-1";
-    const STATEMENT: &str = "Committed records are never lost or changed, the high watermark never decreases or exceeds the log, and no \
-        log is truncated below it.";
-    const SOURCE: &str =
-        "Raft §5.4 (leader completeness); KIP-595; Kafka's raft simulation: MonotonicHighWatermark";
-    const EXERCISED_BY: &str = "a high watermark";
+    const CHECK: Check = Check {
+        id: "LOG-1",
+        statement: "Committed records are never lost or changed, the high watermark never decreases or exceeds the log, and no \
+            log is truncated below it.",
+        source: "Raft §5.4 (leader completeness); KIP-595; Kafka's raft simulation: MonotonicHighWatermark",
+        input: "a high watermark",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

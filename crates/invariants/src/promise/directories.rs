@@ -8,7 +8,7 @@ use records::feature::{Capability, MetadataVersion};
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
 use super::feature_levels::newest_table;
-use super::{Fact, Promise, judge_change};
+use super::{Check, Fact, Promise, judge_change};
 use crate::metadata_facts::{Change, Exchange, Metadata, Operations, directory_of};
 use crate::{Breach, Context, Coverage, Skip};
 
@@ -24,11 +24,13 @@ pub(crate) struct DirectoriesAreTracked {
 const MAX_HEARTBEATS_WITHOUT_DIRECTORIES: u32 = 2;
 
 impl Promise for DirectoriesAreTracked {
-    const ID: &str = "DIR-1";
-    const STATEMENT: &str = "A broker registers its log directories once metadata.version supports them, and each belongs to one broker. \
-        A replica moves to another directory only at its broker's request, and does not lead from an offline one.";
-    const SOURCE: &str = "KIP-858";
-    const EXERCISED_BY: &str = "a broker with log directories";
+    const CHECK: Check = Check {
+        id: "DIR-1",
+        statement: "A broker registers its log directories once metadata.version supports them, and each belongs to one broker. \
+            A replica moves to another directory only at its broker's request, and does not lead from an offline one.",
+        source: "KIP-858",
+        input: "a broker with log directories",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
@@ -212,11 +214,12 @@ fn check_leaders(cx: &mut Context<'_>, operations: &Operations<'_>) -> Result<()
 pub(crate) struct CordonsAreRespected;
 
 impl Promise for CordonsAreRespected {
-    const ID: &str = "DIR-2";
-    const STATEMENT: &str =
-        "No new replica is placed on a broker whose log directories are all cordoned.";
-    const SOURCE: &str = "KIP-1066";
-    const EXERCISED_BY: &str = "a new replica while a directory is cordoned";
+    const CHECK: Check = Check {
+        id: "DIR-2",
+        statement: "No new replica is placed on a broker whose log directories are all cordoned.",
+        source: "KIP-1066",
+        input: "a new replica while a directory is cordoned",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Change(change) = *fact else {

@@ -6,7 +6,7 @@ use protocol::controller::{ControllerRequest, ElectionKind};
 use records::Uuid;
 use records::metadata::PartitionRecord;
 
-use super::{Fact, Promise, judge_change};
+use super::{Check, Fact, Promise, judge_change};
 use crate::metadata_facts::{
     Change, Metadata, NO_LEADER, Operations, elr, has_unclean_election, is_handover,
 };
@@ -18,13 +18,14 @@ const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
 pub(crate) struct ElectionsAreSafe;
 
 impl Promise for ElectionsAreSafe {
-    const ID: &str = "PART-1";
-    const STATEMENT: &str = "A new leader is from the ISR, or from the ELR if no other member of the ISR remains. Any other is elected only \
-        if none of these can lead, and only if it is the last known leader, unclean elections are enabled, \
-        or an administrator asks for one.";
-    const SOURCE: &str =
-        "KIP-460; KIP-704; KIP-966; 4.4:docs/operations/eligible-leader-replicas.md";
-    const EXERCISED_BY: &str = "an election of a partition's leader";
+    const CHECK: Check = Check {
+        id: "PART-1",
+        statement: "A new leader is from the ISR, or from the ELR if no other member of the ISR remains. Any other is elected only \
+            if none of these can lead, and only if it is the last known leader, unclean elections are enabled, \
+            or an administrator asks for one.",
+        source: "KIP-460; KIP-704; KIP-966; 4.4:docs/operations/eligible-leader-replicas.md",
+        input: "an election of a partition's leader",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Change(change) = *fact else {
@@ -136,11 +137,13 @@ struct LastLeader {
 }
 
 impl Promise for PartitionsHaveLeaders {
-    const ID: &str = "PART-2";
-    const STATEMENT: &str = "When a partition loses its leader, or a broker is unfenced, a member of the ISR that can lead is elected at \
-        once. With an empty ISR, the same holds for the ELR. If both are empty, the last leader is elected when it is unfenced.";
-    const SOURCE: &str = "KIP-631; KIP-966";
-    const EXERCISED_BY: &str = "a partition whose leader is fenced, or that has none";
+    const CHECK: Check = Check {
+        id: "PART-2",
+        statement: "When a partition loses its leader, or a broker is unfenced, a member of the ISR that can lead is elected at \
+            once. With an empty ISR, the same holds for the ELR. If both are empty, the last leader is elected when it is unfenced.",
+        source: "KIP-631; KIP-966",
+        input: "a partition whose leader is fenced, or that has none",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let operations = match *fact {

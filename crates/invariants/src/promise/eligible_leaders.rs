@@ -7,7 +7,7 @@ use protocol::controller::ControllerRequest;
 use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
-use super::{Fact, Promise, judge_change};
+use super::{Check, Fact, Promise, judge_change};
 use crate::metadata_facts::{Change, MIN_ISR, Metadata, NO_LEADER, elr, has_unclean_election};
 use crate::{Breach, Context, Coverage, Skip};
 
@@ -18,12 +18,14 @@ pub(crate) struct ElrIsKept {
 }
 
 impl Promise for ElrIsKept {
-    const ID: &str = "ELR-1";
-    const STATEMENT: &str = "The ELR has the replicas that left the ISR while it was below min.insync.replicas. A replica leaves the ELR only \
-        if it joins the ISR, the ISR reaches its minimum, an election is unclean, it is reassigned away, or its broker \
-        is unregistered or restarts uncleanly; after such a restart it must leave. A replica that is added is not eligible.";
-    const SOURCE: &str = "KIP-966";
-    const EXERCISED_BY: &str = "a change of a partition with eligible leader replicas enabled";
+    const CHECK: Check = Check {
+        id: "ELR-1",
+        statement: "The ELR has the replicas that left the ISR while it was below min.insync.replicas. A replica leaves the ELR only \
+            if it joins the ISR, the ISR reaches its minimum, an election is unclean, it is reassigned away, or its broker \
+            is unregistered or restarts uncleanly; after such a restart it must leave. A replica that is added is not eligible.",
+        source: "KIP-966",
+        input: "a change of a partition with eligible leader replicas enabled",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
@@ -232,11 +234,13 @@ fn min_isr(
 pub(crate) struct MinIsrIsFixed;
 
 impl Promise for MinIsrIsFixed {
-    const ID: &str = "ELR-2";
-    const STATEMENT: &str = "With eligible leader replicas enabled, the cluster has a min.insync.replicas and no node has its own. A change \
-        of this config clears the ELRs that it affects, and nothing else clears all of them.";
-    const SOURCE: &str = "KIP-966; 4.4:docs/operations/eligible-leader-replicas.md";
-    const EXERCISED_BY: &str = "eligible leader replicas enabled";
+    const CHECK: Check = Check {
+        id: "ELR-2",
+        statement: "With eligible leader replicas enabled, the cluster has a min.insync.replicas and no node has its own. A change \
+            of this config clears the ELRs that it affects, and nothing else clears all of them.",
+        source: "KIP-966; 4.4:docs/operations/eligible-leader-replicas.md",
+        input: "eligible leader replicas enabled",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {

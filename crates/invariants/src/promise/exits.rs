@@ -3,7 +3,7 @@
 use node::{ExitReason, Lifecycle};
 use raft::{Assertion, Role};
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::inspection::{Damage, Exit};
 use crate::{Breach, Context, ExitJustification};
 
@@ -12,11 +12,13 @@ use crate::{Breach, Context, ExitJustification};
 pub(crate) struct NoExit;
 
 impl Promise for NoExit {
-    const ID: &str = "EXIT-1";
-    const STATEMENT: &str = "A process exits or refuses to start only because of a disk error, a change of its files from outside, a feature \
-        level in the log that is too new for its release, or an outage that keeps a broker from registering.";
-    const SOURCE: &str = "4.4:server-common/src/main/java/org/apache/kafka/server/fault/ProcessTerminatingFaultHandler.java";
-    const EXERCISED_BY: &str = "a started process";
+    const CHECK: Check = Check {
+        id: "EXIT-1",
+        statement: "A process exits or refuses to start only because of a disk error, a change of its files from outside, a feature \
+            level in the log that is too new for its release, or an outage that keeps a broker from registering.",
+        source: "4.4:server-common/src/main/java/org/apache/kafka/server/fault/ProcessTerminatingFaultHandler.java",
+        input: "a started process",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -78,11 +80,12 @@ fn can_cause(damage: Damage, exit: &Exit) -> bool {
 pub(crate) struct NoUnexpectedError;
 
 impl Promise for NoUnexpectedError {
-    const ID: &str = "EXIT-2";
-    const STATEMENT: &str =
-        "An active controller renounces only if raft no longer leads, or after an injected error.";
-    const SOURCE: &str = "4.4:metadata/src/main/java/org/apache/kafka/controller/errors/EventHandlerExceptionInfo.java";
-    const EXERCISED_BY: &str = "an active controller";
+    const CHECK: Check = Check {
+        id: "EXIT-2",
+        statement: "An active controller renounces only if raft no longer leads, or after an injected error.",
+        source: "4.4:metadata/src/main/java/org/apache/kafka/controller/errors/EventHandlerExceptionInfo.java",
+        input: "an active controller",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

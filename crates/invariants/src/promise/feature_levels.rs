@@ -9,7 +9,7 @@ use records::feature::{
 };
 use records::metadata::{FeatureLevelRecord, MetadataRecord, RegisterBrokerRecord};
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::metadata_facts::{Change, Metadata};
 use crate::{Breach, Context, Skip};
 
@@ -26,12 +26,13 @@ pub(crate) struct LevelsAreSupported {
 }
 
 impl Promise for LevelsAreSupported {
-    const ID: &str = "FEAT-3";
-    const STATEMENT: &str = "A feature level is finalized only if every registered broker and controller, and every running voter of a \
-        dynamic quorum, supports it. A broker is registered only if it supports every finalized level.";
-    const SOURCE: &str = "KIP-584; KIP-778; KIP-853; KIP-919";
-    const EXERCISED_BY: &str =
-        "a change of a feature level or a broker's registration, after the bootstrap";
+    const CHECK: Check = Check {
+        id: "FEAT-3",
+        statement: "A feature level is finalized only if every registered broker and controller, and every running voter of a \
+            dynamic quorum, supports it. A broker is registered only if it supports every finalized level.",
+        source: "KIP-584; KIP-778; KIP-853; KIP-919",
+        input: "a change of a feature level or a broker's registration, after the bootstrap",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Change(change) = *fact else {
@@ -176,11 +177,13 @@ fn node_without(
 pub(crate) struct LevelsFitTogether;
 
 impl Promise for LevelsFitTogether {
-    const ID: &str = "FEAT-4";
-    const STATEMENT: &str = "Every finalized feature level has the levels that it depends on, and metadata.version is never lowered past a \
-        level that changed the metadata's format.";
-    const SOURCE: &str = "KIP-778; KIP-1022";
-    const EXERCISED_BY: &str = "a change of a feature level";
+    const CHECK: Check = Check {
+        id: "FEAT-4",
+        statement: "Every finalized feature level has the levels that it depends on, and metadata.version is never lowered past a \
+            level that changed the metadata's format.",
+        source: "KIP-778; KIP-1022",
+        input: "a change of a feature level",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let operations = match *fact {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::{Fact, Promise, bootstrap_records, describe};
+use super::{Check, Fact, Promise, bootstrap_records, describe};
 use crate::content::sets_metadata_version;
 use crate::inspection::{Bootstrap, UnusedDirectory};
 use crate::{Breach, Context, Skip};
@@ -14,11 +14,13 @@ use crate::{Breach, Context, Skip};
 pub(crate) struct FormatIsComplete;
 
 impl Promise for FormatIsComplete {
-    const ID: &str = "TOOL-4";
-    const STATEMENT: &str = "However a run of the storage tool ends, a controller's new metadata log directory that has a meta.properties also \
-        has all bootstrap records and initial voters of the format command.";
-    const SOURCE: &str = "KIP-785; KIP-853; KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java";
-    const EXERCISED_BY: &str = "a controller that the storage tool formats";
+    const CHECK: Check = Check {
+        id: "TOOL-4",
+        statement: "However a run of the storage tool ends, a controller's new metadata log directory that has a meta.properties also \
+            has all bootstrap records and initial voters of the format command.",
+        source: "KIP-785; KIP-853; KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java",
+        input: "a controller that the storage tool formats",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -57,12 +59,13 @@ enum Comparison {
 }
 
 impl Promise for BootstrapMatchesFormat {
-    const ID: &str = "BOOT-5";
-    const STATEMENT: &str = "The committed bootstrap has exactly the feature levels and SCRAM users of the command that formatted its \
-        controller, even if the bootstrap files were lost or never written.";
-    const SOURCE: &str = "KIP-778; KIP-900; KIP-1022; KIP-1170";
-    const EXERCISED_BY: &str =
-        "a committed bootstrap by a controller that has the files of its `format`, or none";
+    const CHECK: Check = Check {
+        id: "BOOT-5",
+        statement: "The committed bootstrap has exactly the feature levels and SCRAM users of the command that formatted its \
+            controller, even if the bootstrap files were lost or never written.",
+        source: "KIP-778; KIP-900; KIP-1022; KIP-1170",
+        input: "a committed bootstrap by a controller that has the files of its `format`, or none",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

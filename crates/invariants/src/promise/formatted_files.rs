@@ -2,7 +2,7 @@
 
 use raft_log::checkpoint::ZERO_CHECKPOINT_PATH;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::inspection::{FormattedDirectory, FormattedFiles};
 use crate::{Breach, Context};
 
@@ -13,12 +13,14 @@ const LEGACY_FILE: &str = raft_log::legacy::FILE_NAME;
 pub(crate) struct FormatChangesNoMore;
 
 impl Promise for FormatChangesNoMore {
-    const ID: &str = "TOOL-3";
-    const STATEMENT: &str = "The storage tool changes only the log directories without a meta.properties. Each gets that file, a controller's \
-        metadata log directory gets bootstrap records, and no other directory gets a zero checkpoint. A modelled tool that \
-        uses the zero checkpoint writes no bootstrap.checkpoint.";
-    const SOURCE: &str = "KIP-631; KIP-785; KIP-858; KIP-1170";
-    const EXERCISED_BY: &str = "a run of the storage tool";
+    const CHECK: Check = Check {
+        id: "TOOL-3",
+        statement: "The storage tool changes only the log directories without a meta.properties. Each gets that file, a controller's \
+            metadata log directory gets bootstrap records, and no other directory gets a zero checkpoint. A modelled tool that \
+            uses the zero checkpoint writes no bootstrap.checkpoint.",
+        source: "KIP-631; KIP-785; KIP-858; KIP-1170",
+        input: "a run of the storage tool",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -2,7 +2,7 @@
 
 use records::metadata::{MetadataRecord, PartitionRecord};
 
-use super::{Fact, Promise, judge_change};
+use super::{Check, Fact, Promise, judge_change};
 use crate::metadata_facts::{Change, Operations, is_unmarked_cancellation};
 use crate::{Breach, Context, Coverage, Skip};
 
@@ -10,11 +10,13 @@ use crate::{Breach, Context, Coverage, Skip};
 pub(crate) struct InactiveBrokersStayOut;
 
 impl Promise for InactiveBrokersStayOut {
-    const ID: &str = "BRK-6";
-    const STATEMENT: &str = "A broker that is fenced or in a controlled shutdown joins no ISR. One in a controlled shutdown gives up its \
-        leaderships, and gets no new ones.";
-    const SOURCE: &str = "KIP-841";
-    const EXERCISED_BY: &str = "a new partition, or a change of one";
+    const CHECK: Check = Check {
+        id: "BRK-6",
+        statement: "A broker that is fenced or in a controlled shutdown joins no ISR. One in a controlled shutdown gives up its \
+            leaderships, and gets no new ones.",
+        source: "KIP-841",
+        input: "a new partition, or a change of one",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {

@@ -3,7 +3,7 @@
 use raft_log::batch::partition_point_near_end;
 use records::NodeId;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::logs::{Logs, StoredBatch, batch_hash};
 use crate::record_difference::batch_difference;
 use crate::replica_log::StoredRange;
@@ -208,10 +208,12 @@ fn offsets_to_compare(left: &SharedBatches, right: &SharedBatches, mut offset: i
 }
 
 impl Promise for LogMatching {
-    const ID: &str = "LOG-2";
-    const STATEMENT: &str = "If two logs have a record with the same offset and epoch, all earlier records are the same too.";
-    const SOURCE: &str = "Raft §5.3 (log matching); KIP-595; TLA+: NoLogDivergence";
-    const EXERCISED_BY: &str = "a batch that is seen in a log twice";
+    const CHECK: Check = Check {
+        id: "LOG-2",
+        statement: "If two logs have a record with the same offset and epoch, all earlier records are the same too.",
+        source: "Raft §5.3 (log matching); KIP-595; TLA+: NoLogDivergence",
+        input: "a batch that is seen in a log twice",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -1,6 +1,6 @@
 //! SNAP-2: a snapshot covers the deleted prefix of the log.
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::observation::LogStartState;
 use crate::{Breach, Context};
 
@@ -9,10 +9,12 @@ use crate::{Breach, Context};
 pub(crate) struct CheckpointAtLogStart;
 
 impl Promise for CheckpointAtLogStart {
-    const ID: &str = "SNAP-2";
-    const STATEMENT: &str = "If a log starts above offset 0, there is a durable snapshot that ends at the log start offset or later.";
-    const SOURCE: &str = "KIP-630; Kafka's raft simulation: SnapshotAtLogStart";
-    const EXERCISED_BY: &str = "a log that starts above offset 0";
+    const CHECK: Check = Check {
+        id: "SNAP-2",
+        statement: "If a log starts above offset 0, there is a durable snapshot that ends at the log start offset or later.",
+        source: "KIP-630; Kafka's raft simulation: SnapshotAtLogStart",
+        input: "a log that starts above offset 0",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

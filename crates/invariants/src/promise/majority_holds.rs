@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft_log::batch::Batch;
 use records::NodeId;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::logs::Logs;
 use crate::observation::Voters;
 use crate::{Breach, Context, Unhashed};
@@ -29,12 +29,13 @@ struct LastCommit {
 }
 
 impl Promise for MajorityHolds {
-    const ID: &str = "LOG-3";
-    const STATEMENT: &str = "A majority of the current voters has all records below the high watermark, even after a power loss, and a leader \
-        commits no record before one of its own epoch.";
-    const SOURCE: &str =
-        "Raft §5.3; KIP-595; Kafka's raft simulation: MajorityReachedHighWatermark";
-    const EXERCISED_BY: &str = "a leader with a high watermark";
+    const CHECK: Check = Check {
+        id: "LOG-3",
+        statement: "A majority of the current voters has all records below the high watermark, even after a power loss, and a leader \
+            commits no record before one of its own epoch.",
+        source: "Raft §5.3; KIP-595; Kafka's raft simulation: MajorityReachedHighWatermark",
+        input: "a leader with a high watermark",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -1,6 +1,6 @@
 //! DUR-2: the election state and the log end offset in memory match the durable files.
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::observation::ElectionState;
 use crate::{Breach, Context};
 
@@ -9,11 +9,13 @@ use crate::{Breach, Context};
 pub(crate) struct MemoryIsStored;
 
 impl Promise for MemoryIsStored {
-    const ID: &str = "DUR-2";
-    const STATEMENT: &str = "The epoch, the leader, the vote and the log end offset of a process are the same in its memory and in its \
-        files.";
-    const SOURCE: &str = "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java (durableTransitionTo)";
-    const EXERCISED_BY: &str = "a process with a quorum-state file";
+    const CHECK: Check = Check {
+        id: "DUR-2",
+        statement: "The epoch, the leader, the vote and the log end offset of a process are the same in its memory and in its \
+            files.",
+        source: "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java (durableTransitionTo)",
+        input: "a process with a quorum-state file",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

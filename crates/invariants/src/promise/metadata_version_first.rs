@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::content::{CommittedBatch, batches_from, sets_metadata_version};
 use crate::logs::Logs;
 use crate::observation::SnapshotContent;
@@ -34,11 +34,13 @@ struct OpenTransaction {
 }
 
 impl Promise for MetadataVersionFirst {
-    const ID: &str = "BOOT-1";
-    const STATEMENT: &str = "Once a controller is active and its first write is committed, the committed log or snapshot contains a \
-        metadata.version record, and no other data record comes before it.";
-    const SOURCE: &str = "KIP-778; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; KAFKA-20839";
-    const EXERCISED_BY: &str = "a committed metadata record";
+    const CHECK: Check = Check {
+        id: "BOOT-1",
+        statement: "Once a controller is active and its first write is committed, the committed log or snapshot contains a \
+            metadata.version record, and no other data record comes before it.",
+        source: "KIP-778; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; KAFKA-20839",
+        input: "a committed metadata record",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -45,7 +45,7 @@ mod waiting_heartbeats;
 use records::metadata::MetadataRecord;
 
 use crate::fact::{Fact, Process};
-use crate::invariant::Promise;
+use crate::invariant::{Check, Promise};
 use crate::metadata_facts::{Change, EarlierPartitions};
 use crate::{Breach, Coverage, Skip};
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use records::NodeId;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::{Breach, Context, Skip, Unhashed};
 
 /// The epoch of a replica must never decrease, in memory or on disk.
@@ -17,10 +17,12 @@ pub(crate) struct MonotonicEpoch {
 }
 
 impl Promise for MonotonicEpoch {
-    const ID: &str = "LDR-2";
-    const STATEMENT: &str = "The epoch of a replica never decreases, in memory or on disk.";
-    const SOURCE: &str = "Raft §5.1; KIP-595; Kafka's raft simulation: MonotonicEpoch";
-    const EXERCISED_BY: &str = "a second epoch or a restart";
+    const CHECK: Check = Check {
+        id: "LDR-2",
+        statement: "The epoch of a replica never decreases, in memory or on disk.",
+        source: "Raft §5.1; KIP-595; Kafka's raft simulation: MonotonicEpoch",
+        input: "a second epoch or a restart",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -8,7 +8,7 @@ use records::control::{ControlRecord, VotersRecord};
 use records::feature::KRAFT_VERSION;
 
 use super::checkpoint_voters::{Members, members, voter_sets};
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::logs::{Logs, ReplicaLog};
 use crate::{Breach, Context, Skip};
 
@@ -71,11 +71,13 @@ fn log_start(cx: &Context<'_>) -> i64 {
 }
 
 impl Promise for OneVoterChange {
-    const ID: &str = "Q-1";
-    const STATEMENT: &str = "A change adds or removes one voter, and a leader starts it only after the previous voter set is committed. \
-        kraft.version 1 is committed together with a voter set.";
-    const SOURCE: &str = "KIP-853; Raft dissertation §4.1; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java";
-    const EXERCISED_BY: &str = "a change of the voter set";
+    const CHECK: Check = Check {
+        id: "Q-1",
+        statement: "A change adds or removes one voter, and a leader starts it only after the previous voter set is committed. \
+            kraft.version 1 is committed together with a voter set.",
+        source: "KIP-853; Raft dissertation §4.1; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java",
+        input: "a change of the voter set",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

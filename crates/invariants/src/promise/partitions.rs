@@ -6,7 +6,7 @@ use image::MetadataImage;
 use records::NodeId;
 use records::metadata::{MetadataRecord, PartitionRecord};
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::metadata_facts::{NO_LEADER, RECOVERING, is_handover, is_unmarked_cancellation};
 use crate::{Breach, Context, Coverage, Skip};
 
@@ -80,12 +80,14 @@ impl Replacements {
 }
 
 impl Promise for Partitions {
-    const ID: &str = "BRK-3";
-    const STATEMENT: &str = "A leader is an unfenced member of the ISR, and only an unclean election takes it from outside the ISR and \
-        the ELR; an ISR has no fenced member except its last one; a new leader has a higher leader epoch, and no \
-        epoch decreases.";
-    const SOURCE: &str = "KIP-631; KIP-841; KIP-966";
-    const EXERCISED_BY: &str = "a change of a partition";
+    const CHECK: Check = Check {
+        id: "BRK-3",
+        statement: "A leader is an unfenced member of the ISR, and only an unclean election takes it from outside the ISR and \
+            the ELR; an ISR has no fenced member except its last one; a new leader has a higher leader epoch, and no \
+            epoch decreases.",
+        source: "KIP-631; KIP-841; KIP-966",
+        input: "a change of a partition",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

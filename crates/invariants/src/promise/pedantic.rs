@@ -10,11 +10,10 @@ use raft::message::{ApiKey, Errors};
 use records::{NodeId, OffsetAndEpoch};
 
 use super::process::NoBusyLoop;
-use super::{Fact, Process};
+use super::{Check, Fact, Process};
 use crate::history_checks::EFFECTS_MATCH;
 use crate::inspection::PERIOD;
 use crate::liveness_property::PROMPTNESS;
-use crate::violation::Definition;
 use crate::{Breach, Checker};
 
 /// In any interval, a raft thread may spend at most this much more time busy-polling than waiting.
@@ -53,25 +52,25 @@ impl PedanticChecks {
         &mut self,
         id: NodeId,
         fact: &Fact<'_>,
-        mut report: impl FnMut(Definition, Result<(), Breach>),
+        mut report: impl FnMut(Check, Result<(), Breach>),
     ) {
         let state = self.0.entry(id).or_default();
         match *fact {
             Fact::Event { now, process, .. } => {
-                report(NoBusyLoop::DEFINITION, state.check_spin(now, process));
+                report(NoBusyLoop::CHECK, state.check_spin(now, process));
                 if process.role() != Role::Leader && process.has_waiting_fetch() {
                     let epoch = process.epoch();
-                    report(PROMPTNESS.definition(), Err(Breach::FetchWaits { epoch }));
+                    report(PROMPTNESS.check(), Err(Breach::FetchWaits { epoch }));
                 }
                 if let Some(breach) = state.find_replication_factor_mismatch(process.image()) {
-                    report(EFFECTS_MATCH.definition, Err(breach));
+                    report(EFFECTS_MATCH, Err(breach));
                 }
             }
             Fact::RaftRequest {
                 process, request, ..
             } => {
                 if let Some(result) = state.check_pre_vote_after_resignation(process, request) {
-                    report(PROMPTNESS.definition(), result);
+                    report(PROMPTNESS.check(), result);
                 }
             }
             Fact::RequestsSent {
@@ -84,7 +83,7 @@ impl PedanticChecks {
                     find_slow_retry(process, longest_snapshot_retry),
                 ];
                 for breach in breaches.into_iter().flatten() {
-                    report(PROMPTNESS.definition(), Err(breach));
+                    report(PROMPTNESS.check(), Err(breach));
                 }
             }
             _ => {}

@@ -2,17 +2,19 @@
 
 use determinism::Time;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MemoryMatchesLog;
 
 impl Promise for MemoryMatchesLog {
-    const ID: &str = "DUR-3";
-    const STATEMENT: &str = "The voter set and the leader epochs that a replica knows are those of its log and its snapshot.";
-    const SOURCE: &str = "KIP-101; KIP-853";
-    const EXERCISED_BY: &str = "a running replica";
+    const CHECK: Check = Check {
+        id: "DUR-3",
+        statement: "The voter set and the leader epochs that a replica knows are those of its log and its snapshot.",
+        source: "KIP-101; KIP-853",
+        input: "a running replica",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -57,11 +59,12 @@ impl Promise for MemoryMatchesLog {
 pub(crate) struct NoBusyLoop;
 
 impl Promise for NoBusyLoop {
-    const ID: &str = "LIVE-5";
-    const STATEMENT: &str =
-        "No thread runs in a busy loop, and a raft thread does not poll without waiting.";
-    const SOURCE: &str = "4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClientDriver.java";
-    const EXERCISED_BY: &str = "a running process";
+    const CHECK: Check = Check {
+        id: "LIVE-5",
+        statement: "No thread runs in a busy loop, and a raft thread does not poll without waiting.",
+        source: "4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClientDriver.java",
+        input: "a running process",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -88,11 +91,12 @@ const STORM_PERIOD: Time = Time::from_secs(60);
 pub(crate) struct LeaderLasts;
 
 impl Promise for LeaderLasts {
-    const ID: &str = "LIVE-6";
-    const STATEMENT: &str =
-        "Without a fault or an operation, fewer than five elections take place within a minute.";
-    const SOURCE: &str = "KIP-595, and kraftsim's own limit";
-    const EXERCISED_BY: &str = "an election without a fault in force";
+    const CHECK: Check = Check {
+        id: "LIVE-6",
+        statement: "Without a fault or an operation, fewer than five elections take place within a minute.",
+        source: "KIP-595, and kraftsim's own limit",
+        input: "an election without a fault in force",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

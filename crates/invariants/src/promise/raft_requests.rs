@@ -6,7 +6,7 @@ use node::HandledRequest;
 use raft::message::{ApiKey, Errors};
 use records::{OffsetAndEpoch, ReplicaKey};
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::{Breach, Context, Coverage, Skip};
 
 /// The errors that are allowed only when [`expected_error`] predicts them.
@@ -34,11 +34,13 @@ struct Receiver {
 }
 
 impl Promise for RequestsAreValidated {
-    const ID: &str = "RPC-1";
-    const STATEMENT: &str = "Raft refuses a request if and only if its cluster, its epoch or its receiver is wrong. It grants no vote as a \
-        leader, or to a candidate whose log is behind.";
-    const SOURCE: &str = "KIP-595; KIP-853; KIP-996";
-    const EXERCISED_BY: &str = "a raft request";
+    const CHECK: Check = Check {
+        id: "RPC-1",
+        statement: "Raft refuses a request if and only if its cluster, its epoch or its receiver is wrong. It grants no vote as a \
+            leader, or to a candidate whose log is behind.",
+        source: "KIP-595; KIP-853; KIP-996",
+        input: "a raft request",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -2,7 +2,7 @@
 
 use records::metadata::{MetadataRecord, PartitionRecord};
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::metadata_facts::{
     Change, elr, first_missing, has_unclean_election, is_unmarked_cancellation,
 };
@@ -12,12 +12,14 @@ use crate::{Breach, Context, Skip};
 pub(crate) struct ReassignmentsAreSafe;
 
 impl Promise for ReassignmentsAreSafe {
-    const ID: &str = "PART-3";
-    const STATEMENT: &str = "A partition's replicas are on distinct brokers, and a new one is on a registered broker. A reassignment removes \
-        replicas in a new leader epoch, and only when the added ones are in sync, or all remaining ones if it lowers the replication \
-        factor. A cancellation that leaves no replica in sync is an unclean election.";
-    const SOURCE: &str = "KIP-455; KIP-704";
-    const EXERCISED_BY: &str = "a new partition, or a reassignment";
+    const CHECK: Check = Check {
+        id: "PART-3",
+        statement: "A partition's replicas are on distinct brokers, and a new one is on a registered broker. A reassignment removes \
+            replicas in a new leader epoch, and only when the added ones are in sync, or all remaining ones if it lowers the replication \
+            factor. A cancellation that leaves no replica in sync is an unclean election.",
+        source: "KIP-455; KIP-704",
+        input: "a new partition, or a reassignment",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Change(change) = *fact else {
@@ -101,10 +103,12 @@ fn check_removal(
 pub(crate) struct ReassignmentsEnd;
 
 impl Promise for ReassignmentsEnd {
-    const ID: &str = "PART-4";
-    const STATEMENT: &str = "A reassignment that does not lower the replication factor ends as soon as the added replicas are in sync.";
-    const SOURCE: &str = "KIP-455; KIP-860";
-    const EXERCISED_BY: &str = "`pedantic`, and a reassignment";
+    const CHECK: Check = Check {
+        id: "PART-4",
+        statement: "A reassignment that does not lower the replication factor ends as soon as the added replicas are in sync.",
+        source: "KIP-455; KIP-860",
+        input: "`pedantic`, and a reassignment",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Change(change) = *fact else {

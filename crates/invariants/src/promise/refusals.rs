@@ -6,7 +6,7 @@ use protocol::controller::{
     CreateTopics, ResourceKind,
 };
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::documented_configs::{is_always_valid, was_removed};
 use crate::metadata_facts::Metadata;
 use crate::{Breach, Context, Skip};
@@ -17,12 +17,14 @@ const MAX_NEW_PARTITIONS: i64 = 10_000;
 pub(crate) struct RefusalsAreTrue;
 
 impl Promise for RefusalsAreTrue {
-    const ID: &str = "LIN-5";
-    const STATEMENT: &str = "A change of configs is not refused as unknown for an existing topic or a registered node, nor as invalid only \
-        because the topic still has a config that Kafka has removed. A request for several topics with more than 10,000 partitions \
-        in total is refused as a whole.";
-    const SOURCE: &str = "KIP-339; KIP-724; KIP-919; KAFKA-17870";
-    const EXERCISED_BY: &str = "a change of configs that overlaps with no other request, or a request for too many partitions";
+    const CHECK: Check = Check {
+        id: "LIN-5",
+        statement: "A change of configs is not refused as unknown for an existing topic or a registered node, nor as invalid only \
+            because the topic still has a config that Kafka has removed. A request for several topics with more than 10,000 partitions \
+            in total is refused as a whole.",
+        source: "KIP-339; KIP-724; KIP-919; KAFKA-17870",
+        input: "a change of configs that overlaps with no other request, or a request for too many partitions",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Exchange(exchange) = *fact else {

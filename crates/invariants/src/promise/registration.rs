@@ -3,7 +3,7 @@
 use protocol::controller::ControllerRequest;
 use records::metadata::{MetadataRecord, RegisterBrokerRecord};
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::metadata_facts::Exchange;
 use crate::{Breach, Context, Skip};
 
@@ -11,11 +11,13 @@ use crate::{Breach, Context, Skip};
 pub(crate) struct EpochsIdentifyProcesses;
 
 impl Promise for EpochsIdentifyProcesses {
-    const ID: &str = "BRK-4";
-    const STATEMENT: &str = "A new process of a broker registers fenced and with a higher epoch, a process that registers again keeps its \
-        epoch and its state, and a request with an earlier epoch is refused.";
-    const SOURCE: &str = "KIP-380; KIP-631; KIP-858";
-    const EXERCISED_BY: &str = "a broker's registration";
+    const CHECK: Check = Check {
+        id: "BRK-4",
+        statement: "A new process of a broker registers fenced and with a higher epoch, a process that registers again keeps its \
+            epoch and its state, and a request with an earlier epoch is refused.",
+        source: "KIP-380; KIP-631; KIP-858",
+        input: "a broker's registration",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use records::feature::KRAFT_VERSION;
 use records::metadata::MetadataRecord;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::transactional::Transactional;
 use crate::{Breach, CommittedBatch, Context};
 
@@ -26,11 +26,13 @@ pub(crate) struct ReportedFeatures {
 }
 
 impl Promise for ReportedFeatures {
-    const ID: &str = "FEAT-1";
-    const STATEMENT: &str = "The finalized features that a client sees are those of the committed log up to some offset; a node that does \
-        not know them says so.";
-    const SOURCE: &str = "KIP-584; KAFKA-19964";
-    const EXERCISED_BY: &str = "a node that reports its finalized features";
+    const CHECK: Check = Check {
+        id: "FEAT-1",
+        statement: "The finalized features that a client sees are those of the committed log up to some offset; a node that does \
+            not know them says so.",
+        source: "KIP-584; KAFKA-19964",
+        input: "a node that reports its finalized features",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

@@ -11,7 +11,7 @@ use protocol::controller::{
 };
 
 use super::kraft_upgrade::KRaftUpgrade;
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::metadata_facts::{Exchange, Metadata};
 use crate::{Breach, Context, Coverage, Skip};
 
@@ -21,12 +21,14 @@ pub(crate) struct ResponsesAreTrue {
 }
 
 impl Promise for ResponsesAreTrue {
-    const ID: &str = "LIN-4";
-    const STATEMENT: &str = "Each item of a request about partitions, configs, ACLs, credentials, quotas or registrations has its whole \
-        effect if it is confirmed, and none if it is refused or only validated. A refused feature update does not \
-        raise kraft.version.";
-    const SOURCE: &str = "KIP-140; KIP-195; KIP-339; KIP-546; KIP-554; KIP-584; KIP-631; KIP-966";
-    const EXERCISED_BY: &str = "such a request that overlaps with no other";
+    const CHECK: Check = Check {
+        id: "LIN-4",
+        statement: "Each item of a request about partitions, configs, ACLs, credentials, quotas or registrations has its whole \
+            effect if it is confirmed, and none if it is refused or only validated. A refused feature update does not \
+            raise kraft.version.",
+        source: "KIP-140; KIP-195; KIP-339; KIP-546; KIP-554; KIP-584; KIP-631; KIP-966",
+        input: "such a request that overlaps with no other",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         self.kraft_upgrade

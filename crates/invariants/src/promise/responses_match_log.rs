@@ -10,7 +10,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::{MetadataRecord, TopicRecord};
 use records::{NodeId, ReplicaKey};
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::content::{CommittedBatch, voter_keys};
 use crate::follower::Follower;
 use crate::metadata::Metadata;
@@ -50,11 +50,13 @@ struct PendingRequest {
 }
 
 impl Promise for ResponsesMatchLog {
-    const ID: &str = "LIN-1";
-    const STATEMENT: &str = "A change that was confirmed to an administrator is committed, and a change that was refused is never \
-        committed.";
-    const SOURCE: &str = "KIP-853; KIP-584; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java";
-    const EXERCISED_BY: &str = "a confirmed or refused change of voters, features or topics";
+    const CHECK: Check = Check {
+        id: "LIN-1",
+        statement: "A change that was confirmed to an administrator is committed, and a change that was refused is never \
+            committed.",
+        source: "KIP-853; KIP-584; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java",
+        input: "a confirmed or refused change of voters, features or topics",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

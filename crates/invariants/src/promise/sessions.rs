@@ -10,7 +10,7 @@ use records::NodeId;
 use records::metadata::MetadataRecord;
 
 use super::waiting_heartbeats::WaitingHeartbeats;
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::inspection::PERIOD;
 use crate::metadata_facts::{Change, Exchange};
 use crate::{Breach, Context, Skip};
@@ -26,11 +26,13 @@ pub(crate) struct SessionsAreKept {
 }
 
 impl Promise for SessionsAreKept {
-    const ID: &str = "BRK-5";
-    const STATEMENT: &str = "A broker is unfenced only after a heartbeat that shows that it has caught up. It is then fenced, or replaced by \
-        a new process, only at its own request or after its session has expired.";
-    const SOURCE: &str = "KIP-631";
-    const EXERCISED_BY: &str = "a broker that is unfenced";
+    const CHECK: Check = Check {
+        id: "BRK-5",
+        statement: "A broker is unfenced only after a heartbeat that shows that it has caught up. It is then fenced, or replaced by \
+            a new process, only at its own request or after its session has expired.",
+        source: "KIP-631",
+        input: "a broker that is unfenced",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
@@ -118,11 +120,13 @@ pub(crate) struct SessionsEnd {
 }
 
 impl Promise for SessionsEnd {
-    const ID: &str = "BRK-7";
-    const STATEMENT: &str = "A broker that sends no heartbeats is fenced within two session timeouts, and a fenced broker that sends none \
-        does not keep a new process from registering. No broker is fenced while its heartbeat waits at the controller.";
-    const SOURCE: &str = "KIP-631";
-    const EXERCISED_BY: &str = "`pedantic`, and a registered broker";
+    const CHECK: Check = Check {
+        id: "BRK-7",
+        statement: "A broker that sends no heartbeats is fenced within two session timeouts, and a fenced broker that sends none \
+            does not keep a new process from registering. No broker is fenced while its heartbeat waits at the controller.",
+        source: "KIP-631",
+        input: "`pedantic`, and a registered broker",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         self.waiting.check(cx, fact)?;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use node::HandledRequest;
 use records::NodeId;
 
-use super::{Fact, Promise};
+use super::{Check, Fact, Promise};
 use crate::replica_log::ReplicaLog;
 use crate::{Breach, Context, Skip, Unhashed};
 
@@ -36,12 +36,13 @@ impl SingleLeader {
 }
 
 impl Promise for SingleLeader {
-    const ID: &str = "LDR-1";
-    const STATEMENT: &str = "Each epoch has at most one leader, and each replica has at most one durable vote per epoch, which \
-        survives a restart.";
-    const SOURCE: &str =
-        "Raft §5.2 (election safety); KIP-595; Kafka's raft simulation: SingleLeader";
-    const EXERCISED_BY: &str = "a leader or a vote";
+    const CHECK: Check = Check {
+        id: "LDR-1",
+        statement: "Each epoch has at most one leader, and each replica has at most one durable vote per epoch, which \
+            survives a restart.",
+        source: "Raft §5.2 (election safety); KIP-595; Kafka's raft simulation: SingleLeader",
+        input: "a leader or a vote",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

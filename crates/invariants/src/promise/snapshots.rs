@@ -6,7 +6,7 @@ use determinism::Time;
 use node::{Callback, Thread};
 use records::{NodeId, OffsetAndEpoch};
 
-use super::{Fact, Process, Promise};
+use super::{Check, Fact, Process, Promise};
 use crate::inspection::{LogFiles, PERIOD};
 use crate::replica_log::ReplicaLog;
 use crate::{Breach, Context, Coverage};
@@ -26,11 +26,12 @@ struct ReaderState {
 }
 
 impl Promise for SnapshotsAreUsed {
-    const ID: &str = "SNAP-5";
-    const STATEMENT: &str =
-        "If there is a snapshot, a new listener and a replica with an empty log begin with it.";
-    const SOURCE: &str = "KIP-630";
-    const EXERCISED_BY: &str = "a snapshot";
+    const CHECK: Check = Check {
+        id: "SNAP-5",
+        statement: "If there is a snapshot, a new listener and a replica with an empty log begin with it.",
+        source: "KIP-630",
+        input: "a snapshot",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -102,11 +103,13 @@ struct WriterState {
 }
 
 impl Promise for SnapshotsContinue {
-    const ID: &str = "SNAP-6";
-    const STATEMENT: &str = "A process writes a snapshot within twice the configured bytes or time, and deletes old ones if its log is \
-        larger than the retention.";
-    const SOURCE: &str = "KIP-630; KIP-876";
-    const EXERCISED_BY: &str = "a process that has loaded metadata";
+    const CHECK: Check = Check {
+        id: "SNAP-6",
+        statement: "A process writes a snapshot within twice the configured bytes or time, and deletes old ones if its log is \
+            larger than the retention.",
+        source: "KIP-630; KIP-876",
+        input: "a process that has loaded metadata",
+    };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {

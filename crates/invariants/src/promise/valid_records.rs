@@ -3,7 +3,7 @@
 use image::parts::configs::TOPIC;
 use records::metadata::{MetadataRecord, PartitionRecord};
 
-use super::{Fact, Promise, describe, judge_change};
+use super::{Check, Fact, Promise, describe, judge_change};
 use crate::metadata_facts::{Change, NO_LEADER};
 use crate::{Breach, Context, Coverage, Skip};
 
@@ -17,11 +17,13 @@ const SCRAM_ITERATIONS: std::ops::RangeInclusive<i32> = 4096..=16384;
 pub(crate) struct RecordsApply;
 
 impl Promise for RecordsApply {
-    const ID: &str = "META-1";
-    const STATEMENT: &str = "A record changes or removes only what exists, and creates only what does not: a topic with a new name and id, \
-        the next partition of a topic, an ACL, or the next producer ids.";
-    const SOURCE: &str = "KIP-516; KIP-631; KIP-730; KIP-801";
-    const EXERCISED_BY: &str = "a committed metadata record";
+    const CHECK: Check = Check {
+        id: "META-1",
+        statement: "A record changes or removes only what exists, and creates only what does not: a topic with a new name and id, \
+            the next partition of a topic, an ACL, or the next producer ids.",
+        source: "KIP-516; KIP-631; KIP-730; KIP-801",
+        input: "a committed metadata record",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Change(change) = *fact else {
@@ -90,11 +92,13 @@ fn creates_again(change: &Change<'_>) -> bool {
 pub(crate) struct RecordsAreValid;
 
 impl Promise for RecordsAreValid {
-    const ID: &str = "META-2";
-    const STATEMENT: &str = "A new partition has a leader. A stored ACL has a principal of the form type:name and no wildcard code, a quota \
-        is positive, and a credential that an administrator sets has 4096 to 16384 iterations.";
-    const SOURCE: &str = "KIP-11; KIP-140; KIP-546; KIP-554";
-    const EXERCISED_BY: &str = "a new partition, ACL, quota or credential";
+    const CHECK: Check = Check {
+        id: "META-2",
+        statement: "A new partition has a leader. A stored ACL has a principal of the form type:name and no wildcard code, a quota \
+            is positive, and a credential that an administrator sets has 4096 to 16384 iterations.",
+        source: "KIP-11; KIP-140; KIP-546; KIP-554",
+        input: "a new partition, ACL, quota or credential",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Change(change) = *fact else {
@@ -150,10 +154,12 @@ impl RecordsAreValid {
 pub(crate) struct ChangesAreNeeded;
 
 impl Promise for ChangesAreNeeded {
-    const ID: &str = "META-3";
-    const STATEMENT: &str = "A change of a partition changes more than its epochs.";
-    const SOURCE: &str = "KIP-631";
-    const EXERCISED_BY: &str = "`pedantic`, and a change of a partition";
+    const CHECK: Check = Check {
+        id: "META-3",
+        statement: "A change of a partition changes more than its epochs.",
+        source: "KIP-631",
+        input: "`pedantic`, and a change of a partition",
+    };
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Change(change) = *fact else {
