@@ -3,10 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use protocol::controller::{
-    ConfigOperation, ConfigResource, ControllerRequest, Execution, NewTopic, ResourceKind,
-    SetConfigs,
-};
+use protocol::controller::{ConfigOperation, ControllerRequest, Execution, ResourceKind};
 use raft::message::Errors;
 use records::feature::{UnstableFeatureVersions, VersionRange};
 use records::{NodeId, ReplicaKey};
@@ -52,29 +49,7 @@ pub enum Request {
 }
 
 impl Request {
-    /// Converts [`Self::CreateTopic`] or [`Self::SetTopicConfig`] to the full controller request. Returns `None` for other variants.
-    pub(crate) fn to_controller_request(&self) -> Option<Request> {
-        let request = match self {
-            Request::CreateTopic { name, partitions } => {
-                ControllerRequest::CreateTopics(vec![NewTopic {
-                    name: name.clone(),
-                    partitions: *partitions,
-                    replication_factor: -1,
-                }])
-            }
-            Request::SetTopicConfig { topic, key, value } => {
-                let (kind, name) = (ResourceKind::Topic, topic.clone());
-                ControllerRequest::SetConfigs(SetConfigs {
-                    resource: ConfigResource { kind, name },
-                    values: vec![(key.clone(), value.clone())],
-                })
-            }
-            _ => return None,
-        };
-        request.to_general_variant().map(Request::Controller)
-    }
-
-    /// The inverse of [`Self::to_controller_request`], for the first topic or config. `None` for a dry run or any other request.
+    /// The first topic or config of a [`Self::Controller`] request, as a request of its own. `None` for a dry run or any other request.
     pub(crate) fn to_single_item(&self) -> Option<Request> {
         match self {
             Request::Controller(ControllerRequest::CreateConfiguredTopics(request))

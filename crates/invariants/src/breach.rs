@@ -344,6 +344,27 @@ impl Breach {
         }
     }
 
+    /// Whether an image or a snapshot differs from the committed log.
+    pub(crate) fn is_of_wrong_metadata(&self) -> bool {
+        matches!(
+            self.symptom(),
+            Symptom::ImageDiffers
+                | Symptom::ReplayDiffers
+                | Symptom::SnapshotDiffers
+                | Symptom::BrokerImageDiffers
+        )
+    }
+
+    /// Whether the committed log lacks a metadata.version.
+    pub(crate) fn is_of_missing_version(&self) -> bool {
+        matches!(
+            self.symptom(),
+            Symptom::ActiveWithoutVersion
+                | Symptom::RecordBeforeVersion
+                | Symptom::NoVersionCommitted
+        )
+    }
+
     /// The reason of a process exit; `None` for any other breach.
     pub fn exit_reason(&self) -> Option<ExitReason> {
         match self {

@@ -18,15 +18,11 @@ use crate::violation::Violation;
 #[non_exhaustive]
 pub struct CheckSummary {
     pub(crate) violations: Vec<Violation>,
-    /// The preconditions of known Kafka bugs that held at any time. See also [`Self::preconditions_at`].
-    pub circumstances: BTreeSet<Precondition>,
     pub skipped: BTreeSet<Skip>,
     /// What each of the `skipped` checks left out, and when. One that concerns the whole run has no entry.
     pub skipped_parts: BTreeMap<(Skip, Subject), Period>,
     /// How often each of the `skipped` checks left out each subject, or something that has no subject.
     pub skip_counts: BTreeMap<(Skip, Option<Subject>), u64>,
-    /// For each violated invariant, the last time at which it was violated in a new way.
-    pub last_symptom: BTreeMap<&'static str, Time>,
     /// The ids of the invariants that made at least one comparison. A custom invariant is included after its first observation.
     pub checked: BTreeSet<&'static str>,
     /// Whether the [strict properties](crate::StrictProperty) were switched on.
@@ -121,7 +117,6 @@ impl CheckSummary {
     }
 
     pub(crate) fn begin_period(&mut self, now: Time, precondition: Precondition) {
-        self.circumstances.insert(precondition);
         let periods = self.periods.entry(precondition).or_default();
         if periods.last().is_none_or(|(_, to)| *to != Time::MAX) {
             periods.push((now, Time::MAX));
@@ -130,7 +125,6 @@ impl CheckSummary {
 
     /// Removes a precondition as if it had never held.
     pub(crate) fn retract(&mut self, precondition: Precondition) {
-        self.circumstances.remove(&precondition);
         self.periods.remove(&precondition);
     }
 

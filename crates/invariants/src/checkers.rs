@@ -107,9 +107,7 @@ impl Invariants {
     /// Like [`Self::observe`], for an inspection, which only the built-in invariants receive.
     #[doc(hidden)]
     pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) {
-        let mut report = |invariant, breach| {
-            self.reports.add(now, Some(node), invariant, breach);
-        };
+        let mut report = |check, breach| _ = self.reports.add(now, Some(node), check, breach);
         let input = Input::Inspection(event);
         if let Some(strict) = &mut self.strict {
             strict.checkers.check(&self.logs, node, input, &mut report);
@@ -211,15 +209,19 @@ impl Invariants {
         promises.chain(self.checkers.coverages()).chain(custom)
     }
 
-    fn checked_ids(&self) -> BTreeSet<&'static str> {
-        let strict = self.strict.iter().flat_map(|strict| {
+    /// The id and the coverage of the checkers that outlast a cluster.
+    fn lasting_coverages(&self) -> impl Iterator<Item = (&'static str, &Coverage)> {
+        self.strict.iter().flat_map(|strict| {
             strict
                 .checkers
                 .coverages()
                 .into_iter()
                 .chain(strict.history.coverages())
-        });
-        strict
+        })
+    }
+
+    fn checked_ids(&self) -> BTreeSet<&'static str> {
+        self.lasting_coverages()
             .chain(self.coverages_of_cluster())
             .filter_map(|(id, coverage)| coverage.is_marked().then_some(id))
             .chain(self.reports.summary.checked.iter().copied())
@@ -287,9 +289,7 @@ impl Invariants {
         let first_new_batch = self.logs.observe(observation);
         let new_batches = &self.logs.committed()[first_new_batch..];
         let node = observation.node;
-        let mut report = |invariant, breach| {
-            self.reports.add(now, Some(node), invariant, breach);
-        };
+        let mut report = |check, breach| _ = self.reports.add(now, Some(node), check, breach);
         let mut notify = |observation: &Observation<'_>| {
             let input = Input::Observed(&observation.what);
             self.checkers.check(&self.logs, node, input, &mut report);
@@ -332,8 +332,7 @@ impl Invariants {
         let initial_count = self.violations().len();
         self.logs.append_shared(node, batches);
         // No other built-in invariant looks at appended batches.
-        let mut report =
-            |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
+        let mut report = |check, breach| _ = self.reports.add(now, Some(node), check, breach);
         let TrackedChecker { checker, coverage } = &mut self.checkers.log_matching;
         if let Err(breach) = checker.observe_shared(&self.logs, node, coverage) {
             report(LogMatching::CHECK, breach);

@@ -39,6 +39,10 @@ impl CommittedBatch {
         &self.metadata
     }
 
+    pub(crate) fn sets_metadata_version(&self) -> bool {
+        self.metadata.iter().any(sets_metadata_version)
+    }
+
     /// The records of [`Self::metadata`], each with its offset.
     pub fn with_offsets(&self) -> impl Iterator<Item = (i64, &VersionedRecord)> {
         (self.base_offset()..).zip(self.metadata())
@@ -109,11 +113,23 @@ pub fn sets_metadata_version(record: &VersionedRecord) -> bool {
     record.record.metadata_version().is_some()
 }
 
+/// A record of an unknown type is carried as a no-op record, and does not count as one.
+pub(crate) fn is_no_op_record(record: &VersionedRecord) -> bool {
+    matches!(record.record, MetadataRecord::NoOp(_)) && record.as_opaque().is_none()
+}
+
+pub(crate) fn is_transaction_marker(record: &MetadataRecord) -> bool {
+    matches!(
+        record,
+        MetadataRecord::BeginTransaction(_)
+            | MetadataRecord::EndTransaction(_)
+            | MetadataRecord::AbortTransaction(_)
+    )
+}
+
 /// Whether a batch contains only no-op records.
 pub fn is_no_op(batch: &Batch) -> bool {
-    let mut no_ops = decode_records(batch).map(|record| {
-        matches!(record.record, MetadataRecord::NoOp(_)) && record.as_opaque().is_none()
-    });
+    let mut no_ops = decode_records(batch).map(|record| is_no_op_record(&record));
     !batch.is_control() && no_ops.next() == Some(true) && no_ops.all(|no_op| no_op)
 }
 

@@ -15,7 +15,7 @@ use releases::{Release, SupportedConfigs};
 
 use crate::breach::{Breach, Symptom};
 use crate::committed_history::ImageReplay;
-use crate::content::{CommittedBatch, level_in, sets_metadata_version};
+use crate::content::{level_in, sets_metadata_version};
 use crate::entries::Key;
 use crate::inspection::Inspection;
 use crate::known_failures::Precondition;
@@ -59,7 +59,7 @@ impl FindingMechanisms {
             Observed::DiskReplaced => _ = self.older_servers.remove(&observation.node),
             Observed::Activated(activation)
                 if self.older_servers.contains(&observation.node)
-                    && !committed(logs).any(|(_, record)| sets_metadata_version(record)) =>
+                    && !logs.has_metadata_version() =>
             {
                 if activation.written.iter().any(sets_metadata_version) {
                     self.is_bootstrap_replaced = true;
@@ -115,66 +115,56 @@ impl FindingMechanisms {
     /// The mechanism of a violation that has just been found. `release` is that of its node.
     pub(crate) fn mechanism_of(
         &mut self,
-        (violation, release): (&Violation, Option<Release>),
+        violation: &Violation,
+        release: Option<Release>,
         logs: &Logs,
         checked: &Checked<'_>,
     ) -> Option<Precondition> {
         let is_older_server = violation
             .node
             .is_some_and(|node| self.older_servers.contains(&node));
-        let (mechanism, holds) = match (violation.breach.symptom(), &violation.breach) {
-            (
-                Symptom::ImageDiffers
-                | Symptom::ReplayDiffers
-                | Symptom::SnapshotDiffers
-                | Symptom::BrokerImageDiffers,
-                _,
-            ) => return self.mechanism_of_difference(logs, checked),
-            (
-                Symptom::ActiveWithoutVersion
-                | Symptom::RecordBeforeVersion
-                | Symptom::NoVersionCommitted,
-                _,
-            ) => (
+        let (mechanism, holds) = match &violation.breach {
+            breach if breach.is_of_wrong_metadata() => {
+                return self.mechanism_of_difference(logs, checked);
+            }
+            breach if breach.is_of_missing_version() => (
                 Precondition::MisreadZeroCheckpoint,
                 self.is_bootstrap_skipped,
             ),
             // Nodes have registered before the bootstrap, which does not ask what they support.
-            (_, Breach::LevelNotSupported { offset, .. }) => (
+            Breach::LevelNotSupported { offset, .. } => (
                 Precondition::MisreadZeroCheckpoint,
                 self.is_bootstrap_skipped
-                    && !committed(logs)
+                    && !logs
+                        .committed_records()
                         .any(|(at, record)| at < *offset && sets_metadata_version(record)),
             ),
-            (Symptom::FormattedRecordLost, _) => {
+            Breach::FormattedRecordLost { .. } => {
                 (Precondition::MisreadZeroCheckpoint, is_older_server)
             }
-            (Symptom::FeaturesDiffer, _) => (
+            Breach::FeaturesDiffer { .. } => (
                 Precondition::MisreadZeroCheckpoint,
                 self.has_unlogged_levels || is_older_server && logs.replays.has_local_records,
             ),
-            (Symptom::OtherResponse | Symptom::RefusedWithEffect, _) => {
+            Breach::OtherResponse { .. } | Breach::RefusedWithEffect { .. } => {
                 (Precondition::MisreadAcl, !self.acl_deletions.is_empty())
             }
             // These two checks look at nothing but the ELRs that are left while the feature is disabled.
-            (Symptom::StaleElrWhileDisabled | Symptom::CandidatesLostWhileDisabled, _) => {
+            Breach::StaleElrWhileDisabled { .. } | Breach::CandidatesLostWhileDisabled { .. } => {
                 (Precondition::StaleElr, true)
             }
-            (Symptom::OfflineBeforeElr, _) => (Precondition::OfflineWithoutElr, true),
-            (Symptom::LevelNotOfVoter, _) => (Precondition::UnregisteredVoter, true),
-            (Symptom::FencedWhileWaiting, _) => (
+            Breach::OfflineBeforeElr { .. } => (Precondition::OfflineWithoutElr, true),
+            Breach::LevelNotOfVoter { .. } => (Precondition::UnregisteredVoter, true),
+            Breach::FencedWhileWaiting { .. } => (
                 Precondition::LateSessionRenewal,
                 release?.rules().replication.session_tracking == SessionTracking::UnfencedBrokers,
             ),
-            (_, Breach::IneligibleReplicaInElr { offset, .. }) => {
+            Breach::IneligibleReplicaInElr { offset, .. } => {
                 (Precondition::StaleElr, has_stale_elr(logs, *offset)?)
             }
-            (
-                _,
-                Breach::PartitionState {
-                    partition, offset, ..
-                },
-            ) => (
+            Breach::PartitionState {
+                partition, offset, ..
+            } => (
                 Precondition::ElectedAsRecovered,
                 is_elected_as_recovered(logs, partition, *offset)?,
             ),
@@ -192,7 +182,7 @@ impl FindingMechanisms {
         let records = differences(logs, checked).filter(|records| !records.is_empty())?;
         let is_kraft_version = |record: &DifferingRecord| matches!(&record.key, Key::Feature(name) if &**name == KRAFT_VERSION);
         let is_unknown_acl = |record: &DifferingRecord| {
-            committed(logs).any(|(_, entry)| {
+            logs.committed_records().any(|(_, entry)| {
                 matches!(&entry.record, MetadataRecord::AccessControlEntry(acl)
                     if acl.operation == TWO_PHASE_COMMIT && record.key == Key::Acl(acl.id))
             })
@@ -206,7 +196,9 @@ impl FindingMechanisms {
                 }
         };
         if records.iter().all(is_kraft_version)
-            && committed(logs).any(|(_, record)| level_in(record, KRAFT_VERSION).is_some())
+            && logs
+                .committed_records()
+                .any(|(_, record)| level_in(record, KRAFT_VERSION).is_some())
         {
             Some(Precondition::MisreadKRaftVersion)
         } else if records.iter().all(is_unknown_acl) {
@@ -221,12 +213,6 @@ impl FindingMechanisms {
             None
         }
     }
-}
-
-fn committed(logs: &Logs) -> impl Iterator<Item = (i64, &VersionedRecord)> {
-    logs.committed()
-        .iter()
-        .flat_map(CommittedBatch::with_offsets)
 }
 
 /// The dialect in which to read records whose reader is not known.
@@ -269,11 +255,11 @@ fn has_stale_elr(logs: &Logs, offset: i64) -> Option<bool> {
     let enables_elr = |(at, entry): &(i64, &VersionedRecord)| {
         *at < offset && level_in(entry, ELIGIBLE_LEADER_REPLICAS_VERSION) > Some(0)
     };
-    let (_, entry) = committed(logs).find(|(at, _)| *at == offset)?;
+    let (_, entry) = logs.committed_records().find(|(at, _)| *at == offset)?;
     let MetadataRecord::PartitionChange(change) = &entry.record else {
         return None;
     };
-    let (enabled_at, _) = committed(logs).filter(enables_elr).last()?;
+    let (enabled_at, _) = logs.committed_records().filter(enables_elr).last()?;
     let image = replay(logs, enabled_at, &newest_dialect())?;
     let topic = image.topics().by_id(change.topic_id)?;
     Some(!elr(topic.partition(change.partition_id)?).is_empty())
@@ -282,13 +268,15 @@ fn has_stale_elr(logs: &Logs, offset: i64) -> Option<bool> {
 /// See [`Precondition::ElectedAsRecovered`]. A record has only the fields that change.
 fn is_elected_as_recovered(logs: &Logs, partition: &str, offset: i64) -> Option<bool> {
     let image = replay(logs, offset, &newest_dialect())?;
-    let changes = committed(logs).filter_map(|(at, entry)| match &entry.record {
-        MetadataRecord::PartitionChange(change) if at <= offset => {
-            let topic = image.topics().by_id(change.topic_id)?.name();
-            (format!("{topic}-{}", change.partition_id) == partition).then_some(change)
-        }
-        _ => None,
-    });
+    let changes = logs
+        .committed_records()
+        .filter_map(|(at, entry)| match &entry.record {
+            MetadataRecord::PartitionChange(change) if at <= offset => {
+                let topic = image.topics().by_id(change.topic_id)?.name();
+                (format!("{topic}-{}", change.partition_id) == partition).then_some(change)
+            }
+            _ => None,
+        });
     let last = changes.last()?;
     Some(last.leader >= 0 && last.leader_recovery_state == 0)
 }

@@ -9,6 +9,7 @@ use super::coverage::Coverage;
 use super::fact::Fact;
 use super::inspection::Inspection;
 use super::logs::Logs;
+use super::metadata_facts::{Change, Exchange, Operations};
 use super::observation::{Observation, Observed};
 use super::skip::Skip;
 
@@ -95,8 +96,37 @@ impl Check {
 pub(crate) trait Promise {
     const CHECK: Check;
 
-    /// Handles a fact, and returns the violation that it reveals, if any.
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach>;
+    /// Handles a fact, and returns the violation that it reveals, if any. A promise that needs only the facts about metadata implements
+    /// the following methods instead of this one.
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::Change(change) => self.on_change(cx, change),
+            Fact::Operations(operations) => self.on_operations(cx, operations),
+            Fact::Exchange(exchange) => self.on_exchange(cx, exchange),
+            _ => Ok(()),
+        }
+    }
+
+    fn on_change(&mut self, _cx: &mut Context<'_>, _change: &Change<'_>) -> Result<(), Breach> {
+        Ok(())
+    }
+
+    fn on_operations(
+        &mut self,
+        _cx: &mut Context<'_>,
+        _operations: &Operations<'_>,
+    ) -> Result<(), Breach> {
+        Ok(())
+    }
+
+    fn on_exchange(
+        &mut self,
+        _cx: &mut Context<'_>,
+        _exchange: &Exchange<'_>,
+    ) -> Result<(), Breach> {
+        Ok(())
+    }
 }
 
 impl<P: Promise> Checker for P {

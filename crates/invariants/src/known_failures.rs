@@ -20,12 +20,11 @@ use releases::admin::TWO_PHASE_COMMIT;
 
 use self::bugs::BUG_ROWS;
 use self::findings::FINDING_ROWS;
-pub use self::findings::{FORGOTTEN_OLD_EPOCHS, MIN_ISR_OVERRIDDEN};
+pub use self::findings::MIN_ISR_OVERRIDDEN;
 pub use self::occasion::Occasion;
-pub(crate) use self::row::SignaturePattern;
 pub use self::row::{KnownFailure, Precondition};
 use crate::breach::Symptom;
-use crate::content::{CommittedBatch, level_in, sets_metadata_version};
+use crate::content::{CommittedBatch, level_in};
 
 /// All known failures: the findings, and then the known bugs.
 pub const KNOWN_FAILURES: &[KnownFailure] = &{
@@ -63,7 +62,7 @@ impl KnownFailure {
 
     fn is_named(&self, name: &str) -> bool {
         let finding = self.finding.map(|(name, _)| name);
-        let mut names = self.bugs.iter().copied().chain(finding);
+        let mut names = self.bug.iter().map(|bug| bug.id).chain(finding);
         names.any(|known| known.eq_ignore_ascii_case(name))
     }
 }
@@ -88,10 +87,9 @@ pub(crate) fn is_ineffective_kraft_upgrade(
     earlier: &[CommittedBatch],
 ) -> bool {
     let sets_kraft_version = |record| level_in(record, KRAFT_VERSION).is_some();
-    let has_metadata_version =
-        |batch: &CommittedBatch| batch.metadata().iter().any(sets_metadata_version);
     batch.metadata().iter().any(sets_kraft_version)
-        && (!has_metadata_version(batch) || earlier.iter().any(has_metadata_version))
+        && (!batch.sets_metadata_version()
+            || earlier.iter().any(CommittedBatch::sets_metadata_version))
 }
 
 /// The precondition that holds from the commit of this record on.
@@ -150,7 +148,11 @@ mod tests {
         for row in KNOWN_FAILURES {
             match row.bug {
                 Some(bug) => assert_eq!(KnownFailure::of(bug), Some(row)),
-                None => assert!(!row.needs.is_empty() || !row.matches_anything(), "{row:?}"),
+                None => assert!(
+                    !row.needs.is_empty()
+                        || row.symptoms.len() + row.groups.len() + row.exits.len() == 0,
+                    "{row:?}"
+                ),
             }
         }
     }

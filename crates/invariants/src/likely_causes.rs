@@ -8,7 +8,7 @@ use releases::{KnownBug, Release};
 use crate::breach::{Breach, Symptom};
 use crate::check_summary::CheckSummary;
 use crate::explanation::Explanation;
-use crate::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition, SignaturePattern};
+use crate::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
 use crate::mechanisms::STANDBY_REFUSES_DELETION;
 use crate::signature::general_signature;
 use crate::violation::Violation;
@@ -103,14 +103,14 @@ pub fn bugs_with_signature(
 ) -> Vec<&'static KnownBug> {
     let actual = general_signature(violation);
     let preconditions = summary.preconditions_at(violation.at, violation.breach.exit_reason());
-    let is_match = |pattern: &SignaturePattern| match pattern {
-        SignaturePattern::Prefix(prefix) => actual.starts_with(prefix),
-        SignaturePattern::PrefixIf(prefix, precondition) => {
-            actual.starts_with(prefix) && preconditions.contains(precondition)
-        }
+    let is_match = |row: &&KnownFailure| {
+        row.signature
+            .is_some_and(|prefix| actual.starts_with(prefix))
+            || row.signature_if.is_some_and(|(prefix, needed)| {
+                actual.starts_with(prefix) && preconditions.contains(&needed)
+            })
     };
-    let rows = KNOWN_FAILURES.iter();
-    let matching = rows.filter(|row| row.signatures.iter().any(is_match));
+    let matching = KNOWN_FAILURES.iter().filter(is_match);
     matching.filter_map(|row| row.bug).collect()
 }
 

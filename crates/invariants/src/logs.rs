@@ -8,6 +8,7 @@ use std::ops::Range;
 
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
+use records::metadata::VersionedRecord;
 
 use super::committed_history::{CommittedHistory, InitialSnapshot, ReplayInput};
 pub use super::content::batch_hash;
@@ -46,6 +47,17 @@ impl Logs {
     /// changes are left out, unless the run has a custom invariant. [`Self::committed_at`] finds those too.
     pub fn committed(&self) -> &[CommittedBatch] {
         &self.committed
+    }
+
+    /// The records of [`Self::committed`], each with its offset.
+    pub(super) fn committed_records(&self) -> impl Iterator<Item = (i64, &VersionedRecord)> {
+        self.committed.iter().flat_map(CommittedBatch::with_offsets)
+    }
+
+    pub(super) fn has_metadata_version(&self) -> bool {
+        self.committed
+            .iter()
+            .any(CommittedBatch::sets_metadata_version)
     }
 
     /// The committed batch that contains `offset`.

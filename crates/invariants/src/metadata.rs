@@ -21,9 +21,10 @@ use records::metadata::{
 };
 use records::{Float64, NodeId, Uuid};
 
+pub(crate) const NO_LEADER: i32 = -1;
 pub(crate) const MIN_ISR: &str = "min.insync.replicas";
 /// The directory of a replica whose log is lost (KIP-858).
-const LOST_DIRECTORY: Uuid = Uuid::from_bytes(2_u128.to_be_bytes());
+pub(crate) const LOST_DIRECTORY: Uuid = Uuid::from_bytes(2_u128.to_be_bytes());
 
 /// The metadata after some committed records. Each entity has the form of the record that would create it. Clones share their structure.
 ///

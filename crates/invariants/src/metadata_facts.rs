@@ -11,10 +11,9 @@ use records::{NodeId, Uuid};
 
 pub(crate) use self::operations::{Course, Operations};
 use crate::inspection::LeaderSettings;
-pub(crate) use crate::metadata::{MIN_ISR, Metadata, directory_of};
+pub(crate) use crate::metadata::{MIN_ISR, Metadata, NO_LEADER, directory_of};
 use crate::open_requests::OpenRequests;
 
-pub(crate) const NO_LEADER: i32 = -1;
 /// The `leader_recovery_state` after an unclean election.
 pub(crate) const RECOVERING: i8 = 1;
 
@@ -62,6 +61,31 @@ pub(crate) fn has_unclean_election(old: &PartitionRecord, new: &PartitionRecord)
         || new.leader_recovery_state == RECOVERING
             && is_outside_isr
             && !(may_use_elr && elr(old).contains(&new.leader))
+}
+
+/// The partition that `record` changes, before and after the change.
+pub(crate) fn changed_partition<'a>(
+    record: &MetadataRecord,
+    before: &'a Metadata,
+    after: &'a Metadata,
+) -> Option<(&'a PartitionRecord, &'a PartitionRecord)> {
+    let MetadataRecord::PartitionChange(change) = record else {
+        return None;
+    };
+    let find = |metadata: &'a Metadata| metadata.partition(change.topic_id, change.partition_id);
+    find(before).zip(find(after))
+}
+
+/// The broker whose registration a record creates, changes or removes.
+pub(crate) fn changed_broker(record: &MetadataRecord) -> Option<i32> {
+    Some(match record {
+        MetadataRecord::RegisterBroker(record) => record.broker_id,
+        MetadataRecord::UnregisterBroker(record) => record.broker_id,
+        MetadataRecord::BrokerRegistrationChange(record) => record.broker_id,
+        MetadataRecord::FenceBroker(record) => record.id,
+        MetadataRecord::UnfenceBroker(record) => record.id,
+        _ => return None,
+    })
 }
 
 /// The first member of `replicas` that `others` lacks.
@@ -130,12 +154,17 @@ pub struct Change<'a> {
 impl<'a> Change<'a> {
     /// The partition before and after the record, if the record changes one.
     pub(crate) fn partition(&self) -> Option<(&'a PartitionRecord, &'a PartitionRecord)> {
-        let MetadataRecord::PartitionChange(change) = self.record else {
-            return None;
-        };
-        let find =
-            |metadata: &'a Metadata| metadata.partition(change.topic_id, change.partition_id);
-        find(self.before).zip(find(self.after))
+        changed_partition(self.record, self.before, self.after)
+    }
+
+    /// Like [`Self::partition`], also for a record that creates one. That has no earlier state.
+    pub(crate) fn written_partition(
+        &self,
+    ) -> Option<(Option<&'a PartitionRecord>, &'a PartitionRecord)> {
+        match self.record {
+            MetadataRecord::Partition(new) => Some((None, new)),
+            _ => self.partition().map(|(old, new)| (Some(old), new)),
+        }
     }
 
     /// Whether the record's operation may include a record for which `is_match` holds, other than one of a partition.

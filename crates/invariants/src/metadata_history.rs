@@ -6,15 +6,17 @@ use std::sync::Arc;
 use determinism::Time;
 use protocol::controller::ControllerRequest;
 use records::NodeId;
-use records::metadata::{MetadataRecord, PartitionRecord, VersionedRecord};
+use records::metadata::{MetadataRecord, VersionedRecord};
 
-use crate::content::CommittedBatch;
+use crate::content::{CommittedBatch, is_no_op_record};
 use crate::coverage::Coverage;
 use crate::fact::Fact;
 use crate::follower::Follower;
 use crate::inspection::{Inspection, RequestKey};
 use crate::logs::Logs;
-use crate::metadata_facts::{Change, Course, EarlierPartitions, Exchange, Leader, Metadata};
+use crate::metadata_facts::{
+    Change, Course, EarlierPartitions, Exchange, Leader, Metadata, changed_partition,
+};
 use crate::observation::Observed;
 use crate::open_requests::{OpenRequests, Pending};
 use crate::skip::Skip;
@@ -239,7 +241,10 @@ impl MetadataHistory {
         let may_be_split = std::mem::replace(&mut self.was_last_batch_full, is_full) || is_full;
         let companions = companions(batch);
         let mut earlier = EarlierPartitions::default();
-        for (offset, record) in batch.with_offsets().filter(|(_, record)| !is_no_op(record)) {
+        for (offset, record) in batch
+            .with_offsets()
+            .filter(|(_, record)| !is_no_op_record(record))
+        {
             // A record of an unknown type may change anything.
             if self.unknown_until.is_some() || record.as_opaque().is_some() {
                 self.coverage.excuse(Skip::UnknownMetadata);
@@ -319,31 +324,12 @@ impl MetadataHistory {
     }
 }
 
-fn is_no_op(record: &VersionedRecord) -> bool {
-    matches!(record.record, MetadataRecord::NoOp(_)) && record.as_opaque().is_none()
-}
-
 /// Whether `batch` has as many records as `leader` puts into one append, so that an operation may continue in the next batch.
 fn is_full_append(batch: &CommittedBatch, leader: Option<&Leader>) -> bool {
     let limit = leader
         .and_then(|leader| leader.settings.small_appends)
         .unwrap_or(MAX_APPEND);
-    batch.metadata().len() >= limit && !batch.metadata().iter().all(is_no_op)
-}
-
-/// The partition that `record` changes, before and after the change.
-fn changed_partition<'a>(
-    record: &MetadataRecord,
-    before: &'a Metadata,
-    after: &'a Metadata,
-) -> Option<(&'a PartitionRecord, &'a PartitionRecord)> {
-    let MetadataRecord::PartitionChange(changed) = record else {
-        return None;
-    };
-    let (topic, partition) = (changed.topic_id, changed.partition_id);
-    before
-        .partition(topic, partition)
-        .zip(after.partition(topic, partition))
+    batch.metadata().len() >= limit && !batch.metadata().iter().all(is_no_op_record)
 }
 
 /// See [`Change::companions`].

@@ -1,6 +1,6 @@
 //! The events and state changes of a simulation that the invariant checkers receive.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use determinism::Time;
@@ -209,6 +209,15 @@ pub enum AdminChange {
     SetTopicConfig(String, String, String),
     /// An `APPEND` or `SUBTRACT` on a list config: the name of the topic, and the key.
     EditTopicConfig(String, String),
+}
+
+impl AdminChange {
+    /// Whether one of the `requested` changes asks for this one. An append to or a subtraction from a list config matches any new value.
+    pub(crate) fn is_among(&self, requested: &BTreeSet<AdminChange>) -> bool {
+        requested.contains(self)
+            || matches!(self, Self::SetTopicConfig(topic, key, _)
+                if requested.contains(&Self::EditTopicConfig(topic.clone(), key.clone())))
+    }
 }
 
 impl fmt::Display for AdminChange {

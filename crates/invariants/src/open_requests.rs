@@ -4,11 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use determinism::Time;
-use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
+use protocol::controller::{BrokerHeartbeat, ControllerRequest, ControllerResponse, RequestError};
 use records::NodeId;
 
 use crate::inspection::RequestKey;
 use crate::metadata::Metadata;
+
+/// A broker's id and epoch.
+pub(crate) type Session = (i32, i64);
+
+pub(crate) fn session_of(heartbeat: &BrokerHeartbeat) -> Session {
+    (heartbeat.broker_id.0, heartbeat.broker_epoch)
+}
 
 /// A request without a response.
 #[derive(Clone, Debug)]
@@ -31,7 +38,7 @@ pub(crate) struct OpenRequests {
     last_led: BTreeMap<NodeId, i32>,
     committed_epoch: i32,
     /// The brokers and epochs that have asked to shut down. Any later heartbeat can complete that.
-    shutdowns: BTreeSet<(i32, i64)>,
+    shutdowns: BTreeSet<Session>,
 }
 
 impl OpenRequests {
@@ -47,11 +54,11 @@ impl OpenRequests {
     }
 
     /// Whether the broker with this id and epoch has asked to shut down, or asks to be fenced. Every broker does the latter while it starts.
-    pub(crate) fn is_leaving(&self, broker: (i32, i64)) -> bool {
+    pub(crate) fn is_leaving(&self, broker: Session) -> bool {
         self.shutdowns.contains(&broker)
             || self.iter().any(|request| {
-                matches!(request, ControllerRequest::BrokerHeartbeat(it)
-                    if (it.broker_id.0, it.broker_epoch) == broker && it.want_fence())
+                matches!(request, ControllerRequest::BrokerHeartbeat(heartbeat)
+                    if session_of(heartbeat) == broker && heartbeat.want_fence())
             })
     }
 
@@ -63,8 +70,7 @@ impl OpenRequests {
         if let ControllerRequest::BrokerHeartbeat(heartbeat) = &*pending.request
             && heartbeat.want_shut_down()
         {
-            self.shutdowns
-                .insert((heartbeat.broker_id.0, heartbeat.broker_epoch));
+            self.shutdowns.insert(session_of(heartbeat));
         }
         self.waiting.insert((node, key), pending);
     }

@@ -84,7 +84,6 @@ impl Reports {
     }
 
     fn push(&mut self, violation: Violation) {
-        self.summary.last_symptom.insert(violation.id, violation.at);
         self.summary.violations.push(violation);
         self.unexamined += 1;
     }
@@ -115,7 +114,6 @@ impl Reports {
         {
             preconditions.insert(Precondition::UnregisteredVoter);
         }
-        self.summary.circumstances.extend(&preconditions);
         self.summary.process_exits.push(ProcessExit {
             violation: Violation::new(at, Some(node), StrictProperty::NoExit.check(), breach),
             is_refused_start: exit.is_refused_start,

@@ -7,7 +7,9 @@ use std::sync::{Arc, OnceLock};
 use raft_log::batch::{Batch, BatchRange};
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::content::{CommittedBatch, batch_hash, records, sets_metadata_version};
+use super::content::{
+    CommittedBatch, batch_hash, is_transaction_marker, records, sets_metadata_version,
+};
 
 /// The number of batches per chunk. The summary stores one prefix sum of batch hashes per chunk.
 pub(super) const CHUNK_BATCHES: usize = 64;
@@ -90,13 +92,8 @@ impl Summary {
 
 /// Whether the checks of a no-op record or a partition change may have a different result after this record.
 fn affects_later_checks(record: &VersionedRecord) -> bool {
-    matches!(
-        record.record,
-        MetadataRecord::FeatureLevel(_)
-            | MetadataRecord::BeginTransaction(_)
-            | MetadataRecord::EndTransaction(_)
-            | MetadataRecord::AbortTransaction(_)
-    )
+    matches!(record.record, MetadataRecord::FeatureLevel(_))
+        || is_transaction_marker(&record.record)
 }
 
 impl SharedBatches {

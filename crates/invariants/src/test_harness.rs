@@ -28,6 +28,13 @@ impl<C: Checker> Harness<C> {
         self.accept(node, Observed::Appended(batch));
     }
 
+    /// Appends a batch to the log of node 1, and commits it. Neither may be a violation.
+    #[track_caller]
+    pub(super) fn append_committed(&mut self, batch: &Batch) {
+        self.append(1, batch);
+        self.accept(1, Observed::HighWatermark(batch.next_offset()));
+    }
+
     /// Appends one batch for each epoch and its records to the empty log of node 1, and commits them.
     pub(super) fn commit(&mut self, batches: &[(i32, &[VersionedRecord])]) -> Result<(), String> {
         let mut offset = 0;

@@ -2,10 +2,11 @@
 
 use image::{Delta, Dialect, MetadataImage};
 use raft_log::batch::{Batch, BatchBuilder};
+use records::Uuid;
 use records::control::{ControlRecord, Voter, VotersRecord};
 use records::metadata::{
-    AbortTransactionRecord, BeginTransactionRecord, ConfigRecord, EndTransactionRecord, NoOpRecord,
-    VersionedRecord, feature_record,
+    AbortTransactionRecord, AccessControlEntryRecord, BeginTransactionRecord, ConfigRecord,
+    EndTransactionRecord, NoOpRecord, TopicRecord, VersionedRecord, feature_record,
 };
 use releases::Rules;
 
@@ -100,4 +101,33 @@ pub(super) fn voters(offset: i64, epoch: i32, ids: &[i32]) -> Batch {
     let record = ControlRecord::KRaftVoters(voters_record(ids));
     builder.append_control(&record).unwrap();
     builder.finish()
+}
+
+pub(super) fn no_op_batch(offset: i64, epoch: i32) -> Batch {
+    data(offset, epoch, &[no_op()])
+}
+
+pub(super) fn topic(name: &str, topic_id: Uuid) -> VersionedRecord {
+    let record = TopicRecord {
+        name: name.to_owned(),
+        topic_id,
+        ..TopicRecord::default()
+    };
+    VersionedRecord::new(0, record)
+}
+
+/// An ACL that allows `principal` an operation on the topic `a`, from any host.
+pub(super) fn acl(principal: &str, operation: i8) -> VersionedRecord {
+    let record = AccessControlEntryRecord {
+        id: Uuid::from_bytes([7; 16]),
+        resource_type: 2,
+        resource_name: "a".to_owned(),
+        pattern_type: 3,
+        principal: principal.to_owned(),
+        host: "*".to_owned(),
+        operation,
+        permission_type: 3,
+        ..Default::default()
+    };
+    VersionedRecord::new(0, record)
 }

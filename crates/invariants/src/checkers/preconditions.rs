@@ -67,26 +67,17 @@ impl Invariants {
         let is_ineffective = |batch| is_ineffective_kraft_upgrade(batch, old_batches);
         self.findings.committed_bytes +=
             new_batches.iter().map(|batch| batch.size()).sum::<usize>();
-        let of_log = [
-            (
-                Precondition::LargeLog,
-                self.findings.committed_bytes > MAX_BATCH_SIZE_BYTES,
-            ),
-            (
-                Precondition::ClearedElrAfterDeletion,
-                clears_elr_after_deletion(log, first_new_batch),
-            ),
-            (
-                Precondition::KRaftVersionTooEarly,
-                new_batches.iter().any(is_ineffective),
-            ),
-        ];
+        let mut begin = |precondition| self.reports.summary.begin_period(now, precondition);
         let records = new_batches.iter().flat_map(CommittedBatch::metadata);
-        let of_log = of_log
-            .into_iter()
-            .filter_map(|(precondition, holds)| holds.then_some(precondition));
-        for precondition in records.filter_map(precondition_of).chain(of_log) {
-            self.reports.summary.begin_period(now, precondition);
+        records.filter_map(precondition_of).for_each(&mut begin);
+        if self.findings.committed_bytes > MAX_BATCH_SIZE_BYTES {
+            begin(Precondition::LargeLog);
+        }
+        if clears_elr_after_deletion(log, first_new_batch) {
+            begin(Precondition::ClearedElrAfterDeletion);
+        }
+        if new_batches.iter().any(is_ineffective) {
+            begin(Precondition::KRaftVersionTooEarly);
         }
     }
 
@@ -121,7 +112,7 @@ impl Invariants {
                 .and_then(|node| self.mechanisms.release_of(node));
             let mechanism = self
                 .findings
-                .mechanism_of((violation, release), &self.logs, checked);
+                .mechanism_of(violation, release, &self.logs, checked);
             Some((violation.at, mechanism?))
         });
         for (at, mechanism) in mechanisms.collect::<Vec<_>>() {

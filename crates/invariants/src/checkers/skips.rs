@@ -22,13 +22,13 @@ impl Invariants {
 
     /// Adds the exemptions that the checkers have counted. They are kept apart until now, so that they distinguish no states of a search.
     pub(super) fn add_exemptions(&self, summary: &mut CheckSummary) {
-        let strict = self.strict.iter().flat_map(|strict| {
-            let coverages = strict.checkers.coverages().into_iter();
-            coverages
-                .flat_map(|(_, coverage)| coverage.excused())
-                .chain(strict.history.excused())
-        });
-        for (skip, count) in strict.chain(self.exemptions_of_cluster()) {
+        let lasting = self
+            .lasting_coverages()
+            .flat_map(|(_, coverage)| coverage.excused());
+        for (skip, count) in lasting
+            .chain(self.unchecked_requests())
+            .chain(self.exemptions_of_cluster())
+        {
             summary.count_skip(skip, None, count);
         }
         let counted = summary.skip_counts.keys().map(|(skip, _)| *skip);

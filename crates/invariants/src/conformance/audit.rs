@@ -16,6 +16,7 @@ use crate::observation::ObservedImage;
 use crate::{Breach, Context, Skip};
 
 /// Handles an audit that a scenario or a search asks for.
+#[inline]
 pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
     let offset = match *event {
         Inspection::AuditedImage(view) => view.offset,

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 use crate::SourceKind;
-use crate::content::{custom_builds_for_version, sets_metadata_version};
+use crate::content::{
+    CommittedBatch, custom_builds_for_version, is_transaction_marker, sets_metadata_version,
+};
 use crate::record_difference::describe_pair;
 use crate::{
     Breach, Check, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation,
@@ -20,7 +22,7 @@ pub(crate) struct BootstrapAsFormatted {
     /// The start offset of the committed bootstrap records; `None` until they are committed.
     bootstrapped_at: Option<i64>,
     /// The epochs in which an activation wrote bootstrap records without a transaction, each with the number of records.
-    atomic_writes: Vec<(i32, usize)>,
+    atomic_writes: BTreeMap<i32, usize>,
     /// The expected bootstrap records of each epoch's activation.
     expected: BTreeMap<i32, ExpectedBootstrap>,
 }
@@ -42,7 +44,7 @@ impl Checker for BootstrapAsFormatted {
             Observed::Activated(activation) => self.on_activation(activation, cx.coverage),
             Observed::Committed(batch) if !batch.is_control() => {
                 let epoch = batch.leader_epoch();
-                self.check_single_batch(epoch, batch.base_offset(), batch.metadata())?;
+                self.check_single_batch(batch)?;
                 batch.with_offsets().try_for_each(|(offset, record)| {
                     self.on_committed_record(epoch, offset, record)
                 })
@@ -62,13 +64,14 @@ impl BootstrapAsFormatted {
             return Ok(());
         }
         coverage.mark();
+        let (epoch, used) = (activation.epoch, activation.source);
         let is_begin =
             |record: &VersionedRecord| matches!(record.record, MetadataRecord::BeginTransaction(_));
         if !activation.written.iter().any(is_begin) {
             self.atomic_writes
-                .push((activation.epoch, activation.written.len()));
+                .entry(epoch)
+                .or_insert(activation.written.len());
         }
-        let (epoch, used) = (activation.epoch, activation.source);
         let Some(expected) = activation
             .expected
             .iter()
@@ -92,7 +95,7 @@ impl BootstrapAsFormatted {
         let written = activation
             .written
             .iter()
-            .filter(|record| !is_transaction_marker(record));
+            .filter(|record| !is_transaction_marker(&record.record));
         self.check_records(epoch, &written.cloned().collect::<Vec<_>>())
     }
 
@@ -114,24 +117,20 @@ impl BootstrapAsFormatted {
     }
 
     /// Checks that bootstrap records without a transaction are in one batch, because only a batch is committed atomically.
-    fn check_single_batch(
-        &self,
-        epoch: i32,
-        offset: i64,
-        records: &[VersionedRecord],
-    ) -> Result<(), Breach> {
-        let written_count = self.atomic_record_count(epoch);
-        match written_count.filter(|_| {
-            self.open_transaction.is_none() && records.iter().any(sets_metadata_version)
-        }) {
-            Some(count) if records.len() < count => Err(Breach::BootstrapSplit {
-                written: count,
-                offset,
+    fn check_single_batch(&self, batch: &CommittedBatch) -> Result<(), Breach> {
+        let (epoch, records) = (batch.leader_epoch(), batch.metadata());
+        if self.open_transaction.is_none()
+            && let Some(&written) = self.atomic_writes.get(&epoch)
+            && batch.sets_metadata_version()
+        {
+            let bootstrap = records.get(..written).ok_or(Breach::BootstrapSplit {
+                written,
+                offset: batch.base_offset(),
                 in_batch: records.len(),
-            }),
-            Some(count) => self.check_records(epoch, &records[..count]),
-            None => Ok(()),
+            })?;
+            self.check_records(epoch, bootstrap)?;
         }
+        Ok(())
     }
 
     fn on_committed_record(
@@ -140,62 +139,35 @@ impl BootstrapAsFormatted {
         offset: i64,
         record: &VersionedRecord,
     ) -> Result<(), Breach> {
-        match &record.record {
-            MetadataRecord::BeginTransaction(begin) => {
+        match (&record.record, self.open_transaction) {
+            (MetadataRecord::BeginTransaction(begin), _) => {
                 let is_bootstrap = begin.name.as_deref() == Some(BOOTSTRAP_TRANSACTION_NAME);
                 self.open_transaction = is_bootstrap.then_some((epoch, offset));
                 self.open_transaction_records.clear();
-                Ok(())
             }
-            MetadataRecord::AbortTransaction(_) => {
+            (MetadataRecord::AbortTransaction(_), _) => self.open_transaction = None,
+            (MetadataRecord::EndTransaction(_), Some((began_in, began))) => {
                 self.open_transaction = None;
-                Ok(())
+                self.mark_bootstrapped(began)?;
+                self.check_records(began_in, &self.open_transaction_records)?;
             }
-            MetadataRecord::EndTransaction(_) => match self.open_transaction.take() {
-                Some((start_epoch, start_offset)) => {
-                    self.mark_bootstrapped(start_offset)?;
-                    self.check_records(start_epoch, &self.open_transaction_records)
+            (_, Some((began_in, began))) if began_in != epoch => {
+                return Err(Breach::BootstrapLeftOpen {
+                    began,
+                    began_in,
+                    offset,
+                    epoch,
+                });
+            }
+            (_, Some(_)) => self.open_transaction_records.push(record.clone()),
+            // Outside a transaction, a metadata.version record is a bootstrap only if this epoch has an entry in `atomic_writes`.
+            (_, None) => {
+                if sets_metadata_version(record) && self.atomic_writes.remove(&epoch).is_some() {
+                    self.mark_bootstrapped(offset)?;
                 }
-                None => Ok(()),
-            },
-            _ => self.on_data_record(epoch, offset, record),
-        }
-    }
-
-    fn on_data_record(
-        &mut self,
-        epoch: i32,
-        offset: i64,
-        record: &VersionedRecord,
-    ) -> Result<(), Breach> {
-        if let Some((start_epoch, start_offset)) = self
-            .open_transaction
-            .filter(|(start_epoch, _)| *start_epoch != epoch)
-        {
-            return Err(Breach::BootstrapLeftOpen {
-                began: start_offset,
-                began_in: start_epoch,
-                offset,
-                epoch,
-            });
-        }
-        if self.open_transaction.is_some() {
-            self.open_transaction_records.push(record.clone());
-        }
-        // Outside a transaction, a metadata.version record is a bootstrap only if this epoch has an entry in `atomic_writes`.
-        let may_be_bootstrap = self.open_transaction.is_none() && sets_metadata_version(record);
-        if may_be_bootstrap && self.atomic_record_count(epoch).is_some() {
-            self.atomic_writes
-                .retain(|(write_epoch, _)| *write_epoch != epoch);
-            return self.mark_bootstrapped(offset);
+            }
         }
         Ok(())
-    }
-
-    /// The number of bootstrap records that the activation of `epoch` wrote without a transaction.
-    fn atomic_record_count(&self, epoch: i32) -> Option<usize> {
-        let entry = self.atomic_writes.iter().find(|(other, _)| *other == epoch);
-        entry.map(|(_, count)| *count)
     }
 
     fn mark_bootstrapped(&mut self, offset: i64) -> Result<(), Breach> {
@@ -234,15 +206,6 @@ fn first_difference<'a>(
     }
 }
 
-fn is_transaction_marker(record: &VersionedRecord) -> bool {
-    matches!(
-        record.record,
-        MetadataRecord::BeginTransaction(_)
-            | MetadataRecord::EndTransaction(_)
-            | MetadataRecord::AbortTransaction(_)
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -264,17 +227,25 @@ mod tests {
         }
     }
 
+    /// A controller with metadata.version 20 on its disk has become active.
+    fn activated(written: &[VersionedRecord]) -> Harness<BootstrapAsFormatted> {
+        let mut harness = Harness::default();
+        let activation = activation(&[metadata_version(20)], written);
+        harness.accept(1, Observed::Activated(&activation));
+        harness
+    }
+
     fn commit_batches(batches: &[(i32, &[VersionedRecord])]) -> Result<(), String> {
         Harness::<BootstrapAsFormatted>::default().commit(batches)
     }
 
     #[test]
     fn the_first_missing_or_additional_record_is_named() {
-        let [a, b, c] = [20, 21, 22].map(crate::testing::metadata_version);
+        let [a, b, c] = [20, 21, 22].map(metadata_version);
         let (all, short) = ([a.clone(), b.clone(), c.clone()], [a, c]);
-        assert_eq!(super::first_difference(&all, &all), (None, None));
-        assert_eq!(super::first_difference(&short, &all), (Some(&b), None));
-        assert_eq!(super::first_difference(&all, &short), (None, Some(&b)));
+        assert_eq!(first_difference(&all, &all), (None, None));
+        assert_eq!(first_difference(&short, &all), (Some(&b), None));
+        assert_eq!(first_difference(&all, &short), (None, Some(&b)));
     }
 
     #[test]
@@ -306,9 +277,7 @@ mod tests {
     #[test]
     fn committed_records_are_checked_even_if_the_reported_records_match() {
         let reported = [begin(), metadata_version(20), end()];
-        let mut harness = Harness::<BootstrapAsFormatted>::default();
-        let activation = activation(&[metadata_version(20)], &reported);
-        harness.accept(1, Observed::Activated(&activation));
+        let mut harness = activated(&reported);
         let committed = [begin(), metadata_version(21), end()];
         assert!(harness.commit(&[(1, &committed)]).is_err());
     }
@@ -327,10 +296,8 @@ mod tests {
 
     #[test]
     fn a_later_upgrade_is_not_a_bootstrap() {
-        let mut harness = Harness::<BootstrapAsFormatted>::default();
         let written = [begin(), metadata_version(20), end()];
-        let activation = activation(&[metadata_version(20)], &written);
-        harness.accept(1, Observed::Activated(&activation));
+        let mut harness = activated(&written);
         let upgrade = [metadata_version(21)];
         harness.commit(&[(1, &written), (1, &upgrade)]).unwrap();
     }

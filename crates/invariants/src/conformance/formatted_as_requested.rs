@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use crate::content::level_in;
-use crate::observation::FormattedDisk;
 use crate::{Breach, Check, Checker, Context, Observed};
 
 /// The storage tool must write all requested voters, and the default level of each feature for which no other level was requested.
@@ -20,38 +19,32 @@ impl Checker for FormattedAsRequested {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        match *event {
-            Observed::Formatted(disk) => {
-                cx.coverage.mark();
-                check_disk(&disk)
-            }
-            _ => Ok(()),
+        let Observed::Formatted(disk) = *event else {
+            return Ok(());
+        };
+        cx.coverage.mark();
+        let written_ids = disk.voters.iter().flat_map(|record| &record.voters);
+        let written_ids: BTreeSet<i32> = written_ids.map(|voter| voter.voter_id).collect();
+        let requested_ids: BTreeSet<i32> = disk.given_voters.iter().map(|id| id.0).collect();
+        if written_ids != requested_ids {
+            return Err(Breach::FormattedVoters {
+                given: requested_ids,
+                found: written_ids,
+            });
         }
-    }
-}
-
-fn check_disk(disk: &FormattedDisk<'_>) -> Result<(), Breach> {
-    let written_ids = disk.voters.iter().flat_map(|record| &record.voters);
-    let written_ids: BTreeSet<i32> = written_ids.map(|voter| voter.voter_id).collect();
-    let requested_ids: BTreeSet<i32> = disk.given_voters.iter().map(|id| id.0).collect();
-    if written_ids != requested_ids {
-        return Err(Breach::FormattedVoters {
-            given: requested_ids,
-            found: written_ids,
-        });
-    }
-    let is_written = |name, level| {
-        disk.records
-            .iter()
-            .any(|record| level_in(record, name) == Some(level))
-    };
-    let mut expected = disk.levels.iter();
-    match expected.find(|(name, level)| !is_written(name, *level)) {
-        None => Ok(()),
-        Some((name, level)) => Err(Breach::FormattedLevel {
-            name: (*name).to_owned(),
-            level: *level,
-        }),
+        let is_written = |name, level| {
+            disk.records
+                .iter()
+                .any(|record| level_in(record, name) == Some(level))
+        };
+        let mut expected = disk.levels.iter();
+        match expected.find(|(name, level)| !is_written(name, *level)) {
+            None => Ok(()),
+            Some((name, level)) => Err(Breach::FormattedLevel {
+                name: (*name).to_owned(),
+                level: *level,
+            }),
+        }
     }
 }
 
@@ -59,7 +52,8 @@ fn check_disk(disk: &FormattedDisk<'_>) -> Result<(), Breach> {
 mod tests {
     use records::NodeId;
 
-    use super::{FormattedAsRequested, FormattedDisk, Observed};
+    use super::{FormattedAsRequested, Observed};
+    use crate::observation::FormattedDisk;
     use crate::test_harness::Harness;
     use crate::testing::{metadata_version, voters_record};
 

@@ -59,12 +59,10 @@ impl<const K: u8> Checker for ImageChecker<K> {
 
     #[inline]
     fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
-        match (K, event) {
-            (SNAP_3, Inspection::AuditedImage(_) | Inspection::AuditedSnapshot { .. }) => {
-                super::audit::check(cx, event)
-            }
-            _ => Ok(()),
+        if K == SNAP_3 {
+            super::audit::check(cx, event)?;
         }
+        Ok(())
     }
 }
 
@@ -103,7 +101,6 @@ mod tests {
     use releases::Release;
 
     use super::{BOOT_2, ImageChecker, Observed, SNAP_3, TXN_1};
-    use crate::observation::ObservedImage;
     use crate::test_harness::Harness;
     use crate::testing::{abort, begin, end, metadata_version, no_op, replay, view};
 
@@ -136,21 +133,11 @@ mod tests {
         let mut stable = harness::<BOOT_2>();
         stable.accept(2, Observed::Stable(view(5, correct_image)));
         stable.reject(2, Observed::Stable(view(5, wrong_image)));
-    }
 
-    /// A bug in `MetadataImage` would affect the node and the replay alike, so only the reference model can reveal it.
-    #[test]
-    fn wrong_content_is_found_even_if_the_hash_matches() {
-        let rules = Release::V4_0_2.rules();
-        let correct_image = replay(&[metadata_version(20)], &rules);
-        let wrong_image = replay(&[metadata_version(21)], &rules);
-        let view = ObservedImage {
-            offset: 0,
-            hash: correct_image.hash(),
-            image: &wrong_image,
-            rules: &rules,
-        };
-        harness::<SNAP_3>().reject(2, Observed::Image(view));
+        // A bug in `MetadataImage` would affect the node and the replay alike, so only the reference model can reveal it.
+        let mut with_right_hash = view(0, wrong_image);
+        with_right_hash.hash = correct_image.hash();
+        harness::<SNAP_3>().reject(2, Observed::Image(with_right_hash));
     }
 
     #[test]

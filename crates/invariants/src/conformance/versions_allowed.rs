@@ -178,15 +178,13 @@ impl VersionsAllowed {
 mod tests {
     use super::{Coverage, Observed, VersionsAllowed};
     use crate::test_harness::Harness;
-    use crate::testing::{abort, begin, data, metadata_version, no_op, voters};
+    use crate::testing::{abort, begin, metadata_version, no_op, voters};
 
     #[test]
     fn a_record_that_needs_a_newer_metadata_version_is_rejected() {
         for (level, is_valid) in [(13, true), (12, false)] {
-            let mut harness = Harness::<VersionsAllowed>::default();
-            let batch = data(0, 1, &[metadata_version(level), no_op(), begin()]);
-            harness.append(1, &batch);
-            let result = harness.observe(1, Observed::HighWatermark(3));
+            let records = [metadata_version(level), no_op(), begin()];
+            let result = Harness::<VersionsAllowed>::default().commit(&[(1, &records)]);
             assert_eq!(
                 result.is_ok(),
                 is_valid,

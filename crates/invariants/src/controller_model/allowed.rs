@@ -12,16 +12,16 @@ use protocol::controller::{
 use raft::message::Errors;
 use records::METADATA_TOPIC;
 use records::feature::{
-    Capability, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion, VersionRange,
+    Capability, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
 };
 use releases::SupportedConfigs;
 use releases::controller::{FeatureUpdates, KRaftVersionFeatureRecord};
 
-use super::plain_image::{Broker, SupportedFeatures, names_collide};
+use super::plain_image::{Broker, Configs, SupportedFeatures, names_collide};
 use super::response::ModelError::{Refused, Unknown};
 use super::response::{Outcome, require, single_item};
 use super::state::{State, supported_features};
-use super::topic_configs::{self, Configs};
+use super::topic_configs;
 use crate::Skip;
 use crate::admin_model::{Request, Server};
 
@@ -34,7 +34,7 @@ pub(super) const MAX_NEW_PARTITIONS: i32 = 10_000;
 pub(crate) fn supports(supported: &SupportedFeatures, feature: &str, level: i16) -> bool {
     supported
         .get(feature)
-        .map_or(level == 0, |range| (range.min..=range.max).contains(&level))
+        .map_or(level == 0, |range| range.contains(level))
 }
 
 fn is_valid_topic_name(name: &str) -> bool {
@@ -87,7 +87,7 @@ pub(super) fn check_config_update(topic: &str, exists: bool, validity: Outcome<(
 }
 
 impl State {
-    /// The allowed error codes for a request; `None` if the model does not cover it. Topic creations and config changes must be passed
+    /// The allowed error codes for a request; `None` if the model does not cover it. Topic creations and config changes come
     /// as [`Request::Controller`].
     pub(crate) fn allowed_codes(&self, request: &Request, server: &Server) -> Option<Vec<Errors>> {
         match request {
@@ -367,7 +367,7 @@ impl State {
         let local = table.supported_features(server.unstable_feature_versions);
         let local: SupportedFeatures = local
             .into_iter()
-            .map(|(name, range): (&str, VersionRange)| (name.to_owned(), range))
+            .map(|(name, range)| (name.to_owned(), range))
             .collect();
         let has_registrations = table.supports(version, Capability::ControllerRegistration);
         let mut nodes = self.features_of_other_nodes(server, has_registrations);

@@ -19,12 +19,12 @@ use releases::replication::{
 
 use super::exchange::{ControllerState, Exchange};
 use super::handler::{RequestHandler, Session};
-use super::partition::{ChangeOptions, NO_LEADER};
+use super::partition::ChangeOptions;
 use super::plain_image::{Broker, Partition, PlainImage};
 use super::response::ModelError::{NotModelled, Refused, Unknown};
 use super::response::{Outcome, Response, require};
 use crate::Skip;
-use crate::metadata::levels_of;
+use crate::metadata::{NO_LEADER, levels_of};
 
 const PRODUCER_IDS_PER_BLOCK: i32 = 1000;
 
@@ -121,26 +121,35 @@ impl<'a> RequestHandler<'a> {
         Ok(())
     }
 
+    fn known_session(&self, id: i32) -> Option<&Session> {
+        self.sessions.get(&id).filter(|session| !session.is_unknown)
+    }
+
     /// The offsets of the write that began a broker's controlled shutdown, if the controller knows of one.
     pub(super) fn shutdown(&self, id: i32, broker: &Broker) -> Outcome<Option<Range<i64>>> {
         let may_shut_down = !broker.is_fenced
             && (broker.in_controlled_shutdown || !self.supports(Capability::InControlledShutdown));
-        match self.sessions.get(&id) {
-            Some(session) if !session.is_unknown => Ok(session.shutdown.clone()),
-            _ => require(!may_shut_down, Unknown(Skip::UnknownSession)).map(|()| None),
+        match self.known_session(id) {
+            Some(session) => Ok(session.shutdown.clone()),
+            None => require(!may_shut_down, Unknown(Skip::UnknownSession)).map(|()| None),
         }
     }
 
     /// Refuses a new process while the session of the registered one is valid. The model knows times only as ranges, so near the timeout
     /// it accepts the controller's decision.
-    fn check_session_has_ended(&mut self, id: i32, registered: &Broker) -> Outcome<()> {
+    fn check_session_has_ended(&mut self, request: &BrokerRegistration) -> Outcome<()> {
+        let id = request.broker_id.0;
+        let registered = match self.before.brokers.get(&id) {
+            Some(broker) if broker.incarnation != request.incarnation_id => broker,
+            _ => return Ok(()),
+        };
         let duplicate = ErrorCode::DuplicateBrokerRegistration;
         let renews_on_arrival = match self.rules().replication.session_tracking {
             SessionTracking::UnfencedBrokers if registered.is_fenced => return Ok(()),
             SessionTracking::UnfencedBrokers => false,
             SessionTracking::HeartbeatTimes => true,
         };
-        let Some(session) = self.sessions.get(&id).filter(|session| !session.is_unknown) else {
+        let Some(session) = self.known_session(id) else {
             return self.assume(duplicate, Skip::UnknownSession);
         };
         let timeout_ms = self.exchange.config.quorum.broker_session_timeout_ms;
@@ -189,7 +198,7 @@ impl<'a> RequestHandler<'a> {
             .iter()
             .find(|(listed, _)| listed == name)
         {
-            Some((_, range)) => (range.min..=range.max).contains(&level),
+            Some((_, range)) => range.contains(level),
             None => level == 0 || !(checks_unlisted || name == METADATA_VERSION),
         };
         require(
@@ -235,12 +244,7 @@ impl<'a> RequestHandler<'a> {
             origin != BrokerOrigin::OtherCluster,
             ErrorCode::InconsistentClusterId,
         )?;
-        let id = request.broker_id.0;
-        if let Some(registered) = self.before.brokers.get(&id)
-            && registered.incarnation != request.incarnation_id
-        {
-            self.check_session_has_ended(id, registered)?;
-        }
+        self.check_session_has_ended(request)?;
         let lines = &self.exchange.config.lines;
         require(
             !lines.contains_key("zookeeper.metadata.migration.enable"),
@@ -254,9 +258,7 @@ impl<'a> RequestHandler<'a> {
         let registration = self.before.brokers.get(&id);
         let same_incarnation =
             registration.filter(|broker| broker.incarnation == request.incarnation_id);
-        if let (Some(registered), None) = (registration, same_incarnation) {
-            self.check_session_has_ended(id, registered)?;
-        }
+        self.check_session_has_ended(request)?;
         let has_directories = self.supports(Capability::DirectoryAssignment);
         if has_directories {
             self.check_directories(request)?;
@@ -332,8 +334,9 @@ impl<'a> RequestHandler<'a> {
             .iter()
             .filter(|(_, broker)| !broker.is_fenced)
         {
-            let session = self.sessions.get(id).filter(|session| !session.is_unknown);
-            let session = session.ok_or(Unknown(Skip::UnknownSession))?;
+            let session = self
+                .known_session(*id)
+                .ok_or(Unknown(Skip::UnknownSession))?;
             if session.shutdown.is_none() {
                 min_offset = min_offset.min(session.metadata_offset.unwrap_or(-1));
             }
@@ -428,10 +431,8 @@ impl<'a> RequestHandler<'a> {
                 }
             }
         }
-        if let Some(cordoned) = request
-            .cordoned_log_dirs
-            .as_ref()
-            .filter(|_| self.supports(Capability::CordonedLogDirs))
+        if let Some(cordoned) = &request.cordoned_log_dirs
+            && self.supports(Capability::CordonedLogDirs)
         {
             broker.cordoned = Some(cordoned.iter().copied().collect());
         }

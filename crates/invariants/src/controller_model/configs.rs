@@ -16,12 +16,13 @@ use releases::topic_configs::{ConfigKind, TopicConfig};
 
 use super::allowed::check_config_update;
 use super::handler::RequestHandler;
+use super::plain_image::Configs;
 use super::response::ModelError::{NotModelled, Unknown};
 use super::response::{Outcome, Response, require};
-use super::topic_configs::{self, Configs};
+use super::topic_configs;
 use crate::Skip;
+use crate::metadata::MIN_ISR;
 
-const MIN_ISR: &str = "min.insync.replicas";
 const CORDONED: &str = "cordoned.log.dirs";
 
 /// The value after a change; `None` if the change deletes the key.
@@ -181,13 +182,10 @@ impl RequestHandler<'_> {
         ConfigResource { kind, name }: &ConfigResource,
         changes: &[ConfigChange],
     ) -> Outcome {
+        let old_configs = self.before.configs_of(*kind as i8, name);
         // A legacy request deletes every key that it does not set. Of several changes of one key, the last one applies.
-        let stored = self
-            .before
-            .configs_of(*kind as i8, name)
-            .filter(|_| form == ConfigForm::Legacy);
-        let deletions =
-            stored.map(|(key, _)| ConfigChange::new(key, ConfigOperation::Delete, None));
+        let stored = old_configs.keys().filter(|_| form == ConfigForm::Legacy);
+        let deletions = stored.map(|key| ConfigChange::new(key, ConfigOperation::Delete, None));
         let by_key: BTreeMap<String, ConfigChange> = deletions
             .chain(changes.iter().cloned())
             .map(|change| (change.name.clone(), change))
@@ -201,10 +199,6 @@ impl RequestHandler<'_> {
         if !is_topic {
             self.check_broker_resource(name, changes)?;
         }
-        let old_configs = self.before.configs_of(*kind as i8, name);
-        let old_configs: Configs = old_configs
-            .map(|(key, value)| (key.clone(), value.clone()))
-            .collect();
         let mut new_configs = old_configs.clone();
         for change in changes {
             match new_value(

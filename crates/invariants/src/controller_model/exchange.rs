@@ -31,7 +31,6 @@ impl ControllerState {
 
 /// A request and its response. The controller did no other work between the two.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Exchange<'a> {
     pub config: &'a config::ServerConfig,
     pub request: &'a ControllerRequest,
@@ -60,22 +59,7 @@ impl<'a> Circumstances<'a> {
     }
 }
 
-impl<'a> Exchange<'a> {
-    /// Creates an exchange with a controller that runs with `config`.
-    pub fn new(
-        config: &'a config::ServerConfig,
-        request: &'a ControllerRequest,
-        outcome: &'a Result<ControllerResponse, RequestError>,
-        states: [&'a ControllerState; 2],
-    ) -> Self {
-        Exchange {
-            config,
-            request,
-            outcome,
-            states,
-        }
-    }
-
+impl Exchange<'_> {
     /// The interval from the request to the response.
     pub(super) fn times(&self) -> Range<Time> {
         self.states[0].at..self.states[1].at

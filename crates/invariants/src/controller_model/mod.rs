@@ -38,12 +38,12 @@ use response::Response;
 pub(crate) use response::acl_fields;
 pub(crate) use state::{Difference, State};
 
+use super::Skip;
 use super::coverage::Coverage;
-use super::{Breach, Skip};
 
 /// The broker state that a controller keeps only in memory. Each activation resets it.
 #[derive(Clone, Debug, Default)]
-pub struct Sessions {
+pub(crate) struct Sessions {
     by_broker: Option<BTreeMap<i32, Session>>,
     /// The controller's image at the last request, and its conversion. The next request converts only what has changed since.
     converted: (MetadataImage, PlainImage),
@@ -69,34 +69,7 @@ fn session_owner(request: &ControllerRequest) -> Option<i32> {
     }
 }
 
-/// The result of comparing an [`Exchange`] with the model.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Conformance {
-    /// The response and the effect match the model.
-    Right,
-    /// The response or the effect differs from the model.
-    Wrong(Breach),
-    /// The model does not cover this request in this state.
-    NotModelled,
-}
-
 impl Sessions {
-    /// Compares an exchange with the model. `command` identifies the request in the text of a violation.
-    pub fn check(&mut self, exchange: Exchange<'_>, command: &str) -> Conformance {
-        let rules = exchange.config.release.rules();
-        match self.compare(
-            exchange,
-            Circumstances::of_idle(&rules),
-            &mut Coverage::default(),
-        ) {
-            Ok(()) => Conformance::Right,
-            Err(objection) => objection
-                .into_breach(command)
-                .map_or(Conformance::NotModelled, Conformance::Wrong),
-        }
-    }
-
     /// Begins with the sessions that an activation gives, unless they have begun. `state` is that before the epoch's first request.
     pub(crate) fn begin(&mut self, state: &ControllerState, rules: &releases::Rules) {
         self.by_broker
@@ -129,7 +102,7 @@ impl Sessions {
         plain.clone()
     }
 
-    /// Like [`Self::check`], with a typed reason for an unchecked request.
+    /// Compares an exchange with the model.
     pub(crate) fn compare(
         &mut self,
         exchange: Exchange<'_>,

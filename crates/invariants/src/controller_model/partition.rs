@@ -10,17 +10,12 @@ use releases::replication::{
 use super::handler::RequestHandler;
 use super::plain_image::Partition;
 use super::response::{ModelError, Outcome, require};
+use crate::metadata::{LOST_DIRECTORY, MIN_ISR, NO_LEADER};
 
-pub(super) const NO_LEADER: i32 = -1;
-// Kafka's `DirectoryId.UNASSIGNED` and `DirectoryId.LOST`, as arguments of `reserved_directory`.
-const UNASSIGNED: u8 = 1;
-const LOST: u8 = 2;
+/// The directory of a replica that its broker has not placed yet (KIP-858).
+const UNASSIGNED_DIRECTORY: Uuid = Uuid::from_bytes(1_u128.to_be_bytes());
 /// metadata.version 3.2-IV0, from which an unclean leader is marked as recovering.
 const LEADER_RECOVERY: MetadataVersion = MetadataVersion(3);
-
-fn reserved_directory(id: u8) -> Uuid {
-    Uuid::from_bytes(u128::from(id).to_be_bytes())
-}
 
 #[derive(Clone, Copy, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
@@ -54,7 +49,7 @@ impl RequestHandler<'_> {
             .get(&broker)
             .map(|broker| &broker.directories);
         match directories.filter(|_| self.supports(Capability::DirectoryAssignment)) {
-            Some(ids) if ids.len() > 1 => reserved_directory(UNASSIGNED),
+            Some(ids) if ids.len() > 1 => UNASSIGNED_DIRECTORY,
             ids => ids
                 .and_then(|ids| ids.first().copied())
                 .unwrap_or(Uuid::ZERO),
@@ -63,7 +58,7 @@ impl RequestHandler<'_> {
 
     pub(super) fn is_online(&self, broker: i32, directory: Uuid) -> bool {
         self.before.brokers.get(&broker).is_some_and(|broker| {
-            directory != reserved_directory(LOST)
+            directory != LOST_DIRECTORY
                 && (directory.is_reserved()
                     || broker.directories.is_empty()
                     || broker.directories.contains(&directory))
@@ -171,7 +166,7 @@ impl RequestHandler<'_> {
     /// The effective minimum ISR size, which is capped at the replica count of the topic's first partition.
     fn min_isr(&self, topic: &str) -> Outcome<usize> {
         let configured = self
-            .effective_config(topic, "min.insync.replicas")
+            .effective_config(topic, MIN_ISR)
             .map_or(Ok(1), str::parse);
         let replicas = self
             .before
@@ -185,23 +180,17 @@ impl RequestHandler<'_> {
         if new.adding.is_empty() && new.removing.is_empty() {
             return;
         }
-        let remaining_replicas = |ids: &[i32]| -> Vec<i32> {
-            ids.iter()
-                .copied()
-                .filter(|id| !new.removing.contains(id))
-                .collect()
-        };
-        let (replicas, isr) = (
-            remaining_replicas(&new.replicas),
-            remaining_replicas(&new.isr),
-        );
+        let (mut replicas, mut isr) = (new.replicas.clone(), new.isr.clone());
+        for ids in [&mut replicas, &mut isr] {
+            ids.retain(|id| !new.removing.contains(id));
+        }
         let all_in_sync = replicas.iter().all(|id| isr.contains(id));
+        let are_added_in_sync = new.adding.iter().all(|id| isr.contains(id));
         let is_complete = match self.rules().replication.reassignment_end {
             ReassignmentEnd::AllInSync => all_in_sync,
-            ReassignmentEnd::OnlyAddedInSync => new.adding.iter().all(|id| isr.contains(id)),
+            ReassignmentEnd::OnlyAddedInSync => are_added_in_sync,
             ReassignmentEnd::AddedInSync => {
-                new.adding.iter().all(|id| isr.contains(id))
-                    && (all_in_sync || new.adding.len() >= new.removing.len())
+                are_added_in_sync && (all_in_sync || new.adding.len() >= new.removing.len())
             }
         };
         if is_complete && !isr.is_empty() {

@@ -17,6 +17,7 @@ use records::{Float64, NodeId, Uuid};
 use crate::metadata::{Acl, Metadata, acl};
 use crate::one_line::joined;
 
+pub(super) type Configs = BTreeMap<String, String>;
 pub(super) type SupportedFeatures = BTreeMap<String, VersionRange>;
 
 /// The metadata as plain values, without what no request determines. Clones share their structure, so comparing one with its origin takes
@@ -217,11 +218,7 @@ impl PlainImage {
             }
         }
         for ((kind, name), configs) in &metadata.configs {
-            for (key, value) in configs.iter() {
-                plain
-                    .configs
-                    .insert((*kind, name.to_string(), key.clone()), value.clone());
-            }
+            plain.set_configs(*kind, name, Configs::clone(configs));
         }
         for ((mechanism, user), record) in &metadata.credentials {
             plain.credentials.insert(
@@ -365,16 +362,13 @@ impl PlainImage {
     }
 
     /// The keys and values of one resource's configs.
-    pub(super) fn configs_of<'a>(
-        &'a self,
-        kind: i8,
-        name: &str,
-    ) -> impl Iterator<Item = (&'a String, &'a String)> + use<'a> {
+    pub(super) fn configs_of(&self, kind: i8, name: &str) -> Configs {
         let [first, next] =
             [name.to_owned(), format!("{name}\0")].map(|bound| (kind, bound, String::new()));
         self.configs
             .range(first..next)
-            .map(|((_, _, key), value)| (key, value))
+            .map(|((_, _, key), value)| (key.clone(), value.clone()))
+            .collect()
     }
 
     /// Replaces all configs of one resource.
@@ -384,11 +378,7 @@ impl PlainImage {
         name: &str,
         configs: impl IntoIterator<Item = (String, String)>,
     ) {
-        let old: Vec<String> = self
-            .configs_of(kind, name)
-            .map(|(key, _)| key.clone())
-            .collect();
-        for key in old {
+        for key in self.configs_of(kind, name).into_keys() {
             self.configs.remove(&(kind, name.to_owned(), key));
         }
         for (key, value) in configs {

@@ -13,9 +13,10 @@ use releases::client::{ClientFormats, FixedReplicationFactor, TopicNaming};
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
 
 use super::handler::RequestHandler;
-use super::partition::{ChangeOptions, NO_LEADER};
+use super::partition::ChangeOptions;
 use super::plain_image::Partition;
 use super::response::{ModelError::NotModelled, Outcome, Response, combine, require};
+use crate::metadata::NO_LEADER;
 
 /// For a partition that occurs twice, Kafka writes two changes that are both computed from its old state. That is not modelled.
 fn require_distinct<K: Ord>(mut partitions: impl Iterator<Item = (K, i32)>) -> Outcome<()> {

@@ -1,19 +1,17 @@
 use determinism::Time;
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
-    Acl, AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ControllerResponse,
-    CreatedTopic, Execution, NewTopic, ResourceKind, TopicProperties,
+    Acl, AlterClientQuotas, AlterConfigs, AlterScramCredentials, BrokerOrigin, BrokerRegistration,
+    ConfigChange, ConfigOperation, ConfigResource, ConfiguredTopic, ControllerResponse,
+    CreateTopics, CreatedTopic, Execution, NewTopic, ResourceKind, TopicProperties,
 };
 use records::Uuid;
-use records::metadata::{
-    AccessControlEntryRecord, MetadataRecord, PartitionRecord, RegisterBrokerRecord, TopicRecord,
-    VersionedRecord,
-};
+use records::metadata::{PartitionRecord, RegisterBrokerRecord, VersionedRecord};
 use releases::Release;
 
 use super::*;
-use crate::Symptom;
-use crate::testing::{config, metadata_version, replay};
+use crate::testing::{self, acl, config, metadata_version, replay};
+use crate::{Breach, Symptom};
 
 const TEST_ID: Uuid = Uuid::from_bytes([7; 16]);
 
@@ -21,8 +19,8 @@ const TEST_ID: Uuid = Uuid::from_bytes([7; 16]);
 fn find_breach(
     request: &ControllerRequest,
     response: ControllerResponse,
-    written: Vec<MetadataRecord>,
-) -> Option<(Symptom, String)> {
+    written: Vec<VersionedRecord>,
+) -> Option<Breach> {
     let rules = Release::V4_4_0.rules();
     let lines = [
         ("process.roles", "controller"),
@@ -33,31 +31,35 @@ fn find_breach(
     ];
     let server = config::ServerConfig::parse(&rules, lines).unwrap();
     let mut log = vec![metadata_version(30)];
-    let mut state = |records: Vec<MetadataRecord>| {
-        for record in records {
-            log.push(VersionedRecord::new(0, record));
-        }
+    let mut state = |records: Vec<VersionedRecord>| {
+        log.extend(records);
         ControllerState::new(Time::ZERO, replay(&log, &rules), 0)
     };
     let brokers = (1..=3).map(|broker_id| {
-        RegisterBrokerRecord {
+        let record = RegisterBrokerRecord {
             rack: None,
             broker_id,
             fenced: broker_id == 3,
             ..Default::default()
-        }
-        .into()
+        };
+        VersionedRecord::new(0, record)
     });
     let before = state(brokers.collect());
     let (after, outcome) = (state(written), Ok(response));
-    match Sessions::default().check(
-        Exchange::new(&server, request, &outcome, [&before, &after]),
-        "request",
-    ) {
-        Conformance::Right => None,
-        Conformance::Wrong(breach) => Some((breach.symptom(), breach.to_string())),
-        Conformance::NotModelled => panic!("the model must cover the request"),
-    }
+    let exchange = Exchange {
+        config: &server,
+        request,
+        outcome: &outcome,
+        states: [&before, &after],
+    };
+    let circumstances = Circumstances::of_idle(&rules);
+    let result = Sessions::default().compare(exchange, circumstances, &mut Coverage::default());
+    Some(
+        result
+            .err()?
+            .into_breach("request")
+            .expect("the model must cover the request"),
+    )
 }
 
 #[test]
@@ -66,28 +68,14 @@ fn the_response_and_the_effect_must_both_match_the_model() {
         (2, "a".into(), 3),
         ("User:b".into(), "*".into(), 3, 3),
     )]);
-    let written = |operation| {
-        let (resource_name, principal, host) = ("a".into(), "User:b".into(), "*".into());
-        let record = AccessControlEntryRecord {
-            id: TEST_ID,
-            resource_type: 2,
-            resource_name,
-            pattern_type: 3,
-            principal,
-            host,
-            operation,
-            permission_type: 3,
-            ..Default::default()
-        };
-        vec![record.into()]
-    };
+    let written = |operation| vec![acl("User:b", operation)];
     let symptom = |outcome, written| {
         find_breach(
             &request,
             ControllerResponse::AclsCreated(vec![outcome]),
             written,
         )
-        .map(|(symptom, _)| symptom)
+        .map(|breach| breach.symptom())
     };
     assert_eq!(symptom(Ok(()), written(3)), None);
     assert_eq!(symptom(Ok(()), written(4)), Some(Symptom::OtherEffect));
@@ -129,32 +117,31 @@ fn each_item_must_have_its_own_response_and_effect() {
                 "log.retention.ms",
                 Some("v"),
             )
-            .record
         });
         let response = ControllerResponse::ConfigsAltered(outcomes.collect());
-        find_breach(&request, response, records.collect()).map(|(symptom, _)| symptom)
+        find_breach(&request, response, records.collect()).map(|breach| breach.symptom())
     };
     let (unknown, duplicate) = (
         Some(ErrorCode::BrokerIdNotRegistered),
         Some(ErrorCode::InvalidRequest),
     );
     assert_eq!(symptom([unknown, None, duplicate], &["1"]), None);
-    assert_eq!(
-        symptom([duplicate, None, unknown], &["1"]),
-        Some(Symptom::OtherResponse)
-    );
-    assert_eq!(
-        symptom([unknown, None, None], &["1", "2"]),
-        Some(Symptom::OtherResponse)
-    );
-    assert_eq!(
-        symptom([unknown, None, duplicate], &["1", "2"]),
-        Some(Symptom::OtherEffect)
-    );
-    assert_eq!(
-        symptom([unknown, None, duplicate], &[]),
-        Some(Symptom::OtherEffect)
-    );
+    for (codes, written, expected) in [
+        (
+            [duplicate, None, unknown],
+            &["1"][..],
+            Symptom::OtherResponse,
+        ),
+        ([unknown, None, None], &["1", "2"], Symptom::OtherResponse),
+        (
+            [unknown, None, duplicate],
+            &["1", "2"],
+            Symptom::OtherEffect,
+        ),
+        ([unknown, None, duplicate], &[], Symptom::OtherEffect),
+    ] {
+        assert_eq!(symptom(codes, written), Some(expected));
+    }
 }
 
 #[test]
@@ -178,7 +165,7 @@ fn the_controller_may_choose_only_a_possible_placement() {
         }]);
         let partitions = (0..).zip(assignments).map(|(partition_id, replicas)| {
             let (leader, isr) = (replicas[0], replicas.to_vec());
-            PartitionRecord {
+            let record = PartitionRecord {
                 topic_id,
                 partition_id,
                 replicas: isr.clone(),
@@ -187,21 +174,18 @@ fn the_controller_may_choose_only_a_possible_placement() {
                 leader_epoch: 0,
                 partition_epoch: 0,
                 ..Default::default()
-            }
-            .into()
+            };
+            VersionedRecord::new(0, record)
         });
-        let topic = TopicRecord {
-            name: "a".into(),
-            topic_id,
-            ..Default::default()
-        }
-        .into();
         find_breach(
             &request,
             response,
-            [topic].into_iter().chain(partitions).collect(),
+            [testing::topic("a", topic_id)]
+                .into_iter()
+                .chain(partitions)
+                .collect(),
         )
-        .map(|(_, text)| text)
+        .map(|breach| breach.to_string())
     };
     assert_eq!(check_placement(TEST_ID, &[[1, 2], [2, 1]]), None);
     for (id, assignments, expected_text) in [
@@ -223,7 +207,7 @@ fn the_text_of_a_partition_has_all_fields() {
     let partition = super::plain_image::Partition {
         replicas: vec![2, 1],
         elr: [1, 2].into(),
-        directories: [(1, records::Uuid::ZERO)].into(),
+        directories: [(1, Uuid::ZERO)].into(),
         ..Default::default()
     };
     assert_eq!(
@@ -245,10 +229,6 @@ fn the_text_of_deleted_acls_escapes_their_names() {
 
 #[test]
 fn a_controller_that_accepts_a_flawed_request_is_reported() {
-    use protocol::controller::{
-        AlterClientQuotas, AlterScramCredentials, BrokerOrigin, BrokerRegistration,
-        ConfiguredTopic, CreateTopics,
-    };
     let registration = BrokerRegistration {
         broker_id: records::NodeId(4),
         incarnation_id: TEST_ID,
@@ -301,8 +281,8 @@ fn a_controller_that_accepts_a_flawed_request_is_reported() {
             "UNSUPPORTED_SASL_MECHANISM",
         ),
     ] {
-        let (symptom, text) = find_breach(&request, ControllerResponse::Done, Vec::new()).unwrap();
-        assert_eq!(symptom, Symptom::OtherResponse);
-        assert!(text.contains(code), "{text}");
+        let breach = find_breach(&request, ControllerResponse::Done, Vec::new()).unwrap();
+        assert_eq!(breach.symptom(), Symptom::OtherResponse);
+        assert!(breach.to_string().contains(code), "{breach}");
     }
 }

@@ -1,17 +1,14 @@
 //! The valid configs of a topic (`4.4:storage/…/log/LogConfig.java`).
 
-use std::collections::BTreeMap;
-
 use config::{java_trim, parse_java_double, parse_java_integer};
 use protocol::api_error::ErrorCode;
 use releases::Release;
 use releases::topic_configs::{ConfigKind, TopicConfig};
 
+use super::plain_image::Configs;
 use super::response::ModelError::Unknown;
 use super::response::{Outcome, require};
 use crate::Skip;
-
-pub(super) type Configs = BTreeMap<String, String>;
 
 pub(super) const REMOTE_STORAGE: &str = "remote.storage.enable";
 

@@ -315,8 +315,7 @@ impl RequestHandler<'_> {
             .topics()
             .by_id(id)
             .ok_or(ErrorCode::UnknownTopicId)?;
-        let name = topic.name().to_owned();
-        self.delete_topic(&name)
+        self.delete_topic(topic.name())
     }
 
     pub(super) fn delete_topic(&mut self, name: &str) -> Outcome {

@@ -101,8 +101,9 @@ fn compare_real(
     if matches!(result, Ok(()) | Err(Objection::Unchecked(_))) {
         return result;
     }
-    let bugs = KNOWN_BUGS.iter();
-    let bugs = bugs.filter(|bug| bug.is_in(rules.release.base()));
+    let bugs = KNOWN_BUGS
+        .iter()
+        .filter(|bug| bug.is_in(rules.release.base()));
     for fixed in bugs.filter_map(|bug| rules.without(bug.id).ok()) {
         let (mut after, circumstances) = (before.clone(), Circumstances::of_idle(&fixed));
         if after
@@ -150,10 +151,6 @@ impl Effects {
             *unchecked.entry(reason).or_default() += 1;
         }
         unchecked
-    }
-
-    pub(super) fn excused(&self) -> impl Iterator<Item = (Skip, u64)> {
-        self.unchecked().into_iter().chain(self.coverage.excused())
     }
 
     pub(super) fn on_start(&mut self, node: NodeId) {
@@ -281,8 +278,12 @@ impl Effects {
                     committed: committed(),
                     has_backlog: controller.queued_events().next().is_some(),
                 };
-                let exchange =
-                    Exchange::new(node.config().server(), request, outcome, [&before, &after]);
+                let exchange = Exchange {
+                    config: node.config().server(),
+                    request,
+                    outcome,
+                    states: [&before, &after],
+                };
                 sessions.compare(exchange, circumstances, &mut self.coverage)
             }
         };
@@ -352,8 +353,8 @@ impl Effects {
 
     fn give_up(&mut self, arrival: &Arrival, reason: Skip) {
         self.skip(reason);
-        let controller = self.controllers.get_mut(&arrival.node);
-        if let Some(controller) = controller.filter(|controller| controller.epoch == arrival.epoch)
+        if let Some(controller) = self.controllers.get_mut(&arrival.node)
+            && controller.epoch == arrival.epoch
         {
             controller.sessions.forget(&arrival.request);
         }
@@ -374,11 +375,10 @@ impl Effects {
                 name,
             }) => {
                 // After a failover, the client gets an error instead of the prepared response.
-                if let Some(received) = response
-                    .map(|response| response.outcome)
-                    .filter(|outcome| outcome.is_ok())
+                if let Some(response) = response
+                    && response.outcome.is_ok()
                 {
-                    result = result.and_then(|()| compare_responses([received, &prepared]));
+                    result = result.and_then(|()| compare_responses([response.outcome, &prepared]));
                 }
                 return self.record(
                     result,
@@ -402,12 +402,12 @@ impl Effects {
                 _ if self.has_wrong_image(arrival.node) => Skip::WrongImage,
                 (after, outcome) => {
                     let rules = after.config.release.rules();
-                    let exchange = Exchange::new(
-                        after.config,
-                        &arrival.request,
+                    let exchange = Exchange {
+                        config: after.config,
+                        request: &arrival.request,
                         outcome,
-                        [&arrival.before, &after.state],
-                    );
+                        states: [&arrival.before, &after.state],
+                    };
                     let sessions = sessions(&mut self.controllers, arrival.node, arrival.epoch);
                     let result = compare_real(sessions, exchange, &rules, &mut self.coverage);
                     return self.record(result, response.command, true);

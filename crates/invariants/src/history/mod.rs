@@ -25,7 +25,7 @@ use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::metadata::Metadata;
 use crate::observation::{AdminChange, ObservedImage};
-use crate::{Breach, Coverage, Observation, Observed, Skip};
+use crate::{Breach, Coverage, Observation, Observed};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {
@@ -44,13 +44,6 @@ impl History {
             (RESPONSES_MATCH.id, &self.responses.coverage),
             (EFFECTS_MATCH.id, &self.effects.coverage),
         ]
-    }
-
-    /// How often a request was not checked, or was let pass, for each reason.
-    pub(crate) fn excused(&self) -> impl Iterator<Item = (Skip, u64)> {
-        self.effects
-            .excused()
-            .chain(self.responses.coverage.excused())
     }
 
     /// Forgets the metadata of the old cluster, but not what was checked or skipped in it.

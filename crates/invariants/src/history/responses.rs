@@ -224,29 +224,16 @@ impl Responses {
             Request::UnregisterController(id) | Request::RegisterBroker { id, .. } => {
                 *self.registration_counts.entry(id).or_default() += 1;
             }
-            Request::CreateTopic { name, .. } => {
-                self.requested_changes
-                    .insert(AdminChange::CreateTopic(name));
-            }
             Request::DeleteTopic(name) => {
                 self.requested_changes
                     .insert(AdminChange::DeleteTopic(name));
             }
-            Request::SetTopicConfig { topic, key, value } => {
-                self.requested_changes
-                    .insert(AdminChange::SetTopicConfig(topic, key, value));
-            }
             _ => {}
         }
-        let request = request
-            .to_controller_request()
-            .unwrap_or_else(|| request.clone());
-        let server = server.clone();
-        let offsets_at_request = (logs.committed_end(), self.voters_offset);
         let mut pending = PendingRequest {
             leader_epoch: self.last_led_epochs.get(&server.id).copied(),
-            request,
-            server,
+            request: request.clone(),
+            server: server.clone(),
             allowed_codes: Some(Vec::new()),
             uncommitted_codes: None,
             was_fulfilled: false,
@@ -254,7 +241,7 @@ impl Responses {
             needs_old_state: false,
             depends_on_unknown_state: false,
             precedes_bootstrap: model.follower.stable().version() == 0,
-            offsets_at_request,
+            offsets_at_request: (logs.committed_end(), self.voters_offset),
         };
         pending.depends_on_unknown_state = match self.origin {
             Origin::Log => false,
@@ -273,13 +260,6 @@ impl Responses {
             pending.needs_old_state = !could_succeed && may_succeed(&pending);
         }
         self.pending.insert(number, pending);
-    }
-
-    /// Whether this change was requested. An append to or subtraction from a list config matches any new value.
-    fn was_requested(&self, change: &AdminChange) -> bool {
-        self.requested_changes.contains(change)
-            || matches!(change, AdminChange::SetTopicConfig(topic, key, _)
-                if self.requested_changes.contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone())))
     }
 
     fn on_response(&mut self, logs: &Logs, number: u32, response: &Response) -> Result<(), Breach> {
@@ -393,9 +373,9 @@ impl Responses {
     }
 
     pub(super) fn add_candidate_state(&mut self, state: &State) {
-        self.pending
-            .values_mut()
-            .for_each(|pending| pending.add_candidate_state(state));
+        for pending in self.pending.values_mut() {
+            pending.add_candidate_state(state);
+        }
     }
 
     /// Checks a committed record after the model has applied it.
@@ -415,7 +395,7 @@ impl Responses {
             self.configs_before_elr = None;
             return Ok(());
         }
-        let change = match (record, change.filter(|change| !self.was_requested(change))) {
+        let change = match (record, change) {
             _ if self.needs_no_request || model.follower.is_in_transaction() => return Ok(()),
             (MetadataRecord::UnregisterController(change), _)
                 if !self
@@ -424,15 +404,7 @@ impl Responses {
             {
                 format!("unregister controller {}", change.controller_id)
             }
-            (
-                _,
-                Some(
-                    change @ (AdminChange::SetFeature(..)
-                    | AdminChange::CreateTopic(_)
-                    | AdminChange::DeleteTopic(_)
-                    | AdminChange::SetTopicConfig(..)),
-                ),
-            ) => change.to_string(),
+            (_, Some(change)) if !change.is_among(&self.requested_changes) => change.to_string(),
             _ => return Ok(()),
         };
         Err(Breach::UnrequestedChange { change })

@@ -11,9 +11,6 @@ use super::Occasion::{BeforeDowngrade, BeforeFinalizing, BeforeRoll, UnusualRequ
 use super::bugs::{DIVERGED_METADATA, LOST_RECORDS, MISSING_VERSION};
 use super::row::{KnownFailure, finding};
 
-/// The name of the finding for a run that shows [`Bug::MISSING_EPOCHS`] although it follows the workaround.
-pub const FORGOTTEN_OLD_EPOCHS: &str = "forgotten-old-epochs";
-
 /// A side effect of an upgrade. Kafka documents it (4.4:docs/operations/eligible-leader-replicas.md), so no run fails because of it.
 #[rustfmt::skip]
 pub const MIN_ISR_OVERRIDDEN: KnownFailure =
@@ -56,12 +53,12 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround("Start the process again after the others have elected a leader."),
     finding("voter-of-a-lost-directory", "If a node was reformatted, an upgrade to kraft.version 1 can record it under its old \
                    directory id. The quorum then has one voter fewer than its voter set lists.")
-        .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[KRaftVersionUpgrade, LostVoterBlocks]).with_page()
+        .symptoms(&[NoActiveController, VoterChangePending]).needs(&[KRaftVersionUpgrade, LostVoterBlocks]).with_page()
         .of_upgrade(BeforeFinalizing)
         .workaround("After the start of a reformatted controller, wait a minute before you raise kraft.version."),
     finding("leader-of-two-removes-itself", "If one of two voters is removed, and the leader fails when only the removed voter has that \
                    record, no node leads again. The removed voter does not stand for election, and refuses the other one its vote.")
-        .symptoms(&[&[NoActiveController]]).exits(&[Exit::BrokerRegistration]).needs(&[RemovedVoterWithholdsVote]).with_page()
+        .symptoms(&[NoActiveController]).exits(&[Exit::BrokerRegistration]).needs(&[RemovedVoterWithholdsVote]).with_page()
         .workaround("Of two voters, remove one only while the other is the leader."),
     finding("removed-voter-answers", "A leader exits when a voter that was just removed responds to its BeginQuorumEpoch request.")
         .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).with_page()
@@ -74,14 +71,14 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround("If a controller exits at its start, start it again after the others have elected a leader."),
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.4 never writes the bootstrap records of the zero checkpoint to the log. Up to 4.2, it \
                    treats them as committed; 4.3 ignores them and uses its own defaults.")
-        .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers,
-            FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController, LevelNotSupported, ElectionStorm]])
+        .symptoms(&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers,
+            FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController, LevelNotSupported, ElectionStorm])
         .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool, MisreadZeroCheckpoint]).with_page()
         .of_upgrade(BeforeRoll)
         .workaround("Format a node with the release that will start it first."),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
                    differently.")
-        .symptoms(&[&[ImageDiffers, BrokerImageDiffers]]).exits(&[Exit::LevelTooNew])
+        .symptoms(&[ImageDiffers, BrokerImageDiffers]).exits(&[Exit::LevelTooNew])
         .needs(&[KRaftVersionTooEarly, MixedReleases, MisreadKRaftVersion]).with_page()
         .in_upgrades("`upgrade --release-version` reaches a controller before 4.1, which records kraft.version 1 without using it. 3.9 \
             then reads other metadata than 4.x, and an older release does not start.")
@@ -94,26 +91,26 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]),
     finding("retired-controller-blocks-upgrade", "A controller that was retired on an older release stays registered, so every level \
                    that it did not support is refused (KAFKA-20295).")
-        .symptoms(&[&[FeatureChangePending]]).needs(&[RetiredController])
+        .symptoms(&[FeatureChangePending]).needs(&[RetiredController])
         .of_upgrade(BeforeFinalizing)
         .workaround("If a controller was retired, start an observer with its node.id once on the new release before you finalize. \
             From 4.4-IV2 on, unregister it."),
     finding("cleared-elr", "If min.insync.replicas is set while a partition is offline, as during the restart of its only replica, \
                    the partition stays without a leader.")
-        .symptoms(&[&[NoProgress]]).needs(&[ClearedElr]).with_page()
+        .symptoms(&[NoProgress]).needs(&[ClearedElr]).with_page()
         .workaround(with_commands!("Do not set min.insync.replicas while a partition is offline. To repair one, start its last leader, stop its \
             other replicas, and run `{}`.", ElectUncleanLeader)),
     finding("removed-candidate-raises-epochs", "Before 4.0, a removed voter that knows none of the current voters keeps raising the \
                    epoch of other removed controllers, which then cannot follow the leader.")
-        .symptoms(&[&[NodeBehind]]).needs(&[RemovedCandidate])
+        .symptoms(&[NodeBehind]).needs(&[RemovedCandidate])
         .workaround("Stop a controller after you have removed it from the voters."),
     finding("long-split-vote", "Before 4.0, two candidates can split the vote for minutes, because their longest backoff varies by \
                    only 50 ms.")
-        .symptoms(&[&[NoActiveController]]).needs(&[PassingSplitVote])
+        .symptoms(&[NoActiveController]).needs(&[PassingSplitVote])
         .workaround("Wait: the quorum recovers by itself."),
     finding("elr-disabled-while-in-use", "Disabling ELR leaves the ELRs of partitions in place, and stops maintaining them. A replica \
                    that has lost messages can then be elected, and an offline partition can stay without a leader.")
-        .symptoms(&[&[StaleElrWhileDisabled, CandidatesLostWhileDisabled, IneligibleReplicaInElr]]).needs(&[DisabledElr, StaleElr])
+        .symptoms(&[StaleElrWhileDisabled, CandidatesLostWhileDisabled, IneligibleReplicaInElr]).needs(&[DisabledElr, StaleElr])
         .of_upgrade(BeforeDowngrade)
         .workaround(with_commands!("Disable ELR only while `{}` shows a leader and an empty Elr for every partition.", DescribeTopics)),
     finding("stored-config-rejected", "A topic has a config value that the old release accepted and the new one does not. No broker \
@@ -123,26 +120,26 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround(with_commands!("Before the roll, delete the config with `{}`, or give it a value that the new release accepts.", DeleteTopicConfig)),
     finding("acl-operation-unknown", "No metadata.version guards an ACL for TWO_PHASE_COMMIT. A release before 4.1 replaces the \
                    operation with UNKNOWN, also in its snapshots, and reports an error when it deletes the ACL.")
-        .symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers, OtherResponse, RefusedWithEffect]])
+        .symptoms(&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers, OtherResponse, RefusedWithEffect])
         .needs(&[TwoPhaseCommitAcl, NoTwoPhaseCommit, MisreadAcl])
         .occasion(BeforeRoll)
         .workaround("Create an ACL for TWO_PHASE_COMMIT only after finalizing, and remove it before a rollback."),
     finding("repeated-quota-entity", "A quota request that names an entity twice is refused for that entity, but its first entry is \
                    written.")
-        .symptoms(&[&[RepeatedEntityWritten]]).needs(&[RepeatedQuotaEntity])
+        .symptoms(&[RepeatedEntityWritten]).needs(&[RepeatedQuotaEntity])
         .occasion(UnusualRequest)
         .workaround("Put all quotas of an entity into one entry of Admin.alterClientQuotas."),
     finding("stuck-snapshot-download", "From 4.2 on, a broker never finishes its download of a snapshot if the only controller of \
                    controller.quorum.voters restarts meanwhile.")
-        .symptoms(&[&[NoProgress, NodeBehind]]).needs(&[PartialDownload]).with_page()
+        .symptoms(&[NoProgress, NodeBehind]).needs(&[PartialDownload]).with_page()
         .workaround("Restart the broker."),
     finding("unclean-election-ends-recovery", "If a leader reports the end of its recovery from an offline directory, and an unclean \
                    election replaces it, the new leader counts as recovered.")
-        .symptoms(&[&[PartitionState]]).needs(&[ElectionEndsRecovery, ElectedAsRecovered])
+        .symptoms(&[PartitionState]).needs(&[ElectionEndsRecovery, ElectedAsRecovered])
         .workaround("Keep unclean.leader.election.enable=false."),
     finding("elr-enabled-while-offline", "If ELR is enabled while a partition is offline, and its last leader then returns from an unclean \
                    shutdown, the partition stays without a leader.")
-        .symptoms(&[&[OfflineBeforeElr]]).needs(&[OfflineWithoutElr]).with_page()
+        .symptoms(&[OfflineBeforeElr]).needs(&[OfflineWithoutElr]).with_page()
         .in_upgrades("`upgrade --release-version` enables ELR from 4.1 on. A partition that is offline at that moment stays without a \
             leader if its last leader returns from an unclean shutdown.")
         .of_upgrade(BeforeFinalizing)
@@ -150,7 +147,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
             and run `{}`.", ListOfflinePartitions, ElectUncleanLeader)),
     finding("unregistered-voter-of-a-dynamic-quorum", "A dynamic quorum finalizes a feature level without asking a voter that has not \
                    registered. If that voter's release lacks the level, it exits (apache/kafka#23038).")
-        .symptoms(&[&[LevelNotOfVoter]]).exits(&[Exit::LevelTooNew]).needs(&[UnregisteredVoter])
+        .symptoms(&[LevelNotOfVoter]).exits(&[Exit::LevelTooNew]).needs(&[UnregisteredVoter])
         .of_upgrade(BeforeFinalizing)
         .workaround(with_commands!("Before you finalize, check that every voter of `{}` runs the new release. Start a voter that has exited on that \
             release.", DescribeQuorum)),
@@ -160,14 +157,14 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround("Start the process again. It catches up after the leader's next snapshot."),
     finding("fenced-despite-heartbeats", "Before 4.0, a controller that stalls for a session timeout fences the brokers whose heartbeats \
                    wait in its queue (KAFKA-17793).")
-        .symptoms(&[&[FencedWhileWaiting]]).needs(&[LateSessionRenewal])
+        .symptoms(&[FencedWhileWaiting]).needs(&[LateSessionRenewal])
         .workaround("Raise broker.session.timeout.ms on the controllers above their longest pause."),
     finding("formatted-during-an-outage", "The disk of a voter was erased while the other voters could not replace its content.")
-        .symptoms(&[LOST_RECORDS, MISSING_VERSION, DIVERGED_METADATA, &[NoMajority, TwoLeaders, LogsDiffer, TransactionVisible]])
+        .groups(&[LOST_RECORDS, MISSING_VERSION, DIVERGED_METADATA]).symptoms(&[NoMajority, TwoLeaders, LogsDiffer, TransactionVisible])
         .exits(&[Exit::Raft]).needs(&[ErasedMajority])
         .workaround(with_commands!("Erase one disk at a time, and only while `{}` shows that the other voters have caught up.", DescribeReplication)),
-    finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
+    finding("forgotten-old-epochs", "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")
-        .symptoms(&[&[EpochsIncomplete]]).needs(&[ForgottenAfterCleanStops]).case_of(Bug::MISSING_EPOCHS)
+        .symptoms(&[EpochsIncomplete]).needs(&[ForgottenAfterCleanStops]).case_of(Bug::MISSING_EPOCHS)
         .workaround("Keep stopping controllers with kafka-server-stop.sh, not `kill -9`."),
 ];

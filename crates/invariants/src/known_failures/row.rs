@@ -118,15 +118,6 @@ pub enum Precondition {
     ForgottenAfterCleanStops,
 }
 
-/// The [signature](crate::signature()) of the first violation that a bug causes. It says what a failure on real nodes resembles,
-/// and where Kafka throws. It confirms no cause.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SignaturePattern {
-    Prefix(&'static str),
-    /// A prefix that points to the bug only while the precondition holds.
-    PrefixIf(&'static str, Precondition),
-}
-
 /// A row of [`KNOWN_FAILURES`](super::KNOWN_FAILURES).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -139,8 +130,6 @@ pub struct KnownFailure {
     pub finding: Option<(&'static str, &'static str)>,
     /// The known bug that causes the failure. The model can run without it.
     pub bug: Option<&'static KnownBug>,
-    /// The id of [`Self::bug`], if there is one.
-    pub bugs: &'static [&'static str],
     /// The preconditions, all of which must hold.
     pub needs: &'static [Precondition],
     /// Whether `docs/findings` has a page of the finding's name.
@@ -158,15 +147,20 @@ pub struct KnownFailure {
     /// Whether the symptoms are faults of the records that the bug writes, so that a recorded log shows the bug without a rerun.
     #[doc(hidden)]
     pub is_shown_by_records: bool,
-    symptoms: &'static [&'static [Symptom]],
+    pub(super) symptoms: &'static [Symptom],
+    /// Further symptoms, in lists that several rows share.
+    pub(super) groups: &'static [&'static [Symptom]],
     pub(super) exits: &'static [ExitReason],
-    pub(crate) signatures: &'static [SignaturePattern],
+    /// A prefix of the [signature](crate::signature()) of the first violation that the bug causes. It says what a failure on real nodes
+    /// resembles, and where Kafka throws. It confirms no cause.
+    pub(crate) signature: Option<&'static str>,
+    /// Such a prefix that points to the bug only while the precondition holds.
+    pub(crate) signature_if: Option<(&'static str, Precondition)>,
 }
 
 const EMPTY: KnownFailure = KnownFailure {
     finding: None,
     bug: None,
-    bugs: &[],
     needs: &[],
     has_page: false,
     upgrade_trigger: None,
@@ -176,8 +170,10 @@ const EMPTY: KnownFailure = KnownFailure {
     case_of: None,
     is_shown_by_records: false,
     symptoms: &[],
+    groups: &[],
     exits: &[],
-    signatures: &[],
+    signature: None,
+    signature_if: None,
 };
 
 pub(super) const fn bug(bug: &'static KnownBug) -> KnownFailure {
@@ -192,8 +188,12 @@ pub(super) const fn finding(name: &'static str, description: &'static str) -> Kn
 }
 
 impl KnownFailure {
-    pub(super) const fn symptoms(self, symptoms: &'static [&'static [Symptom]]) -> Self {
+    pub(super) const fn symptoms(self, symptoms: &'static [Symptom]) -> Self {
         KnownFailure { symptoms, ..self }
+    }
+
+    pub(super) const fn groups(self, groups: &'static [&'static [Symptom]]) -> Self {
+        KnownFailure { groups, ..self }
     }
 
     pub(super) const fn exits(self, exits: &'static [ExitReason]) -> Self {
@@ -204,14 +204,27 @@ impl KnownFailure {
         KnownFailure { needs, ..self }
     }
 
-    pub(super) const fn signatures(self, signatures: &'static [SignaturePattern]) -> Self {
-        KnownFailure { signatures, ..self }
+    pub(super) const fn signature(self, prefix: &'static str) -> Self {
+        KnownFailure {
+            signature: Some(prefix),
+            ..self
+        }
+    }
+
+    pub(super) const fn signature_if(
+        self,
+        prefix: &'static str,
+        precondition: Precondition,
+    ) -> Self {
+        KnownFailure {
+            signature_if: Some((prefix, precondition)),
+            ..self
+        }
     }
 
     pub(super) const fn fixed_by(self, bug: &'static KnownBug) -> Self {
         KnownFailure {
             bug: Some(bug),
-            bugs: std::slice::from_ref(&bug.id),
             ..self
         }
     }
@@ -266,13 +279,7 @@ impl KnownFailure {
     pub fn matches(&self, symptom: Symptom, exit: Option<ExitReason>) -> bool {
         match exit {
             Some(reason) => self.exits.contains(&reason),
-            None => symptom.is_among(self.symptoms),
+            None => self.symptoms.contains(&symptom) || symptom.is_among(self.groups),
         }
-    }
-
-    /// Whether the row lists any symptom or exit.
-    #[cfg(test)]
-    pub(super) fn matches_anything(&self) -> bool {
-        !self.symptoms.is_empty() || !self.exits.is_empty()
     }
 }

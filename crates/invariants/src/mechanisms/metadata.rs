@@ -67,7 +67,8 @@ impl Deliveries {
     pub(super) fn on_callback(
         &mut self,
         logs: &Logs,
-        (node, release): (NodeId, Release),
+        node: NodeId,
+        release: Release,
         listener: Listener,
         callback: Callback,
     ) {
@@ -124,7 +125,8 @@ impl Deliveries {
     pub(super) fn explain(
         &self,
         logs: &Logs,
-        (node, release): (NodeId, Release),
+        node: NodeId,
+        release: Release,
         checked: &Checked<'_>,
     ) -> Option<Explanation> {
         let replay = Replay::new(logs, release)?;

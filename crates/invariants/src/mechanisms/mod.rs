@@ -20,34 +20,14 @@ pub(crate) use self::checked::Checked;
 use self::metadata::Deliveries;
 pub(crate) use self::metadata::Replay;
 use self::raft_state::RaftHistory;
-use crate::breach::{Breach, Symptom};
-use crate::content::{CommittedBatch, sets_metadata_version};
+use crate::breach::Breach;
+use crate::content::sets_metadata_version;
 use crate::explanation::Explanation;
 use crate::logs::Logs;
 use crate::observation::{Observation, Observed};
 
 /// A bug that only real nodes have: a controller that is not active calls an existing topic unknown.
 pub(crate) const STANDBY_REFUSES_DELETION: &str = "standby-refuses-deletion";
-
-/// The checks that report the mechanism of one bug under a symptom of its own, apart from all other ways to break their invariant.
-const SELF_EVIDENT: [(Symptom, &KnownBug); 4] = [
-    (
-        Symptom::CancelledOutOfSync,
-        KnownBug::UNMARKED_UNCLEAN_CANCEL,
-    ),
-    (
-        Symptom::PartitionsPartlyPlaced,
-        KnownBug::PARTIAL_NEW_PARTITIONS,
-    ),
-    (
-        Symptom::ElectedWhileGoingOffline,
-        KnownBug::OFFLINE_REPLICA_ELECTED,
-    ),
-    (
-        Symptom::RemovedReplicaIsEligible,
-        KnownBug::REMOVED_REPLICA_IN_ELR,
-    ),
-];
 
 #[derive(Clone, Default)]
 pub(crate) struct Mechanisms {
@@ -83,7 +63,7 @@ impl Mechanisms {
         }
         if let Some(release) = self.releases.get(&node) {
             self.deliveries
-                .on_callback(logs, (node, *release), listener, callback);
+                .on_callback(logs, node, *release, listener, callback);
         }
     }
 
@@ -129,14 +109,9 @@ impl Mechanisms {
     ) -> Option<Explanation> {
         let release = *self.releases.get(&node)?;
         let bug = match (breach, checked) {
-            (
-                Breach::ImageDiffers { .. }
-                | Breach::RecordDiffers { .. }
-                | Breach::ReplayDiffers { .. }
-                | Breach::SnapshotDiffers { .. }
-                | Breach::BrokerImageDiffers { .. },
-                _,
-            ) => return self.deliveries.explain(logs, (node, release), checked),
+            _ if breach.is_of_wrong_metadata() => {
+                return self.deliveries.explain(logs, node, release, checked);
+            }
             (Breach::WrongResponse { request, found, .. }, Checked::Response(number)) => {
                 let is_observed = *found == Errors::UNKNOWN_TOPIC_OR_PARTITION
                     && crate::signature::operation(request) == "delete-topic"
@@ -153,13 +128,12 @@ impl Mechanisms {
             _ if release.runs_on_jars() && lacks_version(breach) => {
                 has_aborted_version(logs).then_some(KnownBug::PARTIAL_BOOTSTRAP)?
             }
-            _ => {
-                let mut self_evident = SELF_EVIDENT.iter();
-                match self_evident.find(|(symptom, _)| *symptom == breach.symptom()) {
-                    Some((_, bug)) => bug,
-                    None => self.raft.get(&node)?.cause_of_wrong_voters(breach)?,
-                }
-            }
+            // These checks report the mechanism of one bug under a symptom of its own, apart from all other ways to break their invariant.
+            (Breach::CancelledOutOfSync { .. }, _) => KnownBug::UNMARKED_UNCLEAN_CANCEL,
+            (Breach::PartitionsPartlyPlaced { .. }, _) => KnownBug::PARTIAL_NEW_PARTITIONS,
+            (Breach::ElectedWhileGoingOffline { .. }, _) => KnownBug::OFFLINE_REPLICA_ELECTED,
+            (Breach::RemovedReplicaIsEligible { .. }, _) => KnownBug::REMOVED_REPLICA_IN_ELR,
+            _ => self.raft.get(&node)?.cause_of_wrong_voters(breach)?,
         };
         bug.is_in(release.base())
             .then(|| Explanation::Complete(vec![bug.id]))
@@ -167,17 +141,13 @@ impl Mechanisms {
 }
 
 fn lacks_version(breach: &Breach) -> bool {
-    matches!(
-        breach.symptom(),
-        Symptom::ActiveWithoutVersion | Symptom::RecordBeforeVersion | Symptom::NoVersionCommitted
-    ) || breach.exit_reason() == Some(ExitReason::NoMetadataVersion)
+    breach.is_of_missing_version() || breach.exit_reason() == Some(ExitReason::NoMetadataVersion)
 }
 
 /// Whether the last metadata.version of the committed log is in a transaction that was aborted.
 fn has_aborted_version(logs: &Logs) -> bool {
-    let records = logs.committed().iter().flat_map(CommittedBatch::metadata);
     let (mut is_pending, mut is_aborted) = (false, false);
-    for record in records {
+    for (_, record) in logs.committed_records() {
         match record.record {
             MetadataRecord::AbortTransaction(_) => is_aborted |= std::mem::take(&mut is_pending),
             MetadataRecord::EndTransaction(_) => is_pending = false,

@@ -7,7 +7,7 @@ use releases::KnownBug;
 use crate::breach::Breach;
 use crate::fact::Process;
 use crate::observation::Observed;
-use crate::promise::checkpoint_voters::voter_sets;
+use crate::promise::checkpoint_voters::{ids, voter_sets};
 use crate::replica_log::ReplicaLog;
 
 /// Retention moves the start of a log to a recent snapshot, so older ones need not be kept.
@@ -57,7 +57,7 @@ impl RaftHistory {
                 self.voter_sets
                     .extend(voter_sets(batch).pop().map(|(_, members)| VoterSet {
                         offset,
-                        voters: members.into_iter().map(|(id, _)| id).collect(),
+                        voters: ids(&members),
                         is_unread: offset < self.truncated_from,
                         follows_snapshot: false,
                     }));

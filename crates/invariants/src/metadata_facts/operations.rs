@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord};
 
-use super::{Change, Metadata, directory_of};
+use super::{Change, Metadata, changed_broker, directory_of};
 use crate::metadata::changed;
 
 /// A topic, a partition and a broker.
@@ -16,7 +16,7 @@ fn replica(partition: &PartitionRecord, broker: i32) -> Replica {
 }
 
 /// What has happened within some operations, and cannot be read from the metadata before and after them.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Course {
     /// The metadata before the first record, and after each record that changes a broker.
     states: Vec<Metadata>,
@@ -38,12 +38,7 @@ impl Course {
     pub(crate) fn new(before: Metadata) -> Self {
         Course {
             states: vec![before],
-            created: Vec::new(),
-            registered: BTreeMap::new(),
-            unfenced: BTreeMap::new(),
-            shutting_down: BTreeSet::new(),
-            deposed: BTreeMap::new(),
-            moved_while_offline: BTreeSet::new(),
+            ..Course::default()
         }
     }
 
@@ -59,17 +54,11 @@ impl Course {
             }
             MetadataRecord::RegisterBroker(record) => {
                 self.registered.insert(record.broker_id, self.states.len());
-                self.add_broker_change(change, record.broker_id);
             }
-            MetadataRecord::BrokerRegistrationChange(record) => {
-                self.add_broker_change(change, record.broker_id);
-            }
-            MetadataRecord::UnregisterBroker(record) => {
-                self.add_broker_change(change, record.broker_id);
-            }
-            MetadataRecord::FenceBroker(record) => self.add_broker_change(change, record.id),
-            MetadataRecord::UnfenceBroker(record) => self.add_broker_change(change, record.id),
             _ => {}
+        }
+        if let Some(id) = changed_broker(change.record) {
+            self.add_broker_change(change, id);
         }
         if let Some((old, new)) = change.partition() {
             if old.leader != new.leader {

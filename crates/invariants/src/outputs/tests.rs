@@ -43,6 +43,10 @@ fn kind(ours: &str, theirs: &str) -> Option<String> {
     first.map(|(_, kind)| kind)
 }
 
+fn text(ours: &str, theirs: &str) -> String {
+    run(ours).difference_from(&run(theirs)).unwrap().what
+}
+
 #[test]
 fn in_step_every_change_of_content_is_a_difference() {
     let baseline = "a@1 noop@2 fence=1@3 ?r=NONE@4 b@5";
@@ -87,7 +91,6 @@ fn another_timing_does_not_hide_a_determined_change() {
 
 #[test]
 fn a_difference_says_which_build_has_what() {
-    let text = |a, b| run(a).difference_from(&run(b)).unwrap().what;
     assert_eq!(text("a=1@1", "a=2@1"), "a has value 1 instead of 2");
     assert_eq!(
         text("a@1", ""),
@@ -98,7 +101,6 @@ fn a_difference_says_which_build_has_what() {
 
 #[test]
 fn a_replaced_record_is_named_with_its_replacement() {
-    let text = |a, b| run(a).difference_from(&run(b)).unwrap().what;
     let replaced = "it commits b with value 0, where the baseline commits a with value 0";
     for ours in ["b@4 c@9", "b@5 c@9", "b@6 c@9", "noop@6 b@7 c@9"] {
         assert_eq!(text(ours, "a@5 c@9"), replaced, "{ours}");

@@ -3,7 +3,6 @@
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::{Check, Fact, Promise};
-use crate::content::{CommittedBatch, sets_metadata_version};
 use crate::inspection::Bootstrap;
 use crate::{Breach, Context};
 
@@ -46,13 +45,8 @@ pub(super) fn check_files(
         return Err(Breach::FormattedRecordLost { subject, offset });
     }
     // Once a bootstrap is committed, the files of the other controllers have no further use.
-    let mut committed = cx
-        .logs
-        .committed()
-        .iter()
-        .flat_map(CommittedBatch::metadata);
     match omitted_user(bootstrap) {
-        Some(user) if !committed.any(sets_metadata_version) => Err(Breach::FormattedUserLost {
+        Some(user) if !cx.logs.has_metadata_version() => Err(Breach::FormattedUserLost {
             subject: format!("SCRAM user {user}"),
             offset,
         }),
@@ -62,15 +56,29 @@ pub(super) fn check_files(
 
 /// A user that only other controllers were formatted with. Their feature levels do not count: they differ by default between the
 /// tools of two releases, and a cluster can have only one of them.
-fn omitted_user(bootstrap: Bootstrap<'_>) -> Option<&str> {
-    // Each run of the tool draws another salt, so the records themselves always differ.
-    fn users(records: &[VersionedRecord]) -> impl Iterator<Item = (&str, i8)> {
-        records.iter().filter_map(|record| match &record.record {
-            MetadataRecord::UserScramCredential(user) => Some((&*user.name, user.mechanism)),
-            _ => None,
-        })
-    }
-    let is_omitted = |user: &(&str, i8)| users(bootstrap.written).all(|written| written != *user);
-    let (name, _) = users(bootstrap.of_other_controllers).find(is_omitted)?;
-    Some(name)
+fn omitted_user(bootstrap: Bootstrap<'_>) -> Option<&String> {
+    missing(bootstrap.of_other_controllers, bootstrap.written).find_map(|record| match record {
+        MetadataRecord::UserScramCredential(user) => Some(&user.name),
+        _ => None,
+    })
+}
+
+/// The feature levels and SCRAM users of `wanted` that are not in `found`.
+pub(super) fn missing<'a>(
+    wanted: &'a [VersionedRecord],
+    found: &'a [VersionedRecord],
+) -> impl Iterator<Item = &'a MetadataRecord> + Clone {
+    use MetadataRecord::{FeatureLevel, UserScramCredential};
+    let is_missing = |record: &&MetadataRecord| {
+        let mut found = found.iter().map(|entry| &entry.record);
+        match record {
+            FeatureLevel(_) => found.all(|other| other != *record),
+            // Each run of the tool draws another salt.
+            UserScramCredential(user) => !found.any(|other| {
+                matches!(other, UserScramCredential(other) if (&other.name, other.mechanism) == (&user.name, user.mechanism))
+            }),
+            _ => false,
+        }
+    };
+    wanted.iter().map(|entry| &entry.record).filter(is_missing)
 }

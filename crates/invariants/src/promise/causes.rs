@@ -12,8 +12,8 @@ use records::metadata::{
     MetadataRecord, PartitionRecord,
 };
 
-use super::{Check, Fact, Promise, describe, judge_change};
-use crate::metadata_facts::{Change, MIN_ISR, first_missing};
+use super::{Check, Promise, describe, judge_change};
+use crate::metadata_facts::{Change, MIN_ISR, changed_broker, first_missing};
 use crate::{Breach, Context, Skip};
 
 #[derive(Clone, Debug, Default)]
@@ -28,10 +28,7 @@ impl Promise for ChangesHaveCauses {
         input: "a committed metadata record",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Change(change) = *fact else {
-            return Ok(());
-        };
+    fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
         if cx.excuse_if(change.leader.is_none(), Skip::UnknownRequest) {
             return Ok(());
         }
@@ -105,21 +102,10 @@ fn is_only_fencing(record: &BrokerRegistrationChangeRecord) -> bool {
 
 /// Leaders and ISRs follow the state of the brokers. Periodic tasks elect the preferred replica, or replace a leader that cannot lead.
 fn is_partition_duty(change: &Change<'_>, old: &PartitionRecord, new: &PartitionRecord) -> bool {
-    use MetadataRecord as Record;
     let is_periodic_election = new.leader != old.leader
         && (!change.before.can_lead(old, old.leader) || old.replicas.first() == Some(&new.leader));
     !is_reassigned(change, old, new)
-        && (is_periodic_election
-            || change.may_come_with(|other| {
-                matches!(
-                    other,
-                    Record::RegisterBroker(_)
-                        | Record::UnregisterBroker(_)
-                        | Record::BrokerRegistrationChange(_)
-                        | Record::FenceBroker(_)
-                        | Record::UnfenceBroker(_)
-                )
-            }))
+        && (is_periodic_election || change.may_come_with(|other| changed_broker(other).is_some()))
 }
 
 /// Whether the replicas change in another way than by the completion of a reassignment.

@@ -56,7 +56,7 @@ impl Promise for CheckQuorum {
         };
         let Leadership {
             epoch,
-            unheard_for: since_majority_fetch,
+            unheard_for,
             limit,
             is_voter,
         } = leadership;
@@ -66,14 +66,15 @@ impl Promise for CheckQuorum {
             self.removed_voters.remove(&cx.node);
         }
         let is_removed = self.removed_voters.contains(&cx.node);
-        if since_majority_fetch <= limit && !is_removed {
+        if unheard_for <= limit && !is_removed {
             cx.excuse_if(!is_voter, Skip::UnconfirmedRemoval);
             self.overdue.remove(&cx.node);
             return Ok(());
         }
-        let previous = self.overdue.get(&cx.node);
-        let count = previous.filter(|(last_epoch, _)| *last_epoch == epoch);
-        let count = count.map_or(1, |(_, count)| count + 1);
+        let count = match self.overdue.get(&cx.node) {
+            Some((last_epoch, count)) if *last_epoch == epoch => count + 1,
+            _ => 1,
+        };
         self.overdue.insert(cx.node, (epoch, count));
         if count < MAX_OVERDUE_OBSERVATIONS {
             return Ok(());
@@ -83,7 +84,7 @@ impl Promise for CheckQuorum {
         }
         Err(Breach::UnheardLeaderStays {
             epoch,
-            millis: since_majority_fetch.as_millis(),
+            millis: unheard_for.as_millis(),
         })
     }
 }
@@ -97,18 +98,19 @@ mod tests {
     use crate::Observed;
     use crate::test_harness::Harness;
 
+    fn leading(epoch: i32, unheard_seconds: u64, is_voter: bool) -> Observed<'static> {
+        Observed::Leading(Leadership {
+            epoch,
+            unheard_for: Time::from_secs(unheard_seconds),
+            limit: Time::from_secs(6),
+            is_voter,
+        })
+    }
+
     #[test]
     fn a_leader_without_fetches_from_a_majority_must_resign() {
         let mut harness = Harness::<CheckQuorum>::default();
-        let mut observe = |epoch, seconds| {
-            let leadership = Leadership {
-                epoch,
-                unheard_for: Time::from_secs(seconds),
-                limit: Time::from_secs(6),
-                is_voter: true,
-            };
-            harness.observe(1, Observed::Leading(leadership))
-        };
+        let mut observe = |epoch, seconds| harness.observe(1, leading(epoch, seconds, true));
         for _ in 1..MAX_OVERDUE_OBSERVATIONS {
             assert_eq!(observe(1, 7), Ok(()));
         }
@@ -126,14 +128,7 @@ mod tests {
     #[test]
     fn a_removed_leader_must_resign() {
         let mut harness = Harness::<CheckQuorum>::default();
-        let leading = |is_voter| {
-            Observed::Leading(Leadership {
-                epoch: 1,
-                unheard_for: Time::ZERO,
-                limit: Time::from_secs(6),
-                is_voter,
-            })
-        };
+        let leading = |is_voter| leading(1, 0, is_voter);
         let number = 5;
         for _ in 0..MAX_OVERDUE_OBSERVATIONS {
             harness.accept(1, leading(false)); // the removal is not confirmed

@@ -5,7 +5,7 @@ use records::Uuid;
 use records::control::{ControlRecord, VotersRecord};
 
 use super::{Check, Fact, Promise};
-use crate::{Breach, Context, Coverage, Skip};
+use crate::{Breach, Context, Skip};
 
 /// Compares the voter set in each new snapshot with the last voter set committed before its end offset.
 #[derive(Clone, Debug, Default)]
@@ -26,49 +26,32 @@ impl Promise for CheckpointVoters {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        match *fact {
+        let (end, voters) = match *fact {
             Fact::Committed(batch) if batch.is_control() => {
                 self.committed_sets.extend(voter_sets(batch));
-                Ok(())
+                return Ok(());
             }
-            Fact::Snapshot { id, voters } => self.check_voters(id.offset, voters, cx.coverage),
-            _ => Ok(()),
-        }
-    }
-}
-
-impl CheckpointVoters {
-    fn check_voters(
-        &self,
-        end_offset: i64,
-        voters: Option<&VotersRecord>,
-        coverage: &mut Coverage,
-    ) -> Result<(), Breach> {
-        let Some((voters_offset, expected)) = self
+            Fact::Snapshot { id, voters } => (id.offset, voters),
+            _ => return Ok(()),
+        };
+        let Some(&(offset, ref expected)) = self
             .committed_sets
             .iter()
-            .rfind(|(voters_offset, _)| *voters_offset < end_offset)
+            .rfind(|(offset, _)| *offset < end)
         else {
-            coverage.excuse_if(voters.is_some(), Skip::UnknownVoters);
+            cx.excuse_if(voters.is_some(), Skip::UnknownVoters);
             return Ok(());
         };
-        coverage.mark();
+        cx.coverage.mark();
         match voters.map(members) {
             Some(actual) if actual == *expected => Ok(()),
-            Some(actual) => {
-                let ids =
-                    |members: &Members| -> Vec<i32> { members.iter().map(|(id, _)| *id).collect() };
-                Err(Breach::SnapshotVoters {
-                    end: end_offset,
-                    found: ids(&actual),
-                    offset: *voters_offset,
-                    expected: ids(expected),
-                })
-            }
-            None => Err(Breach::SnapshotWithoutVoters {
-                end: end_offset,
-                offset: *voters_offset,
+            Some(actual) => Err(Breach::SnapshotVoters {
+                end,
+                found: ids(&actual),
+                offset,
+                expected: ids(expected),
             }),
+            None => Err(Breach::SnapshotWithoutVoters { end, offset }),
         }
     }
 }
@@ -80,6 +63,10 @@ pub(super) fn members(record: &VotersRecord) -> Members {
         .collect();
     members.sort_unstable();
     members
+}
+
+pub(crate) fn ids(members: &Members) -> Vec<i32> {
+    members.iter().map(|(id, _)| *id).collect()
 }
 
 pub(crate) fn voter_sets(batch: &Batch) -> Vec<(i64, Members)> {
@@ -95,9 +82,8 @@ pub(crate) fn voter_sets(batch: &Batch) -> Vec<(i64, Members)> {
 #[cfg(test)]
 mod tests {
     use records::OffsetAndEpoch;
-    use records::control::VotersRecord;
 
-    use super::CheckpointVoters;
+    use super::{CheckpointVoters, VotersRecord};
     use crate::Observed;
     use crate::test_harness::Harness;
     use crate::testing::{voters, voters_record};
@@ -105,10 +91,8 @@ mod tests {
     #[test]
     fn only_the_voters_at_the_end_offset_are_accepted() {
         let mut harness = Harness::<CheckpointVoters>::default();
-        for batch in [voters(0, 1, &[1, 2]), voters(1, 1, &[1, 2, 3])] {
-            harness.append(1, &batch);
-        }
-        harness.accept(1, Observed::HighWatermark(2));
+        harness.append(1, &voters(0, 1, &[1, 2]));
+        harness.append_committed(&voters(1, 1, &[1, 2, 3]));
         let mut observe = |offset, voters: Option<&VotersRecord>| {
             let id = OffsetAndEpoch { offset, epoch: 1 };
             let content = Observed::CheckpointContent {

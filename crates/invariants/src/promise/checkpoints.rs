@@ -63,7 +63,7 @@ mod tests {
     use crate::Observed;
     use crate::observation::LogStartState;
     use crate::test_harness::Harness;
-    use crate::testing::{data, no_op};
+    use crate::testing::{data, no_op, no_op_batch};
 
     fn snapshot(offset: i64, epoch: i32, alignment: SnapshotAlignment) -> Observed<'static> {
         let id = OffsetAndEpoch { offset, epoch };
@@ -74,7 +74,7 @@ mod tests {
     fn a_snapshot_ends_at_a_committed_batch_boundary() {
         use SnapshotAlignment::{AnyOffset, BatchBoundary};
         let mut harness = Harness::<CheckpointOfCommitted>::default();
-        for batch in [data(0, 1, &[no_op(), no_op()]), data(2, 2, &[no_op()])] {
+        for batch in [data(0, 1, &[no_op(), no_op()]), no_op_batch(2, 2)] {
             harness.append(1, &batch);
         }
         harness.reject(1, snapshot(2, 1, BatchBoundary)); // not committed

@@ -40,48 +40,40 @@ impl Promise for CommittedIsKept {
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let process = self.processes.entry(cx.node).or_default();
         match *fact {
-            Fact::Started | Fact::DiskReplaced => {
-                *process = ProcessState::default();
-                Ok(())
-            }
+            Fact::Started | Fact::DiskReplaced => *process = ProcessState::default(),
             // A follower takes the high watermark from the response whose records it is syncing. LOG-3 judges what the disks have left.
-            Fact::SyncInterrupted { .. } => {
-                process.has_interrupted_sync = true;
-                Ok(())
-            }
-            Fact::Truncated(end) if process.has_interrupted_sync => {
-                cx.excuse_if(Some(end) < process.high_watermark, Skip::InterruptedSync);
-                Ok(())
-            }
-            Fact::Truncated(end) => match process.high_watermark {
-                Some(high_watermark) if end < high_watermark => Err(Breach::CommittedTruncated {
-                    end,
-                    high_watermark,
-                }),
-                _ => Ok(()),
-            },
-            Fact::HighWatermark(offset) => {
-                cx.coverage.mark();
-                let before = process.high_watermark.replace(offset);
-                if let Some(before) = before.filter(|before| *before > offset) {
-                    return Err(Breach::HighWatermarkDecreased {
-                        from: before,
-                        to: offset,
+            Fact::SyncInterrupted { .. } => process.has_interrupted_sync = true,
+            Fact::Truncated(end) => {
+                if let Some(high_watermark) = process.high_watermark
+                    && end < high_watermark
+                    && !cx.excuse_if(process.has_interrupted_sync, Skip::InterruptedSync)
+                {
+                    return Err(Breach::CommittedTruncated {
+                        end,
+                        high_watermark,
                     });
                 }
-                let from = process.checked_end;
-                process.checked_end = offset;
-                check_committed_range(cx, from, offset)
             }
-            Fact::Leads(epoch) => check_leader_completeness(cx, epoch),
-            _ => Ok(()),
+            Fact::HighWatermark(offset) => {
+                cx.coverage.mark();
+                if let Some(from) = process.high_watermark.replace(offset)
+                    && from > offset
+                {
+                    return Err(Breach::HighWatermarkDecreased { from, to: offset });
+                }
+                let from = std::mem::replace(&mut process.checked_end, offset);
+                check_committed_range(cx, from, offset)?;
+            }
+            Fact::Leads(epoch) => check_leader_completeness(cx, epoch)?,
+            _ => {}
         }
+        Ok(())
     }
 }
 
 fn check_committed_range(cx: &mut Context<'_>, from: i64, end: i64) -> Result<(), Breach> {
-    let (logs, node) = (cx.logs, cx.node);
-    let Some(log) = logs.replica(node) else {
+    let logs = cx.logs;
+    let Some(log) = logs.replica(cx.node) else {
         return Ok(());
     };
     let mut offset = from;
@@ -151,8 +143,8 @@ fn replacement_breach(offset: i64, epoch: i32, actual: &Batch) -> Breach {
 
 /// Checks that a new leader has the last committed batch. Log matching then implies all earlier batches.
 fn check_leader_completeness(cx: &mut Context<'_>, epoch: i32) -> Result<(), Breach> {
-    let (logs, node) = (cx.logs, cx.node);
-    let (Some(log), Some(last)) = (logs.replica(node), logs.committed().last()) else {
+    let logs = cx.logs;
+    let (Some(log), Some(last)) = (logs.replica(cx.node), logs.committed().last()) else {
         return Ok(());
     };
     if last.last_offset() < log.start_offset() {
@@ -177,12 +169,12 @@ mod tests {
     use super::CommittedIsKept;
     use crate::Observed;
     use crate::test_harness::Harness;
-    use crate::testing::{data, metadata_version, no_op};
+    use crate::testing::{data, metadata_version, no_op_batch};
 
     fn two_replicas() -> Harness<CommittedIsKept> {
         let mut harness = Harness::default();
         for offset in 0..3 {
-            let batch = data(offset, 1, &[no_op()]);
+            let batch = no_op_batch(offset, 1);
             harness.append(1, &batch);
             harness.append(2, &batch);
         }
@@ -194,8 +186,7 @@ mod tests {
     #[test]
     fn a_leader_needs_no_records_of_later_epochs() {
         let mut harness = two_replicas();
-        let batch = data(0, 1, &[no_op()]);
-        harness.append(3, &batch);
+        harness.append(3, &no_op_batch(0, 1));
         harness.accept(3, Observed::Leads(0));
         harness.reject(3, Observed::Leads(2));
     }
@@ -205,8 +196,7 @@ mod tests {
         two_replicas().reject(1, Observed::HighWatermark(1));
         let mut restarted = two_replicas();
         restarted.accept(1, Observed::Started);
-        let batch = data(0, 1, &[no_op()]);
-        restarted.append(1, &batch);
+        restarted.append(1, &no_op_batch(0, 1));
         restarted.accept(1, Observed::HighWatermark(1)); // the new process has no earlier high watermark
     }
 
@@ -220,16 +210,15 @@ mod tests {
     fn a_leader_must_have_all_committed_records() {
         let mut harness = two_replicas();
         harness.accept(2, Observed::Leads(2));
-        harness.append(3, &data(0, 1, &[no_op()]));
+        harness.append(3, &no_op_batch(0, 1));
         harness.reject(3, Observed::Leads(3));
     }
 
     #[test]
     fn a_committed_batch_must_not_be_replaced() {
         let mut harness = two_replicas();
-        harness.append(3, &data(0, 1, &[no_op()]));
-        let other = data(1, 2, &[metadata_version(7)]);
-        harness.append(3, &other);
+        harness.append(3, &no_op_batch(0, 1));
+        harness.append(3, &data(1, 2, &[metadata_version(7)]));
         harness.reject(3, Observed::HighWatermark(2));
     }
 

@@ -34,19 +34,13 @@ impl Promise for DirectoriesAreTracked {
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
-            Fact::Change(change) => match (change.record, change.partition()) {
-                (MetadataRecord::RegisterBroker(broker), _) => {
+            Fact::Change(change) => {
+                if let MetadataRecord::RegisterBroker(broker) = change.record {
                     cx.coverage.mark_if(!broker.log_dirs.is_empty());
-                    check_owner(change, broker)
+                    return check_owner(change, broker);
                 }
-                (MetadataRecord::Partition(new), _) => {
-                    check_replicas(cx.coverage, change, None, new)
-                }
-                (_, Some((old, new))) => judge_change(cx.coverage, change, |coverage, change| {
-                    check_replicas(coverage, change, Some(old), new)
-                }),
-                _ => Ok(()),
-            },
+                judge_change(cx.coverage, change, check_replicas)
+            }
             Fact::BrokerStarted(incarnation) => {
                 self.heartbeats_without_directories.insert(incarnation, 0);
                 Ok(())
@@ -98,18 +92,11 @@ impl DirectoriesAreTracked {
     }
 }
 
-fn check_replicas(
-    coverage: &mut Coverage,
-    change: &Change<'_>,
-    old: Option<&PartitionRecord>,
-    new: &PartitionRecord,
-) -> Result<(), Breach> {
-    for (id, directory) in new
-        .replicas
-        .iter()
-        .copied()
-        .zip(new.directories.iter().copied())
-    {
+fn check_replicas(coverage: &mut Coverage, change: &Change<'_>) -> Result<(), Breach> {
+    let Some((old, new)) = change.written_partition() else {
+        return Ok(());
+    };
+    for (&id, &directory) in new.replicas.iter().zip(&new.directories) {
         let is_valid = match old.and_then(|old| directory_of(old, id)) {
             Some(previous) => {
                 previous == directory
@@ -221,30 +208,26 @@ impl Promise for CordonsAreRespected {
         input: "a new replica while a directory is cordoned",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Change(change) = *fact else {
+    fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
+        let Some((old, new)) = change.written_partition() else {
             return Ok(());
         };
-        let (old_replicas, new) = match (change.record, change.partition()) {
-            (MetadataRecord::Partition(new), _) => (&[][..], new),
-            (_, Some((old, new))) => (&old.replicas[..], new),
-            _ => return Ok(()),
-        };
-        let added = new.replicas.iter().filter(|id| !old_replicas.contains(id));
-        let has_cordon = |broker: &RegisterBrokerRecord| {
-            broker
-                .cordoned_log_dirs
-                .as_ref()
-                .is_some_and(|cordoned| !cordoned.is_empty())
-        };
+        let added = new
+            .replicas
+            .iter()
+            .filter(|id| old.is_none_or(|old| !old.replicas.contains(id)));
         for broker in added.filter_map(|id| change.before.broker(*id)) {
-            cx.coverage.mark_if(change.before.brokers().any(has_cordon));
-            let cordoned = broker.cordoned_log_dirs.as_deref().unwrap_or_default();
+            cx.coverage.mark_if(
+                change
+                    .before
+                    .brokers()
+                    .any(|other| !cordoned(other).is_empty()),
+            );
             if !broker.log_dirs.is_empty()
                 && broker
                     .log_dirs
                     .iter()
-                    .all(|directory| cordoned.contains(directory))
+                    .all(|directory| cordoned(broker).contains(directory))
             {
                 return Err(Breach::PlacedOnCordonedBroker {
                     subject: change.after.describe_replica(new, broker.broker_id),
@@ -254,4 +237,8 @@ impl Promise for CordonsAreRespected {
         }
         Ok(())
     }
+}
+
+fn cordoned(broker: &RegisterBrokerRecord) -> &[Uuid] {
+    broker.cordoned_log_dirs.as_deref().unwrap_or_default()
 }

@@ -6,9 +6,9 @@ use protocol::controller::{ControllerRequest, ElectionKind};
 use records::Uuid;
 use records::metadata::PartitionRecord;
 
-use super::{Check, Fact, Promise, judge_change};
+use super::{Check, Promise, judge_change};
 use crate::metadata_facts::{
-    Change, Metadata, NO_LEADER, Operations, elr, has_unclean_election, is_handover,
+    Change, NO_LEADER, Operations, elr, has_unclean_election, is_handover,
 };
 use crate::{Breach, Context, Coverage, Skip};
 
@@ -27,10 +27,7 @@ impl Promise for ElectionsAreSafe {
         input: "an election of a partition's leader",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Change(change) = *fact else {
-            return Ok(());
-        };
+    fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
         match change.partition() {
             Some((old, new)) if new.leader != old.leader && new.leader != NO_LEADER => {
                 cx.coverage.mark();
@@ -85,7 +82,7 @@ fn check_election_outside_isr(
     if old.isr.iter().all(|id| *id == old.leader) && elr(old).iter().any(can_lead) {
         return Err(Breach::InSyncReplicaPassedOver { subject, offset });
     }
-    let is_last_resort = old.last_known_elr.as_deref() == Some(&[new.leader])
+    let is_last_resort = is_last_known(old, new.leader)
         && old
             .isr
             .iter()
@@ -145,15 +142,30 @@ impl Promise for PartitionsHaveLeaders {
         input: "a partition whose leader is fenced, or that has none",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let operations = match *fact {
-            Fact::Change(change) => {
-                self.track_last_leader(change);
-                return Ok(());
+    fn on_change(&mut self, _cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
+        if let Some((old, new)) = change.partition()
+            && old.leader != new.leader
+        {
+            let key = (new.topic_id, new.partition_id);
+            if new.leader == NO_LEADER {
+                let last = LastLeader {
+                    id: old.leader,
+                    had_elr: change.before.is_elr_enabled(),
+                    was_stored: is_last_known(new, old.leader),
+                };
+                self.last_leaders.insert(key, last);
+            } else {
+                self.last_leaders.remove(&key);
             }
-            Fact::Operations(operations) => operations,
-            _ => return Ok(()),
-        };
+        }
+        Ok(())
+    }
+
+    fn on_operations(
+        &mut self,
+        cx: &mut Context<'_>,
+        operations: &Operations<'_>,
+    ) -> Result<(), Breach> {
         let after = operations.after;
         for (_, old, new) in operations.partitions() {
             cx.coverage.mark_if(old.leader != new.leader);
@@ -161,7 +173,12 @@ impl Promise for PartitionsHaveLeaders {
                 continue;
             }
             self.check_last_leader(cx, operations, new)?;
-            for id in candidates(after, new) {
+            let candidates = if new.isr.is_empty() {
+                elr(new)
+            } else {
+                &new.isr
+            };
+            for &id in candidates.iter().filter(|id| after.can_lead(new, **id)) {
                 let has_unfenced = operations.has_unfenced(new, id);
                 if old.leader == NO_LEADER && !has_unfenced {
                     continue;
@@ -183,26 +200,6 @@ impl Promise for PartitionsHaveLeaders {
 }
 
 impl PartitionsHaveLeaders {
-    fn track_last_leader(&mut self, change: &Change<'_>) {
-        let Some((old, new)) = change
-            .partition()
-            .filter(|(old, new)| old.leader != new.leader)
-        else {
-            return;
-        };
-        let key = (new.topic_id, new.partition_id);
-        if new.leader == NO_LEADER {
-            let last = LastLeader {
-                id: old.leader,
-                had_elr: change.before.is_elr_enabled(),
-                was_stored: is_last_known(new, old.leader),
-            };
-            self.last_leaders.insert(key, last);
-        } else {
-            self.last_leaders.remove(&key);
-        }
-    }
-
     fn check_last_leader(
         &self,
         cx: &mut Context<'_>,
@@ -245,19 +242,4 @@ impl PartitionsHaveLeaders {
 
 fn is_last_known(partition: &PartitionRecord, id: i32) -> bool {
     partition.last_known_elr.as_deref() == Some(&[id])
-}
-
-fn candidates<'a>(
-    metadata: &'a Metadata,
-    partition: &'a PartitionRecord,
-) -> impl Iterator<Item = i32> + 'a {
-    let replicas = if partition.isr.is_empty() {
-        elr(partition)
-    } else {
-        &partition.isr
-    };
-    replicas
-        .iter()
-        .copied()
-        .filter(|id| metadata.can_lead(partition, *id))
 }

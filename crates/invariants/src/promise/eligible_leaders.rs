@@ -8,7 +8,9 @@ use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
 use super::{Check, Fact, Promise, judge_change};
-use crate::metadata_facts::{Change, MIN_ISR, Metadata, NO_LEADER, elr, has_unclean_election};
+use crate::metadata_facts::{
+    Change, MIN_ISR, Metadata, NO_LEADER, Operations, elr, has_unclean_election,
+};
 use crate::{Breach, Context, Coverage, Skip};
 
 #[derive(Clone, Debug, Default)]
@@ -249,18 +251,19 @@ impl Promise for MinIsrIsFixed {
             {
                 judge_change(cx.coverage, change, |_, change| check_clearing(change))
             }
-            Fact::Operations(operations) if operations.after.is_elr_enabled() => {
+            Fact::Operations(&Operations {
+                offset,
+                before,
+                after,
+                ..
+            }) if after.is_elr_enabled() => {
                 cx.coverage.mark();
-                let was_wrong = || {
-                    operations.before.is_elr_enabled() && wrong_min_isr(operations.before).is_some()
-                };
-                match wrong_min_isr(operations.after).filter(|_| !was_wrong()) {
-                    Some(subject) => Err(Breach::MinIsrMisplaced {
-                        subject,
-                        offset: operations.offset,
-                    }),
-                    None => Ok(()),
+                if let Some(subject) = wrong_min_isr(after)
+                    && !(before.is_elr_enabled() && wrong_min_isr(before).is_some())
+                {
+                    return Err(Breach::MinIsrMisplaced { subject, offset });
                 }
+                Ok(())
             }
             _ => Ok(()),
         }
@@ -280,16 +283,11 @@ fn wrong_min_isr(metadata: &Metadata) -> Option<String> {
 /// The topic whose `min.insync.replicas` the record changes; an empty name stands for all topics.
 fn min_isr_scope(record: &MetadataRecord) -> Option<&str> {
     match record {
-        MetadataRecord::Config(config)
-            if config.name == MIN_ISR && config.resource_type == TOPIC =>
-        {
-            Some(&config.resource_name)
-        }
-        MetadataRecord::Config(config)
-            if config.name == MIN_ISR && config.resource_type == BROKER =>
-        {
-            Some("")
-        }
+        MetadataRecord::Config(config) if config.name == MIN_ISR => match config.resource_type {
+            TOPIC => Some(&config.resource_name),
+            BROKER => Some(""),
+            _ => None,
+        },
         _ => None,
     }
 }

@@ -145,14 +145,9 @@ mod tests {
                 ..exit(reason)
             })
         };
-        assert_eq!(
-            justify(ExitReason::DiskError, Damage::IoError),
-            Some(ExitJustification::DiskFault)
-        );
-        assert_eq!(
-            justify(ExitReason::Replay, Damage::Content),
-            Some(ExitJustification::DiskFault)
-        );
+        let fault = Some(ExitJustification::DiskFault);
+        assert_eq!(justify(ExitReason::DiskError, Damage::IoError), fault);
+        assert_eq!(justify(ExitReason::Replay, Damage::Content), fault);
         for damage in [
             Damage::IoError,
             Damage::Identity,

@@ -10,7 +10,7 @@ use records::feature::{
 use records::metadata::{FeatureLevelRecord, MetadataRecord, RegisterBrokerRecord};
 
 use super::{Check, Fact, Promise};
-use crate::metadata_facts::{Change, Metadata};
+use crate::metadata_facts::{Change, Metadata, Operations};
 use crate::{Breach, Context, Skip};
 
 #[derive(Clone, Debug, Default)]
@@ -48,17 +48,14 @@ impl Promise for LevelsAreSupported {
                 cx.coverage
                     .mark_if(!is_kraft_version && !change.before.brokers.is_empty());
                 let voter = self.unregistered_voter_without(change, feature);
+                let (name, level) = (&feature.name, feature.feature_level);
                 match node_without(cx, change, feature) {
                     Some(node) if !cx.excuse_if(is_kraft_version, Skip::KRaftVersion) => {
-                        let subject =
-                            format!("{} {} and {node}", feature.name, feature.feature_level);
+                        let subject = format!("{name} {level} and {node}");
                         Err(Breach::LevelNotSupported { subject, offset })
                     }
                     _ => voter.map_or(Ok(()), |id| {
-                        let subject = format!(
-                            "{} {} and controller {id}",
-                            feature.name, feature.feature_level
-                        );
+                        let subject = format!("{name} {level} and controller {id}");
                         Err(Breach::LevelNotOfVoter { subject, offset })
                     }),
                 }
@@ -96,11 +93,7 @@ impl LevelsAreSupported {
             }
             Fact::ControllerProcess(None) => _ = self.running.remove(&node),
             Fact::Committed(batch) => {
-                for record in batch
-                    .shared_control_records()
-                    .iter()
-                    .flat_map(|records| records.iter())
-                {
+                for record in batch.shared_control_records().unwrap_or_default().iter() {
                     if let ControlRecord::KRaftVoters(record) = record {
                         self.set_voters(batch.next_offset(), record);
                     }
@@ -185,13 +178,24 @@ impl Promise for LevelsFitTogether {
         input: "a change of a feature level",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let operations = match *fact {
-            // A later operation of the same batch may restore the level.
-            Fact::Change(change) => return check_downgrade(change),
-            Fact::Operations(operations) => operations,
-            _ => return Ok(()),
-        };
+    // A later operation of the same batch may restore the level.
+    fn on_change(&mut self, _cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
+        match lost_format(change.before, change.after) {
+            Some(name) if !matches!(change.record, MetadataRecord::AbortTransaction(_)) => {
+                Err(Breach::LossyDowngrade {
+                    subject: format!("{METADATA_VERSION} {name}"),
+                    offset: change.offset,
+                })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn on_operations(
+        &mut self,
+        cx: &mut Context<'_>,
+        operations: &Operations<'_>,
+    ) -> Result<(), Breach> {
         let (before, after, offset) = (operations.before, operations.after, operations.offset);
         if before.levels().eq(after.levels()) {
             return Ok(());
@@ -205,18 +209,6 @@ impl Promise for LevelsFitTogether {
         unmet.map_or(Ok(()), |(_, subject)| {
             Err(Breach::DependencyUnmet { subject, offset })
         })
-    }
-}
-
-fn check_downgrade(change: &Change<'_>) -> Result<(), Breach> {
-    match lost_format(change.before, change.after) {
-        Some(name) if !matches!(change.record, MetadataRecord::AbortTransaction(_)) => {
-            Err(Breach::LossyDowngrade {
-                subject: format!("{METADATA_VERSION} {name}"),
-                offset: change.offset,
-            })
-        }
-        _ => Ok(()),
     }
 }
 

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use records::metadata::{MetadataRecord, VersionedRecord};
+use records::metadata::MetadataRecord;
 
-use super::{Check, Fact, Promise, bootstrap_records, describe};
-use crate::content::sets_metadata_version;
+use super::bootstrap_records::{check_files, missing};
+use super::{Check, Fact, Promise, describe};
 use crate::inspection::{Bootstrap, UnusedDirectory};
 use crate::{Breach, Context, Skip};
 
@@ -73,29 +73,29 @@ impl Promise for BootstrapMatchesFormat {
             // What the files still show is reported once, by BOOT-4.
             Fact::BootstrapIn { epoch, bootstrap } => {
                 self.uncommitted.remove(&epoch);
-                if bootstrap_records::check_files(cx, bootstrap, 0).is_ok() {
+                if check_files(cx, bootstrap, 0).is_ok() {
                     self.uncommitted
                         .extend(compare(bootstrap).map(|result| (epoch, result)));
                 }
                 Ok(())
             }
             Fact::Committed(batch)
-                if !self.uncommitted.is_empty()
-                    && batch.metadata().iter().any(sets_metadata_version) =>
+                if !self.uncommitted.is_empty() && batch.sets_metadata_version() =>
             {
                 let (epoch, offset) = (batch.leader_epoch(), batch.base_offset());
                 let result = self.uncommitted.remove(&epoch);
                 self.uncommitted.retain(|other, _| *other > epoch);
                 cx.coverage.mark_if(result.is_some());
-                let has_default_levels = matches!(result, Some(Comparison::DefaultLevels));
-                cx.coverage
-                    .excuse_if(has_default_levels, Skip::RemovedBootstrapFiles);
                 match result {
                     Some(Comparison::Lost(subject)) => {
                         Err(Breach::FormatNotCommitted { subject, offset })
                     }
                     Some(Comparison::Added(subject)) => {
                         Err(Breach::NeverFormatted { subject, offset })
+                    }
+                    Some(Comparison::DefaultLevels) => {
+                        cx.excuse(Skip::RemovedBootstrapFiles);
+                        Ok(())
                     }
                     _ => Ok(()),
                 }
@@ -124,26 +124,6 @@ fn compare(bootstrap: Bootstrap<'_>) -> Option<Comparison> {
         (Some(record), _) => Comparison::Lost(describe(record)),
         (None, Some(record)) => Comparison::Added(describe(record)),
     })
-}
-
-/// The feature levels and SCRAM users of `wanted` that are not in `found`.
-fn missing<'a>(
-    wanted: &'a [VersionedRecord],
-    found: &'a [VersionedRecord],
-) -> impl Iterator<Item = &'a MetadataRecord> + Clone {
-    use MetadataRecord::{FeatureLevel, UserScramCredential};
-    let is_missing = |record: &&MetadataRecord| {
-        let mut found = found.iter().map(|entry| &entry.record);
-        match record {
-            FeatureLevel(_) => found.all(|other| other != *record),
-            // Each run of the tool draws another salt.
-            UserScramCredential(user) => !found.any(|other| {
-                matches!(other, UserScramCredential(other) if (&other.name, other.mechanism) == (&user.name, user.mechanism))
-            }),
-            _ => false,
-        }
-    };
-    wanted.iter().map(|entry| &entry.record).filter(is_missing)
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use records::metadata::{MetadataRecord, PartitionRecord};
 
-use super::{Check, Fact, Promise, judge_change};
+use super::{Check, Promise, judge_change};
 use crate::metadata_facts::{Change, Operations, is_unmarked_cancellation};
 use crate::{Breach, Context, Coverage, Skip};
 
@@ -18,26 +18,35 @@ impl Promise for InactiveBrokersStayOut {
         input: "a new partition, or a change of one",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        match *fact {
-            Fact::Change(change) => {
-                let (old, new) = match (change.record, change.partition()) {
-                    (MetadataRecord::Partition(new), _) => (None, new),
-                    (_, Some((old, new))) if is_unmarked_cancellation(old, new) => {
-                        cx.excuse_if(!change.before.is_active(new.isr[0]), Skip::Cancellation);
-                        return Ok(());
-                    }
-                    (_, Some((old, new))) => (Some(old), new),
-                    _ => return Ok(()),
-                };
-                cx.coverage.mark();
-                judge_change(cx.coverage, change, |coverage, change| {
-                    check_partition(coverage, change, old, new)
-                })
-            }
-            Fact::Operations(operations) => check_shutdowns(operations),
-            _ => Ok(()),
+    fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
+        let Some((old, new)) = change.written_partition() else {
+            return Ok(());
+        };
+        if old.is_some_and(|old| is_unmarked_cancellation(old, new)) {
+            cx.excuse_if(!change.before.is_active(new.isr[0]), Skip::Cancellation);
+            return Ok(());
         }
+        cx.coverage.mark();
+        judge_change(cx.coverage, change, |coverage, change| {
+            check_partition(coverage, change, old, new)
+        })
+    }
+
+    fn on_operations(
+        &mut self,
+        _cx: &mut Context<'_>,
+        operations: &Operations<'_>,
+    ) -> Result<(), Breach> {
+        for id in operations.shutting_down() {
+            if let Some((_, _, new)) = operations.partitions().find(|(_, _, new)| new.leader == id)
+            {
+                return Err(Breach::LeadsInShutdown {
+                    subject: operations.after.describe_replica(new, id),
+                    offset: operations.offset,
+                });
+            }
+        }
+        Ok(())
     }
 }
 
@@ -59,10 +68,10 @@ fn check_partition(
     }
     // The mark of a shutdown stays until the next registration, so it says nothing about a process that asks to serve again.
     let is_unfencing = |record: &MetadataRecord| matches!(record, MetadataRecord::BrokerRegistrationChange(record) if record.broker_id == new.leader && record.fenced < 0);
-    let elected = before
-        .broker(new.leader)
-        .filter(|_| old.is_none_or(|old| old.leader != new.leader));
-    if let Some(broker) = elected.filter(|broker| broker.in_controlled_shutdown) {
+    if let Some(broker) = before.broker(new.leader)
+        && broker.in_controlled_shutdown
+        && old.is_none_or(|old| old.leader != new.leader)
+    {
         if !(broker.fenced || change.may_come_with(is_unfencing) || change.may_replace(new.leader))
         {
             return Err(Breach::LeadsInShutdown {
@@ -71,19 +80,6 @@ fn check_partition(
             });
         }
         coverage.excuse(Skip::ServesAgain);
-    }
-    Ok(())
-}
-
-fn check_shutdowns(operations: &Operations<'_>) -> Result<(), Breach> {
-    let after = operations.after;
-    for id in operations.shutting_down() {
-        if let Some((_, _, new)) = operations.partitions().find(|(_, _, new)| new.leader == id) {
-            return Err(Breach::LeadsInShutdown {
-                subject: after.describe_replica(new, new.leader),
-                offset: operations.offset,
-            });
-        }
     }
     Ok(())
 }

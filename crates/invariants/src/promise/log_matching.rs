@@ -125,16 +125,12 @@ impl LogMatching {
             earlier: first.hash == new.hash, // the batches match, so earlier ones differ
         };
         // Finding the record reads both logs, and only the first violation is reported.
-        let is_first = !std::mem::replace(&mut self.has_failed, true);
-        Err(
-            match is_first
-                .then(|| first_difference(logs, first.node, new.node, new.position.0))
-                .flatten()
-            {
-                Some(difference) => breach.with_difference(difference),
-                None => breach,
-            },
-        )
+        if !std::mem::replace(&mut self.has_failed, true)
+            && let Some(difference) = first_difference(logs, first.node, new.node, new.position.0)
+        {
+            return Err(breach.with_difference(difference));
+        }
+        Err(breach)
     }
 
     /// Checks the imported range that was just appended to the log of `node`, at the offsets where logs can start to diverge.
@@ -217,20 +213,14 @@ impl Promise for LogMatching {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Appended(_) = *fact else {
-            return Ok(());
-        };
-        let Some(log) = cx.logs.replica(cx.node) else {
-            return Ok(());
-        };
-        let Some(stored) = log.last() else {
-            return Ok(());
-        };
-        self.compare(
-            cx.logs,
-            BatchDigest::new(cx.node, stored, log.starts_at_zero()),
-            cx.coverage,
-        )
+        if let Fact::Appended(_) = fact
+            && let Some(log) = cx.logs.replica(cx.node)
+            && let Some(stored) = log.last()
+        {
+            let new = BatchDigest::new(cx.node, stored, log.starts_at_zero());
+            self.compare(cx.logs, new, cx.coverage)?;
+        }
+        Ok(())
     }
 }
 
@@ -239,13 +229,13 @@ mod tests {
     use super::LogMatching;
     use crate::Observed;
     use crate::test_harness::Harness;
-    use crate::testing::{data, metadata_version, no_op};
+    use crate::testing::{data, metadata_version, no_op_batch};
 
     #[test]
     fn equal_batches_with_different_prefixes_are_a_violation() {
         let mut harness = Harness::<LogMatching>::default();
-        let (ours, theirs) = (data(0, 1, &[no_op()]), data(0, 1, &[metadata_version(7)]));
-        let later = data(1, 2, &[no_op()]);
+        let (ours, theirs) = (no_op_batch(0, 1), data(0, 1, &[metadata_version(7)]));
+        let later = no_op_batch(1, 2);
         harness.append(1, &ours);
         harness.append(2, &ours);
         harness.append(1, &later);
@@ -257,7 +247,7 @@ mod tests {
     #[test]
     fn another_epoch_may_have_other_records() {
         let mut harness = Harness::<LogMatching>::default();
-        harness.append(1, &data(0, 1, &[no_op()]));
+        harness.append(1, &no_op_batch(0, 1));
         harness.accept(1, Observed::Truncated(0));
         harness.append(1, &data(0, 2, &[metadata_version(7)]));
     }

@@ -44,7 +44,10 @@ impl Promise for MajorityHolds {
                 return self.0.on_commit(cx, offset, voters);
             }
             Fact::LeaderCommittedIn { offset, epoch } => return check_epoch(cx, offset, epoch),
-            Fact::PowerLoss { end } => return self.0.on_power_loss(cx, end),
+            Fact::PowerLoss { end } => {
+                self.0.ends_after_power_loss.insert(cx.node, end);
+                return self.0.check_disks(cx.logs);
+            }
             Fact::Started => _ = self.0.ends_after_power_loss.remove(&cx.node),
             Fact::DiskReplaced => _ = self.0.replaced_disks.insert(cx.node),
             _ => {}
@@ -81,11 +84,6 @@ impl LastCommit {
             holding: replica_count,
             voters: voters.count,
         })
-    }
-
-    fn on_power_loss(&mut self, cx: &Context<'_>, end: i64) -> Result<(), Breach> {
-        self.ends_after_power_loss.insert(cx.node, end);
-        self.check_disks(cx.logs)
     }
 
     /// Checks that the power losses have not taken the majority from the last committed record. Log matching implies the earlier ones.
@@ -145,12 +143,12 @@ mod tests {
     use crate::Observed;
     use crate::observation::Voters;
     use crate::test_harness::Harness;
-    use crate::testing::{data, no_op};
+    use crate::testing::no_op_batch;
 
     #[test]
     fn a_leader_commits_no_earlier_epoch_before_its_own() {
         let mut harness = Harness::<MajorityHolds>::default();
-        for batch in [data(0, 1, &[no_op()]), data(1, 2, &[no_op()])] {
+        for batch in [no_op_batch(0, 1), no_op_batch(1, 2)] {
             harness.append(1, &batch);
         }
         let coverage = &mut crate::Coverage::default();
@@ -170,7 +168,7 @@ mod tests {
     #[test]
     fn committing_without_a_majority_is_a_violation() {
         let mut harness = Harness::<MajorityHolds>::default();
-        let batch = data(0, 1, &[no_op()]);
+        let batch = no_op_batch(0, 1);
         let ids = [NodeId(1), NodeId(2), NodeId(3)];
         let commits = |offset, intact| Observed::Commits {
             offset,

@@ -19,45 +19,40 @@ impl Promise for MemoryIsStored {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        // `Beliefs` carries the election state as held in memory and as stored on disk.
         let Fact::ElectionState { memory, files } = *fact else {
             return Ok(());
         };
         cx.coverage.mark();
-        find_difference(&memory, &files).map_or(Ok(()), Err)
-    }
-}
-
-fn find_difference(memory: &ElectionState, files: &ElectionState) -> Option<Breach> {
-    if memory.epoch != files.epoch {
         let (epoch, stored) = (memory.epoch, files.epoch);
-        return Some(Breach::EpochNotStored { epoch, stored });
-    }
-    let epoch = memory.epoch;
-    if memory.leader != files.leader {
+        if epoch != stored {
+            return Err(Breach::EpochNotStored { epoch, stored });
+        }
         let (leader, stored) = (memory.leader, files.leader);
-        return Some(Breach::LeaderNotStored {
-            epoch,
-            leader,
-            stored,
-        });
-    }
-    let voted = |state: &ElectionState| state.voted.map(|key| key.id);
-    // quorum-state contains no directory id while kraft.version is 0.
-    let directory = |state: &ElectionState| state.voted.and_then(|key| key.directory_id);
-    let directory_differs = directory(files).is_some() && directory(files) != directory(memory);
-    if voted(memory) != voted(files) || directory_differs {
+        if leader != stored {
+            return Err(Breach::LeaderNotStored {
+                epoch,
+                leader,
+                stored,
+            });
+        }
+        let voted = |state: ElectionState| state.voted.map(|key| key.id);
+        // quorum-state contains no directory id while kraft.version is 0.
+        let directory = |state: ElectionState| state.voted.and_then(|key| key.directory_id);
+        let directory_differs = directory(files).is_some() && directory(files) != directory(memory);
         let (vote, stored) = (voted(memory), voted(files));
-        return Some(Breach::VoteNotStored {
-            epoch,
-            vote,
-            stored,
-        });
-    }
-    (memory.log_end != files.log_end).then(|| {
+        if vote != stored || directory_differs {
+            return Err(Breach::VoteNotStored {
+                epoch,
+                vote,
+                stored,
+            });
+        }
         let (end, stored) = (memory.log_end, files.log_end);
-        Breach::LogEndNotStored { end, stored }
-    })
+        if end != stored {
+            return Err(Breach::LogEndNotStored { end, stored });
+        }
+        Ok(())
+    }
 }
 
 #[cfg(test)]

@@ -7,9 +7,9 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::{Check, Fact, Promise};
 use crate::content::{CommittedBatch, batches_from, sets_metadata_version};
-use crate::logs::Logs;
+use crate::logs::ReplicaLog;
 use crate::observation::SnapshotContent;
-use crate::{Breach, Context, Coverage, Skip};
+use crate::{Breach, Context, Skip};
 
 /// Checks every committed record, and checks each controller activation once the records that it wrote are committed.
 #[derive(Clone, Debug, Default)]
@@ -48,23 +48,25 @@ impl Promise for MetadataVersionFirst {
             Fact::Started => {
                 self.snapshots.remove(&cx.node);
                 self.pending_activations.remove(&cx.node);
-                Ok(())
             }
             Fact::SnapshotLoaded(content) => {
                 self.snapshots.insert(cx.node, content);
-                Ok(())
             }
             Fact::Activated { epoch, end_offset } => {
                 self.pending_activations
                     .insert(cx.node, (epoch, end_offset));
-                self.check_activation(cx.logs, cx.node, cx.coverage)
+                self.check_activation(cx)?;
             }
             Fact::Committed(batch) => {
                 cx.coverage
                     .mark_if(!batch.is_control() && cx.logs.begins_at_zero());
-                self.on_commit(cx.node, batch)
+                self.starts_after_zero |= self.next_offset == 0 && batch.base_offset() > 0;
+                self.next_offset = batch.next_offset();
+                for (offset, record) in batch.with_offsets() {
+                    self.check_record(cx.node, offset, record)?;
+                }
             }
-            Fact::HighWatermark(_) => self.check_activation(cx.logs, cx.node, cx.coverage),
+            Fact::HighWatermark(_) => self.check_activation(cx)?,
             Fact::Appended(batch) => {
                 // Drop a pending activation if a later epoch has written at the offsets of its records.
                 let is_superseded = |(epoch, end): &(i32, i64)| {
@@ -77,15 +79,14 @@ impl Promise for MetadataVersionFirst {
                 {
                     self.pending_activations.remove(&cx.node);
                 }
-                Ok(())
             }
             Fact::Truncated(_) => {
                 // A truncation removes the records of a pending activation, so there is nothing left to check.
                 self.pending_activations.remove(&cx.node);
-                Ok(())
             }
-            _ => Ok(()),
+            _ => {}
         }
+        Ok(())
     }
 }
 
@@ -103,44 +104,30 @@ impl MetadataVersionFirst {
     }
 
     /// Checks the activation of a node as soon as its own high watermark has passed it.
-    fn check_activation(
-        &mut self,
-        logs: &Logs,
-        node: NodeId,
-        coverage: &mut Coverage,
-    ) -> Result<(), Breach> {
+    fn check_activation(&mut self, cx: &mut Context<'_>) -> Result<(), Breach> {
+        let (logs, node) = (cx.logs, cx.node);
         let Some((epoch, end_offset)) = self.pending_activations.get(&node).copied() else {
             return Ok(());
         };
-        let high_watermark = logs
-            .replica(node)
-            .and_then(crate::logs::ReplicaLog::high_watermark);
-        if high_watermark.is_none_or(|high_watermark| high_watermark < end_offset) {
+        let high_watermark = logs.replica(node).and_then(ReplicaLog::high_watermark);
+        if high_watermark < Some(end_offset) {
             return Ok(());
         }
         // The `Committed` events for this high watermark have not been delivered yet, so look ahead in the log.
         let unobserved = batches_from(logs.committed(), self.next_offset);
         let has_pending_version = self.has_pending_version();
-        let has_unobserved_version = unobserved
-            .iter()
-            .any(|batch| sets_version(batch) || has_pending_version && ends_transaction(batch));
+        let has_unobserved_version = unobserved.iter().any(|batch| {
+            batch.sets_metadata_version() || has_pending_version && ends_transaction(batch)
+        });
         self.pending_activations.remove(&node);
-        coverage.mark();
+        cx.coverage.mark();
         if has_unobserved_version || self.has_version_on(node) {
             let is_known =
                 has_unobserved_version || self.has_version || self.snapshots.contains_key(&node);
-            coverage.excuse_if(!is_known, Skip::UnknownBeginning);
+            cx.excuse_if(!is_known, Skip::UnknownBeginning);
             return Ok(());
         }
         Err(Breach::ActiveWithoutVersion { epoch, end_offset })
-    }
-
-    fn on_commit(&mut self, node: NodeId, batch: &CommittedBatch) -> Result<(), Breach> {
-        self.starts_after_zero |= self.next_offset == 0 && batch.base_offset() > 0;
-        self.next_offset = batch.next_offset();
-        batch
-            .with_offsets()
-            .try_for_each(|(offset, record)| self.check_record(node, offset, record))
     }
 
     fn check_record(
@@ -179,10 +166,6 @@ impl MetadataVersionFirst {
     }
 }
 
-fn sets_version(batch: &CommittedBatch) -> bool {
-    batch.metadata().iter().any(sets_metadata_version)
-}
-
 fn ends_transaction(batch: &CommittedBatch) -> bool {
     let is_end =
         |record: &VersionedRecord| matches!(record.record, MetadataRecord::EndTransaction(_));
@@ -196,7 +179,7 @@ mod tests {
     use super::{MetadataVersionFirst, SnapshotContent};
     use crate::SourceKind;
     use crate::test_harness::Harness;
-    use crate::testing::{abort, begin, data, end, metadata_version, no_op};
+    use crate::testing::{abort, begin, data, end, metadata_version, no_op, no_op_batch};
     use crate::{Observed, ObservedActivation};
 
     fn activation(end_offset: i64) -> ObservedActivation {
@@ -210,19 +193,15 @@ mod tests {
         }
     }
 
-    fn commit(
-        batches: &[&[VersionedRecord]],
-    ) -> (Harness<MetadataVersionFirst>, Result<(), String>) {
-        let mut harness = Harness::default();
+    fn commit(batches: &[&[VersionedRecord]]) -> Result<(), String> {
         let batches: Vec<_> = batches.iter().map(|records| (1, *records)).collect();
-        let outcome = harness.commit(&batches);
-        (harness, outcome)
+        Harness::<MetadataVersionFirst>::default().commit(&batches)
     }
 
     #[test]
     fn activation_without_metadata_version_is_rejected() {
-        let (mut harness, outcome) = commit(&[]);
-        assert_eq!(outcome, Ok(()));
+        let mut harness = Harness::<MetadataVersionFirst>::default();
+        harness.commit(&[]).unwrap();
         harness.reject(1, Observed::Activated(&activation(0)));
     }
 
@@ -238,17 +217,13 @@ mod tests {
 
     #[test]
     fn a_record_before_metadata_version_is_rejected() {
-        assert!(commit(&[&[no_op()]]).1.is_err());
-        assert!(
-            commit(&[&[begin(), no_op(), metadata_version(20), end()]])
-                .1
-                .is_err()
-        );
+        assert!(commit(&[&[no_op()]]).is_err());
+        assert!(commit(&[&[begin(), no_op(), metadata_version(20), end()]]).is_err());
         let aborted = commit(&[
             &[begin(), no_op(), abort()],
             &[metadata_version(20), no_op()],
         ]);
-        assert_eq!(aborted.1, Ok(()), "aborted records are ignored");
+        assert_eq!(aborted, Ok(()), "aborted records are ignored");
     }
 
     #[test]
@@ -258,9 +233,7 @@ mod tests {
             (SnapshotContent::WithoutMetadataVersion, false),
         ] {
             let mut harness = Harness::<MetadataVersionFirst>::default();
-            let batch = data(80, 1, &[no_op()]);
-            harness.append(1, &batch);
-            harness.accept(1, Observed::HighWatermark(81));
+            harness.append_committed(&no_op_batch(80, 1));
             harness.accept(1, Observed::SnapshotLoaded(content));
             let result = harness.observe(1, Observed::Activated(&activation(81)));
             assert_eq!(result.is_ok(), is_valid, "{result:?}");
@@ -269,14 +242,11 @@ mod tests {
 
     #[test]
     fn an_aborted_transaction_does_not_set_the_version() {
-        let (mut harness, outcome) = commit(&[&[begin(), metadata_version(20), abort()]]);
-        assert_eq!(outcome, Ok(()));
-        assert!(harness.observe(1, Observed::HighWatermark(3)).is_ok());
-        assert!(
-            commit(&[&[begin(), metadata_version(20), abort()], &[no_op()]])
-                .1
-                .is_err()
-        );
+        let aborted = [begin(), metadata_version(20), abort()];
+        let mut harness = Harness::<MetadataVersionFirst>::default();
+        harness.commit(&[(1, &aborted)]).unwrap();
+        harness.accept(1, Observed::HighWatermark(3));
+        assert!(commit(&[&aborted, &[no_op()]]).is_err());
     }
 
     #[test]

@@ -204,21 +204,20 @@ mod tests {
 
     #[test]
     fn a_change_requires_the_previous_voter_set_to_be_committed() {
-        let mut harness = Harness::<OneVoterChange>::default();
-        harness.accept(1, Observed::Leads(3));
-        harness.append(1, &voters(0, 3, &[1, 2]));
+        let leader_of = |ids| {
+            let mut harness = Harness::<OneVoterChange>::default();
+            harness.accept(1, Observed::Leads(3));
+            harness.append(1, &voters(0, 3, ids));
+            harness
+        };
+        let mut harness = leader_of(&[1, 2]);
         harness.append(2, &voters(0, 3, &[1, 2]));
-        harness.accept(2, Observed::Appended(&voters(1, 3, &[1, 2, 3]))); // a follower only replicates
-        let mut committed = Harness::<OneVoterChange>::default();
-        committed.accept(1, Observed::Leads(3));
-        committed.append(1, &voters(0, 3, &[1, 2]));
+        harness.append(2, &voters(1, 3, &[1, 2, 3])); // a follower only replicates
+        let mut committed = leader_of(&[1, 2]);
         committed.accept(1, Observed::HighWatermark(1));
         committed.append(1, &voters(1, 3, &[1, 2, 3]));
         harness.reject(1, Observed::Appended(&voters(1, 3, &[1, 2, 3])));
         committed.reject(1, Observed::Appended(&voters(2, 3, &[4]))); // three changes at once
-        let mut unchanged = Harness::<OneVoterChange>::default();
-        unchanged.accept(1, Observed::Leads(3));
-        unchanged.append(1, &voters(0, 3, &[1]));
-        unchanged.accept(1, Observed::Appended(&voters(1, 3, &[1]))); // no change
+        leader_of(&[1]).append(1, &voters(1, 3, &[1])); // no change
     }
 }

@@ -7,7 +7,7 @@ use records::NodeId;
 use records::metadata::{MetadataRecord, PartitionRecord};
 
 use super::{Check, Fact, Promise};
-use crate::metadata_facts::{NO_LEADER, RECOVERING, is_handover, is_unmarked_cancellation};
+use crate::metadata_facts::{NO_LEADER, RECOVERING, elr, is_handover, is_unmarked_cancellation};
 use crate::{Breach, Context, Coverage, Skip};
 
 /// Compares each metadata image with the previous one. A partition is checked only if it changed, or an ISR member was fenced.
@@ -210,12 +210,7 @@ fn state_violation(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Opt
         "its ISR has a broker that is not a replica"
     } else if (1..isr.len()).any(|at| isr[..at].contains(&isr[at])) {
         "its ISR has a broker twice"
-    } else if partition
-        .eligible_leader_replicas
-        .iter()
-        .flatten()
-        .any(|id| isr.contains(id))
-    {
+    } else if elr(partition).iter().any(|id| isr.contains(id)) {
         "a broker is in its ISR and in its ELR"
     } else if leader != NO_LEADER && !isr.contains(&leader) {
         "its leader is not in its ISR"
@@ -235,11 +230,7 @@ fn change_violation(
 ) -> Option<&'static str> {
     let is_elected = new.leader != old.leader && new.leader != NO_LEADER;
     // The end of a reassignment changes the ISR and the leader in one record.
-    let mut candidates = old
-        .isr
-        .iter()
-        .chain(old.eligible_leader_replicas.iter().flatten())
-        .chain(&old.adding_replicas);
+    let mut candidates = old.isr.iter().chain(elr(old)).chain(&old.adding_replicas);
     let is_single_update = new.partition_epoch == old.partition_epoch.wrapping_add(1);
     Some(
         if new.leader_epoch < old.leader_epoch || new.partition_epoch < old.partition_epoch {

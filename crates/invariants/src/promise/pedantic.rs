@@ -7,7 +7,7 @@ use image::MetadataImage;
 use node::HandledRequest;
 use raft::Role;
 use raft::message::{ApiKey, Errors};
-use records::{NodeId, OffsetAndEpoch};
+use records::NodeId;
 
 use super::process::NoBusyLoop;
 use super::{Check, Fact, Process};
@@ -162,10 +162,9 @@ impl ProcessState {
         if request.api == ApiKey::EndQuorumEpoch {
             self.resigned_epoch = Some(epoch);
         }
-        let position = |end: OffsetAndEpoch| (end.epoch, end.offset);
         // `candidate` is `None` in a pre-vote.
-        let is_up_to_date_pre_vote = request.candidate.is_none()
-            && position(request.candidate_log?) >= position(process.log_end()?);
+        let is_up_to_date_pre_vote =
+            request.candidate.is_none() && request.candidate_log? >= process.log_end()?;
         let result = if request.is_granted {
             Ok(())
         } else {

@@ -83,10 +83,7 @@ impl Promise for RequestsAreValidated {
 
 /// Whether the candidate's log ends before `log_end`.
 fn is_behind(request: &HandledRequest, log_end: Option<OffsetAndEpoch>) -> bool {
-    let ends = request.candidate_log.zip(log_end);
-    ends.is_some_and(|(candidate, own)| {
-        (candidate.epoch, candidate.offset) < (own.epoch, own.offset)
-    })
+    request.candidate_log.is_some() && request.candidate_log < log_end
 }
 
 fn check(

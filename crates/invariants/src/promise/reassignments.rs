@@ -1,8 +1,8 @@
 //! PART-3 and PART-4: where the replicas of a partition are, and when a reassignment ends.
 
-use records::metadata::{MetadataRecord, PartitionRecord};
+use records::metadata::PartitionRecord;
 
-use super::{Check, Fact, Promise};
+use super::{Check, Promise};
 use crate::metadata_facts::{
     Change, elr, first_missing, has_unclean_election, is_unmarked_cancellation,
 };
@@ -21,15 +21,13 @@ impl Promise for ReassignmentsAreSafe {
         input: "a new partition, or a reassignment",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Change(change) = *fact else {
+    fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
+        let Some((old, new)) = change.written_partition() else {
             return Ok(());
         };
-        let (old, new) = match (change.record, change.partition()) {
-            (MetadataRecord::Partition(new), _) => (None, new),
-            (_, Some((old, new))) if old.replicas != new.replicas => (Some(old), new),
-            _ => return Ok(()),
-        };
+        if old.is_some_and(|old| old.replicas == new.replicas) {
+            return Ok(());
+        }
         cx.coverage.mark();
         let is_misplaced = |(index, id): &(usize, &i32)| {
             let is_new = old.is_none_or(|old| !old.replicas.contains(id));
@@ -110,10 +108,7 @@ impl Promise for ReassignmentsEnd {
         input: "`pedantic`, and a reassignment",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Change(change) = *fact else {
-            return Ok(());
-        };
+    fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
         let Some((old, new)) = change.partition() else {
             return Ok(());
         };

@@ -6,9 +6,9 @@ use protocol::controller::{
     CreateTopics, ResourceKind,
 };
 
-use super::{Check, Fact, Promise};
+use super::{Check, Promise};
 use crate::documented_configs::{is_always_valid, was_removed};
-use crate::metadata_facts::Metadata;
+use crate::metadata_facts::{Exchange, Metadata};
 use crate::{Breach, Context, Skip};
 
 const MAX_NEW_PARTITIONS: i64 = 10_000;
@@ -26,10 +26,7 @@ impl Promise for RefusalsAreTrue {
         input: "a change of configs that overlaps with no other request, or a request for too many partitions",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Exchange(exchange) = *fact else {
-            return Ok(());
-        };
+    fn on_exchange(&mut self, cx: &mut Context<'_>, exchange: &Exchange<'_>) -> Result<(), Breach> {
         if let ControllerRequest::CreateConfiguredTopics(request) = exchange.request
             && exceeds_partition_limit(request)
         {
@@ -42,32 +39,28 @@ impl Promise for RefusalsAreTrue {
                 Err(_) => Ok(()),
             };
         }
-        let Ok(response) = exchange.outcome else {
-            return Ok(());
-        };
-        let ControllerRequest::AlterConfigs(request) = exchange.request else {
+        let (ControllerRequest::AlterConfigs(request), Ok(response)) =
+            (exchange.request, exchange.outcome)
+        else {
             return Ok(());
         };
         cx.coverage.mark_if(exchange.is_isolated());
+        let ControllerResponse::ConfigsAltered(outcomes) = response else {
+            return Ok(());
+        };
         for (resource, changes) in &request.resources {
-            let outcome = match response {
-                ControllerResponse::ConfigsAltered(outcomes) => outcomes
-                    .iter()
-                    .find(|(other, _)| other == resource)
-                    .map(|(_, outcome)| outcome),
-                _ => None,
+            let Some((_, Err(refusal))) = outcomes.iter().find(|(other, _)| other == resource)
+            else {
+                continue;
             };
             let (subject, offset) = (resource.to_string(), exchange.offset);
-            let breach = match outcome
-                .and_then(|outcome| outcome.as_ref().err())
-                .map(|refusal| refusal.error)
-            {
-                Some(ErrorCode::BrokerIdNotRegistered | ErrorCode::UnknownTopicOrPartition)
+            let breach = match refusal.error {
+                ErrorCode::BrokerIdNotRegistered | ErrorCode::UnknownTopicOrPartition
                     if exists(exchange.before, resource) =>
                 {
                     Breach::KnownResourceRefused { subject, offset }
                 }
-                Some(ErrorCode::InvalidConfig)
+                ErrorCode::InvalidConfig
                     if is_blocked_by_removed_config(exchange.before, resource, changes) =>
                 {
                     Breach::RemovedConfigBlocks { subject, offset }

@@ -3,8 +3,8 @@
 use protocol::controller::ControllerRequest;
 use records::metadata::{MetadataRecord, RegisterBrokerRecord};
 
-use super::{Check, Fact, Promise};
-use crate::metadata_facts::Exchange;
+use super::{Check, Promise};
+use crate::metadata_facts::{Change, Exchange};
 use crate::{Breach, Context, Skip};
 
 #[derive(Clone, Debug, Default)]
@@ -19,72 +19,61 @@ impl Promise for EpochsIdentifyProcesses {
         input: "a broker's registration",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        match *fact {
-            Fact::Change(change) => {
-                let MetadataRecord::RegisterBroker(new) = change.record else {
-                    return Ok(());
-                };
-                cx.coverage.mark();
-                check_registration(change.before.broker(new.broker_id), new, change.offset)
+    fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
+        let MetadataRecord::RegisterBroker(new) = change.record else {
+            return Ok(());
+        };
+        cx.coverage.mark();
+        let offset = change.offset;
+        let subject = format!("broker {}", new.broker_id);
+        let state = |broker: &RegisterBrokerRecord| {
+            (
+                broker.broker_epoch,
+                broker.fenced,
+                broker.in_controlled_shutdown,
+            )
+        };
+        match change.before.broker(new.broker_id) {
+            Some(old) if old.incarnation_id == new.incarnation_id => {
+                if state(old) == state(new) {
+                    Ok(())
+                } else {
+                    Err(Breach::RunningBrokerChanged { subject, offset })
+                }
             }
-            Fact::Exchange(exchange) => check_request(cx, exchange),
+            Some(old) if new.broker_epoch <= old.broker_epoch => {
+                Err(Breach::BrokerEpochReused { subject, offset })
+            }
+            _ if !new.fenced || new.in_controlled_shutdown => {
+                Err(Breach::NewBrokerNotFenced { subject, offset })
+            }
             _ => Ok(()),
         }
     }
-}
 
-fn check_registration(
-    old: Option<&RegisterBrokerRecord>,
-    new: &RegisterBrokerRecord,
-    offset: i64,
-) -> Result<(), Breach> {
-    let subject = format!("broker {}", new.broker_id);
-    let state = |broker: &RegisterBrokerRecord| {
-        (
-            broker.broker_epoch,
-            broker.fenced,
-            broker.in_controlled_shutdown,
-        )
-    };
-    match old {
-        Some(old) if old.incarnation_id == new.incarnation_id => {
-            if state(old) == state(new) {
-                Ok(())
-            } else {
-                Err(Breach::RunningBrokerChanged { subject, offset })
+    fn on_exchange(&mut self, cx: &mut Context<'_>, exchange: &Exchange<'_>) -> Result<(), Breach> {
+        let (broker, epoch) = match exchange.request {
+            ControllerRequest::BrokerHeartbeat(request) => {
+                (request.broker_id.0, request.broker_epoch)
             }
+            ControllerRequest::AlterPartition(request) => (request.broker, request.broker_epoch),
+            ControllerRequest::AssignReplicas(request) => (request.broker, request.broker_epoch),
+            ControllerRequest::AllocateProducerIds {
+                broker,
+                broker_epoch,
+            } => (broker.0, *broker_epoch),
+            _ => return Ok(()),
+        };
+        let registered = exchange.before.broker(broker);
+        if exchange.outcome.is_ok()
+            && registered.is_some_and(|registered| epoch < registered.broker_epoch)
+            && !cx.excuse_if(exchange.leader.is_none(), Skip::DeposedController)
+        {
+            return Err(Breach::StaleEpochAccepted {
+                subject: format!("broker {broker}"),
+                offset: exchange.offset,
+            });
         }
-        Some(old) if new.broker_epoch <= old.broker_epoch => {
-            Err(Breach::BrokerEpochReused { subject, offset })
-        }
-        _ if !new.fenced || new.in_controlled_shutdown => {
-            Err(Breach::NewBrokerNotFenced { subject, offset })
-        }
-        _ => Ok(()),
+        Ok(())
     }
-}
-
-fn check_request(cx: &mut Context<'_>, exchange: &Exchange<'_>) -> Result<(), Breach> {
-    let (broker, epoch) = match exchange.request {
-        ControllerRequest::BrokerHeartbeat(request) => (request.broker_id.0, request.broker_epoch),
-        ControllerRequest::AlterPartition(request) => (request.broker, request.broker_epoch),
-        ControllerRequest::AssignReplicas(request) => (request.broker, request.broker_epoch),
-        ControllerRequest::AllocateProducerIds {
-            broker,
-            broker_epoch,
-        } => (broker.0, *broker_epoch),
-        _ => return Ok(()),
-    };
-    let registered = exchange.before.broker(broker);
-    if exchange.outcome.is_ok()
-        && registered.is_some_and(|registered| epoch < registered.broker_epoch)
-        && !cx.excuse_if(exchange.leader.is_none(), Skip::DeposedController)
-    {
-        return Err(Breach::StaleEpochAccepted {
-            subject: format!("broker {broker}"),
-            offset: exchange.offset,
-        });
-    }
-    Ok(())
 }

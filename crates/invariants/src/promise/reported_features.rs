@@ -116,26 +116,22 @@ impl ReportedFeatures {
             .history
             .partition_point(|(change_offset, _)| *change_offset <= offset);
         let expected = count.checked_sub(1).map(|last| &self.history[last].1);
-        if expected.is_some_and(|expected| expected == levels) {
+        if expected == Some(levels) {
             return Ok(());
         }
         let breach = Breach::FeaturesDiffer { offset };
-        let level_in = |levels: Option<&Levels>, name: &str| {
-            levels
-                .and_then(|levels| levels.get(name))
-                .copied()
-                .unwrap_or(0)
-        };
         let mut names = levels
             .keys()
             .chain(expected.into_iter().flat_map(Levels::keys));
-        let Some(name) =
-            names.find(|name| level_in(Some(levels), name) != level_in(expected, name))
-        else {
-            return Err(breach);
-        };
-        let (found, expected) = (level_in(Some(levels), name), level_in(expected, name));
-        Err(breach.with_difference(format!("{name} is {found}, and not {expected}")))
+        let difference = names.find_map(|name| {
+            let found = levels.get(name).unwrap_or(&0);
+            let expected = expected.and_then(|levels| levels.get(name)).unwrap_or(&0);
+            (found != expected).then(|| format!("{name} is {found}, and not {expected}"))
+        });
+        Err(match difference {
+            Some(difference) => breach.with_difference(difference),
+            None => breach,
+        })
     }
 }
 
@@ -146,13 +142,12 @@ mod tests {
     use super::ReportedFeatures;
     use crate::Observed;
     use crate::test_harness::Harness;
-    use crate::testing::{begin, data, end, metadata_version};
+    use crate::testing::{begin, end, metadata_version};
 
     fn check_report(epoch: Option<i64>, level: Option<i16>) -> Result<(), String> {
         let mut harness = Harness::<ReportedFeatures>::default();
         let log = [metadata_version(20), begin(), metadata_version(21), end()];
-        harness.observe(1, Observed::Appended(&data(0, 1, &log)))?;
-        harness.observe(1, Observed::HighWatermark(4))?;
+        harness.commit(&[(1, &log)]).unwrap();
         let levels = level.map(|level| ("metadata.version".to_owned(), level));
         let levels = &BTreeMap::from_iter(levels);
         harness.observe(1, Observed::features_reported(epoch, levels))

@@ -164,16 +164,15 @@ impl Exchange<'_> {
     fn check_node_request(&self, response: &ControllerResponse) -> Option<Result<(), Breach>> {
         use {ControllerRequest as Request, ControllerResponse as Response};
         let after = self.after;
-        Some(match (self.request, response) {
+        let (is_as_requested, role, id) = match (self.request, response) {
             (Request::RegisterBroker(request), Response::BrokerRegistered { epoch }) => {
                 let registered = after
                     .broker(request.broker_id.0)
                     .map(|broker| (broker.incarnation_id, broker.broker_epoch));
-                self.judge(
-                    true,
+                (
                     registered == Some((request.incarnation_id, *epoch)),
-                    false,
-                    || format!("broker {}", request.broker_id),
+                    "broker",
+                    request.broker_id,
                 )
             }
             (Request::RegisterController(request), _) => {
@@ -181,38 +180,28 @@ impl Exchange<'_> {
                     .controllers
                     .get(&request.controller_id.0)
                     .map(|controller| controller.incarnation_id);
-                self.judge(
-                    true,
+                (
                     registered == Some(request.incarnation_id),
-                    false,
-                    || format!("controller {}", request.controller_id),
+                    "controller",
+                    request.controller_id,
                 )
             }
-            (Request::UnregisterBroker(id), _) => {
-                self.judge(true, after.broker(id.0).is_none(), false, || {
-                    format!("broker {id}")
-                })
-            }
+            (Request::UnregisterBroker(id), _) => (after.broker(id.0).is_none(), "broker", *id),
             (Request::UnregisterController(id), _) => {
-                self.judge(true, !after.controllers.contains_key(&id.0), false, || {
-                    format!("controller {id}")
-                })
+                (!after.controllers.contains_key(&id.0), "controller", *id)
             }
             (
                 Request::AllocateProducerIds { broker, .. },
                 Response::ProducerIds { first, count },
             ) => {
                 let [old, new] =
-                    [self.before, self.after].map(|state| state.next_producer_id.unwrap_or(0));
-                self.judge(
-                    true,
-                    (old, new) == (*first, first + i64::from(*count)),
-                    false,
-                    || format!("the producer ids of broker {broker}"),
-                )
+                    [self.before, after].map(|state| state.next_producer_id.unwrap_or(0));
+                let is_next_block = (old, new) == (*first, first + i64::from(*count));
+                (is_next_block, "the producer ids of broker", *broker)
             }
             _ => return None,
-        })
+        };
+        Some(self.judge(true, is_as_requested, false, || format!("{role} {id}")))
     }
 
     fn partitions(
@@ -227,8 +216,10 @@ impl Exchange<'_> {
             if !is_confirmed && old < new && new < usize::try_from(item.count).ok() {
                 let (subject, offset) = (format!("topic {}", item.topic), self.offset);
                 let lacks_brokers = outcomes.iter().any(|(topic, outcome)| {
-                    let error = outcome.as_ref().err().map(|refusal| refusal.error);
-                    *topic == item.topic && error == Some(ErrorCode::InvalidReplicationFactor)
+                    *topic == item.topic
+                        && outcome.as_ref().is_err_and(|refusal| {
+                            refusal.error == ErrorCode::InvalidReplicationFactor
+                        })
                 });
                 return Err(if lacks_brokers {
                     Breach::PartitionsPartlyPlaced { subject, offset }

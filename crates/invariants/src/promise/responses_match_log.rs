@@ -11,7 +11,7 @@ use records::metadata::{MetadataRecord, TopicRecord};
 use records::{NodeId, ReplicaKey};
 
 use super::{Check, Fact, Promise};
-use crate::content::{CommittedBatch, voter_keys};
+use crate::content::{CommittedBatch, is_transaction_marker, voter_keys};
 use crate::follower::Follower;
 use crate::metadata::Metadata;
 use crate::observation::{AdminChange, AdminOutcome};
@@ -151,7 +151,10 @@ impl ResponsesMatchLog {
         for (offset, entry) in batch.with_offsets() {
             changes.extend(self.apply(cx, offset, &entry.record));
         }
-        let results = changes.into_iter().map(|change| self.on_change(cx, change));
+        let results = changes.into_iter().map(|change| {
+            self.committed.push(change.clone());
+            self.check_not_refused(cx, &change)
+        });
         results.fold(Ok(()), Result::and)
     }
 
@@ -188,13 +191,11 @@ impl ResponsesMatchLog {
                 };
                 self.metadata.fork().apply(&topic.into());
             }
-            Record::BeginTransaction(_)
-            | Record::EndTransaction(_)
-            | Record::AbortTransaction(_)
-            | Record::FeatureLevel(_)
+            Record::FeatureLevel(_)
             | Record::Topic(_)
             | Record::RemoveTopic(_)
             | Record::Config(_) => {}
+            _ if is_transaction_marker(record) => {}
             _ => return None,
         }
         let change = AdminChange::of(record, &self.metadata.current);
@@ -223,11 +224,10 @@ impl ResponsesMatchLog {
         if outcome == AdminOutcome::Refused {
             self.refused
                 .push((change.clone(), pending.commits_at_request));
-            return if was_committed {
-                self.check_not_refused(cx, &change)
-            } else {
-                Ok(())
-            };
+            if was_committed {
+                self.check_not_refused(cx, &change)?;
+            }
+            return Ok(());
         }
         if !is_inconclusive && !was_committed {
             let is_of_voters = matches!(
@@ -250,11 +250,6 @@ impl ResponsesMatchLog {
         }
     }
 
-    fn on_change(&mut self, cx: &mut Context<'_>, change: AdminChange) -> Result<(), Breach> {
-        self.committed.push(change);
-        self.check_not_refused(cx, &self.committed[self.committed.len() - 1])
-    }
-
     /// Fails if only a refused request can have caused the last commit of this change.
     fn check_not_refused(&self, cx: &mut Context<'_>, change: &AdminChange) -> Result<(), Breach> {
         let last_index = self
@@ -266,13 +261,11 @@ impl ResponsesMatchLog {
             refused == change && Some(*commits_at_request) <= last_index
         });
         let is_repeated = || {
-            self.permitted.contains(change)
+            change.is_among(&self.permitted)
                 || self
                     .pending
                     .values()
                     .any(|request| request.change == *change)
-                || matches!(change, AdminChange::SetTopicConfig(topic, key, _)
-                    if self.permitted.contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone())))
         };
         if !was_refused || cx.excuse_if(is_repeated(), Skip::RepeatedChange) {
             return Ok(());
@@ -300,10 +293,9 @@ mod tests {
     /// An administrator adds voter 3, and the response (`Answered`) has the outcome `answer`. Returns the first violation.
     fn add_voter(answer: AdminOutcome, commits_before_response: bool) -> Result<(), String> {
         let mut harness = Harness::<ResponsesMatchLog>::default();
-        harness.observe(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
-        harness.observe(1, Observed::HighWatermark(1))?;
+        harness.append_committed(&voters(0, 1, &[1, 2]));
         harness.request(7, &AdminChange::AddVoter(key(3)));
-        harness.observe(1, Observed::Appended(&voters(1, 1, &[1, 2, 3])))?;
+        harness.append(1, &voters(1, 1, &[1, 2, 3]));
         if commits_before_response {
             harness.observe(1, Observed::HighWatermark(2))?;
         }
@@ -329,8 +321,7 @@ mod tests {
             let mut harness = Harness::<ResponsesMatchLog>::default();
             for (node, feature_level) in [(1, 1), (2, 0)] {
                 harness.accept(node, Observed::Leads(node));
-                harness.append(1, &data(i64::from(node) - 1, node, &[level(feature_level)]));
-                harness.accept(1, Observed::HighWatermark(node.into()));
+                harness.append_committed(&data(i64::from(node) - 1, node, &[level(feature_level)]));
             }
             let (number, answer) = (1, AdminOutcome::Confirmed);
             let change = AdminChange::SetFeature("group.version".to_owned(), 1);
@@ -343,10 +334,8 @@ mod tests {
     #[test]
     fn an_earlier_change_is_not_attributed_to_a_refused_request() {
         let mut harness = Harness::<ResponsesMatchLog>::default();
-        for batch in [voters(0, 1, &[1, 2]), voters(1, 1, &[1])] {
-            harness.append(1, &batch);
-        }
-        harness.accept(1, Observed::HighWatermark(2));
+        harness.append(1, &voters(0, 1, &[1, 2]));
+        harness.append_committed(&voters(1, 1, &[1]));
         let number = 1;
         harness.request(number, &AdminChange::RemoveVoter(key(2)));
         let answer = AdminOutcome::Refused;

@@ -7,16 +7,13 @@ use image::MetadataImage;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::NodeId;
-use records::metadata::MetadataRecord;
 
 use super::waiting_heartbeats::WaitingHeartbeats;
 use super::{Check, Fact, Promise};
 use crate::inspection::PERIOD;
-use crate::metadata_facts::{Change, Exchange};
+use crate::metadata_facts::{Change, Exchange, changed_broker};
+use crate::open_requests::{Session, session_of};
 use crate::{Breach, Context, Skip};
-
-/// A broker's id and epoch.
-type Session = (i32, i64);
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SessionsAreKept {
@@ -40,11 +37,10 @@ impl Promise for SessionsAreKept {
                 request: ControllerRequest::BrokerHeartbeat(heartbeat),
                 ..
             } => {
-                let session = (heartbeat.broker_id.0, heartbeat.broker_epoch);
                 let wants_to_serve = !heartbeat.want_fence() && !heartbeat.want_shut_down();
                 // A broker's epoch is at most the offset of its registration.
                 if wants_to_serve && heartbeat.metadata_offset >= heartbeat.broker_epoch {
-                    self.caught_up.insert(session);
+                    self.caught_up.insert(session_of(heartbeat));
                 }
             }
             Fact::Exchange(exchange) => {
@@ -54,10 +50,8 @@ impl Promise for SessionsAreKept {
                 ) = (exchange.request, exchange.outcome)
                     && !reply.is_fenced
                 {
-                    self.contacts.insert(
-                        (cx.node, (heartbeat.broker_id.0, heartbeat.broker_epoch)),
-                        exchange.arrived,
-                    );
+                    self.contacts
+                        .insert((cx.node, session_of(heartbeat)), exchange.arrived);
                 }
             }
             Fact::Change(change) => return self.check_change(cx, change),
@@ -69,12 +63,8 @@ impl Promise for SessionsAreKept {
 
 impl SessionsAreKept {
     fn check_change(&self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
-        let id = match change.record {
-            MetadataRecord::RegisterBroker(record) => record.broker_id,
-            MetadataRecord::BrokerRegistrationChange(record) => record.broker_id,
-            MetadataRecord::FenceBroker(record) => record.id,
-            MetadataRecord::UnfenceBroker(record) => record.id,
-            _ => return Ok(()),
+        let Some(id) = changed_broker(change.record) else {
+            return Ok(());
         };
         let Some((old, new)) = change.before.broker(id).zip(change.after.broker(id)) else {
             return Ok(());

@@ -94,15 +94,14 @@ impl Promise for SingleLeader {
                 cx.coverage.mark();
                 self.stored.insert(node, false);
                 self.released.remove(&node);
-                let previous_vote = self.votes.insert(node, (epoch, voted));
-                if let Some((previous_epoch, previous_candidate)) = previous_vote
+                if let Some((previous_epoch, first)) = self.votes.insert(node, (epoch, voted))
                     && previous_epoch == epoch
-                    && previous_candidate != voted
+                    && first != voted
                 {
                     return Err(Breach::TwoVotes {
                         node,
                         epoch,
-                        first: previous_candidate,
+                        first,
                         second: voted,
                     });
                 }

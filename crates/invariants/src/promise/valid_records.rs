@@ -3,7 +3,7 @@
 use image::parts::configs::TOPIC;
 use records::metadata::{MetadataRecord, PartitionRecord};
 
-use super::{Check, Fact, Promise, describe, judge_change};
+use super::{Check, Promise, describe, judge_change};
 use crate::metadata_facts::{Change, NO_LEADER};
 use crate::{Breach, Context, Coverage, Skip};
 
@@ -25,10 +25,7 @@ impl Promise for RecordsApply {
         input: "a committed metadata record",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Change(change) = *fact else {
-            return Ok(());
-        };
+    fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
         cx.coverage.mark();
         let (subject, offset) = (|| describe(change.record), change.offset);
         if !change.is_applied || refers_to_nothing(change) {
@@ -100,53 +97,43 @@ impl Promise for RecordsAreValid {
         input: "a new partition, ACL, quota or credential",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Change(change) = *fact else {
-            return Ok(());
-        };
-        judge_change(cx.coverage, change, Self::check_record)
+    fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
+        judge_change(cx.coverage, change, check_record)
     }
 }
 
-impl RecordsAreValid {
-    fn check_record(coverage: &mut Coverage, change: &Change<'_>) -> Result<(), Breach> {
-        let is_valid = match change.record {
-            MetadataRecord::Partition(partition) => {
-                partition.leader != NO_LEADER && partition.isr.contains(&partition.leader)
-            }
-            MetadataRecord::AccessControlEntry(acl) => {
-                let codes = [
-                    acl.resource_type,
-                    acl.pattern_type,
-                    acl.operation,
-                    acl.permission_type,
-                ];
-                acl.principal.contains(':')
-                    && acl.pattern_type != MATCH_PATTERN
-                    && !codes.iter().any(|code| FILTER_CODES.contains(code))
-            }
-            MetadataRecord::ClientQuota(quota) => {
-                quota.remove
-                    || quota.value.get() > 0.0
-                    || coverage.excuse_if(quota.value.get().is_nan(), Skip::NotANumber)
-            }
-            // The storage tool has its own limits for the bootstrap credentials.
-            MetadataRecord::UserScramCredential(credential)
-                if !change.may_come_with(|record| record.metadata_version().is_some()) =>
-            {
-                SCRAM_ITERATIONS.contains(&credential.iterations)
-            }
-            _ => return Ok(()),
-        };
-        coverage.mark();
-        if is_valid {
-            Ok(())
-        } else {
-            Err(Breach::InvalidRecord {
-                subject: describe(change.record),
-                offset: change.offset,
-            })
+fn check_record(coverage: &mut Coverage, change: &Change<'_>) -> Result<(), Breach> {
+    let is_valid = match change.record {
+        MetadataRecord::Partition(partition) => {
+            partition.leader != NO_LEADER && partition.isr.contains(&partition.leader)
         }
+        MetadataRecord::AccessControlEntry(acl) => {
+            let (codes, _) = crate::metadata::acl(acl);
+            acl.principal.contains(':')
+                && acl.pattern_type != MATCH_PATTERN
+                && !codes.iter().any(|code| FILTER_CODES.contains(code))
+        }
+        MetadataRecord::ClientQuota(quota) => {
+            quota.remove
+                || quota.value.get() > 0.0
+                || coverage.excuse_if(quota.value.get().is_nan(), Skip::NotANumber)
+        }
+        // The storage tool has its own limits for the bootstrap credentials.
+        MetadataRecord::UserScramCredential(credential)
+            if !change.may_come_with(|record| record.metadata_version().is_some()) =>
+        {
+            SCRAM_ITERATIONS.contains(&credential.iterations)
+        }
+        _ => return Ok(()),
+    };
+    coverage.mark();
+    if is_valid {
+        Ok(())
+    } else {
+        Err(Breach::InvalidRecord {
+            subject: describe(change.record),
+            offset: change.offset,
+        })
     }
 }
 
@@ -161,10 +148,7 @@ impl Promise for ChangesAreNeeded {
         input: "`pedantic`, and a change of a partition",
     };
 
-    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Change(change) = *fact else {
-            return Ok(());
-        };
+    fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
         let Some((old, new)) = change.partition() else {
             return Ok(());
         };

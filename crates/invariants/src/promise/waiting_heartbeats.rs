@@ -3,16 +3,14 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
-use protocol::controller::{BrokerHeartbeat, ControllerRequest};
+use protocol::controller::ControllerRequest;
 use records::NodeId;
 use records::metadata::MetadataRecord;
 
 use super::Fact;
 use crate::metadata_facts::Change;
+use crate::open_requests::{Session, session_of};
 use crate::{Breach, Context};
-
-/// A broker's id and epoch.
-type Session = (i32, i64);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct WaitingHeartbeats {
@@ -20,10 +18,6 @@ pub(super) struct WaitingHeartbeats {
     next_offsets: BTreeMap<NodeId, i64>,
     /// The heartbeats without a response: each with its arrival, and the controller's next offset at that moment.
     waiting: BTreeMap<(NodeId, Session), BTreeMap<Time, i64>>,
-}
-
-fn session(heartbeat: &BrokerHeartbeat) -> Session {
-    (heartbeat.broker_id.0, heartbeat.broker_epoch)
 }
 
 impl WaitingHeartbeats {
@@ -38,13 +32,13 @@ impl WaitingHeartbeats {
                 request: ControllerRequest::BrokerHeartbeat(heartbeat),
             } => {
                 if let Some(offset) = self.next_offsets.get(&cx.node) {
-                    let waiting = self.waiting.entry((cx.node, session(heartbeat)));
+                    let waiting = self.waiting.entry((cx.node, session_of(heartbeat)));
                     waiting.or_default().insert(now, *offset);
                 }
             }
             Fact::Exchange(exchange) => {
                 if let ControllerRequest::BrokerHeartbeat(heartbeat) = exchange.request
-                    && let Some(waiting) = self.waiting.get_mut(&(cx.node, session(heartbeat)))
+                    && let Some(waiting) = self.waiting.get_mut(&(cx.node, session_of(heartbeat)))
                 {
                     waiting.remove(&exchange.arrived);
                 }

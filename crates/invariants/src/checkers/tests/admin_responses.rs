@@ -10,13 +10,18 @@ use releases::Release;
 
 use super::observe;
 use crate::admin_model::{Request, Response, Server};
-use crate::testing::{config, data, metadata_version, no_op, replay, view, voters};
+use crate::testing::{config, data, metadata_version, no_op_batch, replay, view, voters};
 use crate::{Invariants, Observed, Skip, Symptom};
 
 /// Feeds observations to all invariants, including the strict ones. Its methods return the symptom of the first LIN-2 violation.
 struct Harness(Invariants);
 
 impl Harness {
+    fn commit(&mut self, batch: &Batch) -> Result<(), Symptom> {
+        self.observe(Observed::Appended(batch))?;
+        self.observe(Observed::HighWatermark(batch.next_offset()))
+    }
+
     fn send(&mut self, number: u32, request: &Request) -> Result<(), Symptom> {
         let server = &Server::new(NodeId(1), Release::V4_4_0);
         let event = Observed::Requested {
@@ -24,11 +29,11 @@ impl Harness {
             request,
             server,
         };
-        self.observe(1, event)
+        self.observe(event)
     }
 
-    fn observe(&mut self, node: i32, what: Observed<'_>) -> Result<(), Symptom> {
-        observe(&mut self.0, node, what);
+    fn observe(&mut self, what: Observed<'_>) -> Result<(), Symptom> {
+        observe(&mut self.0, 1, what);
         let mut violations = self.0.violations().iter();
         let violation = violations.find(|violation| violation.id == "LIN-2");
         violation.map_or(Ok(()), |violation| Err(violation.breach.symptom()))
@@ -47,13 +52,13 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
         };
         let level = image::feature_record("eligible.leader.replicas.version", 1);
         let written = [written, &[level]].concat();
-        harness.observe(
+        harness.observe(Observed::Appended(&data(
+            0,
             1,
-            Observed::Appended(&data(0, 1, &[metadata_version(30), existing])),
-        )?;
+            &[metadata_version(30), existing],
+        )))?;
         harness.send(1, request)?;
-        harness.observe(1, Observed::Appended(&data(2, 1, &written)))?;
-        harness.observe(1, Observed::HighWatermark(2 + written.len() as i64))
+        harness.commit(&data(2, 1, &written))
     };
     let (broker_override, removal) = (|| min_isr("7", Some("3")), || min_isr("7", None));
     let cluster_default = |value| min_isr("", Some(value));
@@ -79,16 +84,14 @@ fn check_response(
     response: &Response,
 ) -> Result<(), Symptom> {
     let mut harness = Harness(Invariants::strict());
-    harness.observe(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
-    harness.observe(1, Observed::Appended(&data(1, 1, &[metadata_version(30)])))?;
-    harness.observe(1, Observed::HighWatermark(2))?;
+    harness.observe(Observed::Appended(&voters(0, 1, &[1, 2])))?;
+    harness.commit(&data(1, 1, &[metadata_version(30)]))?;
     let number = 1;
     harness.send(number, request)?;
     if let Some(batch) = concurrent_batch {
-        harness.observe(1, Observed::Appended(&batch))?;
-        harness.observe(1, Observed::HighWatermark(3))?;
+        harness.commit(&batch)?;
     }
-    harness.observe(1, Observed::Responded { number, response })
+    harness.observe(Observed::Responded { number, response })
 }
 
 #[test]
@@ -144,18 +147,12 @@ fn a_log_with_an_unknown_beginning_is_checked_from_the_leaders_image() {
     let rules = &Release::V4_4_0.rules();
     let image = &replay(&[metadata_version(30)], rules);
     let mut harness = Harness(Invariants::strict());
-    let batch = data(100, 1, &[no_op()]);
-    for event in [
-        Observed::Leads(1),
-        Observed::Appended(&batch),
-        Observed::HighWatermark(101),
-    ] {
-        harness.observe(1, event).unwrap();
-    }
+    harness.observe(Observed::Leads(1)).unwrap();
+    harness.commit(&no_op_batch(100, 1)).unwrap();
     let refuse_deletion = |harness: &mut Harness, number| {
         harness.send(number, &Request::DeleteTopic("a".to_owned()))?;
         let response = &Response::Code(Errors::INVALID_REQUEST);
-        harness.observe(1, Observed::Responded { number, response })
+        harness.observe(Observed::Responded { number, response })
     };
     assert_eq!(refuse_deletion(&mut harness, 1), Ok(()));
     assert!(
@@ -166,7 +163,7 @@ fn a_log_with_an_unknown_beginning_is_checked_from_the_leaders_image() {
             .contains(&Skip::UnknownState)
     );
     harness
-        .observe(1, Observed::Stable(view(100, image, rules)))
+        .observe(Observed::Stable(view(100, image, rules)))
         .unwrap();
     assert_eq!(
         refuse_deletion(&mut harness, 2),

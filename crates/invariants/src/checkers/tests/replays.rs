@@ -34,20 +34,22 @@ fn commit(run: &mut Invariants, start: i64, records: &[VersionedRecord]) {
     observe(run, 1, Observed::HighWatermark(end));
 }
 
-/// Shows the image of these records on `node`, and returns the ids of all violations so far.
-fn show(
+/// Shows the image of these records on `node`, and returns whether the run is still without a violation. Only SNAP-3 may report one.
+fn matches_log(
     run: &mut Invariants,
-    (node, release): (i32, Release),
+    node: i32,
+    release: Release,
     offset: i64,
     records: &[VersionedRecord],
-) -> Vec<&'static str> {
+) -> bool {
     let rules = &release.rules();
     let image = &replay(records, rules);
     observe(run, node, Observed::Image(view(offset, image, rules)));
-    run.violations()
-        .iter()
-        .map(|violation| violation.id)
-        .collect()
+    match run.violations() {
+        [] => true,
+        [violation] if violation.id == "SNAP-3" => false,
+        others => panic!("{others:?}"),
+    }
 }
 
 #[test]
@@ -58,20 +60,20 @@ fn a_dropped_config_excuses_only_itself_and_only_after_a_snapshot() {
         config("obsolete"),
         no_op(),
     ];
-    let mut run = Invariants::new();
-    commit(&mut run, 0, &log);
-    assert_eq!(show(&mut run, (1, DROPS), 3, &log), [""; 0]);
-    assert_eq!(show(&mut run, (2, KEEPS), 3, &log), [""; 0]);
+    let run = &mut Invariants::new();
+    commit(run, 0, &log);
+    assert!(matches_log(run, 1, DROPS, 3, &log));
+    assert!(matches_log(run, 2, KEEPS, 3, &log));
     assert_eq!(run.check_summary().skipped, [].into());
-    assert_eq!(show(&mut run.clone(), (3, KEEPS), 3, &log[..2]), ["SNAP-3"]);
+    assert!(!matches_log(&mut run.clone(), 3, KEEPS, 3, &log[..2]));
 
     let latest = Some(OffsetAndEpoch::new(3, 1));
     observe(
-        &mut run,
+        run,
         3,
         Observed::LogBegins(LogStartState { start: 3, latest }),
     );
-    assert_eq!(show(&mut run, (3, KEEPS), 3, &log[..2]), [""; 0]);
+    assert!(matches_log(run, 3, KEEPS, 3, &log[..2]));
     let key = Subject::Key("config of topic `orders`: obsolete".to_owned());
     assert_eq!(
         run.check_summary()
@@ -81,7 +83,7 @@ fn a_dropped_config_excuses_only_itself_and_only_after_a_snapshot() {
         [(Skip::DroppedConfig, key)]
     );
 
-    assert_eq!(show(&mut run, (3, KEEPS), 3, &log[..1]), ["SNAP-3"]);
+    assert!(!matches_log(run, 3, KEEPS, 3, &log[..1]));
     let violation = &run.violations()[0];
     assert!(
         violation.message().contains("name: segment.ms"),
@@ -96,22 +98,19 @@ fn a_log_without_its_beginning_is_replayed_from_its_snapshot() {
         config("segment.ms"),
         config("retention.ms"),
     ];
-    let mut run = Invariants::new();
+    let run = &mut Invariants::new();
     run.set_initial_snapshot(NodeId(1), 10, Some(Arc::new(all[..2].to_vec())));
-    commit(&mut run, 8, &[no_op(), no_op(), all[2].clone()]);
-    assert_eq!(
-        show(&mut run.clone(), (1, KEEPS), 10, &all[..2]),
-        ["SNAP-3"]
-    );
-    assert_eq!(show(&mut run, (1, KEEPS), 10, &all), [""; 0]);
-    assert_eq!(show(&mut run, (2, DROPS), 9, &all[..2]), [""; 0]);
+    commit(run, 8, &[no_op(), no_op(), all[2].clone()]);
+    assert!(!matches_log(&mut run.clone(), 1, KEEPS, 10, &all[..2]));
+    assert!(matches_log(run, 1, KEEPS, 10, &all));
+    assert!(matches_log(run, 2, DROPS, 9, &all[..2]));
     assert!(!run.has_skipped(Skip::Replay));
-    assert_eq!(show(&mut run, (3, KEEPS), 8, &all[..1]), [""; 0]);
+    assert!(matches_log(run, 3, KEEPS, 8, &all[..1]));
     assert!(run.has_skipped(Skip::Replay));
 
     for (level, is_violated) in [(20, false), (21, true)] {
         let levels = [("metadata.version".to_owned(), level)].into();
-        observe(&mut run, 1, Observed::features_reported(Some(10), &levels));
+        observe(run, 1, Observed::features_reported(Some(10), &levels));
         assert_eq!(
             run.violations()
                 .iter()
@@ -128,22 +127,25 @@ fn without_a_snapshot_the_nodes_are_compared_with_each_other() {
         config("segment.ms"),
         config("retention.ms"),
     ];
-    let mut run = Invariants::new();
+    let run = &mut Invariants::new();
     run.set_initial_snapshot(NodeId(1), 10, None);
-    commit(&mut run, 10, &[no_op(), all[2].clone()]);
-    assert_eq!(show(&mut run, (1, KEEPS), 10, &all[..2]), [""; 0]);
-    assert_eq!(show(&mut run, (2, KEEPS), 11, &all), [""; 0]);
-    assert_eq!(
-        show(&mut run, (3, KEEPS), 11, &[all[0].clone(), all[2].clone()]),
-        ["SNAP-3"]
-    );
+    commit(run, 10, &[no_op(), all[2].clone()]);
+    assert!(matches_log(run, 1, KEEPS, 10, &all[..2]));
+    assert!(matches_log(run, 2, KEEPS, 11, &all));
+    assert!(!matches_log(
+        run,
+        3,
+        KEEPS,
+        11,
+        &[all[0].clone(), all[2].clone()]
+    ));
 }
 
 #[test]
 fn a_signature_names_the_record_and_the_shorter_one_still_covers_it() {
-    let mut run = Invariants::new();
-    commit(&mut run, 0, &[metadata_version(20), config("segment.ms")]);
-    show(&mut run, (1, KEEPS), 1, &[metadata_version(20)]);
+    let run = &mut Invariants::new();
+    commit(run, 0, &[metadata_version(20), config("segment.ms")]);
+    matches_log(run, 1, KEEPS, 1, &[metadata_version(20)]);
     let violation = &run.violations()[0];
     assert_eq!(violation.breach, crate::Breach::ImageDiffers { offset: 1 });
     let actual = signature(violation);

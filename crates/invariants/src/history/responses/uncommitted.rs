@@ -56,23 +56,23 @@ impl Responses {
                 .get(id)
                 .is_some_and(|count| *count > 1)
         };
+        let mut others = self.pending.values().map(|other| &other.request);
         match (&pending.request, code) {
             (Request::RegisterBroker { features, .. }, Errors::UNSUPPORTED_VERSION) => {
-                let sets_unsupported_level = |other: &PendingRequest| {
-                    matches!(&other.request, Request::UpdateFeatures { levels, is_dry_run: false, .. }
+                let sets_unsupported_level = |other: &Request| {
+                    matches!(other, Request::UpdateFeatures { levels, is_dry_run: false, .. }
                         if levels.iter().any(|(name, level)| !supports(features, name, *level)))
                 };
-                pending.precedes_bootstrap || self.pending.values().any(sets_unsupported_level)
+                pending.precedes_bootstrap || others.any(sets_unsupported_level)
             }
-            (Request::RegisterBroker { id, .. }, Errors::DUPLICATE_BROKER_REGISTRATION) => {
-                let mut others = self.pending.values().map(|other| &other.request);
-                others.any(|other| matches!(other, Request::RegisterBroker { id: other, .. } if other == id))
-            }
+            (Request::RegisterBroker { id, .. }, Errors::DUPLICATE_BROKER_REGISTRATION) => others
+                .any(|other| match other {
+                    Request::RegisterBroker { id: other, .. } => other == id,
+                    _ => false,
+                }),
             (Request::UnregisterController(id), Errors::CONTROLLER_ID_NOT_REGISTERED) => {
-                let is_update = |pending: &PendingRequest| {
-                    matches!(pending.request, Request::UpdateFeatures { .. })
-                };
-                is_repeated(id) || self.pending.values().any(is_update)
+                is_repeated(id)
+                    || others.any(|other| matches!(other, Request::UpdateFeatures { .. }))
             }
             (Request::Heartbeat { id, .. }, Errors::STALE_BROKER_EPOCH) => {
                 is_repeated(id)

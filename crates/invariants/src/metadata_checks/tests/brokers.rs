@@ -4,8 +4,8 @@ use protocol::controller::{ControllerResponse, HeartbeatReply, RequestError};
 use records::metadata::RegisterBrokerRecord;
 
 use super::cluster::{
-    Cluster, SESSION, assert_only_if_wrong, broker, change_broker, fence, heartbeat, id, register,
-    registration,
+    Cluster, SESSION, assert_only_if_wrong, assert_only_wrong_batch, broker, fence, heartbeat, id,
+    register, registration, unfence,
 };
 use crate::Symptom;
 
@@ -34,18 +34,18 @@ fn an_epoch_belongs_to_one_process() {
             ..record
         })
     };
-    assert_only_if_wrong(Symptom::RunningBrokerChanged, |cluster, wrong| {
-        cluster.commit(&[unfenced(broker(4, 4, 1 + i64::from(wrong)))])
+    assert_only_wrong_batch(Symptom::RunningBrokerChanged, |wrong| {
+        [unfenced(broker(4, 4, 1 + i64::from(wrong)))]
     });
-    assert_only_if_wrong(Symptom::BrokerEpochReused, |cluster, wrong| {
-        cluster.commit(&[register(broker(4, 40, 2 - i64::from(wrong)))])
+    assert_only_wrong_batch(Symptom::BrokerEpochReused, |wrong| {
+        [register(broker(4, 40, 2 - i64::from(wrong)))]
     });
-    assert_only_if_wrong(Symptom::NewBrokerNotFenced, |cluster, wrong| {
-        cluster.commit(&[if wrong {
+    assert_only_wrong_batch(Symptom::NewBrokerNotFenced, |wrong| {
+        [if wrong {
             unfenced(broker(5, 5, 9))
         } else {
             register(broker(5, 5, 9))
-        }])
+        }]
     });
     assert_only_if_wrong(Symptom::StaleEpochAccepted, |cluster, wrong| {
         cluster
@@ -87,16 +87,16 @@ fn a_broker_is_unfenced_only_at_its_request() {
         cluster
             .commit(&[register(broker(5, 5, 1))])
             .receive(heartbeat(5, 1, if wrong { Fence } else { Serve }));
-        cluster.commit(&[change_broker(5, |record| record.fenced = -1)])
+        cluster.commit(&[unfence(5)])
     });
 }
 
 #[test]
 fn a_directory_has_one_broker() {
-    assert_only_if_wrong(Symptom::DirectoryShared, |cluster, wrong| {
-        cluster.commit(&[register(RegisterBrokerRecord {
+    assert_only_wrong_batch(Symptom::DirectoryShared, |wrong| {
+        [register(RegisterBrokerRecord {
             log_dirs: vec![id(if wrong { 4 } else { 5 })],
             ..broker(5, 5, 9)
-        })])
+        })]
     });
 }

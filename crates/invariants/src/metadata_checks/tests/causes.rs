@@ -1,11 +1,13 @@
 use image::parts::configs::TOPIC;
 use protocol::controller::{
-    AlterScramCredentials, ConfigResource, ControllerRequest, ControllerResponse, ElectLeaders,
-    ElectionKind, RequestError, ResourceKind, ScramUpsertion, SetConfigs,
+    AlterScramCredentials, ConfigResource, ControllerRequest, ControllerResponse, ElectionKind,
+    RequestError, ResourceKind, ScramUpsertion, SetConfigs,
 };
 use records::metadata::{RemoveTopicRecord, UserScramCredentialRecord, VersionedRecord};
 
-use super::cluster::{Cluster, assert_only_if_wrong, assignment, change, config, fence, id, state};
+use super::cluster::{
+    Cluster, assert_only_if_wrong, assignment, change, config, elect, fence, id, state,
+};
 use crate::inspection::Bootstrap;
 use crate::{Observed, Symptom};
 
@@ -83,8 +85,7 @@ fn a_lost_request_causes_nothing_in_a_later_epoch() {
     assert_needs_cause(|cluster, wrong| {
         cluster.receive(set_credential("admin"));
         cluster.observe(Observed::Started).epoch += i32::from(wrong);
-        cluster.activate(None);
-        cluster.commit(&[credential()])
+        cluster.activate(None).commit(&[credential()])
     });
 }
 
@@ -108,12 +109,8 @@ fn a_partition_changes_with_a_broker_or_at_a_request() {
         cluster.commit(&records[..2 - usize::from(wrong)])
     });
     assert_needs_cause(|cluster, wrong| {
-        let request = ElectLeaders {
-            kind: ElectionKind::Unclean,
-            partitions: vec![("t".to_owned(), vec![i32::from(wrong)])],
-        };
         cluster
-            .receive(ControllerRequest::ElectLeaders(request))
+            .receive(elect(ElectionKind::Unclean, wrong.into()))
             .commit(&[change(|record| record.leader = 2)])
     });
 }

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use determinism::Time;
 use image::parts::configs::BROKER;
 use protocol::controller::{
-    BrokerHeartbeat, BrokerRegistration, ControllerRequest, ControllerResponse, RequestError,
-    RequestedBrokerState,
+    AssignReplicas, BrokerHeartbeat, BrokerRegistration, ControllerRequest, ControllerResponse,
+    ElectLeaders, ElectionKind, RequestError, RequestedBrokerState,
 };
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION};
 use records::metadata::{
     BrokerFeature, BrokerRegistrationChangeRecord, PartitionChangeRecord, PartitionRecord,
-    RegisterBrokerRecord, TopicRecord, VersionedRecord, feature_record,
+    RegisterBrokerRecord, VersionedRecord, feature_record,
 };
 use records::{NodeId, Uuid};
 
@@ -71,6 +71,19 @@ pub(super) fn fence(number: i32) -> VersionedRecord {
     change_broker(number, |record| record.fenced = 1)
 }
 
+pub(super) fn unfence(number: i32) -> VersionedRecord {
+    change_broker(number, |record| record.fenced = -1)
+}
+
+pub(super) fn shut_down(number: i32) -> VersionedRecord {
+    change_broker(number, |record| record.in_controlled_shutdown = 1)
+}
+
+/// Leaves the broker with only directory 20, which has no replica at first.
+pub(super) fn lose_directory(number: i32) -> VersionedRecord {
+    change_broker(number, |record| record.log_dirs = vec![id(20)])
+}
+
 pub(super) fn partition(index: i32, replicas: &[i32]) -> VersionedRecord {
     let record = PartitionRecord {
         topic_id: id(100),
@@ -103,6 +116,25 @@ pub(super) fn state(leader: i32, isr: &[i32], elr: &[i32]) -> VersionedRecord {
         (record.leader, record.isr, record.eligible_leader_replicas) =
             (leader, Some(isr.to_vec()), Some(elr.to_vec()));
     })
+}
+
+/// Sets the directories of t-0, of which only that of broker 2 changes.
+pub(super) fn move_replica(directory: i32) -> VersionedRecord {
+    change(|record| record.directories = Some(vec![id(1), id(directory), id(3)]))
+}
+
+/// Broker 2 assigns its replica of t-0 to directory 20.
+pub(super) fn assign_replica() -> ControllerRequest {
+    ControllerRequest::AssignReplicas(AssignReplicas {
+        broker: 2,
+        broker_epoch: 1,
+        directories: vec![(id(20), vec![(id(100), vec![0])])],
+    })
+}
+
+pub(super) fn elect(kind: ElectionKind, index: i32) -> ControllerRequest {
+    let partitions = vec![("t".to_owned(), vec![index])];
+    ControllerRequest::ElectLeaders(ElectLeaders { kind, partitions })
 }
 
 /// Sets the replicas, the ISR, and the added and removed replicas of t-0, in a new leader epoch.
@@ -183,17 +215,9 @@ impl Cluster {
         cluster.commit(&[&levels[..], &[config(BROKER, "", MIN_ISR, Some("2"))]].concat());
         for number in 1..=4 {
             cluster.receive(heartbeat(number, 1, RequestedBrokerState::Serve));
-            cluster.commit(&[
-                register(broker(number, number, 1)),
-                change_broker(number, |record| record.fenced = -1),
-            ]);
+            cluster.commit(&[register(broker(number, number, 1)), unfence(number)]);
         }
-        let topic = TopicRecord {
-            name: "t".to_owned(),
-            topic_id: id(100),
-            ..Default::default()
-        };
-        cluster.commit(&[VersionedRecord::new(0, topic), partition(0, &[1, 2, 3])]);
+        cluster.commit(&[testing::topic("t", id(100)), partition(0, &[1, 2, 3])]);
         cluster.now = SESSION + SESSION;
         assert_eq!(cluster.symptoms, []);
         cluster
@@ -207,11 +231,14 @@ impl Cluster {
             .collect()
     }
 
-    pub(super) fn inspect(&mut self, event: &Inspection<'_>) {
-        self.check(Input::Inspection(event));
+    pub(super) fn inspect(&mut self, event: &Inspection<'_>) -> &mut Self {
+        self.check(Input::Inspection(event))
     }
 
-    pub(super) fn activate(&mut self, bootstrap: Option<crate::inspection::Bootstrap<'_>>) {
+    pub(super) fn activate(
+        &mut self,
+        bootstrap: Option<crate::inspection::Bootstrap<'_>>,
+    ) -> &mut Self {
         let settings = LeaderSettings {
             session_timeout: SESSION,
             allows_unclean_elections: false,
@@ -221,7 +248,7 @@ impl Cluster {
             epoch: self.epoch,
             settings,
             bootstrap,
-        });
+        })
     }
 
     pub(super) fn commit(&mut self, records: &[VersionedRecord]) -> &mut Self {
@@ -251,8 +278,7 @@ impl Cluster {
         self.inspect(&Inspection::RequestArrived {
             key: (0, self.requests),
             request: &Arc::new(request),
-        });
-        self
+        })
     }
 
     /// Responds to the last request.
@@ -263,8 +289,7 @@ impl Cluster {
         self.inspect(&Inspection::ResponseSent {
             key: (0, self.requests),
             outcome,
-        });
-        self
+        })
     }
 }
 
@@ -280,4 +305,13 @@ pub(super) fn assert_only_if_wrong(
         "the control of {symptom:?}"
     );
     assert_eq!(steps(&mut Cluster::new(), true).symptoms, [symptom]);
+}
+
+/// Like [`assert_only_if_wrong`], for the records of one batch.
+#[track_caller]
+pub(super) fn assert_only_wrong_batch<const N: usize>(
+    symptom: Symptom,
+    batch: impl Fn(bool) -> [VersionedRecord; N],
+) {
+    assert_only_if_wrong(symptom, |cluster, wrong| cluster.commit(&batch(wrong)));
 }

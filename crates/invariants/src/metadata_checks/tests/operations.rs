@@ -1,37 +1,21 @@
 //! Several operations in one batch get the verdict that they would get in separate ones.
 
 use protocol::controller::RequestedBrokerState::Serve;
-use records::feature::METADATA_VERSION;
-use records::metadata::{PartitionChangeRecord, VersionedRecord, feature_record};
+use records::metadata::VersionedRecord;
 
 use super::cluster::{
-    Cluster, assert_only_if_wrong, broker, change, change_broker, fence, heartbeat, id, partition,
-    register, state,
+    Cluster, assert_only_if_wrong, assert_only_wrong_batch, broker, change, fence, heartbeat,
+    lose_directory, partition, register, shut_down, state, unfence,
 };
 use crate::Symptom;
-
-fn unfence(number: i32) -> VersionedRecord {
-    change_broker(number, |record| record.fenced = -1)
-}
-
-fn shut_down(number: i32) -> VersionedRecord {
-    change_broker(number, |record| record.in_controlled_shutdown = 1)
-}
-
-fn lose_directory(number: i32) -> VersionedRecord {
-    change_broker(number, |record| record.log_dirs = vec![id(20)])
-}
+use crate::testing::metadata_version;
 
 /// Takes the leadership of t-1 from its first replica, which leaves the ISR.
 fn hand_over(leader: i32) -> VersionedRecord {
     change(|record| {
-        *record = PartitionChangeRecord {
-            partition_id: 1,
-            leader,
-            isr: Some(vec![3]),
-            eligible_leader_replicas: Some(vec![4]),
-            ..record.clone()
-        };
+        (record.partition_id, record.leader) = (1, leader);
+        record.isr = Some(vec![3]);
+        record.eligible_leader_replicas = Some(vec![4]);
     })
 }
 
@@ -44,17 +28,17 @@ fn with_new_broker<'a>(cluster: &'a mut Cluster, records: &[VersionedRecord]) ->
 
 #[test]
 fn a_partition_is_judged_from_its_creation() {
-    assert_only_if_wrong(Symptom::LeadsWhileOffline, |cluster, wrong| {
-        cluster.commit(&[
+    assert_only_wrong_batch(Symptom::LeadsWhileOffline, |wrong| {
+        [
             partition(1, &[if wrong { 4 } else { 3 }]),
             lose_directory(4),
-        ])
+        ]
     });
-    assert_only_if_wrong(Symptom::LeadsInShutdown, |cluster, wrong| {
-        cluster.commit(&[partition(1, &[if wrong { 4 } else { 3 }]), shut_down(4)])
+    assert_only_wrong_batch(Symptom::LeadsInShutdown, |wrong| {
+        [partition(1, &[if wrong { 4 } else { 3 }]), shut_down(4)]
     });
-    assert_only_if_wrong(Symptom::CandidateNotElected, |cluster, wrong| {
-        cluster.commit(&[partition(1, &[4, 3]), hand_over(if wrong { -1 } else { 3 })])
+    assert_only_wrong_batch(Symptom::CandidateNotElected, |wrong| {
+        [partition(1, &[4, 3]), hand_over(if wrong { -1 } else { 3 })]
     });
 }
 
@@ -84,6 +68,6 @@ fn a_broker_that_is_fenced_and_unfenced_is_a_candidate_again() {
 fn an_upgrade_does_not_hide_a_lossy_downgrade() {
     assert_only_if_wrong(Symptom::LossyDowngrade, |cluster, wrong| {
         let levels = [if wrong { 22 } else { 23 }, 25];
-        cluster.commit(&levels.map(|level| feature_record(METADATA_VERSION, level)))
+        cluster.commit(&levels.map(metadata_version))
     });
 }

@@ -1,12 +1,11 @@
 use image::parts::configs::{BROKER, TOPIC};
-use protocol::controller::{
-    AssignReplicas, ControllerRequest, ElectLeaders, ElectionKind, RequestedBrokerState,
-};
+use protocol::controller::{ElectionKind, RequestedBrokerState};
 use records::metadata::{ClearElrRecord, VersionedRecord};
 
 use super::cluster::{
-    Cluster, MIN_ISR, assert_only_if_wrong, assignment, broker, change, change_broker, config,
-    fence, heartbeat, id, partition, register, registration, state,
+    Cluster, MIN_ISR, assert_only_if_wrong, assert_only_wrong_batch, assign_replica, assignment,
+    broker, change, change_broker, config, elect, fence, heartbeat, id, lose_directory,
+    move_replica, partition, register, registration, shut_down, state,
 };
 use crate::Symptom;
 
@@ -38,11 +37,11 @@ fn clear_elr() -> VersionedRecord {
 
 #[test]
 fn the_elr_has_the_replicas_that_left_a_small_isr() {
-    assert_only_if_wrong(Symptom::ElrMemberNotAdded, |cluster, wrong| {
-        cluster.commit(&[state(1, &[1], if wrong { &[2] } else { &[2, 3] })])
+    assert_only_wrong_batch(Symptom::ElrMemberNotAdded, |wrong| {
+        [state(1, &[1], if wrong { &[2] } else { &[2, 3] })]
     });
-    assert_only_if_wrong(Symptom::IneligibleReplicaInElr, |cluster, wrong| {
-        cluster.commit(&[state(1, &[1, 2], if wrong { &[3] } else { &[] })])
+    assert_only_wrong_batch(Symptom::IneligibleReplicaInElr, |wrong| {
+        [state(1, &[1, 2], if wrong { &[3] } else { &[] })]
     });
     assert_only_if_wrong(Symptom::ElrMemberDropped, |cluster, wrong| {
         shrink(cluster).commit(&[state(1, if wrong { &[1] } else { &[1, 2] }, &[])])
@@ -73,30 +72,30 @@ fn the_elr_is_cleared_exactly_when_the_minimum_changes() {
     assert_only_if_wrong(Symptom::ElrClearedWithoutReason, |cluster, wrong| {
         shrink(cluster).commit(if wrong { &records[1..] } else { &records })
     });
-    assert_only_if_wrong(Symptom::MinIsrMisplaced, |cluster, wrong| {
-        cluster.commit(&[config(
+    assert_only_wrong_batch(Symptom::MinIsrMisplaced, |wrong| {
+        [config(
             BROKER,
             if wrong { "1" } else { "" },
             MIN_ISR,
             Some("1"),
-        )])
+        )]
     });
 }
 
 #[test]
 fn the_safest_replica_is_elected() {
-    assert_only_if_wrong(Symptom::InSyncReplicaPassedOver, |cluster, wrong| {
-        cluster.commit(&[
+    assert_only_wrong_batch(Symptom::InSyncReplicaPassedOver, |wrong| {
+        [
             state(1, &[1, 2], &[]),
             if wrong {
                 state(3, &[3], &[])
             } else {
                 state(2, &[1, 2], &[])
             },
-        ])
+        ]
     });
-    assert_only_if_wrong(Symptom::CandidateNotElected, |cluster, wrong| {
-        cluster.commit(&[state(if wrong { -1 } else { 2 }, &[2, 3], &[]), fence(1)])
+    assert_only_wrong_batch(Symptom::CandidateNotElected, |wrong| {
+        [state(if wrong { -1 } else { 2 }, &[2, 3], &[]), fence(1)]
     });
 }
 
@@ -117,56 +116,41 @@ fn an_unclean_election_needs_a_config_or_a_request() {
         } else {
             ElectionKind::Unclean
         };
-        let request = ElectLeaders {
-            kind,
-            partitions: vec![("t".to_owned(), vec![0])],
-        };
         take_offline(cluster)
-            .receive(ControllerRequest::ElectLeaders(request))
+            .receive(elect(kind, 0))
             .commit(&[state(3, &[3], &[])])
     });
 }
 
 #[test]
 fn an_inactive_broker_takes_on_nothing() {
-    assert_only_if_wrong(Symptom::InactiveReplicaJoins, |cluster, wrong| {
-        cluster.commit(&[
+    assert_only_wrong_batch(Symptom::InactiveReplicaJoins, |wrong| {
+        [
             state(1, &[1, 2], &[]),
             fence(if wrong { 3 } else { 4 }),
             state(1, &[1, 2, 3], &[]),
-        ])
+        ]
     });
-    assert_only_if_wrong(Symptom::LeadsInShutdown, |cluster, wrong| {
-        cluster.commit(&[change_broker(if wrong { 1 } else { 4 }, |record| {
-            record.in_controlled_shutdown = 1;
-        })])
+    assert_only_wrong_batch(Symptom::LeadsInShutdown, |wrong| {
+        [shut_down(if wrong { 1 } else { 4 })]
     });
 }
 
 #[test]
 fn a_replica_stays_in_its_directory_and_leads_only_while_that_is_online() {
-    let move_to =
-        |directory| change(|record| record.directories = Some(vec![id(1), id(directory), id(3)]));
     assert_only_if_wrong(Symptom::DirectoryNotRequested, |cluster, wrong| {
-        let request = AssignReplicas {
-            broker: 2,
-            broker_epoch: 1,
-            directories: vec![(id(20), vec![(id(100), vec![0])])],
-        };
         cluster
-            .receive(ControllerRequest::AssignReplicas(request))
-            .commit(&[move_to(if wrong { 21 } else { 20 })])
+            .receive(assign_replica())
+            .commit(&[move_replica(if wrong { 21 } else { 20 })])
     });
-    assert_only_if_wrong(Symptom::LeadsWhileOffline, |cluster, wrong| {
-        cluster.commit(&[change_broker(if wrong { 1 } else { 2 }, |record| {
-            record.log_dirs = vec![id(20)];
-        })])
+    assert_only_wrong_batch(Symptom::LeadsWhileOffline, |wrong| {
+        [lose_directory(if wrong { 1 } else { 2 })]
     });
-    assert_only_if_wrong(Symptom::PlacedOnCordonedBroker, |cluster, wrong| {
-        cluster.commit(&[
+    assert_only_wrong_batch(Symptom::PlacedOnCordonedBroker, |wrong| {
+        [
             change_broker(4, |record| record.cordoned_log_dirs = Some(vec![id(4)])),
             partition(1, &[if wrong { 4 } else { 3 }]),
-        ])
+        ]
     });
 }
 
@@ -174,57 +158,52 @@ fn a_replica_stays_in_its_directory_and_leads_only_while_that_is_online() {
 fn a_reassignment_ends_when_its_replicas_are_in_sync() {
     let begin = || assignment(&[1, 2, 4, 3], &[1, 2, 3], &[4], &[3]);
     let end = |isr: &[i32]| assignment(&[1, 2, 4], isr, &[], &[]);
-    assert_only_if_wrong(Symptom::ReassignmentEndsEarly, |cluster, wrong| {
-        cluster.commit(&[begin(), end(if wrong { &[1, 2] } else { &[1, 2, 4] })])
+    assert_only_wrong_batch(Symptom::ReassignmentEndsEarly, |wrong| {
+        [begin(), end(if wrong { &[1, 2] } else { &[1, 2, 4] })]
     });
-    assert_only_if_wrong(Symptom::ReassignmentWaits, |cluster, wrong| {
-        cluster.commit(&[
+    assert_only_wrong_batch(Symptom::ReassignmentWaits, |wrong| {
+        [
             begin(),
             if wrong {
                 state(1, &[1, 2, 3, 4], &[])
             } else {
                 end(&[1, 2, 4])
             },
-        ])
+        ]
     });
-    assert_only_if_wrong(Symptom::ReplicaMisplaced, |cluster, wrong| {
-        cluster.commit(&[assignment(
+    assert_only_wrong_batch(Symptom::ReplicaMisplaced, |wrong| {
+        [assignment(
             &[1, 2, 3, if wrong { 5 } else { 4 }],
             &[1, 2, 3],
             &[],
             &[],
-        )])
+        )]
     });
-    assert_only_if_wrong(Symptom::RemovedWithinLeaderEpoch, |cluster, wrong| {
-        cluster.commit(&[change(|record| {
+    assert_only_wrong_batch(Symptom::RemovedWithinLeaderEpoch, |wrong| {
+        [change(|record| {
             (record.replicas, record.isr, record.directories) =
                 (Some(vec![1, 2]), Some(vec![1, 2]), Some(vec![id(1), id(2)]));
             record.leader = if wrong { -2 } else { 1 };
-        })])
+        })]
     });
 }
 
 #[test]
 fn a_change_changes_more_than_the_epochs() {
-    assert_only_if_wrong(Symptom::NeedlessChange, |cluster, wrong| {
-        cluster.commit(&[change(|record| record.leader = if wrong { 1 } else { 2 })])
+    assert_only_wrong_batch(Symptom::NeedlessChange, |wrong| {
+        [change(|record| record.leader = if wrong { 1 } else { 2 })]
     });
 }
 
 #[test]
 fn only_the_batch_of_an_assignment_may_restore_the_elr() {
     assert_only_if_wrong(Symptom::IneligibleReplicaInElr, |cluster, wrong| {
-        let request = AssignReplicas {
-            broker: 2,
-            broker_epoch: 1,
-            directories: vec![(id(20), vec![(id(100), vec![0])])],
-        };
         let assign = change(|record| {
             record.directories = Some(vec![id(1), id(20), id(3)]);
             (record.isr, record.eligible_leader_replicas) = (Some(vec![1, 2]), Some(Vec::new()));
         });
         let records = [assign, state(1, &[1], &[2, 3])];
-        let cluster = shrink(cluster).receive(ControllerRequest::AssignReplicas(request));
+        let cluster = shrink(cluster).receive(assign_replica());
         if wrong {
             cluster.commit(&records[..1]).commit(&records[1..])
         } else {

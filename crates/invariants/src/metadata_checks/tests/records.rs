@@ -6,11 +6,14 @@ use protocol::controller::{
     UpgradeType,
 };
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION};
-use records::metadata::{AccessControlEntryRecord, VersionedRecord, feature_record};
+use records::metadata::{VersionedRecord, feature_record};
 
-use super::cluster::{Cluster, assert_only_if_wrong, broker, config, id, partition, register};
+use super::cluster::{
+    Cluster, assert_only_if_wrong, assert_only_wrong_batch, broker, config, partition, register,
+};
 use crate::Symptom;
 use crate::inspection::Bootstrap;
+use crate::testing::{acl, metadata_version};
 
 /// Requests a change of a config of `topic`, commits `records`, and responds with `error`.
 fn set_retention<'a>(
@@ -34,12 +37,12 @@ fn set_retention<'a>(
     }
     let outcome = error.map_or(Ok(()), |error| Err(ApiError::new(error, "")));
     let response = ControllerResponse::ConfigsAltered(vec![(resource, outcome)]);
-    cluster.respond(&Ok::<_, RequestError>(response))
+    cluster.respond(&Ok(response))
 }
 
 #[test]
 fn a_bootstrap_writes_the_zero_checkpoint_or_else_the_legacy_file() {
-    let [old, new, default] = [21, 25, 30].map(|level| [feature_record(METADATA_VERSION, level)]);
+    let [old, new, default] = [21, 25, 30].map(|level| [metadata_version(level)]);
     for (files, right, other) in [
         ([&new[..], &old], &new, &old),
         ([&new, &[]], &new, &default),
@@ -51,30 +54,23 @@ fn a_bootstrap_writes_the_zero_checkpoint_or_else_the_legacy_file() {
                 files,
                 of_other_controllers: &default,
                 format: None,
-            }));
-            cluster
+            }))
         });
     }
 }
 
 #[test]
 fn a_level_suits_the_nodes_and_the_other_levels() {
-    assert_only_if_wrong(Symptom::LevelNotSupported, |cluster, wrong| {
-        cluster.commit(&[feature_record(
-            METADATA_VERSION,
-            if wrong { 26 } else { 24 },
-        )])
+    assert_only_wrong_batch(Symptom::LevelNotSupported, |wrong| {
+        [metadata_version(if wrong { 26 } else { 24 })]
     });
     assert_only_if_wrong(Symptom::LevelNotSupported, |cluster, wrong| {
         let mut record = broker(5, 5, 9);
         record.features.truncate(if wrong { 1 } else { 2 });
         cluster.commit(&[register(record)])
     });
-    assert_only_if_wrong(Symptom::LossyDowngrade, |cluster, wrong| {
-        cluster.commit(&[feature_record(
-            METADATA_VERSION,
-            if wrong { 22 } else { 23 },
-        )])
+    assert_only_wrong_batch(Symptom::LossyDowngrade, |wrong| {
+        [metadata_version(if wrong { 22 } else { 23 })]
     });
 }
 
@@ -83,7 +79,7 @@ fn a_level_needs_those_that_it_depends_on() {
     let mut cluster = Cluster::new();
     let enable = |level| feature_record(ELIGIBLE_LEADER_REPLICAS_VERSION, level);
     cluster
-        .commit(&[enable(0), feature_record(METADATA_VERSION, 22)])
+        .commit(&[enable(0), metadata_version(22)])
         .symptoms
         .clear();
     assert_eq!(
@@ -94,29 +90,19 @@ fn a_level_needs_those_that_it_depends_on() {
 
 #[test]
 fn a_record_fits_the_metadata_before_it() {
-    assert_only_if_wrong(Symptom::RecordWithoutSubject, |cluster, wrong| {
-        cluster.commit(&[config(
+    assert_only_wrong_batch(Symptom::RecordWithoutSubject, |wrong| {
+        [config(
             TOPIC,
             if wrong { "u" } else { "t" },
             "retention.ms",
             Some("5"),
-        )])
+        )]
     });
-    assert_only_if_wrong(Symptom::CreatedTwice, |cluster, wrong| {
-        cluster.commit(&[partition(i32::from(!wrong), &[1])])
+    assert_only_wrong_batch(Symptom::CreatedTwice, |wrong| {
+        [partition(i32::from(!wrong), &[1])]
     });
-    assert_only_if_wrong(Symptom::InvalidRecord, |cluster, wrong| {
-        let principal = if wrong { "alice" } else { "User:alice" }.to_owned();
-        let acl = AccessControlEntryRecord {
-            id: id(1),
-            resource_type: 2,
-            pattern_type: 3,
-            principal,
-            operation: 3,
-            permission_type: 3,
-            ..Default::default()
-        };
-        cluster.commit(&[VersionedRecord::new(0, acl)])
+    assert_only_wrong_batch(Symptom::InvalidRecord, |wrong| {
+        [acl(if wrong { "alice" } else { "User:alice" }, 3)]
     });
 }
 
@@ -162,7 +148,7 @@ fn a_feature_update_changes_only_its_levels_and_says_so() {
         execution: Execution::Apply,
     });
     let records = [
-        feature_record(METADATA_VERSION, 24),
+        metadata_version(24),
         config(TOPIC, "t", "retention.ms", Some("5")),
     ];
     assert_only_if_wrong(Symptom::Unrequested, |cluster, wrong| {

@@ -1,11 +1,9 @@
 //! What FEAT-3 knows about the voters of a dynamic quorum.
 
-use records::feature::METADATA_VERSION;
-use records::metadata::feature_record;
-
 use super::cluster::assert_only_if_wrong;
+use crate::Symptom;
 use crate::inspection::{Fact, Inspection};
-use crate::{Symptom, testing::voters_record};
+use crate::testing::{metadata_version, voters_record};
 
 #[test]
 fn an_unregistered_voter_counts_if_only_the_newest_snapshot_names_it() {
@@ -18,6 +16,6 @@ fn an_unregistered_voter_counts_if_only_the_newest_snapshot_names_it() {
             .checks
             .set_initial_voters(5, &voters_record(&[older]));
         cluster.inspect(&Inspection::Fact(Fact::ControllerProcess(Some(&[]))));
-        cluster.commit(&[feature_record(METADATA_VERSION, 24)])
+        cluster.commit(&[metadata_version(24)])
     });
 }
