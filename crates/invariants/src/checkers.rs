@@ -16,8 +16,8 @@ use super::coverage::{Comparison, Coverage};
 use super::custom_checker::CustomChecker;
 use super::fact::Fact;
 use super::finding_mechanisms::FindingMechanisms;
-use super::history::History;
-use super::history_checks::RESPONSES_MATCH;
+use super::history::{Effects, Responses};
+use super::history_checks::{EFFECTS_MATCH, RESPONSES_MATCH};
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::liveness_property::LIVENESS_PROPERTIES;
@@ -63,7 +63,8 @@ struct Strict {
     checkers: StrictCheckers,
     /// Its history has times, which would make all states differ.
     metadata: Unhashed<MetadataChecks>,
-    history: History,
+    responses: Responses,
+    effects: Effects,
 }
 
 impl Invariants {
@@ -120,7 +121,10 @@ impl Invariants {
             strict
                 .metadata
                 .check(now, &self.logs, node, input, &mut report);
-            strict.history.inspect(node, event, &mut report);
+            strict.responses.inspect(event);
+            if let Err(breach) = strict.effects.inspect(node, event) {
+                report(EFFECTS_MATCH, breach);
+            }
         }
         if let Some(pedantic) = &mut self.pedantic {
             if let Some(fact) = Fact::from_inspection(event) {
@@ -212,11 +216,10 @@ impl Invariants {
     /// The id and the coverage of the checkers that outlast a cluster.
     fn lasting_coverages(&self) -> impl Iterator<Item = (&'static str, &Coverage)> {
         self.strict.iter().flat_map(|strict| {
-            strict
-                .checkers
-                .coverages()
-                .into_iter()
-                .chain(strict.history.coverages())
+            strict.checkers.coverages().into_iter().chain([
+                (RESPONSES_MATCH.id, &strict.responses.coverage),
+                (EFFECTS_MATCH.id, &strict.effects.coverage),
+            ])
         })
     }
 
@@ -263,13 +266,13 @@ impl Invariants {
     /// The number of controller requests whose effect was compared with the model (LIN-3), and the number sent; 0 unless strict.
     pub fn effect_check_counts(&self) -> (u64, u64) {
         let strict = self.strict.as_ref();
-        strict.map_or_default(|strict| strict.history.effects.counts())
+        strict.map_or_default(|strict| strict.effects.counts())
     }
 
     /// For each reason, the number of requests that reached an active controller and that LIN-3 could not check.
     pub fn unchecked_requests(&self) -> BTreeMap<Skip, u64> {
         let strict = self.strict.as_ref();
-        strict.map_or_default(|strict| strict.history.effects.unchecked())
+        strict.map_or_default(|strict| strict.effects.unchecked())
     }
 
     /// Adds a custom invariant, which receives all later observations.
@@ -298,7 +301,8 @@ impl Invariants {
                 strict
                     .metadata
                     .check(now, &self.logs, node, input, &mut report);
-                if let Err(breach) = strict.history.observe(&self.logs, observation) {
+                strict.effects.observe(&self.logs, node, &observation.what);
+                if let Err(breach) = strict.responses.observe(&self.logs, observation) {
                     report(RESPONSES_MATCH, breach);
                 }
             }
@@ -407,7 +411,7 @@ impl Invariants {
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
                     if let Some(strict) = &mut self.strict {
-                        strict.history.begin_new_cluster();
+                        strict.responses.begin_new_cluster();
                         *strict.metadata = MetadataChecks::new(self.pedantic.is_some());
                     }
                     for custom in &mut self.custom {

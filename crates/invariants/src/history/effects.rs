@@ -13,15 +13,17 @@ use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::NodeId;
 use releases::{KNOWN_BUGS, Rules};
 
+use crate::committed_history::ReplayResult;
 use crate::controller_model::{
     Circumstances, ControllerState, Exchange, Objection, Sessions, compare_responses,
 };
 use crate::inspection::{Inspection, ObservedResponse};
-use crate::{Breach, Coverage, Skip};
+use crate::logs::Logs;
+use crate::{Breach, Coverage, Observed, Skip};
 
 #[derive(Clone, Default)]
 pub(crate) struct Effects {
-    pub(super) coverage: Coverage,
+    pub(crate) coverage: Coverage,
     controllers: BTreeMap<NodeId, Controller>,
     /// The admin requests that have no response yet, by number.
     pending: BTreeMap<u32, Progress>,
@@ -153,13 +155,16 @@ impl Effects {
         unchecked
     }
 
-    pub(super) fn on_start(&mut self, node: NodeId) {
-        self.controllers.remove(&node);
-    }
-
-    /// Notes whether the image that a real node has published differs from the committed log.
-    pub(super) fn on_image(&mut self, node: NodeId, is_wrong: bool) {
-        self.controllers.entry(node).or_default().has_wrong_image = is_wrong;
+    #[inline]
+    pub(crate) fn observe(&mut self, logs: &Logs, node: NodeId, event: &Observed<'_>) {
+        match event {
+            Observed::Started => _ = self.controllers.remove(&node),
+            Observed::Image(view) if view.rules.release.runs_on_jars() => {
+                let is_wrong = matches!(logs.replays.result, ReplayResult::Differs(_));
+                self.controllers.entry(node).or_default().has_wrong_image = is_wrong;
+            }
+            _ => {}
+        }
     }
 
     fn has_wrong_image(&self, node: NodeId) -> bool {
@@ -168,7 +173,7 @@ impl Effects {
     }
 
     #[inline]
-    pub(super) fn inspect(&mut self, id: NodeId, event: &Inspection<'_>) -> Result<(), Breach> {
+    pub(crate) fn inspect(&mut self, id: NodeId, event: &Inspection<'_>) -> Result<(), Breach> {
         match *event {
             Inspection::Sent {
                 number,

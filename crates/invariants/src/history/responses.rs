@@ -1,5 +1,6 @@
 //! LIN-2: the reference model allows every admin response, and every committed change was requested.
 
+mod commits;
 mod elr_configs;
 mod pending;
 mod uncommitted;
@@ -10,24 +11,28 @@ use protocol::controller::{ConfigForm, ControllerRequest, ResourceKind};
 use raft::message::Errors;
 use raft_log::batch::Batch;
 use records::NodeId;
-use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
+use records::feature::KRAFT_VERSION;
 use records::metadata::MetadataRecord;
 
-use self::elr_configs::{ANY_KEY, BrokerConfigs, broker_configs};
 use self::pending::PendingRequest;
-use super::model::Model;
 use crate::admin_model::{Request, Response, Server};
-use crate::content::{CommittedBatch, level_in};
 use crate::controller_model::State;
+use crate::follower::Follower;
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::{AdminChange, AdminOutcome};
 use crate::promise::checkpoint_voters::voter_sets;
 use crate::{Breach, Coverage, Observation, Observed, Skip};
 
+/// Stands for the keys that a legacy `AlterConfigs` deletes without naming them.
+const ANY_KEY: &str = "*";
+
+/// Broker configs by broker id and key. Cluster-wide defaults have an empty id.
+type BrokerConfigs = BTreeMap<(String, String), String>;
+
 /// Where the metadata in the model come from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Origin {
+enum Origin {
     /// A replay of the whole log.
     #[default]
     Log,
@@ -39,11 +44,18 @@ pub(super) enum Origin {
 
 /// Compares each response with the model in every committed state between the request and the response.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Responses {
-    pub(super) coverage: Coverage,
-    pub(super) origin: Origin,
+pub(crate) struct Responses {
+    pub(crate) coverage: Coverage,
+    follower: Follower,
+    /// The committed state: the metadata of `follower`, with the voters.
+    state: State,
+    /// The offset after the last record that `state` contains.
+    end_offset: i64,
+    /// The leader of the highest epoch so far, and that epoch.
+    leader: Option<(NodeId, i32)>,
+    origin: Origin,
     /// Whether the committed voter set is in a part of the log that was not observed. An image does not contain it.
-    pub(super) are_voters_unknown: bool,
+    are_voters_unknown: bool,
     pending: BTreeMap<u32, PendingRequest>,
     requested_changes: BTreeSet<AdminChange>,
     /// For each node, the number of `RegisterBroker` and `UnregisterController` requests.
@@ -90,12 +102,15 @@ fn voter_set(batch: &Batch) -> Option<BTreeSet<NodeId>> {
 }
 
 impl Responses {
-    /// Handles an observation. If it is a committed batch, `model` has not applied that batch yet.
+    /// Forgets the metadata of the old cluster, but not what was checked or skipped in it.
+    pub(crate) fn begin_new_cluster(&mut self) {
+        self.coverage = std::mem::take(self).coverage;
+    }
+
     #[inline]
-    pub(super) fn observe(
+    pub(crate) fn observe(
         &mut self,
         logs: &Logs,
-        model: &Model,
         observation: &Observation<'_>,
     ) -> Result<(), Breach> {
         match observation.what {
@@ -104,7 +119,7 @@ impl Responses {
                 request,
                 server,
             } => {
-                self.on_request(logs, model, number, request, server);
+                self.on_request(logs, number, request, server);
             }
             // Feature changes are recorded in `on_request`, which can distinguish dry runs.
             Observed::Asked { wish: change, .. }
@@ -115,7 +130,13 @@ impl Responses {
             Observed::Responded { number, response } => {
                 return self.on_response(logs, number, response);
             }
-            Observed::Committed(batch) => self.begin_batch(model, batch),
+            Observed::Committed(batch) => return self.on_commit(logs, batch),
+            Observed::RecordsFromZeroCheckpoint => self.forget_state(),
+            Observed::Stable(view) => self.on_image(observation.node, view),
+            // A real controller cannot report its own state after a record of an unknown type.
+            Observed::Image(view) if view.rules.release.runs_on_jars() => {
+                self.on_image(observation.node, view);
+            }
             Observed::Appended(batch) if batch.is_control() => {
                 self.voter_sets
                     .extend(voter_set(batch).map(|voters| (batch.last_offset(), voters)));
@@ -128,6 +149,13 @@ impl Responses {
                         self.first_log_end = log.end_offset();
                     }
                 }
+                if self.leader.is_none_or(|(_, highest)| highest < epoch) {
+                    self.leader = Some((observation.node, epoch));
+                    // Where the log does not determine the metadata, two controllers need not agree.
+                    if self.origin == Origin::Image {
+                        self.forget_state();
+                    }
+                }
             }
             _ => {}
         }
@@ -135,7 +163,7 @@ impl Responses {
     }
 
     /// Stops checking until `origin` is set again, and leaves the pending requests unchecked.
-    pub(super) fn forget_state(&mut self) {
+    fn forget_state(&mut self) {
         self.origin = Origin::Unknown;
         for pending in self.pending.values_mut() {
             pending.depends_on_unknown_state = true;
@@ -144,7 +172,7 @@ impl Responses {
 
     /// Tracks the requests whose responses are not modelled, but whose records affect other requests.
     #[inline]
-    pub(super) fn inspect(&mut self, event: &Inspection<'_>) {
+    pub(crate) fn inspect(&mut self, event: &Inspection<'_>) {
         match *event {
             Inspection::Sent {
                 number,
@@ -200,14 +228,7 @@ impl Responses {
         }
     }
 
-    fn on_request(
-        &mut self,
-        logs: &Logs,
-        model: &Model,
-        number: u32,
-        request: &Request,
-        server: &Server,
-    ) {
+    fn on_request(&mut self, logs: &Logs, number: u32, request: &Request, server: &Server) {
         match request.clone() {
             Request::UpdateFeatures {
                 levels,
@@ -240,7 +261,7 @@ impl Responses {
             had_to_fail: false,
             needs_old_state: false,
             depends_on_unknown_state: false,
-            precedes_bootstrap: model.follower.stable().version() == 0,
+            precedes_bootstrap: self.follower.stable().version() == 0,
             offsets_at_request: (logs.committed_end(), self.voters_offset),
         };
         pending.depends_on_unknown_state = match self.origin {
@@ -249,7 +270,10 @@ impl Responses {
             Origin::Unknown => true,
         } || (self.are_voters_unknown
             && depends_on_voters(&pending.request));
-        pending.add_candidate_state(&model.stable());
+        pending.add_candidate_state(&State {
+            metadata: self.follower.stable().clone(),
+            ..self.state.clone()
+        });
         if let Some(deposed_state) = pending
             .leader_epoch
             .and_then(|epoch| self.final_states.get(&epoch))
@@ -349,78 +373,5 @@ impl Responses {
         pending
             .leader_epoch
             .is_some_and(|epoch| self.last_led_epochs.values().any(|other| *other > epoch))
-    }
-
-    fn begin_batch(&mut self, model: &Model, batch: &CommittedBatch) {
-        let old_epoch = std::mem::replace(&mut self.last_committed_epoch, batch.leader_epoch());
-        if old_epoch != self.last_committed_epoch {
-            self.final_states.insert(old_epoch, model.state.clone());
-            self.final_states
-                .retain(|epoch, _| self.last_led_epochs.values().any(|other| other == epoch));
-        }
-        if batch.is_control() && voter_set(batch).is_some() {
-            self.voters_offset = Some(batch.last_offset());
-        }
-        self.needs_no_request = model.state.metadata.version() == 0
-            || Some(self.last_committed_epoch) < self.first_epoch
-            || batch.next_offset() <= self.first_log_end;
-        let mut records = batch.metadata().iter();
-        let enables_elr =
-            records.any(|record| level_in(record, ELIGIBLE_LEADER_REPLICAS_VERSION) > Some(0));
-        let is_upgrade =
-            enables_elr && !self.needs_no_request && !model.follower.is_in_transaction();
-        self.configs_before_elr = is_upgrade.then(|| broker_configs(&model.state));
-    }
-
-    pub(super) fn add_candidate_state(&mut self, state: &State) {
-        for pending in self.pending.values_mut() {
-            pending.add_candidate_state(state);
-        }
-    }
-
-    /// Checks a committed record after the model has applied it.
-    pub(super) fn check_record(
-        &mut self,
-        model: &Model,
-        record: &MetadataRecord,
-        change: Option<&AdminChange>,
-    ) -> Result<(), Breach> {
-        self.add_candidate_state(&model.state);
-        if let Some(position) = self
-            .injected_records
-            .iter()
-            .position(|entry| entry == record)
-        {
-            self.injected_records.remove(position);
-            self.configs_before_elr = None;
-            return Ok(());
-        }
-        let change = match (record, change) {
-            _ if self.needs_no_request || model.follower.is_in_transaction() => return Ok(()),
-            (MetadataRecord::UnregisterController(change), _)
-                if !self
-                    .registration_counts
-                    .contains_key(&NodeId(change.controller_id)) =>
-            {
-                format!("unregister controller {}", change.controller_id)
-            }
-            (_, Some(change)) if !change.is_among(&self.requested_changes) => change.to_string(),
-            _ => return Ok(()),
-        };
-        Err(Breach::UnrequestedChange { change })
-    }
-
-    /// Checks the broker configs after a batch that enables ELR.
-    pub(super) fn end_batch(&mut self, state: &State) -> Result<(), Breach> {
-        let Some(before) = self.configs_before_elr.take() else {
-            return Ok(());
-        };
-        elr_configs::check(
-            &mut self.coverage,
-            before,
-            &broker_configs(state),
-            &self.static_min_isr,
-            &self.concurrent_configs,
-        )
     }
 }

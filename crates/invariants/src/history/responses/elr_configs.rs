@@ -1,16 +1,9 @@
 //! The part of LIN-2 about the configs that enabling eligible leader replicas (ELR) changes.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use super::{ANY_KEY, BrokerConfigs, Responses};
 use crate::controller_model::State;
 use crate::metadata::MIN_ISR;
-use crate::{Breach, Coverage, Skip};
-
-/// Stands for the keys that a legacy `AlterConfigs` deletes without naming them.
-pub(super) const ANY_KEY: &str = "*";
-
-/// Broker configs by broker id and key. Cluster-wide defaults have an empty id.
-pub(super) type BrokerConfigs = BTreeMap<(String, String), String>;
+use crate::{Breach, Skip};
 
 pub(super) fn broker_configs(state: &State) -> BrokerConfigs {
     let configs = state.metadata.broker_configs();
@@ -19,34 +12,34 @@ pub(super) fn broker_configs(state: &State) -> BrokerConfigs {
         .collect()
 }
 
-/// The upgrade must set a cluster-wide `min.insync.replicas` if none exists, remove the per-broker values, and change nothing else
-/// (KIP-966). `expected` begins as the configs before it.
-pub(super) fn check(
-    coverage: &mut Coverage,
-    mut expected: BrokerConfigs,
-    actual: &BrokerConfigs,
-    static_min_isr: &BTreeSet<i32>,
-    concurrent: &BTreeSet<(String, String)>,
-) -> Result<(), Breach> {
-    let cluster_key = (String::new(), MIN_ISR.to_owned());
-    let min_isr = actual.get(&cluster_key).filter(|value| {
-        value
-            .parse()
-            .is_ok_and(|value| static_min_isr.contains(&value))
-    });
-    let min_isr = min_isr.cloned().unwrap_or_default();
-    expected.retain(|(owner, key), _| owner.is_empty() || key != MIN_ISR);
-    expected.entry(cluster_key).or_insert(min_isr);
-    let mut keys = expected.keys().chain(actual.keys());
-    let is_concurrent = |(owner, key): &(String, String)| {
-        [key, ANY_KEY]
-            .iter()
-            .any(|key| concurrent.contains(&(owner.clone(), (*key).to_owned())))
-    };
-    keys.find(|key| {
-        expected.get(*key) != actual.get(*key)
-            && !coverage.excuse_if(is_concurrent(key), Skip::ConcurrentConfig)
-    })
-    .cloned()
-    .map_or(Ok(()), |(owner, key)| Err(Breach::ElrConfig { owner, key }))
+impl Responses {
+    /// The upgrade must set a cluster-wide `min.insync.replicas` if none exists, remove the per-broker values, and change nothing else
+    /// (KIP-966). `expected` begins as the configs before it.
+    pub(super) fn check_elr_configs(&mut self, mut expected: BrokerConfigs) -> Result<(), Breach> {
+        let actual = broker_configs(&self.state);
+        let cluster_key = (String::new(), MIN_ISR.to_owned());
+        let min_isr = actual.get(&cluster_key).filter(|value| {
+            value
+                .parse()
+                .is_ok_and(|value| self.static_min_isr.contains(&value))
+        });
+        let min_isr = min_isr.cloned().unwrap_or_default();
+        expected.retain(|(owner, key), _| owner.is_empty() || key != MIN_ISR);
+        expected.entry(cluster_key).or_insert(min_isr);
+        let mut keys = expected.keys().chain(actual.keys());
+        let is_concurrent = |(owner, key): &(String, String)| {
+            [key, ANY_KEY].iter().any(|key| {
+                self.concurrent_configs
+                    .contains(&(owner.clone(), (*key).to_owned()))
+            })
+        };
+        keys.find(|key| {
+            expected.get(*key) != actual.get(*key)
+                && !self
+                    .coverage
+                    .excuse_if(is_concurrent(key), Skip::ConcurrentConfig)
+        })
+        .cloned()
+        .map_or(Ok(()), |(owner, key)| Err(Breach::ElrConfig { owner, key }))
+    }
 }
