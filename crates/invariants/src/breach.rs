@@ -337,10 +337,14 @@ breaches! {
 }
 
 impl Breach {
-    pub(crate) fn with_difference(self, difference: String) -> Self {
-        Breach::Detailed {
-            breach: Box::new(self),
-            difference,
+    /// Adds the first record, key or topic that differs, if that is known.
+    pub(crate) fn with_difference(self, difference: impl Into<Option<String>>) -> Self {
+        match difference.into() {
+            Some(difference) => Breach::Detailed {
+                breach: Box::new(self),
+                difference,
+            },
+            None => self,
         }
     }
 

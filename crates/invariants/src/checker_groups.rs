@@ -42,7 +42,7 @@ pub(crate) struct TrackedChecker<C> {
 impl<'a> Input<'a> {
     /// Calls `receive` with the fact in this input, if there is one.
     #[inline]
-    pub(crate) fn with_fact(self, receive: impl FnOnce(Option<&Fact<'a>>)) {
+    fn with_fact(self, receive: impl FnOnce(Option<&Fact<'a>>)) {
         match self {
             Input::Observed(event) => receive(Fact::from_observed(event).as_ref()),
             Input::Inspection(event) => receive(Fact::from_inspection(event).as_ref()),

@@ -105,54 +105,6 @@ impl Invariants {
         self.reports.add(now, Some(node), property.check(), breach)
     }
 
-    /// Like [`Self::observe`], for an inspection, which only the built-in invariants receive.
-    #[doc(hidden)]
-    pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) {
-        let mut report = |check, breach| _ = self.reports.add(now, Some(node), check, breach);
-        let input = Input::Inspection(event);
-        if let Some(strict) = &mut self.strict {
-            strict.checkers.check(&self.logs, node, input, &mut report);
-        }
-        // Only strict runs report every event of a process, so the other checkers do not look at it.
-        if !matches!(event, Inspection::Fact(Fact::Event { .. })) {
-            self.checkers.check(&self.logs, node, input, &mut report);
-        }
-        if let Some(strict) = &mut self.strict {
-            strict
-                .metadata
-                .check(now, &self.logs, node, input, &mut report);
-            strict.responses.inspect(event);
-            if let Err(breach) = strict.effects.inspect(node, event) {
-                report(EFFECTS_MATCH, breach);
-            }
-        }
-        if let Some(pedantic) = &mut self.pedantic {
-            if let Some(fact) = Fact::from_inspection(event) {
-                pedantic.check(node, &fact, |invariant, result| match result {
-                    Ok(()) => _ = self.reports.summary.checked.insert(invariant.id),
-                    Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach),
-                });
-            }
-        } else if matches!(event, Inspection::Fact(Fact::Event { process, .. }) if process.is_spinning() && process.role() != raft::Role::Leader)
-        {
-            self.skip_once(now, Skip::Spin, Subject::Node(node));
-        }
-        self.record_audit_skip(now, node, event);
-        self.inspect_preconditions(now, event);
-        self.explain(now, node, || Checked::of_inspection(event));
-    }
-
-    /// Records a process exit, and checks it in a strict run.
-    #[doc(hidden)]
-    pub fn on_exit(&mut self, now: Time, node: NodeId, exit: &Exit) {
-        let is_left_behind =
-            (self.strict.as_ref()).is_some_and(|strict| strict.metadata.is_left_behind(node));
-        self.reports.record_exit(now, node, exit, is_left_behind);
-        if self.strict.is_some() {
-            self.reports.report_exit(node, exit);
-        }
-    }
-
     /// Every violation so far, in order, once for each invariant and symptom.
     pub fn violations(&self) -> &[Violation] {
         self.reports.summary.violations()
@@ -163,28 +115,6 @@ impl Invariants {
         &self.reports.summary.process_exits
     }
 
-    /// Like [`Self::observe`], for an event after which the node writes nothing. Its violation explains no later one.
-    #[doc(hidden)]
-    pub fn observe_without_consequences(&mut self, now: Time, observation: &Observation<'_>) {
-        let diverged_nodes = self.reports.diverged_nodes.clone();
-        self.observe(now, observation);
-        self.reports.diverged_nodes = diverged_nodes;
-    }
-
-    /// Exempts the metadata images before `offset` from the comparison with a replay of the log (SNAP-3 and BOOT-2).
-    #[doc(hidden)]
-    pub fn check_images_from(&mut self, offset: i64) {
-        self.logs.replays.first_checked_image = offset;
-    }
-
-    /// Makes the promises about metadata judge the records that were written before the run too, as far as they can without the requests.
-    #[doc(hidden)]
-    pub fn check_recorded_log(&mut self) {
-        if let Some(strict) = &mut self.strict {
-            strict.metadata.history.includes_recorded_log = true;
-        }
-    }
-
     /// The results so far: the violations, which checks ran or were skipped, and which processes exited.
     pub fn check_summary(&self) -> CheckSummary {
         let mut summary = self.reports.summary.clone();
@@ -192,12 +122,6 @@ impl Invariants {
         summary.is_strict = self.strict.is_some();
         self.add_exemptions(&mut summary);
         summary
-    }
-
-    /// The violations and exits so far. Unlike [`Self::check_summary`], this is cheap, and does not say what was checked.
-    #[doc(hidden)]
-    pub fn results(&self) -> &CheckSummary {
-        &self.reports.summary
     }
 
     /// The id and the coverage of the checkers that start again with each cluster.
@@ -229,38 +153,6 @@ impl Invariants {
             .filter_map(|(id, coverage)| coverage.is_marked().then_some(id))
             .chain(self.reports.summary.checked.iter().copied())
             .collect()
-    }
-
-    /// Marks a check as exercised when its comparison runs outside this crate.
-    #[doc(hidden)]
-    #[inline]
-    pub fn record_comparison(&mut self, comparison: Comparison) {
-        let checkers = &mut self.checkers;
-        match comparison {
-            Comparison::Durability => checkers.acknowledged_is_durable.coverage.mark(),
-            Comparison::ListenerPosition => checkers.listener_position.coverage.mark(),
-            Comparison::ActiveListener => checkers.active_listener.coverage.mark(),
-            Comparison::Activation => checkers.activation.coverage.mark(),
-            Comparison::AdvertisedFeatures => checkers.reported_features.coverage.mark(),
-        }
-    }
-
-    /// Records that a scenario has tested the liveness property `id`.
-    #[doc(hidden)]
-    pub fn record_liveness_check(&mut self, id: &str) {
-        let mut ids = LIVENESS_PROPERTIES.iter().map(|property| property.id);
-        let known_id = ids.find(|other_id| *other_id == id);
-        self.reports.summary.checked.extend(known_id);
-    }
-
-    /// Records a fault that a real node has logged, unless an earlier one has its signature.
-    #[doc(hidden)]
-    pub fn record_logged_fault(&mut self, now: Time, node: NodeId, fault: &node::external::Fault) {
-        let new = crate::LoggedFault::new(now, node, fault);
-        let faults = &mut self.reports.summary.logged_faults;
-        if faults.iter().all(|old| old.signature != new.signature) {
-            faults.push(new);
-        }
     }
 
     /// The number of controller requests whose effect was compared with the model (LIN-3), and the number sent; 0 unless strict.
@@ -348,31 +240,6 @@ impl Invariants {
         self.violations().len() - initial_count
     }
 
-    /// Passes the snapshot of a node that is ahead of all commits of the run. It stands for the beginning of the log, if that is unknown.
-    /// `records` is `None` if they are too many to be replayed again; each release then begins with the image of its first node.
-    #[doc(hidden)]
-    pub fn set_initial_snapshot(
-        &mut self,
-        node: NodeId,
-        end: i64,
-        records: Option<Arc<Vec<VersionedRecord>>>,
-    ) {
-        self.logs.set_initial_snapshot(
-            node,
-            records.map(|records| InitialSnapshot { end, records }),
-        );
-    }
-
-    /// Passes the voter set in the latest snapshot that a new process finds, which ends at offset `end`.
-    #[doc(hidden)]
-    pub fn set_initial_voters(&mut self, node: NodeId, end: i64, voters: Option<&VotersRecord>) {
-        let checker = &mut self.checkers.one_voter_change.checker;
-        checker.on_snapshot(node, end, voters);
-        if let Some((strict, voters)) = self.strict.as_mut().zip(voters) {
-            strict.metadata.set_initial_voters(end, voters);
-        }
-    }
-
     /// Whether the snapshot that ends at offset `end` must be decoded. First tries to verify it from its encoded records, `values`.
     pub fn needs_records_of_checkpoint(
         &mut self,
@@ -442,6 +309,132 @@ impl Invariants {
     /// The replica logs, as reconstructed from the observations.
     pub fn logs(&self) -> &Logs {
         &self.logs
+    }
+}
+
+/// What only the engine calls.
+#[doc(hidden)]
+impl Invariants {
+    /// Like [`Self::observe`], for an inspection, which only the built-in invariants receive.
+    pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) {
+        let mut report = |check, breach| _ = self.reports.add(now, Some(node), check, breach);
+        let input = Input::Inspection(event);
+        if let Some(strict) = &mut self.strict {
+            strict.checkers.check(&self.logs, node, input, &mut report);
+        }
+        // Only strict runs report every event of a process, so the other checkers do not look at it.
+        if !matches!(event, Inspection::Fact(Fact::Event { .. })) {
+            self.checkers.check(&self.logs, node, input, &mut report);
+        }
+        if let Some(strict) = &mut self.strict {
+            strict
+                .metadata
+                .check(now, &self.logs, node, input, &mut report);
+            strict.responses.inspect(event);
+            if let Err(breach) = strict.effects.inspect(node, event) {
+                report(EFFECTS_MATCH, breach);
+            }
+        }
+        if let Some(pedantic) = &mut self.pedantic {
+            if let Some(fact) = Fact::from_inspection(event) {
+                pedantic.check(node, &fact, |invariant, result| match result {
+                    Ok(()) => _ = self.reports.summary.checked.insert(invariant.id),
+                    Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach),
+                });
+            }
+        } else if matches!(event, Inspection::Fact(Fact::Event { process, .. }) if process.is_spinning() && process.role() != raft::Role::Leader)
+        {
+            self.skip_once(now, Skip::Spin, Subject::Node(node));
+        }
+        self.record_audit_skip(now, node, event);
+        self.inspect_preconditions(now, event);
+        self.explain(now, node, || Checked::of_inspection(event));
+    }
+
+    /// Records a process exit, and checks it in a strict run.
+    pub fn on_exit(&mut self, now: Time, node: NodeId, exit: &Exit) {
+        let is_left_behind =
+            (self.strict.as_ref()).is_some_and(|strict| strict.metadata.is_left_behind(node));
+        self.reports.record_exit(now, node, exit, is_left_behind);
+        if self.strict.is_some() {
+            self.reports.report_exit(node);
+        }
+    }
+
+    /// Like [`Self::observe`], for an event after which the node writes nothing. Its violation explains no later one.
+    pub fn observe_without_consequences(&mut self, now: Time, observation: &Observation<'_>) {
+        let diverged_nodes = self.reports.diverged_nodes.clone();
+        self.observe(now, observation);
+        self.reports.diverged_nodes = diverged_nodes;
+    }
+
+    /// Exempts the metadata images before `offset` from the comparison with a replay of the log (SNAP-3 and BOOT-2).
+    pub fn check_images_from(&mut self, offset: i64) {
+        self.logs.replays.first_checked_image = offset;
+    }
+
+    /// Makes the promises about metadata judge the records that were written before the run too, as far as they can without the requests.
+    pub fn check_recorded_log(&mut self) {
+        if let Some(strict) = &mut self.strict {
+            strict.metadata.history.includes_recorded_log = true;
+        }
+    }
+
+    /// The violations and exits so far. Unlike [`Self::check_summary`], this is cheap, and does not say what was checked.
+    pub fn results(&self) -> &CheckSummary {
+        &self.reports.summary
+    }
+
+    /// Marks a check as exercised when its comparison runs outside this crate.
+    #[inline]
+    pub fn record_comparison(&mut self, comparison: Comparison) {
+        let checkers = &mut self.checkers;
+        match comparison {
+            Comparison::Durability => checkers.acknowledged_is_durable.coverage.mark(),
+            Comparison::ListenerPosition => checkers.listener_position.coverage.mark(),
+            Comparison::ActiveListener => checkers.active_listener.coverage.mark(),
+            Comparison::Activation => checkers.activation.coverage.mark(),
+            Comparison::AdvertisedFeatures => checkers.reported_features.coverage.mark(),
+        }
+    }
+
+    /// Records that a scenario has tested the liveness property `id`.
+    pub fn record_liveness_check(&mut self, id: &str) {
+        let mut ids = LIVENESS_PROPERTIES.iter().map(|property| property.id);
+        let known_id = ids.find(|other_id| *other_id == id);
+        self.reports.summary.checked.extend(known_id);
+    }
+
+    /// Records a fault that a real node has logged, unless an earlier one has its signature.
+    pub fn record_logged_fault(&mut self, now: Time, node: NodeId, fault: &node::external::Fault) {
+        let new = crate::LoggedFault::new(now, node, fault);
+        let faults = &mut self.reports.summary.logged_faults;
+        if faults.iter().all(|old| old.signature != new.signature) {
+            faults.push(new);
+        }
+    }
+
+    /// Passes the snapshot of a node that is ahead of all commits of the run. It stands for the beginning of the log, if that is unknown.
+    /// `records` is `None` if they are too many to be replayed again; each release then begins with the image of its first node.
+    pub fn set_initial_snapshot(
+        &mut self,
+        node: NodeId,
+        end: i64,
+        records: Option<Arc<Vec<VersionedRecord>>>,
+    ) {
+        self.logs.set_initial_snapshot(
+            node,
+            records.map(|records| InitialSnapshot { end, records }),
+        );
+    }
+
+    /// Passes the voter set in the latest snapshot that a new process finds, which ends at offset `end`.
+    pub fn set_initial_voters(&mut self, node: NodeId, end: i64, voters: Option<&VotersRecord>) {
+        let checker = &mut self.checkers.one_voter_change.checker;
+        checker.on_snapshot(node, end, voters);
+        if let Some((strict, voters)) = self.strict.as_mut().zip(voters) {
+            strict.metadata.set_initial_voters(end, voters);
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use image::{Dialect, MetadataImage};
+use image::Dialect;
 use protocol::controller::ControllerRequest;
 use records::NodeId;
 use records::control::ControlRecord;
@@ -11,7 +11,7 @@ use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::admin::TWO_PHASE_COMMIT;
 use releases::replication::SessionTracking;
-use releases::{Release, SupportedConfigs};
+use releases::{Release, Rules, SupportedConfigs};
 
 use crate::breach::{Breach, Symptom};
 use crate::committed_history::ImageReplay;
@@ -47,11 +47,6 @@ pub(crate) struct FindingMechanisms {
     pub(crate) erased_logs: BTreeMap<NodeId, i64>,
 }
 
-fn log_end(logs: &Logs, node: NodeId) -> i64 {
-    logs.replica(node)
-        .map_or(0, crate::logs::ReplicaLog::end_offset)
-}
-
 impl FindingMechanisms {
     #[inline]
     pub(crate) fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) {
@@ -73,7 +68,7 @@ impl FindingMechanisms {
 
     /// See [`Precondition::ErasedMajority`]. The voters are those of the last committed election.
     pub(crate) fn is_of_erased_majority(&self, logs: &Logs, violation: &Violation) -> bool {
-        let lacks_records = |node: &NodeId| log_end(logs, *node) < logs.committed_end();
+        let lacks_records = |node: &NodeId| logs.end_on(*node) < logs.committed_end();
         let shows_election = matches!(
             violation.breach.symptom(),
             Symptom::LeaderIncomplete
@@ -94,7 +89,7 @@ impl FindingMechanisms {
         let voters = election.voters.iter().map(|voter| NodeId(voter.voter_id));
         let lacking: Vec<NodeId> = voters.filter(lacks_records).collect();
         let is_erased = |node: &NodeId| {
-            (self.erased_logs.get(node)).is_some_and(|end| log_end(logs, *node) < *end)
+            (self.erased_logs.get(node)).is_some_and(|end| logs.end_on(*node) < *end)
         };
         2 * lacking.len() > election.voters.len() && lacking.iter().any(is_erased)
     }
@@ -215,33 +210,27 @@ impl FindingMechanisms {
     }
 }
 
-/// The dialect in which to read records whose reader is not known.
-fn newest_dialect() -> Dialect {
+/// The rules with which to read records whose reader is not known.
+fn newest_rules() -> Rules {
     let [.., newest] = Release::ALL;
-    Dialect::from_rules(&newest.published().rules())
-}
-
-/// The metadata after the committed record at `offset`; `None` if the beginning of the log is unknown.
-fn replay(logs: &Logs, offset: i64, dialect: &Dialect) -> Option<MetadataImage> {
-    Some(Replay::in_dialect(logs, *dialect)?.image_at(offset))
+    newest.published().rules()
 }
 
 /// The records in which an image or a snapshot differs from the log, except those that some releases leave out by design.
 fn differences(logs: &Logs, checked: &Checked<'_>) -> Option<Vec<DifferingRecord>> {
-    let (offset, actual, dialect) = match checked {
-        Checked::Image(view) | Checked::Stable(view) => (
-            view.offset,
-            view.image.clone(),
-            Dialect::from_rules(view.rules),
-        ),
+    let newest = newest_rules();
+    let (offset, actual, rules) = match checked {
+        Checked::Image(view) | Checked::Stable(view) => {
+            (view.offset, view.image.clone(), view.rules)
+        }
         Checked::Snapshot(end, records) => {
-            let dialect = newest_dialect();
-            let image = ImageReplay::from_snapshot(*end, records, &dialect).initial_image;
-            (end - 1, image, dialect)
+            let replay = ImageReplay::from_snapshot(*end, records, &Dialect::from_rules(&newest));
+            (end - 1, replay.initial_image, &newest)
         }
         _ => return None,
     };
-    let mut records = differing_records(&replay(logs, offset, &dialect)?, &actual, &dialect);
+    let expected = Replay::new(logs, rules)?.image_at(offset);
+    let mut records = differing_records(&expected, &actual, &Dialect::from_rules(rules));
     records.retain(|record| match &record.key {
         Key::Config(kind, _, name) => SupportedConfigs::in_every_release(*kind, name),
         Key::Other(_) => false,
@@ -260,14 +249,14 @@ fn has_stale_elr(logs: &Logs, offset: i64) -> Option<bool> {
         return None;
     };
     let (enabled_at, _) = logs.committed_records().filter(enables_elr).last()?;
-    let image = replay(logs, enabled_at, &newest_dialect())?;
+    let image = Replay::new(logs, &newest_rules())?.image_at(enabled_at);
     let topic = image.topics().by_id(change.topic_id)?;
     Some(!elr(topic.partition(change.partition_id)?).is_empty())
 }
 
 /// See [`Precondition::ElectedAsRecovered`]. A record has only the fields that change.
 fn is_elected_as_recovered(logs: &Logs, partition: &str, offset: i64) -> Option<bool> {
-    let image = replay(logs, offset, &newest_dialect())?;
+    let image = Replay::new(logs, &newest_rules())?.image_at(offset);
     let changes = logs
         .committed_records()
         .filter_map(|(at, entry)| match &entry.record {

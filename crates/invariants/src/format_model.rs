@@ -248,26 +248,29 @@ impl FormatOptions<'_> {
                 _ => None,
             })
         };
-        let users = self.users.iter().map(String::as_str);
-        let missing_users = users.filter(|user| written().all(|record| record.name != *user));
-        let credentials = self
-            .scram_arguments
-            .iter()
-            .filter_map(|text| Credential::parse(text));
-        let missing_credentials = credentials.filter(|asked| {
-            written().all(|record| {
-                (&*record.name, record.mechanism, record.iterations)
-                    != (asked.user, asked.mechanism, asked.iterations)
-            })
-        });
-        let missing = missing_users
-            .chain(missing_credentials.map(|asked| asked.user))
-            .next();
-        missing.map_or(Ok(()), |user| {
+        let missing = |user: &str| {
             Err(Breach::FormattedCredential {
                 user: user.to_owned(),
             })
-        })
+        };
+        for user in self.users {
+            if written().all(|record| record.name != *user) {
+                return missing(user);
+            }
+        }
+        for asked in self
+            .scram_arguments
+            .iter()
+            .filter_map(|text| Credential::parse(text))
+        {
+            if written().all(|record| {
+                (&*record.name, record.mechanism, record.iterations)
+                    != (asked.user, asked.mechanism, asked.iterations)
+            }) {
+                return missing(asked.user);
+            }
+        }
+        Ok(())
     }
 }
 

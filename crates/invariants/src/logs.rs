@@ -43,6 +43,16 @@ impl Logs {
         self.replicas.get(&node)
     }
 
+    /// The epoch of the batch that contains `offset` in the log of `node`.
+    pub(super) fn epoch_on(&self, node: NodeId, offset: i64) -> Option<i32> {
+        Some(self.replica(node)?.batch_at(offset)?.batch.leader_epoch())
+    }
+
+    /// The end offset of the log of `node`; 0 if the node has not been observed.
+    pub(super) fn end_on(&self, node: NodeId) -> i64 {
+        self.replica(node).map_or(0, ReplicaLog::end_offset)
+    }
+
     /// The batches below any high watermark so far, in offset order. In a long imported log, repeated no-op records and partition
     /// changes are left out, unless the run has a custom invariant. [`Self::committed_at`] finds those too.
     pub fn committed(&self) -> &[CommittedBatch] {

@@ -12,7 +12,7 @@ pub struct OneLineFormatter {
     /// Where the next value goes, which decides whether a comma precedes it.
     position: Position,
     secrecy: Secrecy,
-    hides_random_ids: bool,
+    pub(crate) ids: RandomIds,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,15 +23,16 @@ enum Position {
     AfterName,
 }
 
-impl OneLineFormatter {
-    /// A formatter that writes the same text for all ids that Kafka draws at random.
-    pub(crate) fn hiding_random_ids() -> Self {
-        OneLineFormatter {
-            hides_random_ids: true,
-            ..Self::default()
-        }
-    }
+/// How the ids that Kafka draws at random are written.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum RandomIds {
+    #[default]
+    Shown,
+    /// They all have the same text, so that the records of two runs can be compared.
+    Hidden,
+}
 
+impl OneLineFormatter {
     /// The visited fields on one line. The values of fields that were visited as [`Secrecy::Secret`] are redacted.
     pub fn finish(self) -> String {
         self.text
@@ -116,7 +117,7 @@ impl Visitor for OneLineFormatter {
     }
 
     fn uuid(&mut self, value: Uuid) {
-        if self.hides_random_ids && !value.is_reserved() {
+        if self.ids == RandomIds::Hidden && !value.is_reserved() {
             return self.write_value(&"(an id)");
         }
         self.write_value(&value);

@@ -14,7 +14,8 @@ use records::Uuid;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 pub use self::difference::Difference;
-use crate::record_fields::{RandomIds, RecordFields, topic_id};
+use crate::one_line::RandomIds;
+use crate::record_fields::{RecordFields, topic_id};
 
 /// One file or result of the storage tool, one committed record, or one response.
 #[derive(Clone, Debug, PartialEq, Eq)]

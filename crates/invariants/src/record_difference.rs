@@ -10,7 +10,8 @@ use records::metadata::VersionedRecord;
 use releases::loader::ElrInSnapshot;
 
 use crate::entries::Key;
-use crate::record_fields::{RandomIds, RecordFields, topic_id};
+use crate::one_line::RandomIds;
+use crate::record_fields::{RecordFields, topic_id};
 
 /// A record that only one of two images would write to a snapshot.
 #[derive(Clone, Debug, PartialEq)]

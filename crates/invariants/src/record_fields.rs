@@ -10,7 +10,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path};
 
-use crate::one_line::{OneLineFormatter, joined};
+use crate::one_line::{OneLineFormatter, RandomIds, joined};
 
 /// The fields that say which entity a record is about.
 const NAMING: &str = "name resourceType resourceName partitionId brokerId controllerId id mechanism principal entity key";
@@ -18,14 +18,6 @@ const NAMING: &str = "name resourceType resourceName partitionId brokerId contro
 pub(crate) const CONTENT: [&str; 2] = ["featureLevel", "value"];
 /// More differing fields than these are only counted.
 const MAX_DIFFERENCES: usize = 3;
-
-/// How the ids that Kafka draws at random are written.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum RandomIds {
-    Shown,
-    /// They all have the same text, so that the records of two runs can be compared.
-    Hidden,
-}
 
 /// A record as its top-level fields.
 #[derive(Debug)]
@@ -62,7 +54,12 @@ impl RecordFields {
         _ = record.encode(&mut value);
         let is_public = matches!(&record.record, MetadataRecord::Config(config)
             if !scenario::is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
-        let collector = Collector::new(&value, is_public, ids);
+        let collector = Collector {
+            value: &value,
+            is_public,
+            ids,
+            ..Collector::default()
+        };
         _ = VersionedRecord::decode_traced(&value, &collector);
         let mut fields = collector.fields.into_inner();
         if let MetadataRecord::Config(config) = &record.record
@@ -82,7 +79,11 @@ impl RecordFields {
     }
 
     pub(crate) fn of_control(key: &[u8], value: &[u8], ids: RandomIds) -> Option<Self> {
-        let collector = Collector::new(value, false, ids);
+        let collector = Collector {
+            value,
+            ids,
+            ..Collector::default()
+        };
         let record = ControlRecord::decode_traced(key, value, &collector).ok()?;
         Some(RecordFields {
             kind: record.type_name(),
@@ -166,24 +167,13 @@ impl RecordFields {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Collector<'a> {
     value: &'a [u8],
     /// Whether the record is known to hold no secret, although its type can.
     is_public: bool,
     ids: RandomIds,
     fields: RefCell<Vec<Field>>,
-}
-
-impl<'a> Collector<'a> {
-    fn new(value: &'a [u8], is_public: bool, ids: RandomIds) -> Self {
-        Collector {
-            value,
-            is_public,
-            ids,
-            fields: RefCell::default(),
-        }
-    }
 }
 
 impl FieldTrace for Collector<'_> {
@@ -198,10 +188,8 @@ impl FieldTrace for Collector<'_> {
             return;
         };
         let text = (self.is_public || secrecy == Secrecy::Public).then(|| {
-            let mut text = match self.ids {
-                RandomIds::Shown => OneLineFormatter::default(),
-                RandomIds::Hidden => OneLineFormatter::hiding_random_ids(),
-            };
+            let mut text = OneLineFormatter::default();
+            text.ids = self.ids;
             visit_value(&mut text);
             text.finish()
         });

@@ -124,7 +124,7 @@ impl Reports {
     }
 
     /// Reports the last recorded exit, once for each crash loop.
-    pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) {
+    pub(crate) fn report_exit(&mut self, node: NodeId) {
         let summary = &mut self.summary;
         let Some((last, earlier)) = summary.process_exits.split_last() else {
             return;
@@ -145,7 +145,7 @@ impl Reports {
         let is_repeated_exit = earlier.iter().any(|other| {
             other.justification.is_none()
                 && other.violation.node == violation.node
-                && other.violation.breach.exit_reason() == Some(exit.reason)
+                && other.violation.breach.exit_reason() == violation.breach.exit_reason()
                 && without_restart(&other.preconditions).eq(without_restart(&last.preconditions))
         });
         if !is_repeated_exit {

@@ -54,11 +54,11 @@ pub(crate) struct UnknownKeys {
     undecided_offsets: Vec<i64>,
     /// The nodes that have been the active controller. Only their images show all that a record has changed: simulated brokers ignore
     /// unknown records, just as the replays do.
-    controllers: BTreeSet<NodeId>,
+    pub(crate) controllers: BTreeSet<NodeId>,
     /// The keys that unknown records have changed, each with the offsets at which it is unknown.
     changed: BTreeMap<Key, Vec<Range<i64>>>,
     /// The releases that have loaded metadata, with the configs that each keeps.
-    releases: BTreeMap<Release, SupportedConfigs>,
+    pub(crate) releases: BTreeMap<Release, SupportedConfigs>,
     /// Whether a snapshot comes from outside the run, so that any release may have written it.
     pub(crate) has_imported_snapshot: bool,
 }
@@ -71,14 +71,6 @@ impl UnknownKeys {
                 records.filter_map(|(offset, record)| record.as_opaque().and(Some(offset))),
             );
         }
-    }
-
-    pub(crate) fn on_activation(&mut self, node: NodeId) {
-        self.controllers.insert(node);
-    }
-
-    pub(crate) fn on_release(&mut self, release: Release, supported: SupportedConfigs) {
-        self.releases.insert(release, supported);
     }
 
     /// Whether an unknown record up to `offset` may have changed any key.

@@ -102,7 +102,7 @@ pub(super) struct CommittedHistory {
     /// Whether a node has loaded records that are in no log.
     pub(super) has_local_records: bool,
     /// Whether some node may have other metadata than the log's records describe.
-    pub(super) is_inexact: bool,
+    is_inexact: bool,
     has_real_nodes: bool,
     /// The end offset of the snapshot that is being observed, if its records are known to be correct.
     verified_snapshot: Option<i64>,
@@ -186,7 +186,7 @@ impl CommittedHistory {
             Observed::RecordsFromZeroCheckpoint => {
                 (self.has_local_records, self.is_inexact) = (true, true);
             }
-            Observed::Activated(_) => self.unknown_keys.on_activation(input.node),
+            Observed::Activated(_) => _ = self.unknown_keys.controllers.insert(input.node),
             Observed::Image(view) | Observed::Stable(view) => {
                 self.catch_up(input, view, event);
                 self.result = self.compare_image(input, view, event);
@@ -205,7 +205,8 @@ impl CommittedHistory {
         if !self.by_release.contains_key(release.name()) {
             self.has_real_nodes |= release.runs_on_jars();
             self.unknown_keys
-                .on_release(release, dialect.supported_configs);
+                .releases
+                .insert(release, dialect.supported_configs);
             let is_known = (self.start - 1..input.committed_end).contains(&view.offset);
             let replay = match self.initial_records() {
                 Some((0, _)) => ImageReplay::default(),
@@ -241,17 +242,17 @@ impl CommittedHistory {
         }
         let replay = self.by_release.get(view.rules.release.name());
         let Some(replay) = replay.filter(|replay| offset >= replay.first_offset - 1) else {
-            self.skipped
-                .extend((self.start > 0).then_some((Skip::Replay, node)));
+            if self.start > 0 {
+                self.skipped.push((Skip::Replay, node));
+            }
             return ReplayResult::NotCompared;
         };
         let Some(hash) = replay.hash_at(offset) else {
             return ReplayResult::InsideTransaction;
         };
-        let (first_offset, is_broker) = (
-            replay.first_offset,
-            matches!(event, Observed::BrokerImage(_)),
-        );
+        let first_offset = replay.first_offset;
+        let is_broker = matches!(event, Observed::BrokerImage(_));
+        let is_controller = matches!(event, Observed::Stable(_));
         if hash == view.hash {
             if is_broker {
                 return ReplayResult::Equal;
@@ -259,7 +260,7 @@ impl CommittedHistory {
             self.unknown_keys.on_image(input.node, offset, &[]);
             // The reference model tests the type `MetadataImage`, which the runs from offset 0 do well enough. Imported states can be large.
             return if self.start == 0 {
-                self.compare_with_reference(input, view, matches!(event, Observed::Stable(_)))
+                self.compare_with_reference(input, view, is_controller)
             } else {
                 ReplayResult::Equal
             };
@@ -273,7 +274,7 @@ impl CommittedHistory {
         self.unknown_keys.on_image(input.node, offset, &all);
         let reader = Reader {
             release: Some(view.rules.release),
-            is_controller: matches!(event, Observed::Stable(_)),
+            is_controller,
             replayed: input.snapshot_end.max(first_offset)..offset + 1,
         };
         let is_known = |record: &&DifferingRecord| self.is_known(input, &record.key, &reader);
@@ -291,8 +292,7 @@ impl CommittedHistory {
                 Some(difference) if self.has_real_nodes && !is_broker => {
                     Breach::RecordDiffers { offset, difference }
                 }
-                Some(difference) => breach.with_difference(difference),
-                None => breach,
+                difference => breach.with_difference(difference),
             },
         )
     }
@@ -313,10 +313,9 @@ impl CommittedHistory {
             Key::Topic(id) | Key::Partition(id, _) => self.topic_name(input.committed, *id),
             _ => None,
         };
-        ReplayResult::Differs(match name {
-            Some(name) => breach.with_difference(format!("the topic is {name}")),
-            None => breach,
-        })
+        ReplayResult::Differs(
+            breach.with_difference(name.map(|name| format!("the topic is {name}"))),
+        )
     }
 
     /// Whether the log determines the value of `key` for `reader`. If not, the key is listed in `skipped`.
@@ -378,10 +377,8 @@ impl CommittedHistory {
             .wrapping_sub(actual);
         if sum != 0 && !self.dropped_sums.contains(&(release.name(), sum)) {
             let supported = releases::SupportedConfigs::from_rules(view.rules);
-            let (expected, actual) = (
-                Entries::of_reference(expected.stable()),
-                Entries::of_image(view.image),
-            );
+            let expected = Entries::of_reference(expected.stable());
+            let actual = Entries::of_image(view.image);
             if let Some((key, difference)) =
                 expected.difference(&actual, |key| !key.is_dropped_by(supported))
             {

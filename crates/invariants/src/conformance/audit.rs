@@ -65,14 +65,10 @@ pub(crate) fn of_snapshot(
 }
 
 fn report(difference: Option<Difference>, breach: impl Fn(String) -> Breach) -> Result<(), Breach> {
-    match difference {
-        None => Ok(()),
-        Some(Difference { text, key: None }) => Err(breach(text)),
-        Some(Difference {
-            text,
-            key: Some(key),
-        }) => Err(breach(text).with_difference(key)),
-    }
+    let Some(Difference { text, key }) = difference else {
+        return Ok(());
+    };
+    Err(breach(text).with_difference(key))
 }
 
 /// Why the model cannot compute the state after the record at `offset`; `None` if it can.
@@ -149,13 +145,12 @@ fn difference_in_custom_build(
     rules: &Rules,
 ) -> Option<Difference> {
     let (mut image, dialect) = (MetadataImage::default(), Dialect::from_rules(rules));
-    let result = records
-        .iter()
-        .try_for_each(|record| image.apply(record, &dialect, &mut Delta::default()));
-    result.map_or_else(
-        |error| Some(error.to_string().into()),
-        |()| Difference::between(state, &image),
-    )
+    for record in records {
+        if let Err(error) = image.apply(record, &dialect, &mut Delta::default()) {
+            return Some(error.to_string().into());
+        }
+    }
+    Difference::between(state, &image)
 }
 
 /// Whether the release supports all finalized levels, in which case a rollback to it must work (KIP-778).

@@ -23,28 +23,24 @@ impl Checker for FormattedAsRequested {
             return Ok(());
         };
         cx.coverage.mark();
-        let written_ids = disk.voters.iter().flat_map(|record| &record.voters);
-        let written_ids: BTreeSet<i32> = written_ids.map(|voter| voter.voter_id).collect();
-        let requested_ids: BTreeSet<i32> = disk.given_voters.iter().map(|id| id.0).collect();
-        if written_ids != requested_ids {
-            return Err(Breach::FormattedVoters {
-                given: requested_ids,
-                found: written_ids,
-            });
+        let voters = disk.voters.iter().flat_map(|record| &record.voters);
+        let found: BTreeSet<i32> = voters.map(|voter| voter.voter_id).collect();
+        let given: BTreeSet<i32> = disk.given_voters.iter().map(|id| id.0).collect();
+        if found != given {
+            return Err(Breach::FormattedVoters { given, found });
         }
         let is_written = |name, level| {
             disk.records
                 .iter()
                 .any(|record| level_in(record, name) == Some(level))
         };
-        let mut expected = disk.levels.iter();
-        match expected.find(|(name, level)| !is_written(name, *level)) {
-            None => Ok(()),
-            Some((name, level)) => Err(Breach::FormattedLevel {
-                name: (*name).to_owned(),
-                level: *level,
-            }),
+        for &(name, level) in disk.levels {
+            if !is_written(name, level) {
+                let name = name.to_owned();
+                return Err(Breach::FormattedLevel { name, level });
+            }
         }
+        Ok(())
     }
 }
 

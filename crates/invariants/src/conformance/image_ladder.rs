@@ -69,16 +69,14 @@ impl<const K: u8> Checker for ImageChecker<K> {
 /// Reports the result of comparing the observed image or snapshot with the replays.
 pub(super) fn check_equal(cx: &mut Context<'_>) -> Result<(), Breach> {
     match &cx.logs.replays.result {
-        ReplayResult::NotCompared | ReplayResult::InsideTransaction => Ok(()),
-        ReplayResult::Equal => {
-            cx.coverage.mark();
-            Ok(())
-        }
+        ReplayResult::NotCompared | ReplayResult::InsideTransaction => {}
+        ReplayResult::Equal => cx.coverage.mark(),
         ReplayResult::Differs(breach) => {
             cx.coverage.mark();
-            Err(breach.clone())
+            return Err(breach.clone());
         }
     }
+    Ok(())
 }
 
 /// TXN-1 checks only the loader's images: the active controller's stable offset may lie inside its own transaction.

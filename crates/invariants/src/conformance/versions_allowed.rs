@@ -2,15 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use raft::message::ApiKey;
 use raft_log::batch::Batch;
 use records::control::ControlRecord;
 use records::feature::{FeatureTable, METADATA_VERSION, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
-use releases::Rules;
 
 use crate::content::custom_builds_for_version;
-use crate::logs::Logs;
 use crate::transactional::Transactional;
 use crate::{Breach, Check, Checker, Context, Coverage, Observed, Skip};
 
@@ -34,9 +31,7 @@ impl Checker for VersionsAllowed {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         match *event {
-            Observed::Committed(batch) if batch.is_control() => {
-                self.check_control_batch(cx.logs, batch, cx.coverage)
-            }
+            Observed::Committed(batch) if batch.is_control() => self.check_control_batch(cx, batch),
             Observed::Committed(batch) => {
                 let is_level_unknown = self.version().0 == 0 && !cx.logs.begins_at_zero();
                 cx.excuse_if(is_level_unknown, Skip::UnknownBeginning);
@@ -50,24 +45,19 @@ impl Checker for VersionsAllowed {
                 receiver,
             } => {
                 cx.coverage.mark();
-                check_request(api, version, receiver)
+                let supported = receiver.raft.api_versions.versions(api.code());
+                if supported.is_some_and(|range| range.contains(&version)) {
+                    return Ok(());
+                }
+                Err(Breach::RequestVersion {
+                    api,
+                    version,
+                    release: receiver.release,
+                })
             }
             _ => Ok(()),
         }
     }
-}
-
-fn check_request(api: ApiKey, version: i16, receiver: &Rules) -> Result<(), Breach> {
-    let supported = receiver.raft.api_versions.versions(api.code());
-    if supported.is_some_and(|range| range.contains(&version)) {
-        return Ok(());
-    }
-    let release = receiver.release;
-    Err(Breach::RequestVersion {
-        api,
-        version,
-        release,
-    })
 }
 
 impl VersionsAllowed {
@@ -82,21 +72,16 @@ impl VersionsAllowed {
         )
     }
 
-    fn check_control_batch(
-        &mut self,
-        logs: &Logs,
-        batch: &Batch,
-        coverage: &mut Coverage,
-    ) -> Result<(), Breach> {
+    fn check_control_batch(&mut self, cx: &mut Context<'_>, batch: &Batch) -> Result<(), Breach> {
         for record in batch.shared_control_records().unwrap_or_default().iter() {
             match record {
                 ControlRecord::KRaftVersion(version) => self.kraft_version = version.kraft_version,
                 // If the log begins at a later offset, the level may have been set before.
                 ControlRecord::KRaftVoters(_)
                     if self.kraft_version == 0
-                        && !coverage.excuse_if(!logs.begins_at_zero(), Skip::UnknownBeginning) =>
+                        && !cx.excuse_if(!cx.logs.begins_at_zero(), Skip::UnknownBeginning) =>
                 {
-                    coverage.mark();
+                    cx.coverage.mark();
                     return Err(Breach::VotersAtLevelZero {
                         offset: batch.last_offset(),
                     });
@@ -214,7 +199,7 @@ mod tests {
         use releases::Release;
         for (release, is_valid) in [(Release::V4_0_2, true), (Release::V3_9_2, false)] {
             let request = Observed::Request {
-                api: super::ApiKey::Vote,
+                api: raft::message::ApiKey::Vote,
                 version: 2,
                 receiver: &release.rules(),
             };

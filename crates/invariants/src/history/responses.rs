@@ -145,9 +145,7 @@ impl Responses {
                 self.last_led_epochs.insert(observation.node, epoch);
                 if self.first_epoch.is_none() {
                     self.first_epoch = Some(epoch);
-                    if let Some(log) = logs.replica(observation.node) {
-                        self.first_log_end = log.end_offset();
-                    }
+                    self.first_log_end = logs.end_on(observation.node);
                 }
                 if self.leader.is_none_or(|(_, highest)| highest < epoch) {
                     self.leader = Some((observation.node, epoch));

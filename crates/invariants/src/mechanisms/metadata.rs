@@ -129,7 +129,7 @@ impl Deliveries {
         release: Release,
         checked: &Checked<'_>,
     ) -> Option<Explanation> {
-        let replay = Replay::new(logs, release)?;
+        let replay = Replay::new(logs, &release.rules())?;
         let (offset, actual) = match checked {
             Checked::Image(view) | Checked::Stable(view) => (view.offset, view.image.clone()),
             Checked::Snapshot(end, records) => (end - 1, replay.load(*end, records, end - 1)),
@@ -196,7 +196,8 @@ type Damage = (&'static KnownBug, Vec<DifferingRecord>);
 impl RiskyDelta {
     /// For each bug of deltas, the records in which the model's loader differs from one without the bug.
     fn damage(&self, logs: &Logs) -> Option<Vec<Damage>> {
-        let replay = Replay::new(logs, self.release)?;
+        let rules = self.release.rules();
+        let replay = Replay::new(logs, &rules)?;
         let base = replay.image_at(self.offsets.start - 1);
         let batches = batches_in(logs, &self.offsets);
         let batches: Vec<_> = if self.is_snapshot {
@@ -219,7 +220,6 @@ impl RiskyDelta {
             loader.maybe_flush(publish).ok()?;
             Some(loader.image().clone())
         };
-        let rules = self.release.rules();
         let released = load(&rules)?;
         let bugs = [
             KnownBug::CONFIG_OF_A_DELETED_TOPIC,
@@ -283,11 +283,8 @@ pub(crate) struct Replay<'a> {
 
 impl<'a> Replay<'a> {
     /// `None` unless all committed records are known.
-    fn new(logs: &'a Logs, release: Release) -> Option<Self> {
-        Self::in_dialect(logs, Dialect::from_rules(&release.rules()))
-    }
-
-    pub(crate) fn in_dialect(logs: &'a Logs, dialect: Dialect) -> Option<Self> {
+    pub(crate) fn new(logs: &'a Logs, rules: &Rules) -> Option<Self> {
+        let dialect = Dialect::from_rules(rules);
         let (end, records) = logs.replays.initial_records()?;
         logs.has_all_batches().then(|| Replay {
             committed: logs.committed(),

@@ -28,24 +28,18 @@ impl Promise for ElectionsAreSafe {
     };
 
     fn on_change(&mut self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
-        match change.partition() {
-            Some((old, new)) if new.leader != old.leader && new.leader != NO_LEADER => {
-                cx.coverage.mark();
-                judge_change(cx.coverage, change, |coverage, change| {
-                    check_election(coverage, change, old, new)
-                })
-            }
-            _ => Ok(()),
-        }
+        judge_change(cx.coverage, change, check_election)
     }
 }
 
-fn check_election(
-    coverage: &mut Coverage,
-    change: &Change<'_>,
-    old: &PartitionRecord,
-    new: &PartitionRecord,
-) -> Result<(), Breach> {
+fn check_election(coverage: &mut Coverage, change: &Change<'_>) -> Result<(), Breach> {
+    let Some((old, new)) = change.partition() else {
+        return Ok(());
+    };
+    if new.leader == old.leader || new.leader == NO_LEADER {
+        return Ok(());
+    }
+    coverage.mark();
     if old.isr.contains(&new.leader) {
         return Ok(());
     }

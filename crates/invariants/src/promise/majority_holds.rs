@@ -96,7 +96,7 @@ impl LastCommit {
         let had_record = |id: &&NodeId| {
             self.replaced_disks.contains(id)
                 || logs.replica(**id).is_some_and(|log| {
-                    let stored = log.batch_at(offset).map(|entry| entry.batch.leader_epoch());
+                    let stored = logs.epoch_on(**id, offset);
                     log.end_offset() > offset && stored.zip(epoch).is_none_or(|(a, b)| a == b)
                 })
         };
@@ -120,12 +120,9 @@ impl LastCommit {
 /// Checks that the last record below a leader's high watermark is of the leader's epoch. A record of an earlier epoch can still be
 /// overwritten, even if a majority has it (Raft §5.4.2).
 fn check_epoch(cx: &mut Context<'_>, offset: i64, epoch: i32) -> Result<(), Breach> {
-    let last = cx
-        .logs
-        .replica(cx.node)
-        .and_then(|log| log.batch_at(offset - 1));
-    cx.coverage.mark_if(last.is_some());
-    match last.map(|last| last.batch.leader_epoch()) {
+    let last_epoch = cx.logs.epoch_on(cx.node, offset - 1);
+    cx.coverage.mark_if(last_epoch.is_some());
+    match last_epoch {
         Some(found) if found < epoch => Err(Breach::EarlierEpochCommitted {
             offset,
             epoch,

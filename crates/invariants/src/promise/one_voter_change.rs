@@ -134,17 +134,17 @@ fn check_change(
     (previous_offset, before): (i64, &Members),
     (offset, after): (i64, &Members),
 ) -> Result<(), Breach> {
-    let removed_count = before.iter().filter(|voter| !after.contains(voter)).count();
-    let added_count = after.iter().filter(|voter| !before.contains(voter)).count();
-    if removed_count + added_count > 1 {
+    let gone = before.iter().filter(|voter| !after.contains(voter)).count();
+    let new = after.iter().filter(|voter| !before.contains(voter)).count();
+    if gone + new > 1 {
         return Err(Breach::SeveralVoterChanges {
             offset,
             before: previous_offset,
-            new: added_count,
-            gone: removed_count,
+            new,
+            gone,
         });
     }
-    if removed_count + added_count > 0 && previous_offset >= logs.committed_end() {
+    if gone + new > 0 && previous_offset >= logs.committed_end() {
         return Err(Breach::VoterChangeTooEarly {
             offset,
             before: previous_offset,

@@ -34,24 +34,15 @@ impl Promise for MemoryMatchesLog {
             let stored = stored_voters.to_vec();
             return Err(Breach::VotersNotStored { known, stored });
         }
-        let offset_with_epoch = |offset| {
-            Some((
-                offset,
-                cx.logs
-                    .replica(cx.node)?
-                    .batch_at(offset)?
-                    .batch
-                    .leader_epoch(),
-            ))
-        };
-        let mismatch = [start, end - 1]
-            .into_iter()
-            .filter(|offset| (start..end).contains(offset))
-            .filter_map(offset_with_epoch)
-            .find(|(offset, epoch)| process.cached_epoch_at(*offset) != Some(*epoch));
-        mismatch.map_or(Ok(()), |(offset, epoch)| {
-            Err(Breach::EpochsIncomplete { offset, epoch })
-        })
+        for offset in [start, end - 1] {
+            if (start..end).contains(&offset)
+                && let Some(epoch) = cx.logs.epoch_on(cx.node, offset)
+                && process.cached_epoch_at(offset) != Some(epoch)
+            {
+                return Err(Breach::EpochsIncomplete { offset, epoch });
+            }
+        }
+        Ok(())
     }
 }
 

@@ -56,20 +56,18 @@ impl Promise for RequestsAreValidated {
         };
         let is_repeated =
             voted.is_some() && voted == request.candidate && request.epoch == Some(epoch);
-        let log_end = cx
-            .logs
-            .replica(cx.node)
-            .filter(|log| request.is_granted && log.end_offset() > 0)
-            .and_then(|log| {
-                let last = log.batch_at(log.end_offset() - 1);
-                cx.excuse_if(last.is_none(), Skip::EmptyLog);
-                Some(OffsetAndEpoch::new(
-                    log.end_offset(),
-                    last?.batch.leader_epoch(),
-                ))
-            });
-        let is_excused = is_repeated && is_behind(request, log_end);
-        let log_end = log_end.filter(|_| !cx.excuse_if(is_excused, Skip::RepeatedVote));
+        let (end, mut log_end) = (cx.logs.end_on(cx.node), None);
+        if request.is_granted && end > 0 {
+            let last_epoch = cx.logs.epoch_on(cx.node, end - 1);
+            cx.excuse_if(last_epoch.is_none(), Skip::EmptyLog);
+            log_end = last_epoch.map(|epoch| OffsetAndEpoch::new(end, epoch));
+        }
+        if cx.excuse_if(
+            is_repeated && is_behind(request, log_end),
+            Skip::RepeatedVote,
+        ) {
+            log_end = None;
+        }
         let receiver = Receiver {
             key: ReplicaKey::new(cx.node, process.directory_id()),
             epoch,

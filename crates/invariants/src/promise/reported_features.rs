@@ -119,7 +119,6 @@ impl ReportedFeatures {
         if expected == Some(levels) {
             return Ok(());
         }
-        let breach = Breach::FeaturesDiffer { offset };
         let mut names = levels
             .keys()
             .chain(expected.into_iter().flat_map(Levels::keys));
@@ -128,10 +127,7 @@ impl ReportedFeatures {
             let expected = expected.and_then(|levels| levels.get(name)).unwrap_or(&0);
             (found != expected).then(|| format!("{name} is {found}, and not {expected}"))
         });
-        Err(match difference {
-            Some(difference) => breach.with_difference(difference),
-            None => breach,
-        })
+        Err(Breach::FeaturesDiffer { offset }.with_difference(difference))
     }
 }
 

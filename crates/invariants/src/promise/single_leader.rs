@@ -6,7 +6,6 @@ use node::HandledRequest;
 use records::NodeId;
 
 use super::{Check, Fact, Promise};
-use crate::replica_log::ReplicaLog;
 use crate::{Breach, Context, Skip, Unhashed};
 
 /// There must be at most one leader in each epoch, and each node must have at most one durable vote in each epoch.
@@ -72,7 +71,7 @@ impl Promise for SingleLeader {
                 if is_new && self.votes.get(&node).is_some_and(|vote| vote.0 == epoch) {
                     return Err(Breach::VoteForgotten {
                         subject: format!("the vote of epoch {epoch}"),
-                        offset: cx.logs.replica(node).map_or(0, ReplicaLog::end_offset),
+                        offset: cx.logs.end_on(node),
                     });
                 }
             }
@@ -149,12 +148,15 @@ mod tests {
     use crate::Observed;
     use crate::test_harness::Harness;
 
-    #[test]
-    fn a_vote_may_be_dropped_by_a_running_process_but_not_by_a_restart() {
-        let election = |epoch, voted: Option<i32>| Observed::Election {
+    fn election(epoch: i32, voted: Option<i32>) -> Observed<'static> {
+        Observed::Election {
             epoch,
             voted: voted.map(NodeId),
-        };
+        }
+    }
+
+    #[test]
+    fn a_vote_may_be_dropped_by_a_running_process_but_not_by_a_restart() {
         for (between, epoch, is_valid) in [
             (vec![], 3, true),
             (vec![Observed::Started], 3, false),
@@ -206,10 +208,7 @@ mod tests {
 
     #[test]
     fn two_votes_in_one_epoch_are_a_violation() {
-        let vote = |epoch, node| Observed::Election {
-            epoch,
-            voted: Some(NodeId(node)),
-        };
+        let vote = |epoch, node| election(epoch, Some(node));
         let mut harness = Harness::<SingleLeader>::default();
         harness.accept(1, vote(3, 2));
         harness.accept(1, vote(3, 2));

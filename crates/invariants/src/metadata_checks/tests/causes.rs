@@ -75,8 +75,10 @@ fn a_request_with_a_result_causes_nothing_more() {
         } else {
             Err(RequestError::TimedOut)
         };
-        cluster.receive(set_credential("admin")).respond(&outcome);
-        cluster.commit(&[credential()])
+        cluster
+            .receive(set_credential("admin"))
+            .respond(&outcome)
+            .commit(&[credential()])
     });
 }
 
