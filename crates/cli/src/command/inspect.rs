@@ -2,11 +2,11 @@
 
 use clap::Args;
 use disk::tree::Budget;
-use files::inspect::text::Verbosity;
-use files::inspect::{Document, diff, inspect, text};
-use files::json;
-use files::json::Secrets;
-use terminal::{CommandError, Console, Exit};
+use files::inspect::diff::Comparison;
+use files::inspect::text::{self, Verbosity};
+use files::inspect::{Document, inspect};
+use files::json::{self, Secrets};
+use terminal::{CommandError, Console, Detail, Exit};
 
 use crate::output_args::{OutputArgs, OutputFormat};
 
@@ -41,31 +41,33 @@ pub fn run(args: &InspectArgs, console: &mut Console) -> Result<Exit, CommandErr
     let secrets = Secrets::shown_if(args.show_secrets);
     let mut budget = Budget::default();
     let report = inspect(&args.path, &mut budget)?;
-    if let Some(other) = &args.diff {
+    let mut unreadable_count = report.not_read.len();
+    let failure_count = if let Some(other) = &args.diff {
         let other = inspect(other, &mut budget)?;
-        let files = diff::compare(&report, &other, secrets);
+        let comparison = Comparison::new(&report, &other, secrets);
         match args.output.format() {
-            OutputFormat::Json => json::print(console, &diff::document(&report, &other, &files))?,
-            OutputFormat::Text => diff::print(&report, &other, &files, console)?,
+            OutputFormat::Json => json::print(console, &comparison.document())?,
+            OutputFormat::Text => console.print(&comparison.summary(), Detail::Brief)?,
         }
-        let differences = files.iter().filter(|file| file.status.is_difference());
-        let unreadable_count = (report.source.not_read.len() + other.source.not_read.len()) as u64;
-        return Ok(
-            Exit::failed_if(differences.count() as u64).max(Exit::bad_input_if(unreadable_count))
-        );
-    }
-    let verbosity = if args.brief {
-        Verbosity::Brief
+        unreadable_count += other.not_read.len();
+        comparison.difference_count()
     } else {
-        Verbosity::Full
-    };
-    match args.output.format() {
-        OutputFormat::Json => {
-            let report = &report;
-            json::print(console, &Document { report, secrets })?;
+        let verbosity = if args.brief {
+            Verbosity::Brief
+        } else {
+            Verbosity::Full
+        };
+        match args.output.format() {
+            OutputFormat::Json => json::print(
+                console,
+                &Document {
+                    report: &report,
+                    secrets,
+                },
+            )?,
+            OutputFormat::Text => text::print(&report, verbosity, secrets, console)?,
         }
-        OutputFormat::Text => text::print(&report, verbosity, secrets, console)?,
-    }
-    Ok(Exit::failed_if(report.damaged_count() as u64)
-        .max(Exit::bad_input_if(report.source.not_read.len() as u64)))
+        report.damaged_count()
+    };
+    Ok(Exit::failed_if(failure_count as u64).max(Exit::bad_input_if(unreadable_count as u64)))
 }

@@ -5,14 +5,14 @@ use disk::path::file_name;
 use raft_log::batch::{Batch, Checksum, RecordError, read_batches, read_batches_with};
 use raft_log::checkpoint::{Checkpoint, SnapshotState, parse_name, snapshot_file_name};
 use raft_log::log::{check_offsets, offset_in_name};
-use raft_log::{Corrupt, Damage};
+use raft_log::{Corrupt, Damage, FileKind};
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::file_report::{Content, FileReport, PositionedBatch};
 
 // Byte positions within a batch header.
-pub(super) const LEADER_EPOCH_POSITION: u64 = 12;
+const LEADER_EPOCH_POSITION: u64 = 12;
 const LAST_OFFSET_DELTA_POSITION: u64 = 23;
 
 /// Returns all batches with a readable header, and the corruption found. The scan continues past checksum errors.
@@ -51,14 +51,35 @@ fn check_records(batch: &Batch) -> Result<(), RecordError> {
     }
 }
 
-/// Inspects a segment: finds the part that the next start would remove, and offsets and epochs that are out of sequence.
-pub(super) fn segment(report: &mut FileReport, content: &Bytes) {
+/// Inspects a segment, a snapshot or `bootstrap.checkpoint`.
+pub(super) fn inspect(report: &mut FileReport, content: &Bytes) {
+    let (batches, damage) = scan(&report.path, content);
+    report.damage = damage;
+    match report.kind {
+        FileKind::Checkpoint => checkpoint(report, content, &batches),
+        FileKind::Legacy => legacy(report, content, &batches),
+        _ => segment(report, &batches),
+    }
+    report.content = Content::Batches(batches);
+}
+
+/// Reports a batch whose epoch is lower than the `previous` one.
+pub(super) fn check_epoch(report: &mut FileReport, entry: &PositionedBatch, previous: i32) {
+    let epoch = entry.batch.leader_epoch();
+    if epoch < previous {
+        let expected = format!("epoch {previous} or later");
+        let position = entry.position + LEADER_EPOCH_POSITION;
+        report.add_invalid_field(position, expected, format!("epoch {epoch}"));
+    }
+}
+
+/// Finds the part of a segment that the next start would remove, and offsets and epochs that are out of sequence.
+fn segment(report: &mut FileReport, batches: &[PositionedBatch]) {
     let path = report.path.clone();
-    let (batches, damage) = scan(&path, content);
-    if let Some(first) = damage.first() {
+    if let Some(first) = report.damage.first() {
         let valid = batches.iter().take_while(|batch| batch.checksum_holds);
         let valid_len = valid.last().map_or(0, PositionedBatch::end);
-        let truncated_bytes = content.len() as u64 - valid_len;
+        let truncated_bytes = report.size - valid_len;
         let problem = match first.damage {
             Damage::Torn => "ends inside a batch",
             Damage::Invalid => "contains an invalid batch",
@@ -67,7 +88,6 @@ pub(super) fn segment(report: &mut FileReport, content: &Bytes) {
             "{problem}: the next start keeps the first {valid_len} bytes, truncates {truncated_bytes}, and deletes all later segments"
         ));
     }
-    report.damage.extend(damage);
     for entry in batches.iter().filter(|entry| entry.checksum_holds) {
         if let Err(error) = check_records(&entry.batch) {
             report.damage.push(error.in_file(&path, entry.position));
@@ -80,7 +100,7 @@ pub(super) fn segment(report: &mut FileReport, content: &Bytes) {
     let mut next_offset = base.unwrap_or(0);
     let mut epoch = -1;
     let mut has_offset_error = false;
-    for entry in &batches {
+    for entry in batches {
         let (position, batch) = (entry.position, &entry.batch);
         if base.is_none() && position == 0 {
             next_offset = batch.base_offset();
@@ -98,32 +118,30 @@ pub(super) fn segment(report: &mut FileReport, content: &Bytes) {
             let expected = format!("a batch that starts at offset {next_offset}");
             report.add_invalid_field(position, expected, found);
         }
-        if batch.leader_epoch() < epoch {
-            let expected = format!("epoch {epoch} or later");
-            let found = format!("epoch {}", batch.leader_epoch());
-            report.add_invalid_field(position + LEADER_EPOCH_POSITION, expected, found);
-        }
+        check_epoch(report, entry, epoch);
         (next_offset, epoch) = (next_offset.max(batch.next_offset()), batch.leader_epoch());
     }
     if has_offset_error {
         let note = "its offsets are out of order: a server does not start with this file";
         report.note(note);
     }
-    report.content = Content::Batches(batches);
 }
 
-/// Notes that a server exits with `error`, and adds the error to the damage unless the scan has `found` it too.
-fn report_exit(report: &mut FileReport, verb: &str, error: Corrupt, found: &[Corrupt]) {
+/// Notes that a server exits with `error`, and adds the error to the damage unless the scan has found it too.
+fn report_exit(report: &mut FileReport, verb: &str, error: Corrupt) {
     report.note(format!("a server that {verb} it exits: {error}"));
-    if found.iter().all(|known| known.position != error.position) {
+    if report
+        .damage
+        .iter()
+        .all(|known| known.position != error.position)
+    {
         report.damage.push(error);
     }
 }
 
 /// Inspects a snapshot: checks whether a server can load it, and whether it ends with a footer.
-pub(super) fn checkpoint(report: &mut FileReport, content: &Bytes) {
+fn checkpoint(report: &mut FileReport, content: &Bytes, batches: &[PositionedBatch]) {
     let path = report.path.clone();
-    let (batches, damage) = scan(&path, content);
     let name = parse_name(file_name(&path)).unwrap_or_else(|error| {
         report.note(format!(
             "a server does not start if a file has this name: {error}"
@@ -131,10 +149,8 @@ pub(super) fn checkpoint(report: &mut FileReport, content: &Bytes) {
         None
     });
     let (id, state) = name.map(|name| (name.id, name.state)).unzip();
-    let (id, is_partial) = (
-        id.unwrap_or_default(),
-        state == Some(SnapshotState::Partial),
-    );
+    let id = id.unwrap_or_default();
+    let is_partial = state == Some(SnapshotState::Partial);
     let canonical_name = snapshot_file_name(id);
     if state == Some(SnapshotState::Frozen) && file_name(&path) != canonical_name {
         report.note(format!(
@@ -143,11 +159,10 @@ pub(super) fn checkpoint(report: &mut FileReport, content: &Bytes) {
     }
     match simulate_load(&Checkpoint::new(&path, id, content.clone())) {
         _ if is_partial => {}
-        Err(error) => report_exit(report, "loads", error, &damage),
+        Err(error) => report_exit(report, "loads", error),
         Ok(Some(end)) => report.note(format!("a server treats byte {end} as the end of the file")),
         Ok(None) => {}
     }
-    report.damage.extend(damage);
     let has_footer = batches.last().is_some_and(|last| {
         last.batch.is_control()
             && matches!(
@@ -158,7 +173,6 @@ pub(super) fn checkpoint(report: &mut FileReport, content: &Bytes) {
     if !has_footer && !is_partial {
         report.note("it has no footer, which no server requires");
     }
-    report.content = Content::Batches(batches);
 }
 
 /// Reads the snapshot as a server does. Returns the position of a torn final batch, if there is one.
@@ -172,11 +186,9 @@ fn simulate_load(checkpoint: &Checkpoint) -> Result<Option<u64>, Corrupt> {
 }
 
 /// Inspects `bootstrap.checkpoint`, whose checksums Kafka does not verify.
-pub(super) fn legacy(report: &mut FileReport, content: &Bytes) {
-    let path = report.path.clone();
-    let (batches, damage) = scan(&path, content);
-    match raft_log::legacy::LegacyFile::parse(&path, content) {
-        Err(error) => report_exit(report, "reads", error, &damage),
+fn legacy(report: &mut FileReport, content: &Bytes, batches: &[PositionedBatch]) {
+    match raft_log::legacy::LegacyFile::parse(&report.path, content) {
+        Err(error) => report_exit(report, "reads", error),
         Ok(file) => {
             if file.torn.is_some() {
                 let end = batches.last().map_or(0, PositionedBatch::end);
@@ -192,6 +204,4 @@ pub(super) fn legacy(report: &mut FileReport, content: &Bytes) {
             }
         }
     }
-    report.damage.extend(damage);
-    report.content = Content::Batches(batches);
 }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use engine::describe::counted;
 use serde::Serialize;
 use serde_json::{Value, json};
-use terminal::{CommandError, Console, Detail};
 use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::document::{batch_json, content, damage_json, skipped_entries_json};
@@ -23,7 +22,7 @@ const MAX_PRINTED_PER_FILE: usize = 40;
 /// The result of comparing a file in both sources.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Status {
+enum Status {
     Same,
     /// Both are snapshots with the same id and the same records, but in a different order or with different timestamps.
     SameRecords,
@@ -37,33 +36,26 @@ pub enum Status {
     NotRead,
 }
 
-impl Status {
-    /// Whether the two sides are known to differ.
-    pub fn is_difference(self) -> bool {
-        matches!(self, Status::Differs | Status::OnlyLeft | Status::OnlyRight)
-    }
-}
-
 /// A difference between two files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Difference {
+struct Difference {
     /// Path of the field, such as `batches[2].records[0].data.featureLevel`.
-    pub at: String,
-    pub left: Option<Value>,
-    pub right: Option<Value>,
+    at: String,
+    left: Option<Value>,
+    right: Option<Value>,
 }
 
 /// The comparison of one file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct FileDiff {
+struct FileDiff {
     /// Path of the file in the sources.
-    pub path: String,
-    pub status: Status,
+    path: String,
+    status: Status,
     /// The differences, at most [`MAX_DIFFERENCES`].
-    pub differences: Vec<Difference>,
+    differences: Vec<Difference>,
     /// The number of differences omitted from `differences`. Past the limit, a differing batch counts as one difference.
     #[serde(rename = "more_differences")]
-    pub more: usize,
+    more: usize,
 }
 
 impl FileDiff {
@@ -86,9 +78,8 @@ impl FileDiff {
 }
 
 /// Compares two reports file by file. Two single files are compared even if their names differ.
-pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) -> Vec<FileDiff> {
-    let are_single_files =
-        left.source.kind == SourceKind::File && right.source.kind == SourceKind::File;
+fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) -> Vec<FileDiff> {
+    let are_single_files = left.kind == SourceKind::File && right.kind == SourceKind::File;
     if let (true, [a], [b]) = (are_single_files, &left.files[..], &right.files[..]) {
         return vec![compare_files(a, b, secrets)];
     }
@@ -97,7 +88,7 @@ pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) ->
         for file in &report.files {
             pairs.entry(&file.path).or_default()[side] = Some(file);
         }
-        for skipped in &report.source.not_read {
+        for skipped in &report.not_read {
             pairs.entry(&skipped.path).or_default();
         }
     }
@@ -118,7 +109,7 @@ pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) ->
 /// Whether `path` was skipped, or may be inside a skipped directory or the unreadable part of an archive.
 fn may_be_skipped(report: &InspectReport, path: &str) -> bool {
     let missing = !report.files.iter().any(|file| file.path == path);
-    report.source.not_read.iter().any(|skipped| {
+    report.not_read.iter().any(|skipped| {
         let inside = path.strip_prefix(skipped.path.as_str());
         skipped.path == path
             || (missing
@@ -224,45 +215,64 @@ fn diff_values(at: &str, pair: Pair, printable: Pair, diff: &mut FileDiff) {
     }
 }
 
-/// Whether both sides were read completely.
-fn are_complete(left: &InspectReport, right: &InspectReport) -> bool {
-    left.is_complete() && right.is_complete()
+/// Two sources, and the comparison of each of their files.
+pub struct Comparison<'a> {
+    sides: [&'a InspectReport; 2],
+    files: Vec<FileDiff>,
 }
 
-/// The comparison as JSON.
-pub fn document(left: &InspectReport, right: &InspectReport, files: &[FileDiff]) -> Value {
-    json!({
-        "left": left.source.path,
-        "right": right.source.path,
-        "whole": are_complete(left, right),
-        "not_read": { "left": skipped_entries_json(left), "right": skipped_entries_json(right) },
-        "files": files,
-    })
-}
-
-/// Prints the comparison as text.
-pub fn print(
-    left: &InspectReport,
-    right: &InspectReport,
-    files: &[FileDiff],
-    console: &mut Console,
-) -> Result<(), CommandError> {
-    let differing = files.iter().filter(|file| file.status.is_difference());
-    let total = counted(files.len() as u64, "file");
-    let mut summary = match differing.count() {
-        _ if !are_complete(left, right) => incomplete("equal or missing files", [left, right]),
-        0 => Summary::new(Tone::Good, "passed", format!("no difference in {total}")),
-        count => Summary::new(Tone::Bad, "different", format!("{count} of {total}")),
-    };
-    summary.push(Block::command("first (-)", &left.source.path));
-    summary.push(Block::command("second (+)", &right.source.path));
-    for (status, label) in LABELS {
-        let files = files.iter().filter(|file| file.status == status);
-        let paths: Vec<String> = files.map(|file| whole(&file.path)).collect();
-        summary.extend((!paths.is_empty()).then(|| Block::step(label, paths.join(", "))));
+impl<'a> Comparison<'a> {
+    /// Compares the sources. The result shows the values of secrets only if `secrets` allows it.
+    pub fn new(left: &'a InspectReport, right: &'a InspectReport, secrets: Secrets) -> Self {
+        Comparison {
+            sides: [left, right],
+            files: compare(left, right, secrets),
+        }
     }
-    summary.extend(files.iter().map(differences));
-    Ok(console.print(&summary, Detail::Brief)?)
+
+    /// The number of files that are known to differ.
+    pub fn difference_count(&self) -> usize {
+        let differing = self.files.iter().filter(|file| {
+            matches!(
+                file.status,
+                Status::Differs | Status::OnlyLeft | Status::OnlyRight
+            )
+        });
+        differing.count()
+    }
+
+    fn is_complete(&self) -> bool {
+        self.sides.into_iter().all(InspectReport::is_complete)
+    }
+
+    pub fn document(&self) -> Value {
+        let [left, right] = self.sides;
+        json!({
+            "left": left.path,
+            "right": right.path,
+            "whole": self.is_complete(),
+            "not_read": { "left": skipped_entries_json(left), "right": skipped_entries_json(right) },
+            "files": self.files,
+        })
+    }
+
+    pub fn summary(&self) -> Summary {
+        let total = counted(self.files.len() as u64, "file");
+        let mut summary = match self.difference_count() {
+            _ if !self.is_complete() => incomplete("equal or missing files", self.sides),
+            0 => Summary::new(Tone::Good, "passed", format!("no difference in {total}")),
+            count => Summary::new(Tone::Bad, "different", format!("{count} of {total}")),
+        };
+        summary.push(Block::command("first (-)", &self.sides[0].path));
+        summary.push(Block::command("second (+)", &self.sides[1].path));
+        for (status, label) in LABELS {
+            let files = self.files.iter().filter(|file| file.status == status);
+            let paths: Vec<String> = files.map(|file| whole(&file.path)).collect();
+            summary.extend((!paths.is_empty()).then(|| Block::step(label, paths.join(", "))));
+        }
+        summary.extend(self.files.iter().map(differences));
+        summary
+    }
 }
 
 /// The statuses, the most important first.

@@ -25,23 +25,23 @@ pub struct Document<'a> {
 
 impl Serialize for Document<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let source = &self.report.source;
+        let report = self.report;
         let mut map = serializer.serialize_map(None)?;
-        map.serialize_entry("path", &source.path)?;
-        let kind = match source.kind {
+        map.serialize_entry("path", &report.path)?;
+        let kind = match report.kind {
             SourceKind::Directory => "directory",
             SourceKind::File => "file",
             SourceKind::Archive(compression) => compression.into(),
         };
         map.serialize_entry("kind", kind)?;
-        map.serialize_entry("whole", &self.report.is_complete())?;
-        map.serialize_entry("not_read", &skipped_entries_json(self.report))?;
-        map.serialize_entry("in_use", &source.in_use)?;
-        if source.topic_folders > 0 {
-            map.serialize_entry("topic_folders", &source.topic_folders)?;
+        map.serialize_entry("whole", &report.is_complete())?;
+        map.serialize_entry("not_read", &skipped_entries_json(report))?;
+        map.serialize_entry("in_use", &report.in_use)?;
+        if report.topic_folders > 0 {
+            map.serialize_entry("topic_folders", &report.topic_folders)?;
         }
         let secrets = self.secrets;
-        let files = MappedSeq(self.report.files.as_slice(), |file| FileDocument {
+        let files = MappedSeq(report.files.as_slice(), |file| FileDocument {
             file,
             secrets,
         });
@@ -52,7 +52,7 @@ impl Serialize for Document<'_> {
 
 /// The skipped entries with their reasons. An empty path refers to the whole source, such as a truncated archive.
 pub fn skipped_entries_json(report: &InspectReport) -> Value {
-    let entries = report.source.not_read.iter();
+    let entries = report.not_read.iter();
     entries
         .map(|entry| json!({ "path": entry.path, "why": entry.why }))
         .collect()

@@ -20,23 +20,26 @@ use disk::tree::Budget;
 pub use document::Document;
 pub use file_report::FileReport;
 use raft_log::FileKind;
-pub use source::{InspectReport, Source};
+pub use source::InspectReport;
 use terminal::Diagnosis;
 
 /// Reads a directory, an archive or a file. It writes nothing.
 pub fn inspect(path: &str, budget: &mut Budget) -> Result<InspectReport, Diagnosis> {
-    let InspectReport { source, mut files } = source::open(path, budget)?;
-    for file in &mut files {
-        if topic_segment::check(&source, file).is_none() {
+    let mut report = source::open(path, budget)?;
+    for file in &mut report.files {
+        if topic_segment::check(path, report.kind, file).is_none() {
             read::parse(file);
         }
         file.damage.sort_by_key(|damage| damage.position);
     }
-    let are_all_unknown = files.iter().all(|file| file.kind == FileKind::Unknown);
-    if are_all_unknown && !source.not_read.is_empty() {
+    let are_all_unknown = report
+        .files
+        .iter()
+        .all(|file| file.kind == FileKind::Unknown);
+    if are_all_unknown && !report.not_read.is_empty() {
         return Err(Diagnosis::new("none of it could be read")
             .at(path)
-            .with_unreadable(&source.not_read));
+            .with_unreadable(&report.not_read));
     }
     if are_all_unknown {
         return Err(Diagnosis::new("nothing in it is a file of a Kafka controller")
@@ -46,5 +49,5 @@ pub fn inspect(path: &str, budget: &mut Budget) -> Result<InspectReport, Diagnos
                  directories",
             ));
     }
-    Ok(InspectReport { source, files })
+    Ok(report)
 }

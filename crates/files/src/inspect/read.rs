@@ -26,9 +26,9 @@ pub(super) fn parse(report: &mut FileReport) {
 fn parse_content(report: &mut FileReport, content: &Bytes) {
     let path = report.path.clone();
     let result = match report.kind {
-        FileKind::Segment => return batches::segment(report, content),
-        FileKind::Checkpoint => return batches::checkpoint(report, content),
-        FileKind::Legacy => return batches::legacy(report, content),
+        FileKind::Segment | FileKind::Checkpoint | FileKind::Legacy => {
+            return batches::inspect(report, content);
+        }
         FileKind::Producers => return inspect_producer_snapshot(report, content),
         FileKind::Index => return inspect_index(report, content),
         FileKind::Unknown | FileKind::Lock => return,

@@ -16,11 +16,11 @@ use super::file_report::Content;
 /// `4.4:clients/…/common/config/ConfigResource.java`).
 pub(super) fn have_same_records(left: &FileReport, right: &FileReport) -> bool {
     let id = |file: &FileReport| parse_name(file_name(&file.path)).ok().flatten();
-    let (Some(a), Some(b)) = (id(left), id(right)) else {
-        return false;
-    };
     let are_intact = left.damage.is_empty() && right.damage.is_empty();
-    a == b && are_intact && matches!((records(left), records(right)), (Some(a), Some(b)) if a == b)
+    id(left).is_some()
+        && id(left) == id(right)
+        && are_intact
+        && records(left).is_some_and(|own| Some(own) == records(right))
 }
 
 /// The control records in their order, and the sorted values of the metadata records.

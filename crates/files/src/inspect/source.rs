@@ -29,9 +29,9 @@ pub enum SourceKind {
     File,
 }
 
-/// The input of `inspect`.
+/// The content of a source, file by file.
 #[derive(Clone, Debug)]
-pub struct Source {
+pub struct InspectReport {
     /// The input path, as passed on the command line.
     pub path: String,
     pub kind: SourceKind,
@@ -41,12 +41,6 @@ pub struct Source {
     pub in_use: Vec<String>,
     /// Number of topic partition folders. Their files are not read.
     pub topic_folders: usize,
-}
-
-/// The content of a source, file by file.
-#[derive(Clone, Debug)]
-pub struct InspectReport {
-    pub source: Source,
     /// The files, sorted by path.
     pub files: Vec<FileReport>,
 }
@@ -54,7 +48,7 @@ pub struct InspectReport {
 impl InspectReport {
     /// Whether the whole source was read.
     pub fn is_complete(&self) -> bool {
-        self.source.not_read.is_empty()
+        self.not_read.is_empty()
     }
 
     pub fn damaged_count(&self) -> usize {
@@ -75,7 +69,7 @@ pub(super) fn open(path: &str, budget: &mut Budget) -> Result<InspectReport, Dia
         *budget = initial_budget;
         report = read(path, budget, &mut topics)?;
     }
-    report.source.topic_folders = topics.count();
+    report.topic_folders = topics.count();
     report.files.retain(|file| {
         let content = file.bytes.as_ref();
         let Some(unsupported) = content.and_then(|bytes| first_unsupported(file.kind, bytes))
@@ -83,7 +77,7 @@ pub(super) fn open(path: &str, budget: &mut Budget) -> Result<InspectReport, Dia
             return true;
         };
         let (path, why) = (file.path.clone(), unsupported.to_string());
-        report.source.not_read.push(SkippedEntry { path, why });
+        report.not_read.push(SkippedEntry { path, why });
         false
     });
     Ok(report)
@@ -149,14 +143,14 @@ fn read(
         SourceKind::File => vec![read_single_file(path).map_err(|error| unreadable(&error))?],
         _ => files.into_iter().map(classify).collect(),
     };
-    let source = Source {
+    Ok(InspectReport {
         path: path.to_owned(),
         kind,
         not_read,
         in_use,
         topic_folders: 0,
-    };
-    Ok(InspectReport { source, files })
+        files,
+    })
 }
 
 fn read_single_file(path: &str) -> io::Result<FileReport> {

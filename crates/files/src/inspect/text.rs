@@ -1,5 +1,7 @@
 //! Prints a report as text.
 
+use std::io;
+
 use config::java_date;
 use engine::describe::{batch_lines, counted, escape_unprintable};
 use itertools::Itertools as _;
@@ -7,7 +9,7 @@ use raft_log::FileKind;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
 use terminal::diagnosis::list_unreadable;
-use terminal::{CommandError, Console, Detail, Layout, Style};
+use terminal::{Console, Detail, Layout, Style};
 use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::InspectReport;
@@ -31,11 +33,16 @@ pub fn print(
     verbosity: Verbosity,
     secrets: Secrets,
     console: &mut Console,
-) -> Result<(), CommandError> {
+) -> io::Result<()> {
     console.print(&answer(report), Detail::Brief)?;
     writeln!(console.out)?;
     for file in &report.files {
-        print_file(file, verbosity, secrets, console)?;
+        console.print_blocks(&[file_heading(file).into()])?;
+        match &file.content {
+            _ if verbosity == Verbosity::Brief => {}
+            Content::Batches(batches) => print_batches(batches, secrets, console)?,
+            other => print_fields(other, secrets, console)?,
+        }
     }
     Ok(())
 }
@@ -48,7 +55,7 @@ fn answer(report: &InspectReport) -> Summary {
         0 => Summary::new(Tone::Good, "passed", format!("no damage in {total}")),
         count => Summary::new(Tone::Bad, "failed", format!("{count} damaged of {total}")),
     };
-    answer.extend(report.source.in_use.iter().map(Block::warning));
+    answer.extend(report.in_use.iter().map(Block::warning));
     if report.damaged_count() > 0 {
         let advice = "Keep a copy. To learn whether the node starts and how to recover, run `kraftsim collect` on each node, \
             and give the archives to `kraftsim diagnose`.";
@@ -59,7 +66,7 @@ fn answer(report: &InspectReport) -> Summary {
             Summary::new(Tone::Bad, "damaged", whole(&file.path)).with_all(remarks(file))
         }),
     );
-    if let count @ 1.. = report.source.topic_folders {
+    if let count @ 1.. = report.topic_folders {
         answer.push(Block::note(format!(
             "partition folders of topics, not inspected: {count}"
         )));
@@ -71,7 +78,7 @@ fn answer(report: &InspectReport) -> Summary {
 pub(super) fn incomplete<const N: usize>(evidence: &str, reports: [&InspectReport; N]) -> Summary {
     let warning = format!("do not draw conclusions from {evidence} below");
     let mut summary = Summary::new(Tone::Bad, "NOT READ COMPLETELY", warning);
-    for source in reports.map(|report| &report.source) {
+    for source in reports {
         let place = if N > 1 {
             format!("{}: ", whole(&source.path))
         } else {
@@ -94,12 +101,7 @@ fn remarks(file: &FileReport) -> impl Iterator<Item = Block> {
     damage.chain(file.notes.iter().map(note))
 }
 
-fn print_file(
-    file: &FileReport,
-    verbosity: Verbosity,
-    secrets: Secrets,
-    console: &mut Console,
-) -> Result<(), CommandError> {
+fn file_heading(file: &FileReport) -> Summary {
     // JSON keeps the stable name.
     let kind = match file.kind {
         FileKind::Checkpoint => "snapshot",
@@ -108,12 +110,10 @@ fn print_file(
     let description = format!("{kind}, {} bytes{}", file.size, summary(file));
     let heading = Summary::new(Tone::Strong, &file.path, description);
     // The answer has the notes of a damaged file.
-    let notes = remarks(file).filter(|_| file.damage.is_empty());
-    console.print_blocks(&[heading.with_all(notes).into()])?;
-    match &file.content {
-        _ if verbosity == Verbosity::Brief => Ok(()),
-        Content::Batches(batches) => print_batches(batches, secrets, console),
-        other => print_fields(other, secrets, console),
+    if file.damage.is_empty() {
+        heading.with_all(remarks(file))
+    } else {
+        heading
     }
 }
 
@@ -142,7 +142,7 @@ fn print_batches(
     mut batches: &[PositionedBatch],
     secrets: Secrets,
     console: &mut Console,
-) -> Result<(), CommandError> {
+) -> io::Result<()> {
     while let Some(first) = batches.first() {
         let run_len = leading_no_op_count(batches);
         if run_len < MIN_NO_OPS_TO_COLLAPSE {
@@ -182,11 +182,7 @@ fn leading_no_op_count(batches: &[PositionedBatch]) -> usize {
     run.count()
 }
 
-fn print_batch(
-    entry: &PositionedBatch,
-    secrets: Secrets,
-    console: &mut Console,
-) -> Result<(), CommandError> {
+fn print_batch(entry: &PositionedBatch, secrets: Secrets, console: &mut Console) -> io::Result<()> {
     let batch = &entry.batch;
     let kind = if batch.is_control() {
         "control"
@@ -226,7 +222,7 @@ fn print_heading(
     tone: Tone,
     text: &str,
     console: &mut Console,
-) -> Result<(), CommandError> {
+) -> io::Result<()> {
     let heading = Block::step(format!("  byte {}", entry.position), text);
     for line in Layout::new(Style::Plain).blocks(&[heading]).lines() {
         writeln!(console.out, "{}", console.paint(tone, line))?;
@@ -234,11 +230,7 @@ fn print_heading(
     Ok(())
 }
 
-fn print_fields(
-    file_content: &Content,
-    secrets: Secrets,
-    console: &mut Console,
-) -> Result<(), CommandError> {
+fn print_fields(file_content: &Content, secrets: Secrets, console: &mut Console) -> io::Result<()> {
     let field = |(name, value): (&String, &Value), separator| {
         format!("{}{separator}{}", escape_unprintable(name), unquoted(value))
     };

@@ -45,12 +45,10 @@ impl TopicFolders {
             self.log_directories.contains(path::parent(folder))
                 && !self.metadata_log_copies.contains(folder)
         };
-        let (topic_folders, misclassified): (BTreeSet<_>, _) = std::mem::take(&mut self.skipped)
-            .into_iter()
-            .partition(is_topic);
-        self.skipped = topic_folders;
-        self.misclassified.extend(misclassified.iter().cloned());
-        !misclassified.is_empty()
+        let known_count = self.misclassified.len();
+        let others = self.skipped.extract_if(.., |folder| !is_topic(folder));
+        self.misclassified.extend(others);
+        self.misclassified.len() > known_count
     }
 
     pub(super) fn count(&self) -> usize {

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use raft_log::FileKind;
 
-use super::batches::{LEADER_EPOCH_POSITION, scan};
+use super::batches::{check_epoch, scan};
 use super::file_report::FileReport;
-use super::source::{Source, SourceKind};
+use super::source::SourceKind;
 use crate::topic_data::is_topic_file;
 
 /// A compacted segment can have a gap after every batch.
@@ -14,9 +14,9 @@ const MAX_NOTES: usize = 3;
 
 /// Returns `None`, and changes nothing, unless the file is a segment in a folder that is named like a partition, and has batches but no
 /// metadata. The name alone does not do, because a copy of the metadata log can be called `node-1`.
-pub(super) fn check(source: &Source, report: &mut FileReport) -> Option<()> {
-    let root = Path::new(&source.path).canonicalize().ok()?;
-    let path = match source.kind {
+pub(super) fn check(source: &str, kind: SourceKind, report: &mut FileReport) -> Option<()> {
+    let root = Path::new(source).canonicalize().ok()?;
+    let path = match kind {
         SourceKind::File => root,
         _ => root.join(&report.path),
     };
@@ -56,12 +56,7 @@ pub(super) fn check(source: &Source, report: &mut FileReport) -> Option<()> {
                 "offsets {end} to {last} are missing, which is right only after a compaction"
             ));
         }
-        let (previous_epoch, epoch) = (previous.batch.leader_epoch(), entry.batch.leader_epoch());
-        if epoch < previous_epoch {
-            let expected = format!("epoch {previous_epoch} or later");
-            let position = entry.position + LEADER_EPOCH_POSITION;
-            report.add_invalid_field(position, expected, format!("epoch {epoch}"));
-        }
+        check_epoch(report, entry, previous.batch.leader_epoch());
     }
     Some(())
 }
