@@ -29,23 +29,17 @@ impl Invisible {
             Some(Invisible { character, line })
         })
     }
-
-    /// A sentence that names the character, its place in `file`, and what to do.
-    pub fn describe_in(&self, file: &str) -> String {
-        let advice = if self.character.is_whitespace() {
-            "replace it with an ordinary space, or remove it"
-        } else if self.character == char::REPLACEMENT_CHARACTER {
-            "check that it is not a no-break space"
-        } else {
-            "remove it"
-        };
-        format!("{file}:{} has {self}: {advice}", self.line)
-    }
 }
 
-/// Describes the first invisible character in `text`, which is the content of `file`.
+/// A sentence that names the first invisible character in `text`, its place in `file`, and what to do.
 pub fn describe_invisible(text: &str, file: &str) -> Option<String> {
-    Some(Invisible::first_in(text)?.describe_in(file))
+    let found = Invisible::first_in(text)?;
+    let advice = match found.character {
+        char::REPLACEMENT_CHARACTER => "check that it is not a no-break space",
+        space if space.is_whitespace() => "replace it with an ordinary space, or remove it",
+        _ => "remove it",
+    };
+    Some(format!("{file}:{} has {found}: {advice}", found.line))
 }
 
 impl fmt::Display for Invisible {

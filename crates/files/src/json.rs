@@ -16,8 +16,6 @@ use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use terminal::{CommandError, Console};
 
-use crate::to_json::to_json;
-
 /// Serializes a slice by applying the function to one item at a time, so that a long list is never in memory as JSON.
 #[derive(Debug)]
 pub struct MappedSeq<'a, T, F>(pub &'a [T], pub F);
@@ -33,23 +31,6 @@ pub fn print(console: &mut Console, document: &impl Serialize) -> Result<(), Com
     serde_json::to_writer_pretty(&mut *console.out, document).map_err(std::io::Error::from)?;
     writeln!(console.out)?;
     Ok(())
-}
-
-#[derive(Serialize)]
-struct ViolationJson<'a> {
-    id: &'a str,
-    node: Option<i32>,
-    at_us: u64,
-    symptom: &'a str,
-    #[serde(rename = "what")]
-    details: &'a str,
-    #[serde(rename = "says")]
-    invariant: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    known_bugs: Option<&'a [&'a str]>,
-    /// Why Kafka exits by design, if this is an exit that the invariant permits and the scenario does not expect.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    permitted_because: Option<&'a str>,
 }
 
 /// A batch with its records.
@@ -122,19 +103,22 @@ pub fn violation_with_bugs(violation: &Violation, bugs: &[&str]) -> Value {
 }
 
 fn violation_json(violation: &Violation, known_bugs: Option<&[&str]>) -> Value {
-    to_json(ViolationJson {
-        id: violation.id,
-        node: violation.node.map(|node| node.0),
-        at_us: violation.at.as_micros(),
-        symptom: violation.breach.symptom().name(),
-        details: &violation.message(),
-        invariant: violation.statement,
-        known_bugs,
-        permitted_because: violation
-            .breach
-            .exit_justification()
-            .map(invariants::ExitJustification::explanation),
-    })
+    let mut fields = json!({
+        "id": violation.id,
+        "node": violation.node.map(|node| node.0),
+        "at_us": violation.at.as_micros(),
+        "symptom": violation.breach.symptom().name(),
+        "what": violation.message(),
+        "says": violation.statement,
+    });
+    if let Some(bugs) = known_bugs {
+        fields["known_bugs"] = bugs.into();
+    }
+    // Why Kafka exits by design, if this is an exit that the invariant permits and the scenario does not expect.
+    if let Some(justification) = violation.breach.exit_justification() {
+        fields["permitted_because"] = justification.explanation().into();
+    }
+    fields
 }
 
 #[cfg(test)]

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
-use std::io;
 use std::path::{Path, PathBuf};
 
-use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, TreeContents};
+use disk::tree::{Budget, Candidate, ReadPolicy, TreeContents};
 use disk::{EntryKind, Via, path, regular};
 use engine::playback::Files;
 use raft_log::FileKind;
@@ -71,7 +70,7 @@ impl Loader {
                 .to_str()
                 .ok_or_else(|| format!("{}: a name that is not UTF-8", path.display()))?;
             let tree = read_local_tree(root, &mut self.budget, &mut read_policy);
-            return require_complete(&path, tree.map_err(|error| error.to_string())?);
+            return require_complete(&path, "", tree.map_err(|error| error.to_string())?);
         }
         let (file, subdir) = archive::split(&path)?;
         let error = |reason: &dyn Display| format!("{}: {reason}", file.display());
@@ -80,42 +79,22 @@ impl Loader {
             let document = serde_json::from_slice(&bytes).map_err(|why| error(&why))?;
             return recorded::batches(&document, &subdir).map_err(|why| error(&why));
         }
-        let tree = self.read_archive(&file, &subdir);
-        let files = require_complete(&file, tree.map_err(|why| error(&why))?)?;
+        let mut policy = |entry: &Candidate| match archive::strip_subdir(entry.path, &subdir) {
+            Some(_) => read_policy(entry),
+            None => ReadPolicy::Ignore,
+        };
+        let opened = archive::open(&file, &mut self.budget, &mut policy);
+        let Some((_, tree)) = opened.map_err(|why| error(&why))? else {
+            return Err(error(
+                &"neither a directory nor a .tar, .tar.gz or .tar.xz with something in it",
+            ));
+        };
+        let files = require_complete(&file, &subdir, tree)?;
         match subdir.as_str() {
             _ if !files.is_empty() => Ok(files),
             "" => Err(error(&"there is no file in it")),
             subdir => Err(error(&format!("nothing in it is under `{subdir}`"))),
         }
-    }
-
-    fn read_archive(&mut self, file: &Path, subdir: &str) -> io::Result<TreeContents> {
-        let mut read_policy = |entry: &Candidate| match archive::strip_subdir(entry.path, subdir) {
-            Some(_) => read_policy(entry),
-            None => ReadPolicy::Ignore,
-        };
-        let Some((_, tree)) = archive::open(file, &mut self.budget, &mut read_policy)? else {
-            return Err(io::Error::other(
-                "neither a directory nor a .tar, .tar.gz or .tar.xz with something in it",
-            ));
-        };
-        let (files, not_read) = tree.into_parts();
-        let mut subtree = TreeContents::default();
-        for file in files {
-            if let Some(path) = archive::strip_subdir(&file.path, subdir) {
-                let path = path.to_owned();
-                subtree.add(ReadFile { path, ..file });
-            }
-        }
-        // Keep the skipped archive entries, except those known to be outside `subdir`.
-        for skipped in not_read {
-            let is_outside = path::sanitize_relative(&skipped.path)
-                .is_ok_and(|path| archive::strip_subdir(&path, subdir).is_none());
-            if !is_outside {
-                subtree.add_skipped(skipped.path, skipped.why);
-            }
-        }
-        Ok(subtree)
     }
 }
 
@@ -132,12 +111,23 @@ fn read_policy(entry: &Candidate) -> ReadPolicy {
     }
 }
 
-fn require_complete(path: &Path, tree: TreeContents) -> Result<Files, String> {
-    let files = tree.into_complete_files().map_err(|not_read| {
+/// The files below `subdir`, by their paths in it. Every skipped entry is an error, unless it is known to be outside `subdir`.
+fn require_complete(path: &Path, subdir: &str, tree: TreeContents) -> Result<Files, String> {
+    let (files, mut not_read) = tree.into_parts();
+    not_read.retain(|skipped| {
+        !path::sanitize_relative(&skipped.path)
+            .is_ok_and(|path| archive::strip_subdir(&path, subdir).is_none())
+    });
+    if !not_read.is_empty() {
         let reasons = list_unreadable(&not_read).join("; ");
         let path = path.display();
-        format!("{path} is not loaded, because it could not be read completely: {reasons}")
-    })?;
-    let content = |file: ReadFile| (file.path, file.content.unwrap_or_default());
-    Ok(files.into_iter().map(content).collect())
+        return Err(format!(
+            "{path} is not loaded, because it could not be read completely: {reasons}"
+        ));
+    }
+    let files = files.into_iter().filter_map(|file| {
+        let path = archive::strip_subdir(&file.path, subdir)?;
+        Some((path.to_owned(), file.content.unwrap_or_default()))
+    });
+    Ok(files.collect())
 }

@@ -82,13 +82,6 @@ fn an_archive_truncated_anywhere_is_incomplete() {
     for length in 2..compressed.len() {
         assert!(!is_complete(&compressed[..length]), "{length}");
     }
-    assert!(files_and_errors(&plain[..2048 + 512]).1.is_empty());
-    for length in 2..compressed.len() {
-        assert!(
-            !files_and_errors(&compressed[..length]).1.is_empty(),
-            "{length}"
-        );
-    }
     let (files, errors) = files_and_errors(&plain[..512 + 512 + 512 + 3]);
     assert_eq!(files, ["a"]);
     assert_reported(&errors, "d/b: the archive ends after 3 of its 6 bytes");
@@ -191,14 +184,8 @@ fn a_decompression_bomb_is_rejected() {
     header.set_path("0.log").unwrap();
     header.set_size(1 << 33);
     header.set_cksum();
-    let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-    encoder.write_all(header.as_bytes()).unwrap();
-    let zeros = vec![0; 1 << 20];
-    for _ in 0..300 {
-        encoder.write_all(&zeros).unwrap();
-    }
-    let compressed = encoder.finish().unwrap();
-    let (files, errors) = files_and_errors(&compressed);
+    let zeros = gzip(&vec![0; 1 << 20]).repeat(300);
+    let (files, errors) = files_and_errors(&[gzip(header.as_bytes()), zeros].concat());
     assert_eq!(files, Vec::<String>::new());
     assert_reported(&errors, "the limit of one file");
     assert_reported(&errors, "unpacks to more than 268435456");

@@ -133,11 +133,12 @@ fn write_value(
         found: value.to_string(),
         expected,
     };
-    let number = |min: i64, max: i64| match value.as_i64() {
-        Some(number) if (min..=max).contains(&number) => Ok(number),
-        Some(_) => Err(mismatch(ExpectedType::SmallerNumber)),
-        None => Err(mismatch(ExpectedType::WholeNumber)),
+    let number = || {
+        value
+            .as_i64()
+            .ok_or_else(|| mismatch(ExpectedType::WholeNumber))
     };
+    let too_wide = |_| mismatch(ExpectedType::SmallerNumber);
     let text = || value.as_str().ok_or_else(|| mismatch(ExpectedType::Text));
     match kind {
         FieldKind::Bool => match value {
@@ -146,18 +147,16 @@ fn write_value(
         },
         FieldKind::Int8 => {
             // Kafka's reader accepts numbers up to 256 for unsigned bytes, and subtracts 128.
-            let number = number(i8::MIN.into(), 256)?;
-            let byte = if number > 127 { number - 128 } else { number };
-            out.extend((byte as i8).to_be_bytes());
+            let byte = match number()? {
+                unsigned @ 128..=256 => (unsigned - 128) as i8,
+                signed => i8::try_from(signed).map_err(too_wide)?,
+            };
+            out.extend(byte.to_be_bytes());
         }
-        FieldKind::Int16 => {
-            out.extend((number(i16::MIN.into(), i16::MAX.into())? as i16).to_be_bytes());
-        }
-        FieldKind::Uint16 => out.extend((number(0, u16::MAX.into())? as u16).to_be_bytes()),
-        FieldKind::Int32 => {
-            out.extend((number(i32::MIN.into(), i32::MAX.into())? as i32).to_be_bytes());
-        }
-        FieldKind::Int64 => out.extend(number(i64::MIN, i64::MAX)?.to_be_bytes()),
+        FieldKind::Int16 => out.extend(i16::try_from(number()?).map_err(too_wide)?.to_be_bytes()),
+        FieldKind::Uint16 => out.extend(u16::try_from(number()?).map_err(too_wide)?.to_be_bytes()),
+        FieldKind::Int32 => out.extend(i32::try_from(number()?).map_err(too_wide)?.to_be_bytes()),
+        FieldKind::Int64 => out.extend(number()?.to_be_bytes()),
         FieldKind::Float64 => {
             let number = value.as_f64().filter(|_| value.is_f64());
             let number = number.ok_or_else(|| mismatch(ExpectedType::FloatingPointNumber))?;
